@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { checklistStatus } from './checklist-report.ts';
 import {
+  address,
   certificateStatuses,
   cidr,
   databaseRanges,
@@ -131,6 +132,14 @@ const signerKey = z.strictObject({
     .regex(/^[-a-zA-Z0-9._ ]+$/)
     .optional()
     .describe('Label of the key in the token; the name when absent.'),
+  imported: z
+    .strictObject({
+      address: address.describe('Address of the existing account. The key is looked up by this address, not by label.'),
+    })
+    .optional()
+    .describe(
+      'Use a key that the HSM administrator imported into the token. The operator never generates this key. It must be sensitive and not extractable.',
+    ),
   retired: z
     .boolean()
     .optional()
@@ -170,7 +179,7 @@ const specShape = z.strictObject({
   keys: listMap(z.array(signerKey).min(1).max(16), 'name')
     .default([{ name: 'default' }])
     .describe(
-      'Accounts of the organization; one key each, made in the token and never leaving it. An entry that is added gets its key.',
+      'Accounts of the organization, one key each. The key of a new entry is generated in the token, unless the entry sets `imported`.',
     ),
   issuers,
   policies,
@@ -313,6 +322,7 @@ export const hsmSignerStatus = z.object({
           publicKey: text(132).describe('Public key, uncompressed, hex with 0x04.'),
           keyId: text(128).describe('CKA_ID of the key, hex.'),
           retired: z.boolean().optional().describe('Whether it signs no more.'),
+          imported: z.boolean().optional().describe('The key was imported, so copies may exist outside the HSM.'),
           attributes: keyAttributes.optional().describe('What the module says of the private key, read back from it.'),
         }),
       )
@@ -372,7 +382,7 @@ export const hsmSignerDefinition: KindDefinition = {
   resource: HSMSIGNERS,
   shortName: 'hsm',
   description:
-    'An HsmSigner is the signer of an organization: a PKCS#11 module and token, the accounts whose keys were made in it, and who may use them. Nodes that name it sign at their door.',
+    'An HsmSigner is the signer of an organization: a PKCS#11 module and token, the accounts whose keys it holds, and who may use them. Nodes that name it sign at their door.',
   spec: hsmSignerSpec,
   status: hsmSignerStatus,
   rules: [nameRule(NAME_LENGTH)],
