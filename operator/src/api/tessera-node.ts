@@ -32,16 +32,20 @@ import { vault, vaultIsOpenToAll } from './tessera-vault.ts';
 
 const sources = ['secretRef', 'hsmSealed', 'vault'] as const;
 
+export const tesseraKeyName = rules(dnsLabel(NAME_LENGTH), {
+  rule: "!self.matches('-g[0-9]+$')",
+  message: 'name must not end in -g and a number: that is how the keys are called that rotation makes of it',
+  check: (self) => !/-g[0-9]+$/.test(self),
+}).describe('Name of the key. The first key of the list is the default sender.');
+
 const key = rules(
   z.strictObject({
-    name: rules(dnsLabel(NAME_LENGTH), {
-      rule: "!self.matches('-g[0-9]+$')",
-      message: 'name must not end in -g and a number: that is how the keys are called that rotation makes of it',
-      check: (self) => !/-g[0-9]+$/.test(self),
-    }).describe('Name of the key. The first key of the list is the default sender.'),
+    name: tesseraKeyName,
     secretRef: z
       .strictObject({
-        name: objectName.describe('Name of the Secret, with keys `privateKey` and `publicKey`, both base64.'),
+        name: objectName.describe(
+          "Name of the Secret. `privateKey` is Tessera's unlocked `.key` file or the key in base64; `publicKey` is the `.pub` file.",
+        ),
         generate: z.boolean().default(false).describe('Makes the key once if the Secret is missing.'),
       })
       .optional()

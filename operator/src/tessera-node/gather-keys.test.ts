@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { savedAs, unlockedKeyFile } from '../../../signer-sidecar/src/unsealing/key-file-fixture.ts';
 import type { TesseraNode } from '../api/tessera-node.ts';
 import { secretData } from '../pki/secrets.ts';
 import { decide } from './decide.ts';
@@ -61,4 +62,21 @@ it('a key whose Secret was restored keeps its age, also when another one stood i
   expect(await reconcile(tessera, '2026-08-01T12:00:00Z', {})).toEqual(made);
   expect(await at('2026-08-02T12:00:00Z', foreign)).toEqual(made);
   expect(await at('2026-08-03T12:00:00Z', own)).toEqual(made);
+});
+
+it.each(Object.entries(savedAs))("Tessera's key files saved as %s are accepted if they are a pair", async (_, save) => {
+  const { privateKey, publicKey } = generateTesseraKey();
+  const statusWith = async (pub: string) => {
+    const data = {
+      privateKey: save(unlockedKeyFile(privateKey)).toString('base64'),
+      publicKey: save(pub).toString('base64'),
+    };
+    const tessera = tesseraNode();
+    await reconcile(tessera, '2026-09-01T12:00:00Z', { 'alpha-tessera-key': { metadata: {}, data } });
+    return tessera.status;
+  };
+  expect((await statusWith(publicKey))?.publicKeys).toEqual([publicKey]);
+  expect((await statusWith(PUBLIC_KEY))?.conditions).toContainEqual(
+    expect.objectContaining({ reason: 'KeyInvalid', message: expect.stringContaining(`public key is ${publicKey}`) }),
+  );
 });

@@ -1,3 +1,4 @@
+import { parseKeyPair } from '../../../signer-sidecar/src/unsealing/key-file.ts';
 import { sealedKeySchema } from '../../../signer-sidecar/src/unsealing/sealed-key.ts';
 import type { HsmSigner } from '../api/hsm-signer.ts';
 import { HSMSIGNERS } from '../api/resources.ts';
@@ -8,7 +9,6 @@ import type { KubeObject } from '../kube/types.ts';
 import { labels } from '../names.ts';
 import { secretText } from '../pki/secrets.ts';
 import { vaultSecrets } from './build/vaults.ts';
-import { publicKeyOf } from './keys.ts';
 import { baseSecretName, generationName, generationOf, KEY_LABEL, ROTATED_FOR_ANNOTATION } from './lineage.ts';
 import type { KeyInUse, KeyReading, SignerReading } from './observation.ts';
 
@@ -101,13 +101,15 @@ async function readGeneration(
 type Found = { readonly publicKey: string } | { readonly problem: string };
 
 function plainPublicKey(secret: KubeObject): Found {
-  const privateKey = secretText(secret, 'privateKey');
-  const publicKey = secretText(secret, 'publicKey')?.trim();
+  const { privateKey, publicKey }: Partial<Record<string, string>> = secret.data ?? {};
   if (!privateKey || !publicKey) return { problem: 'it lacks privateKey or publicKey' };
   try {
-    return publicKeyOf(privateKey) === publicKey
-      ? { publicKey }
-      : { problem: 'publicKey does not belong to privateKey' };
+    const pair = parseKeyPair({
+      privateKey: Buffer.from(privateKey, 'base64'),
+      publicKey: Buffer.from(publicKey, 'base64'),
+    });
+    pair.privateKey.fill(0);
+    return { publicKey: pair.publicKey };
   } catch (error) {
     return { problem: (error as Error).message };
   }

@@ -3,6 +3,7 @@ import { computeAddress, SigningKey } from 'ethers';
 import { beforeAll, expect, it } from 'vitest';
 import { createAuthority } from '../../../operator/src/pki/x509.ts';
 import { pack } from '../hsm/tar.ts';
+import { savedAs, unlockedKeyFile } from '../unsealing/key-file-fixture.ts';
 import { publicKeyOf, sealKey } from '../unsealing/sealed-key.ts';
 import type { BackupConfig } from './config.ts';
 import { checkObjects, type StoredData } from './objects.ts';
@@ -97,4 +98,8 @@ it('nothing of a key is in what it says', () => {
   const text = otherKey.toString('base64');
   expect(() => check({ 'Secret-plain': secret({ privateKey: text }) })).toThrow(publicKeyOf(otherKey));
   expect(() => check({ 'Secret-plain': secret({ privateKey: text }) })).not.toThrow(text);
+});
+
+it.each(Object.entries(savedAs))("Tessera's key file saved as %s passes", (_, save) => {
+  expect(() => check({ 'Secret-plain': secret({ privateKey: save(unlockedKeyFile(privateKey)) }) })).not.toThrow();
 });

@@ -1,7 +1,9 @@
 /** What Secrets and ConfigMaps of an archive must give by themselves: a key its public half, a genesis its digest. */
 import { createHash, createPrivateKey, X509Certificate } from 'node:crypto';
+import { gunzipSync } from 'node:zlib';
 import { computeAddress, SigningKey } from 'ethers';
 import { unpack } from '../hsm/tar.ts';
+import { parsePrivateKey } from '../unsealing/key-file.ts';
 import { publicKeyOf, sealedKeySchema } from '../unsealing/sealed-key.ts';
 import type { BackupConfig } from './config.ts';
 
@@ -31,7 +33,9 @@ export function checkObjects(
   for (const key of expected.tesseraKeys) checkTesseraKey(key, secret(key.secret));
   for (const token of expected.tokens) checkToken(token, secret(token.secret));
   for (const { configMap, sha256 } of expected.genesis) {
-    const text = stored.get(`objects/ConfigMap-${configMap}.json`)?.['genesis.json'] ?? '';
+    const { 'genesis.json': plain = '', 'genesis.json.gz': compressed } =
+      stored.get(`objects/ConfigMap-${configMap}.json`) ?? {};
+    const text = compressed ? gunzipSync(Buffer.from(compressed, 'base64')) : plain;
     const found = createHash('sha256').update(text).digest('hex');
     if (!found.startsWith(sha256))
       throw new Error(
@@ -67,7 +71,7 @@ function checkTesseraKey({ secret, publicKey }: Expected['tesseraKeys'][number],
   try {
     found = sealed
       ? sealedKeySchema.parse(JSON.parse(text(data, sealed))).publicKey
-      : publicKeyOf(Buffer.from(text(data, 'privateKey'), 'base64'));
+      : publicKeyOf(parsePrivateKey(Buffer.from(data.privateKey ?? '', 'base64'), 'privateKey'));
   } catch {
     throw new Error(`Secret ${secret} holds no key of a transaction manager`);
   }

@@ -23,7 +23,7 @@ const doors = z
 const key = z.discriminatedUnion('source', [
   /** A sealed key (a file as `sealedKeySchema` has it), opened by the signer's doors. */
   z.strictObject({ name, publicKey, source: z.literal('hsmSealed'), sealedFile: file, doors }),
-  /** Development: 32 bytes in base64, out of a plain Secret. */
+  /** Development: an unlocked Tessera key file or 32 bytes in base64, from a plain Secret. */
   z.strictObject({ name, publicKey, source: z.literal('secretRef'), privateKeyFile: file }),
 ]);
 

@@ -10,6 +10,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 import { type Authority, createAuthority, issueCertificate } from '../../../operator/src/pki/x509.ts';
 import { readTesseraKeysConfig, type TesseraKeysConfigInput, tesseraKeysConfigSchema } from './config.ts';
 import { decryptProperty, encryptProperty } from './jasypt.ts';
+import { savedAs, unlockedKeyFile } from './key-file-fixture.ts';
 import { provideKeys } from './run.ts';
 import { publicKeyOf, sealKey } from './sealed-key.ts';
 
@@ -198,6 +199,16 @@ test('a key of a plain Secret, in Development', async () => {
   expect(written()).toEqual(['first.key', 'first.pub']);
   writeFileSync(file, Buffer.alloc(32, 1).toString('base64'));
   await expect(provideKeys(config([], { keys: [key] }), log)).rejects.toThrow(/^KeyInvalid: .*not the private key/);
+});
+
+test.each(Object.entries(savedAs))("Tessera's key file saved as %s reaches Tessera as plain JSON", async (_, save) => {
+  const privateKeyFile = join(folder, 'plain');
+  writeFileSync(privateKeyFile, save(unlockedKeyFile(raw)));
+  const given = config([], { keys: [{ name: 'first', publicKey, source: 'secretRef', privateKeyFile }] });
+  await provideKeys(given, log);
+  expect(JSON.parse(readFileSync(join(given.directory, 'first.key'), 'utf8'))).toEqual(
+    JSON.parse(unlockedKeyFile(raw)),
+  );
 });
 
 describe('the password of a database', () => {

@@ -7,6 +7,7 @@ import { createLogger } from '../ops/log.ts';
 import { readTesseraKeysConfig, type TesseraKeysConfig } from './config.ts';
 import { askDoors, DoorsAwayError, KeyRefusedError } from './doors.ts';
 import { encryptProperty } from './jasypt.ts';
+import { parsePrivateKey } from './key-file.ts';
 import { publicKeyOf, type SealedKey, sealedKeySchema } from './sealed-key.ts';
 
 /** Why the keys are not there, in a word for programs: what the container ends with begins with it. */
@@ -115,9 +116,14 @@ function readSealed({ sealedFile }: Extract<Key, { source: 'hsmSealed' }>): Seal
 
 function given({ privateKeyFile, publicKey }: Extract<Key, { source: 'secretRef' }>): Buffer {
   const text = readKeyFile(privateKeyFile);
-  const key = Buffer.from(text.toString('utf8').trim(), 'base64');
-  text.fill(0);
-  if (key.length !== 32) throw new KeysError('KeyInvalid', `${privateKeyFile} is not 32 bytes in base64`);
+  let key: Buffer;
+  try {
+    key = parsePrivateKey(text, privateKeyFile);
+  } catch (error) {
+    throw new KeysError('KeyInvalid', (error as Error).message);
+  } finally {
+    text.fill(0);
+  }
   if (publicKeyOf(key) === publicKey) return key;
   throw new KeysError('KeyInvalid', `${privateKeyFile} is not the private key of ${publicKey}`);
 }

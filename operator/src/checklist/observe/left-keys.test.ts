@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { savedAs, unlockedKeyFile } from '../../../../signer-sidecar/src/unsealing/key-file-fixture.ts';
 import type { KubeObject } from '../../kube/types.ts';
 import { generateTesseraKey } from '../../tessera-node/keys.ts';
 import { KEY_LABEL } from '../../tessera-node/lineage.ts';
@@ -31,6 +32,12 @@ it('a plain Secret or ConfigMap with a key that is sealed now is found, however 
   expect(holds(secret({ 'tessera.key': file }), sealed)).toBe(true);
   const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'held' }, data: { file } };
   expect(holds(map, sealed)).toBe(true);
+});
+
+it.each(Object.entries(savedAs))('a key file saved as %s is found', (_, save) => {
+  const files = { 'tm.key': save(unlockedKeyFile(key.privateKey)).toString('base64') };
+  expect(holds({ ...secret({}), data: files }, sealed)).toBe(true);
+  expect(holds({ ...secret({}), kind: 'ConfigMap', binaryData: files }, sealed)).toBe(true);
 });
 
 it('one that is declared to be plain is not left, nor is a public key or the key of somebody else', () => {

@@ -1,3 +1,4 @@
+import { asciiText } from '../../../../signer-sidecar/src/unsealing/key-file.ts';
 import type { TesseraNode } from '../../api/tessera-node.ts';
 import type { ControllerDeps } from '../../deps.ts';
 import { CONFIGMAPS, SECRETS } from '../../kube/resources.ts';
@@ -51,13 +52,18 @@ export function holdsLeftKey(
   );
   const lineage = object.metadata.labels?.[KEY_LABEL];
   const isOwn = object.metadata.labels?.[labels.instance] === metadata.name && lineage !== undefined;
-  const texts = Object.values((object.data ?? {}) as Record<string, string>).map((value) =>
-    object.kind === 'Secret' ? Buffer.from(value, 'base64').toString('latin1') : value,
-  );
-  const found = new Set(texts.flatMap((text) => text.match(KEY) ?? []));
+  const found = new Set(textsOf(object).flatMap((text) => text.match(KEY) ?? []));
   return [...found].some((one) => {
     const publicKey = publicKeyOf(one);
     // of a key that is listed no more the public half stands beside it
     return known.has(publicKey) || (isOwn && isElsewhere(lineage) && found.has(publicKey));
   });
+}
+
+/** Each value as it is, and as a key file in UTF-16 would read. kubectl puts such a file in `binaryData` of a ConfigMap. */
+function textsOf({ kind, data, binaryData }: KubeObject): string[] {
+  const decode = (values: Record<string, string> | undefined, encoding: BufferEncoding): Buffer[] =>
+    Object.values(values ?? {}).map((value) => Buffer.from(value, encoding));
+  const files = [...decode(data, kind === 'Secret' ? 'base64' : 'utf8'), ...decode(binaryData, 'base64')];
+  return files.flatMap((file) => [file.toString('latin1'), ...(file.includes(0) ? [asciiText(file)] : [])]);
 }
