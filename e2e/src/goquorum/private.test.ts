@@ -304,6 +304,22 @@ describe.skipIf(binary === undefined)('private payloads at a real GoQuorum (GOQU
     expect(await chainText()).not.toContain(hex('bravo'));
   });
 
+  test('privacyFlag without privacy enhancements: the error says how to enable them, and no nonce is used', async () => {
+    const nonce = await network.call<string>(node, 'eth_getTransactionCount', [address, 'pending']);
+    const fields = { from: address, data: CONTRACT, privateFor: [] };
+    const raw = (await ask('eth_signTransaction', [{ ...fields, nonce }])).result;
+    for (const { error } of [
+      await ask('eth_sendTransaction', [{ ...fields, privacyFlag: 1 }]),
+      await ask('eth_sendRawPrivateTransaction', [raw, { privateFor: [], privacyFlag: 3 }]),
+    ]) {
+      expect(error).toMatchObject({
+        message: expect.stringContaining('PrivacyEnhancements are disabled'),
+        data: { reason: 'rejected', action: expect.stringContaining('spec.genesis.create.privacyEnhancements') },
+      });
+    }
+    expect((await mined((await ask('eth_sendTransaction', [fields])).result)).nonce).toBe(nonce);
+  });
+
   test("GoQuorum's own words are understood", async () => {
     const upstream = new Upstream(`http://127.0.0.1:${node.httpPort}`);
     const other = Wallet.createRandom();

@@ -102,6 +102,13 @@ export const recipientUnavailable = (words: string) =>
     },
   );
 
+/** @param words the node's refusal of a `privacyFlag` other than 0 */
+export const privacyEnhancementsDisabled = (words: string) =>
+  transactionRejected(
+    words,
+    'The genesis does not enable privacy enhancements at the current block: omit privacyFlag. To enable them, create the Consortium with spec.genesis.create.privacyEnhancements: true, or import a genesis that has them. The operator cannot add them to a running network.',
+  );
+
 export const idempotencyConflict = () =>
   new RpcError(codes.invalidParams, 'this Idempotency-Key was used with another request', {
     reason: 'idempotency_conflict',

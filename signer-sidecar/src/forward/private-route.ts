@@ -5,6 +5,7 @@
 import {
   invalidParams,
   methodNotExposed,
+  privacyEnhancementsDisabled,
   privateNotAvailable,
   privateRefused,
   upstreamUnavailable,
@@ -14,7 +15,7 @@ import type { PrivateMethod } from '../gateway/methods.ts';
 import { privateDigest } from '../gateway/private-guard.ts';
 import { type ChainClient, type UpstreamAnswer, UpstreamRpcError, unsure } from '../gateway/upstream.ts';
 import type { PayloadKeeper, StoredPayload, TesseraClient } from '../tessera/client.ts';
-import { outcomeOf } from '../transactions/outcome.ts';
+import { ENHANCEMENTS_DISABLED, outcomeOf } from '../transactions/outcome.ts';
 import { type PrivateArgs, readPrivateArgs } from '../transactions/private.ts';
 import { hashIfKnown, isUnavailable, type KnownNode, type Nodes } from './nodes.ts';
 import { inOrder } from './order.ts';
@@ -111,8 +112,9 @@ export class PrivateRoute implements PayloadKeeper {
     const { own } = this.#nodes;
     if (own === undefined) throw upstreamUnavailable(new Error('this door has no node'));
     const answer = await this.#sendOwn(own, raw, args);
-    if ('error' in answer) throw new UpstreamRpcError('eth_sendRawPrivateTransaction', answer.error);
-    return answer.result;
+    if (!('error' in answer)) return answer.result;
+    if (ENHANCEMENTS_DISABLED.test(answer.error.message)) throw privacyEnhancementsDisabled(answer.error.message);
+    throw new UpstreamRpcError('eth_sendRawPrivateTransaction', answer.error);
   }
 
   /**

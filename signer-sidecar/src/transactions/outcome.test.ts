@@ -13,6 +13,8 @@ test.each([
   ['exceeds block gas limit', 'refused'],
   ['intrinsic gas too low', 'refused'],
   ['insufficient funds for gas * price + value', 'refused'],
+  ['execution reverted: already known', 'refused'],
+  ['execution reverted: auction timed out', 'refused'],
   ['oversized data', 'refused'],
   ['only replay-protected (EIP-155) transactions allowed over RPC', 'refused'],
   ['transaction type not supported', 'refused'],

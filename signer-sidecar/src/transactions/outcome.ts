@@ -11,7 +11,12 @@ export type Outcome =
   /** Never, as it is. */
   | { kind: 'refused'; message: string };
 
+/** GoQuorum's refusal of a `privacyFlag` other than 0. */
+export const ENHANCEMENTS_DISABLED = /^PrivacyEnhancements are disabled/;
+
 const patterns: [RegExp, Outcome['kind']][] = [
+  // GoQuorum simulates a transaction with a privacyFlag. The contract's revert reason can match any pattern below.
+  [/^execution reverted/, 'refused'],
   [/already known|known transaction|already imported|already in mempool/i, 'accepted'],
   [/nonce too low|replacement transaction underpriced|replacement underpriced/i, 'taken'],
   [/pool is full|txpool|transaction pool|timeout|timed out|did not answer|not synced|syncing/i, 'later'],

@@ -6,6 +6,7 @@ import {
   databaseError,
   earlierNotSettled,
   idempotencyConflict,
+  privacyEnhancementsDisabled,
   privateNotAvailable,
   recipientUnavailable,
   repetitionNotCompared,
@@ -22,6 +23,7 @@ import type { TransactionBody } from './encode.ts';
 import { fateOf } from './fate.ts';
 import type { TransactionRequest } from './fields.ts';
 import { giveBack } from './give-back.ts';
+import { ENHANCEMENTS_DISABLED } from './outcome.ts';
 import { prepare, privateBody } from './prepare.ts';
 import { receiptsOf } from './receipts.ts';
 import { hashOf, intentOf, requested } from './request.ts';
@@ -222,6 +224,7 @@ async function deliver(
       throw transactionRejected(outcome.message, 'Another program uses the same account; stop it, then retry.');
     case 'refused':
       if (!(await isGivenUp(context, account, stored, outcome.message))) return 'done';
+      if (ENHANCEMENTS_DISABLED.test(outcome.message)) throw privacyEnhancementsDisabled(outcome.message);
       if (stored.privateSend !== undefined && RECIPIENT_AWAY.test(outcome.message)) {
         throw recipientUnavailable(outcome.message);
       }
