@@ -43,7 +43,8 @@ export interface EffectiveConfiguration {
 /** `DefaultConfig` in GoQuorum's consensus/istanbul/config.go. */
 const DEFAULTS = { blockPeriodSeconds: 5, requestTimeoutSeconds: 10, epochLength: 30_000 } as const;
 const DEFAULT_TRANSACTION_KB = 64;
-const DEFAULT_CODE_KB = 24;
+/** The contract size limit of a genesis that sets none. */
+export const DEFAULT_CODE_KB = 24;
 
 /**
  * The configuration that GoQuorum 24.4.1 runs with: defaults applied, ignored keys dropped, transitions resolved.
@@ -110,6 +111,7 @@ function withDefaults({ maxCodeSize, maxCodeSizeChangeBlock = 0, ...config }: Ch
     !config.transitions?.some((transition) => transition.contractsizelimit);
   return {
     ...config,
+    petersburgBlock: config.petersburgBlock ?? config.constantinopleBlock,
     isQuorum: config.isQuorum ?? true,
     txnSizeLimit: config.txnSizeLimit ?? DEFAULT_TRANSACTION_KB,
     maxCodeSizeConfig:

@@ -1,19 +1,37 @@
 /** The checks of `geth init` and of geth's startup in GoQuorum 24.4.1, beyond those of JSON types. */
-import { selects } from './effective-configuration.ts';
+import { DEFAULT_CODE_KB, selects } from './effective-configuration.ts';
 import { ISTANBUL_MIX_HASH } from './genesis.ts';
 import { bftFields, type ChainConfig, forkFields, type GenesisDocument, type Transition } from './genesis-schema.ts';
+import { validatorsInExtraData } from './genesis-validators.ts';
 import type { Rejection } from './go-json.ts';
 
 type Check = readonly [failed: unknown, setting: string, message: string];
 
+/** As seconds, this is in the year 5138. As milliseconds, it is in 1973. */
+const MILLISECONDS_FROM = 1e11;
+
+/** The nonces that IBFT reads as votes. */
+const IBFT_NONCES = ['0x0', '0xffffffffffffffff'];
+
 /** Settings with which a QBFT or IBFT node does not start or never seals a block. */
-export function genesisRejections(genesis: GenesisDocument): Rejection[] {
+export function genesisRejections(genesis: GenesisDocument, algorithm: 'QBFT' | 'IBFT'): Rejection[] {
   const { config = {} } = genesis;
   const checks: Check[] = [
     [genesis.mixHash !== ISTANBUL_MIX_HASH, 'mixHash', `must be ${ISTANBUL_MIX_HASH}; otherwise nodes never seal`],
     [(genesis.difficulty ?? '0x1') !== '0x1', 'difficulty', 'must be "0x1"; otherwise nodes never seal'],
+    [
+      algorithm === 'IBFT' && !IBFT_NONCES.includes(genesis.nonce ?? '0x0'),
+      'nonce',
+      'must be "0x0" with IBFT; otherwise nodes never seal',
+    ],
+    [
+      Number(genesis.timestamp) >= MILLISECONDS_FROM,
+      'timestamp',
+      'looks like milliseconds, but GoQuorum reads seconds; nodes never seal on a block from the future',
+    ],
     [genesis.number, 'number', 'must be "0x0"'],
     ...sectionChecks(config),
+    ...contractChecks(config, genesis.extraData ?? ''),
     ...forkChecks(config),
     ...sizeChecks(config),
     ...transitionChecks(config),
@@ -48,6 +66,21 @@ function sectionChecks(config: ChainConfig): Check[] {
   ];
 }
 
+function contractChecks({ isQuorum = true, ibft, qbft }: ChainConfig, extraData: string): Check[] {
+  return [
+    [
+      isQuorum && qbft?.validatorcontractaddress && validatorsInExtraData('QBFT', extraData)?.length !== 0,
+      'extraData',
+      'with qbft.validatorcontractaddress, geth init requires QBFT extraData with an empty list of validators',
+    ],
+    [
+      isQuorum && ibft?.validatorcontractaddress,
+      'config.ibft.validatorcontractaddress',
+      'geth init rejects this key with every valid IBFT extraData; set the contract in a transition',
+    ],
+  ];
+}
+
 function forkChecks(config: ChainConfig): Check[] {
   const forks = (Object.keys(forkFields) as (keyof typeof forkFields)[]).filter(
     (name) => config[name] !== undefined || (name !== 'daoForkBlock' && name !== 'muirGlacierBlock'),
@@ -63,13 +96,17 @@ function forkChecks(config: ChainConfig): Check[] {
 
 function sizeChecks(config: ChainConfig): Check[] {
   const { maxCodeSize, maxCodeSizeChangeBlock, maxCodeSizeConfig: sizes = [] } = config;
-  const replacement = JSON.stringify([{ block: maxCodeSizeChangeBlock ?? 0, size: maxCodeSize ?? 24 }]);
+  const replacement = JSON.stringify([{ block: maxCodeSizeChangeBlock ?? 0, size: maxCodeSize }]);
+  const remedy =
+    (maxCodeSize ?? DEFAULT_CODE_KB) === DEFAULT_CODE_KB || sizes.length > 0
+      ? 'remove them, since they have no effect here'
+      : `replace them with "maxCodeSizeConfig": ${replacement}`;
   return [
     [outside(config.txnSizeLimit, 32, 128), 'config.txnSizeLimit', 'must be between 32 and 128 (KB)'],
     [
       maxCodeSize || maxCodeSizeChangeBlock !== undefined,
       'config.maxCodeSize',
-      `geth init rejects maxCodeSize and maxCodeSizeChangeBlock; replace them with "maxCodeSizeConfig": ${replacement}`,
+      `geth init rejects maxCodeSize and maxCodeSizeChangeBlock; ${remedy}`,
     ],
     [
       descends(sizes) || sizes.some(({ size = 0 }) => outside(size, 24, 128)),

@@ -23,6 +23,7 @@ export function validatorsInExtraData(algorithm: 'QBFT' | 'IBFT', extraData: str
 
 /**
  * The validators of block 0, lower case and sorted. A list in the configuration takes precedence over extraData.
+ * The result is empty when a contract selects them.
  * @returns undefined when extraData is malformed, which GoQuorum checks in either case.
  */
 export function genesisValidators(
@@ -30,6 +31,7 @@ export function genesisValidators(
   extraData: string,
 ): string[] | undefined {
   const inExtraData = algorithm === 'Unknown' ? undefined : validatorsInExtraData(algorithm, extraData);
+  if (inExtraData && validatorContract(config, 0)) return [];
   const first = config.transitions?.[0];
   const listed = config.qbft?.validators ?? (first?.block === 0 ? first.validators : undefined);
   return inExtraData && (listed?.toSorted() ?? inExtraData);

@@ -7,8 +7,8 @@ import {
 } from './effective-configuration.ts';
 import { genesisRejections } from './genesis-rejections.ts';
 import { configFields, DEFAULT_GAS_LIMIT, decodeGenesis, type GenesisDocument } from './genesis-schema.ts';
-import { validatorContract, validatorsInExtraData } from './genesis-validators.ts';
-import type { DecodeNotes } from './go-json.ts';
+import { validatorContract } from './genesis-validators.ts';
+import type { DecodeNotes, Rejection } from './go-json.ts';
 import type { JsonObject } from './json-members.ts';
 import { timingVerdicts } from './timing-verdicts.ts';
 import { turnsAlike } from './turns.ts';
@@ -50,7 +50,7 @@ export function verdictsOf(
   const genesis = decodeGenesis(document, '', notes) ?? {};
   const effective = effectiveConfiguration(config, flags);
   if (algorithm === 'Unknown') return [fatal('config', unsupportedConsensus(effective, notes))];
-  const rejections = [...notes.rejected.slice(0, MAX_NOTES), ...genesisRejections(genesis)];
+  const rejections = [...notes.rejected.slice(0, MAX_NOTES), ...genesisRejections(genesis, algorithm)];
   const others = [
     safe('config.chainId', 'not 1'),
     safe('config', `consensus section ${effective.section}`),
@@ -64,12 +64,13 @@ export function verdictsOf(
   );
   return [
     ...rejections.map(({ setting, message }) => fatal(setting, message)),
-    ...others.filter(
-      (other) => other.verdict !== 'Safe' || rejections.every(({ setting }) => setting !== other.setting),
-    ),
+    ...others.filter((other) => !concerns(other.verdict === 'Safe' ? rejections : notes.rejected, other.setting)),
     ...ignored.sort().map((path) => risky(path, 'GoQuorum 24.4.1 ignores this key; it has no effect')),
   ];
 }
+
+const concerns = (rejections: readonly Rejection[], path: string): boolean =>
+  rejections.some(({ setting }) => setting === path);
 
 function unsupportedConsensus({ section }: EffectiveConfiguration, { ignored }: DecodeNotes): string {
   if (section === 'clique') return UNSUPPORTED.Clique;
@@ -79,7 +80,7 @@ function unsupportedConsensus({ section }: EffectiveConfiguration, { ignored }: 
 }
 
 function validatorVerdicts(
-  { config, algorithm, section }: EffectiveConfiguration,
+  { config, algorithm }: EffectiveConfiguration,
   genesis: GenesisDocument,
   validators: readonly string[] | undefined,
 ): GenesisVerdict[] {
@@ -88,13 +89,6 @@ function validatorVerdicts(
       setting,
       `contract ${contract} selects the validators, so the operator's votes have no effect; change the set through the contract, and keep spec.validators equal to it`,
     );
-  const declared = (genesis.config?.qbft ?? genesis.config?.ibft)?.validatorcontractaddress;
-  if (declared && validatorsInExtraData('QBFT', genesis.extraData ?? '')?.length !== 0) {
-    const message = 'with a validator contract, geth init requires QBFT extraData with an empty list of validators';
-    return validators?.length
-      ? [fatal('extraData', message)]
-      : [fatal(`config.${section}.validatorcontractaddress`, message), byContract('extraData', declared)];
-  }
   const [first, last] = [validatorContract(config, 0), validatorContract(config, Infinity)];
   if (first && validators) {
     if ((genesis.alloc?.get(first)?.code ?? '').length <= 2)
@@ -161,6 +155,11 @@ function* featureVerdicts(effective: EffectiveConfiguration): Generator<GenesisV
     yield risky(
       'config.transitions',
       'GoQuorum accepts no configuration change after a transition with 2FPlus1Enabled, so spec.transitions cannot be used',
+    );
+  if (!/^(fixed|validator)$/i.test(config.qbft?.beneficiaryMode ?? 'validator'))
+    yield risky(
+      'config.qbft.beneficiaryMode',
+      'every transaction fails unless this is fixed or validator, or a transition has replaced it',
     );
   if (!config.isQuorum)
     yield risky('config.isQuorum', 'false: the chain follows plain Ethereum rules; do not use private transactions');

@@ -83,12 +83,7 @@ describe('an imported genesis', () => {
     ['two consensus sections', { config: { istanbul: {} } }, 'config', 'Fatal'],
     ['another mixHash', { mixHash: `0x${'00'.repeat(32)}` }, 'mixHash', 'Fatal'],
     ['IBFT extraData under QBFT', { extraData: extraData('IBFT', addresses) }, 'extraData', 'Fatal'],
-    [
-      'a validator contract',
-      { extraData: '0x', ...qbft({ validatorcontractaddress: addresses[0]! }) },
-      'extraData',
-      'Risky',
-    ],
+    ['a validator contract beside validators', qbft({ validatorcontractaddress: addresses[0]! }), 'extraData', 'Fatal'],
     ['a block period of 1 s', qbft({ blockperiodseconds: 1 }), 'config.qbft.blockperiodseconds', 'Risky'],
     ['an empty block period', qbft({ emptyblockperiodseconds: 60 }), 'config.qbft.emptyblockperiodseconds', 'Risky'],
     ['milliseconds', qbft({ requesttimeoutseconds: 10000 }), 'config.qbft.requesttimeoutseconds', 'Risky'],

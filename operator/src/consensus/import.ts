@@ -58,7 +58,8 @@ function parse(text: string, flags: GenesisFlags): ImportedGenesis | InvalidGene
   if (!isObject(config)) return invalid('has no object "config"');
   const effective = effectiveConfiguration(config, flags);
   const { chainId } = effective.config;
-  if (!chainId || !Number.isSafeInteger(chainId)) return invalid('has no whole number "config.chainId"');
+  if (!chainId || !Number.isSafeInteger(chainId))
+    return invalid('has no whole number "config.chainId"; a network without a chain ID cannot be imported');
   const validators = genesisValidators(effective, String(member(document, 'extraData')).toLowerCase());
   const gasLimit = /^(0x[\da-f]{1,256}|\d{1,256})$/i.exec(String(member(document, 'gasLimit')))?.[0];
   return {

@@ -1,0 +1,146 @@
+import { describe, expect, it } from 'vitest';
+import { effectiveConfiguration } from './effective-configuration.ts';
+import { extraData, ISTANBUL_MIX_HASH } from './genesis.ts';
+import { type ImportedGenesis, parseImportedGenesis } from './import.ts';
+import type { GenesisFlags } from './import-verdicts.ts';
+
+const validator = `0x${'11'.repeat(20)}`;
+const contract = `0x${'88'.repeat(20)}`;
+const byContract = { validatorselectionmode: 'contract', validatorcontractaddress: contract };
+const qbft = { blockperiodseconds: 2, requesttimeoutseconds: 4, maxRequestTimeoutSeconds: 30 };
+const ibftHeader = { extraData: extraData('IBFT', [validator]) };
+const istanbul = (settings: object = {}) => ({ qbft: undefined, istanbul: { epoch: 30000, policy: 0, ...settings } });
+
+function file(config: object, header: object = {}): string {
+  return JSON.stringify({
+    config: { chainId: 4242, isQuorum: true, txnSizeLimit: 64, qbft, ...config },
+    gasLimit: '0x47b760',
+    difficulty: '0x1',
+    mixHash: ISTANBUL_MIX_HASH,
+    extraData: extraData('QBFT', [validator]),
+    alloc: {},
+    ...header,
+  });
+}
+
+function read(text: string, flags?: GenesisFlags): ImportedGenesis {
+  const genesis = parseImportedGenesis(text, flags);
+  if (genesis.kind !== 'genesis') throw new Error(genesis.message);
+  return genesis;
+}
+
+const findings = ({ verdicts }: ImportedGenesis): string[] =>
+  verdicts.flatMap(({ verdict, setting, message }) => (verdict === 'Safe' ? [] : `${verdict} ${setting}: ${message}`));
+
+describe('the effective configuration', () => {
+  it.each<[string, object]>([
+    ['no txnSizeLimit', { txnSizeLimit: undefined }],
+    ['no isQuorum', { isQuorum: undefined }],
+    ['the ignored key qbft.epoch', { qbft: { ...qbft, epoch: 100 } }],
+    ['defaults written out', { maxCodeSize: 0, isMPS: false, transitions: [], qbft: { ...qbft, epochlength: 30000 } }],
+    ['keys in another case', { qbft: undefined, QBFT: qbft }],
+  ])('is the same with %s', (_, config) => {
+    expect(read(file(config)).effective).toEqual(read(file({})).effective);
+  });
+
+  it('is the same for a genesis with a byte order mark, and so is its hash', () => {
+    expect(read(`\uFEFF${file({})}`)).toEqual(read(file({})));
+  });
+
+  it.each<[string, object, object, string, object[]]>([
+    ['testQBFTBlock 0', istanbul({ testQBFTBlock: 0 }), {}, 'QBFT', [{ block: 0, algorithm: 'QBFT' }]],
+    [
+      'a later testQBFTBlock',
+      istanbul({ testQBFTBlock: 70 }),
+      ibftHeader,
+      'IBFT',
+      [{ block: 0 }, { block: 70, algorithm: 'QBFT' }],
+    ],
+    [
+      'a transition alone',
+      { qbft: undefined, transitions: [{ block: 0, algorithm: 'qbft', ...qbft }] },
+      {},
+      'QBFT',
+      [{ block: 0, blockPeriodSeconds: 2, requestTimeoutSeconds: 4, maxRequestTimeoutSeconds: 30 }],
+    ],
+    ['the istanbul section', istanbul(), ibftHeader, 'IBFT', [{ block: 0, blockPeriodSeconds: 5 }]],
+  ])('takes its algorithm from %s', (_, config, header, algorithm, consensus) => {
+    const genesis = read(file(config, header));
+    expect(genesis).toMatchObject({ algorithm, consensus, validators: [validator] });
+    expect(findings(genesis).join()).not.toContain('Fatal');
+  });
+
+  it('takes period and timeout from flags only where the genesis sets none', () => {
+    const flags = { blockPeriodSeconds: 1, requestTimeoutSeconds: 3 };
+    expect(effectiveConfiguration({ istanbul: {} }, flags)).toMatchObject({
+      consensus: [flags],
+      fromFlags: ['blockPeriodSeconds', 'requestTimeoutSeconds'],
+    });
+    expect(effectiveConfiguration({ qbft: { blockperiodseconds: 2 } }, flags)).toMatchObject({
+      consensus: [{ blockPeriodSeconds: 2, requestTimeoutSeconds: 3 }],
+      fromFlags: ['requestTimeoutSeconds'],
+    });
+  });
+
+  it('has no validators when a contract selects them', () => {
+    const alloc = { [contract]: { balance: '0', code: '0x60' } };
+    expect(read(file({ transitions: [{ block: 0, ...byContract }] }, { alloc })).validators).toEqual([]);
+  });
+});
+
+describe('verdicts', () => {
+  it.each<[string, object, object, RegExp]>([
+    ['multiple private states', { isMPS: true }, {}, /^Fatal config.isMPS: .*not supported/],
+    ['a quoted chain ID', { chainId: '4242' }, {}, /^Fatal config.chainId: .*without quotes/],
+    ['no alloc', {}, { alloc: undefined }, /^Fatal alloc: .*"alloc": \{\}/],
+    ['an unquoted gas limit', {}, { gasLimit: 8000000 }, /^Fatal gasLimit: .*in quotes/],
+    ['a timestamp in milliseconds', {}, { timestamp: '1700000000000' }, /^Fatal timestamp: .*milliseconds/],
+    ['a gap in the forks', { eip150Block: 0 }, {}, /^Fatal config.eip150Block: .*homesteadBlock/],
+    ['maxCodeSize', { maxCodeSize: 35 }, {}, /^Fatal config.maxCodeSize: .*\[\{"block":0,"size":35\}\]/],
+    ['the default maxCodeSize', { maxCodeSize: 24 }, {}, /^Fatal config.maxCodeSize: .*remove them/],
+    ['a missing contract', { transitions: [{ block: 0, ...byContract }] }, {}, /^Fatal alloc: .*has no code/],
+    ['Raft', { qbft: undefined }, {}, /^Fatal config: .*Raft is not supported: /],
+    ['Raft with an ethash section', { qbft: undefined, ethash: {} }, {}, /^Fatal config: .*Raft is not supported: /],
+    ['Clique', { qbft: undefined, clique: { period: 5 } }, {}, /^Fatal config: Clique is not supported: /],
+    ['Clique beside qbft', { clique: {} }, {}, /^Fatal config: Clique is not supported: /],
+    ['IBFT 2.0', { qbft: undefined, ibft2: {} }, {}, /^Fatal config: IBFT 2.0 is not supported: .*Besu/],
+    [
+      'a validator contract by transition',
+      { transitions: [{ block: 100, ...byContract }] },
+      {},
+      /^Risky config.transitions: contract 0x88/,
+    ],
+    ['an ignored key', { qbft: { ...qbft, epoch: 100 } }, {}, /^Risky config.qbft.epoch: .*ignores/],
+    ['privacy markers', { privacyPrecompileBlock: 0 }, {}, /^Risky config.privacyPrecompileBlock: .*privacy marker/],
+    [
+      'privacyEnhancementsBlock 0',
+      { privacyEnhancementsBlock: 0 },
+      {},
+      /^Risky config.privacyEnhancementsBlock: .*"privacyEnhancementsEnabled":true/,
+    ],
+    ['a later privacyEnhancementsBlock', { privacyEnhancementsBlock: 9 }, {}, /^Risky .*import members only/],
+    ['contract permissions', { qip714Block: 0 }, {}, /^Risky config.qip714Block: /],
+    ['2FPlus1Enabled', { transitions: [{ block: 0, '2FPlus1Enabled': true }] }, {}, /^Risky config.transitions: /],
+    ['an unknown beneficiary mode', { qbft: { ...qbft, beneficiaryMode: 'list' } }, {}, /^Risky .*transaction fails/],
+    ['isQuorum false', { isQuorum: false }, {}, /^Risky config.isQuorum: /],
+  ])('name %s and nothing else', (_, config, header, finding) => {
+    expect(findings(read(file(config, header)))).toEqual([expect.stringMatching(finding)]);
+  });
+
+  it('ask for the block period that a flag used to set, until it is declared', () => {
+    const text = file(istanbul(), ibftHeader);
+    expect(findings(read(text)).join()).toMatch(/"invalid timestamp"; set spec.geth.blockPeriodSeconds/);
+    expect(findings(read(text, { blockPeriodSeconds: 5 })).join()).not.toContain('blockperiodseconds');
+  });
+
+  it('judge the declared gas limit instead of that of block 0', () => {
+    const text = file({}, { gasLimit: '0xE0000000' });
+    expect(findings(read(text))).toEqual([expect.stringMatching(/^Risky gasLimit/)]);
+    expect(findings(read(text, { gasLimit: '10000000' }))).toEqual([]);
+  });
+
+  it('stay few when a mistake repeats in every account', () => {
+    const accounts = Array.from({ length: 500 }, (_, index) => [String(index).padStart(40, '0'), { balance: 1 }]);
+    expect(findings(read(file({}, { alloc: Object.fromEntries(accounts) })))).toHaveLength(20);
+  });
+});
