@@ -7,6 +7,12 @@ export const VALIDATOR_KEY = '11'.repeat(32);
 const { address } = nodeIdentity(VALIDATOR_KEY);
 const OTHER = `0x${'Ab'.repeat(20)}`;
 
+/** A contract that answers every call with the list of the one validator. */
+const CONTRACT = { [OTHER]: { balance: '0', code: `0x6020600052600160205273${address.slice(2)}60405260606000f3` } };
+const BY_CONTRACT = { validatorcontractaddress: OTHER, validatorselectionmode: 'contract' };
+const NO_VALIDATORS = { QBFT: `0xe5a0${'00'.repeat(32)}c0c080c0`, IBFT: `0x${'00'.repeat(32)}c3c080c0` };
+const NO_ENGINE = { qbft: undefined, ibft: undefined, istanbul: undefined, transitions: undefined };
+
 type Fields = Record<string, unknown>;
 type Choices = Record<string, readonly unknown[]>;
 
@@ -80,7 +86,7 @@ const HEADER: Choices = {
   ],
 };
 
-/** Applied in turn to every second file. `#…#` is written without quotes. */
+/** Mistakes and rare forms, applied in turn to every second file. `#…#` is written without quotes. */
 const MISTAKES: readonly { header?: Fields; config?: Fields; transition?: Fields }[] = [
   ...[
     { alloc: undefined },
@@ -113,7 +119,16 @@ const MISTAKES: readonly { header?: Fields; config?: Fields; transition?: Fields
     { istanbul: {}, qbft: { policy: 0 } },
     { qbft: { epoch: 5 }, ibft: undefined, istanbul: undefined },
     { qbft: { validatorcontractaddress: OTHER }, ibft: undefined, istanbul: undefined },
-    { qbft: undefined, ibft: undefined, istanbul: undefined, transitions: undefined },
+    NO_ENGINE,
+    { ...NO_ENGINE, ibft2: { blockperiodseconds: 2 } },
+    { ...NO_ENGINE, transitions: [{ block: 0, algorithm: 'qbft' }, { block: 0 }] },
+    { qbft: {}, ibft: undefined, istanbul: undefined },
+    { petersburgBlock: undefined, istanbulBlock: undefined, muirglacierblock: undefined, berlinBlock: undefined },
+    { txnSizeLimit: -1 },
+    { txnSizeLimit: '#64.0#' },
+    { maxCodeSizeConfig: [{ size: 32 }] },
+    { maxCodeSizeConfig: [null] },
+    { transitions: [null] },
     { transitions: { qbft: [] } },
     { transitions: [{ block: 9 }, { block: 8 }] },
   ].map((config) => ({ config })),
@@ -131,6 +146,31 @@ const MISTAKES: readonly { header?: Fields; config?: Fields; transition?: Fields
     { contractsizelimit: 8 },
     { transactionSizeLimit: 256 },
   ].map((transition) => ({ transition })),
+  ...(
+    [
+      ['QBFT', [], { qbft: { policy: 0 } }, {}],
+      ['QBFT', [], { qbft: { policy: 0, validators: [address] } }, {}],
+      ['QBFT', [], { qbft: BY_CONTRACT }, { alloc: CONTRACT }],
+      ['QBFT', [], { qbft: BY_CONTRACT }, { alloc: {} }],
+      ['QBFT', [OTHER], { transitions: [{ block: 0, algorithm: 'qbft', ...BY_CONTRACT }] }, { alloc: CONTRACT }],
+      ['QBFT', [OTHER], { qbft: { policy: 0 }, transitions: [{ block: 0, validators: [address] }] }, {}],
+      [
+        'QBFT',
+        [address],
+        { qbft: { policy: 0 }, transitions: [{ block: 0 }, { block: 1, validators: [address] }] },
+        {},
+      ],
+      ['QBFT', [address], { qbft: { policy: 0, beneficiaryMode: 'list' } }, { nonce: '0x42' }],
+      ['QBFT', [address], { istanbul: {} }, {}],
+      ['IBFT', [address], { qbft: { policy: 0 } }, {}],
+      ['IBFT', [address], { istanbul: {} }, { nonce: '0x42' }],
+      ['IBFT', [address], { istanbul: {} }, { nonce: '0xffffffffffffffff' }],
+      ['IBFT', [], { ibft: BY_CONTRACT }, { alloc: CONTRACT }],
+    ] as const
+  ).map(([format, validators, config, header]) => ({
+    config: { ...NO_ENGINE, ...config },
+    header: { extraData: validators.length > 0 ? extraData(format, validators) : NO_VALIDATORS[format], ...header },
+  })),
 ];
 
 /** The ways to select a consensus algorithm, each with the format of its extraData. */
@@ -168,7 +208,14 @@ export function generateGenesisFiles(seed: number): string[] {
     ];
     const forks = Object.fromEntries(FORKS.map((fork) => [`${fork}Block`, 0]));
     return JSON.stringify({
-      config: { chainId: 4242, ...forks, ...sections, transitions, ...part.config, ...mistake.config },
+      [index % 10 === 0 ? 'Config' : 'config']: {
+        chainId: 4242,
+        ...forks,
+        ...sections,
+        transitions,
+        ...part.config,
+        ...mistake.config,
+      },
       gasLimit: '0x47b760',
       difficulty: '0x1',
       mixHash: ISTANBUL_MIX_HASH,

@@ -112,7 +112,7 @@ describe.skipIf(binary === undefined)(
       });
       const slower = genesis.replace('"blockperiodseconds":2', '"blockperiodseconds":5');
       expect(look(data, slower)).toMatchObject({
-        message: expect.stringMatching(/differ .*: qbft\.blockperiodseconds\./),
+        message: expect.stringMatching(/differ .*: qbft\.blockperiodseconds \(declared 5, found 2\)/),
       });
       const nothing = join(folder, 'nothing');
       mkdirSync(nothing);

@@ -96,7 +96,7 @@ export class PlainNode {
     return this.call('eth_blockNumber').then(Number, () => -1);
   }
 
-  /** Runs the script of the adoption Job on the data of the stopped node. */
+  /** Runs the script of the adoption Job on the data of the stopped node. `genesisFile` may be compressed. */
   async inspect(genesisFile: string = this.genesisFile): Promise<DataReport> {
     const scratch = mkdtempSync(join(this.folder, 'scratch-'));
     const report = join(scratch, 'report');

@@ -1,3 +1,4 @@
+import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import type { KubeObject } from '../kube/types.ts';
 import { quorumNode, statefulSet } from '../quorum-node/testing.ts';
@@ -5,6 +6,7 @@ import { judge, parseReport, wasStarted } from './decide.ts';
 
 const config = { chainId: 7, qbft: { blockperiodseconds: 2 }, transitions: [{ block: 9, blockperiodseconds: 1 }] };
 const genesis = JSON.stringify({ config, gasLimit: '0x1' });
+const address = `0x${'12'.repeat(20)}`;
 const [ours, theirs] = ['ab'.repeat(32), 'cd'.repeat(32)];
 const report = (fields: Record<string, string>) =>
   parseReport(
@@ -38,13 +40,84 @@ describe('the report on data', () => {
   });
 
   it.each([
-    [{ ...config, qbft: { blockperiodseconds: 5 } }, 'qbft.blockperiodseconds'],
-    [{ ...config, transitions: [] }, 'transitions'],
-    [{ ...config, chainId: 8 }, 'chainId'],
-  ])('names the settings that differ: %j', (settings, path) => {
-    const verdict = judge(read(settings), genesis);
-    expect(verdict.kind).toBe('refused');
-    expect(verdict.message).toContain(`differ from the declared genesis: ${path}. Nothing was written.`);
+    [{ qbft: { blockperiodseconds: 5 } }, 'qbft.blockperiodseconds (declared 2, found 5)'],
+    [{ transitions: [] }, 'transitions (declared [{"block":9,"blockperiodseconds":1}], found none)'],
+    [{ transitions: [{ block: 8, blockperiodseconds: 1 }] }, 'transitions[0].block (declared 9, found 8)'],
+    [{ transitions: [...config.transitions, { block: 10 }] }, 'transitions[1] (declared none, found {"block":10})'],
+    [{ chainId: 8, berlinBlock: 0 }, 'berlinBlock (declared none, found 0); chainId (declared 7, found 8)'],
+    [{ txnSizeLimit: 128 }, 'txnSizeLimit (declared 64, found 128)'],
+    [{ isQuorum: false }, 'isQuorum (declared true, found false)'],
+    [{ maxCodeSize: 35 }, 'maxCodeSizeConfig (declared none, found [{"block":0,"size":35}])'],
+  ])('shows both values of the settings that differ: %j', (settings, difference) => {
+    expect(judge(read({ ...config, ...settings }), genesis)).toEqual({
+      kind: 'refused',
+      message: `Block 0 is the same, but these settings of the data differ from the declared genesis: ${difference}. The Consortium's spec.genesis.import can be corrected until a node has started on it. Nothing was written.`,
+    });
+  });
+
+  it('shows only the first differences', () => {
+    const transitions = Array.from({ length: 50 }, (_, block) => ({ block, validators: Array(9).fill(address) }));
+    const { message } = judge(read({ ...config, transitions }), genesis);
+    expect(message).toContain('; and 47 more.');
+    expect(message.length).toBeLessThan(1024);
+  });
+
+  it.each<[string, object, object]>([
+    ['the defaults of geth init', {}, { isQuorum: true, txnSizeLimit: 64, maxCodeSize: 0, isMPS: false }],
+    ['the 0 that a second geth init stores', { txnSizeLimit: 64 }, { txnSizeLimit: 0 }],
+    ['the default code size of an older GoQuorum', {}, { maxCodeSize: 24 }],
+    ['maxCodeSize of an older GoQuorum', { maxCodeSizeConfig: [{ block: 0, size: 35 }] }, { maxCodeSize: 35 }],
+    [
+      'maxCodeSizeChangeBlock of an older GoQuorum',
+      { maxCodeSizeConfig: [{ block: 70, size: 35 }] },
+      { maxCodeSize: 35, maxCodeSizeChangeBlock: 70 },
+    ],
+    [
+      'Petersburg implied by Constantinople',
+      { constantinopleBlock: 0, petersburgBlock: 0 },
+      { constantinopleBlock: 0 },
+    ],
+    ['no trace of ignored keys', { londonBlock: 0, qbft: { ...config.qbft, epoch: 5 } }, {}],
+    [
+      'privacyEnhancementsBlock in place of the equivalent transition',
+      { transitions: [{ block: 0, privacyEnhancementsEnabled: true }] },
+      { transitions: undefined, privacyEnhancementsBlock: 0 },
+    ],
+  ])('fits when the data has %s', (_, declared, stored) => {
+    const text = JSON.stringify({ config: { ...config, ...declared } });
+    expect(judge(read({ ...config, ...stored }), text).kind).toBe('fits');
+  });
+
+  it.each([
+    ['the key Config', JSON.stringify({ Config: config }), 'fits'],
+    ['a byte order mark', `\uFEFF${genesis}`, 'fits'],
+    ['no config', '{}', 'refused'],
+    ['no JSON', '{', 'refused'],
+  ])('is judged against a genesis with %s', (_, text, kind) => {
+    expect(judge(read(config), text).kind).toBe(kind);
+  });
+
+  it.each([
+    [{ chainId: 7 }, 'Raft is not supported'],
+    [{ chainId: 7, clique: { period: 5 } }, 'Clique is not supported'],
+  ])('names the unsupported algorithm of %j', (stored, message) => {
+    expect(judge(read(stored), genesis)).toMatchObject({ kind: 'refused', message: expect.stringContaining(message) });
+  });
+
+  it.each<[string, object, Record<string, string>, string]>([
+    ['whole', config, {}, 'up to block 42'],
+    [
+      'without the declared transitions',
+      { ...config, transitions: undefined },
+      { transitions: 'declared' },
+      'block 42',
+    ],
+    ['without other transitions', { ...config, transitions: undefined }, { transitions: 'other' }, 'too large to show'],
+    ['with another difference', { qbft: config.qbft, chainId: 8 }, { transitions: 'declared' }, 'found 8'],
+    ['and damaged', config, { 'config.gz': 'H4sI' }, 'damaged'],
+  ])('can have the configuration compressed: %s', (_, stored, fields, message) => {
+    const packed = gzipSync(JSON.stringify(stored)).toString('base64');
+    expect(judge(read({}, { config: '', 'config.gz': packed, ...fields }), genesis).message).toContain(message);
   });
 
   it.each([
@@ -52,6 +125,8 @@ describe('the report on data', () => {
     ['empty', { words: 'lost+found' }, 'refused', 'spec.adopt.path'],
     ['unreadable', { words: 'Fatal: permission denied' }, 'refused', 'permission denied'],
     ['invalid', { words: 'Fatal: bad genesis' }, 'refused', 'bad genesis'],
+    ['other', {}, 'refused', 'spec.genesis.import can be corrected'],
+    ['raft', {}, 'refused', 'Raft is not supported'],
     ['used', {}, 'used', 'stop the geth that runs on it'],
   ])('of state %s', (state, fields, kind, words) => {
     const verdict = judge(report({ state, ...fields } as Record<string, string>), genesis);

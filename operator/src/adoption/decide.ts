@@ -1,4 +1,10 @@
-import { configurationDifferences } from '../quorum-node/health-configuration.ts';
+import { gunzipSync } from 'node:zlib';
+import { canonicalJson, type Json } from '../consensus/canonical-json.ts';
+import { effectiveConfiguration, withoutTesseraRequirement } from '../consensus/effective-configuration.ts';
+import { cleanGenesis } from '../consensus/genesis-file.ts';
+import { UNSUPPORTED } from '../consensus/import-verdicts.ts';
+import { isObject, type JsonObject, member } from '../consensus/json-members.ts';
+import { type SettingDifference, settingDifferences } from '../quorum-node/health-configuration.ts';
 import type { NodeObservation } from '../quorum-node/observation.ts';
 
 /**
@@ -12,13 +18,15 @@ export function wasStarted({ node, statefulSet }: Pick<NodeObservation, 'node' |
 
 /** What a volume was found to hold, as the Job's report says it. */
 export interface DataReport {
-  /** `read`: data of the declared genesis block; `other`: of another; `used`: a process has it open. */
-  readonly state: 'read' | 'other' | 'empty' | 'used' | 'unreadable' | 'invalid';
+  /** `read`: data of the declared genesis block; `other`: of another; `used`: a process has it open; `raft`: it has Raft's folders. */
+  readonly state: 'read' | 'other' | 'empty' | 'used' | 'unreadable' | 'invalid' | 'raft';
   /** Hash of block 0 of the declared genesis, and of the data. */
   readonly declared?: string | undefined;
   readonly found?: string | undefined;
   /** Settings in the data, JSON. */
   readonly config?: string | undefined;
+  /** Set when `config` was too large with its transitions: whether they are those of the declared genesis. */
+  readonly transitions?: 'declared' | 'other' | undefined;
   readonly head?: number | undefined;
   /** The data folder switches to permissions by contract. */
   readonly contractPermissions?: boolean | undefined;
@@ -33,7 +41,13 @@ export type AdoptionVerdict =
   /** Ends by itself when the other process does. */
   | { readonly kind: 'used'; readonly message: string };
 
-const STATES = new Set(['read', 'other', 'empty', 'used', 'unreadable', 'invalid']);
+const STATES = new Set(['read', 'other', 'empty', 'used', 'unreadable', 'invalid', 'raft']);
+
+/** Keep a refusal readable. */
+const MAX_DIFFERENCES = 5;
+const MAX_VALUE_LENGTH = 120;
+
+const CORRECTABLE = "The Consortium's spec.genesis.import can be corrected until a node has started on it.";
 
 /** Reads the Job's report. @returns undefined when it is none: the container ended before it had one. */
 export function parseReport(text: string): DataReport | undefined {
@@ -51,11 +65,20 @@ export function parseReport(text: string): DataReport | undefined {
     state: state as DataReport['state'],
     declared: hash('declared'),
     found: hash('found'),
-    config: fields.get('config') || undefined,
+    config: fields.get('config') || unpack(fields.get('config.gz')),
+    transitions: (['declared', 'other'] as const).find((value) => value === fields.get('transitions')),
     head: head !== undefined && /^[0-9a-f]{16}$/.test(head) ? Number.parseInt(head, 16) : undefined,
     contractPermissions: fields.get('permissions') === 'contract',
     words: fields.get('words') || undefined,
   };
+}
+
+function unpack(base64: string | undefined): string | undefined {
+  try {
+    return base64 && gunzipSync(Buffer.from(base64, 'base64')).toString();
+  } catch {
+    return undefined;
+  }
 }
 
 /**
@@ -71,7 +94,9 @@ export function judge(report: DataReport, genesis: string): AdoptionVerdict {
   const said = report.words === undefined ? '' : ` (${report.words.slice(0, 256)})`;
   switch (report.state) {
     case 'invalid':
-      return refused(`geth does not take the declared genesis${said}.`);
+      return refused(`geth init rejects the declared genesis${said}. ${CORRECTABLE}`);
+    case 'raft':
+      return refused(`The data is that of a Raft node: it has a folder raft-wal or raft-snap. ${UNSUPPORTED.Raft}.`);
     case 'empty':
       return refused(
         `There is no folder geth/chaindata in it${said}: name the folder that was geth's --datadir in spec.adopt.path, or leave spec.adopt out to start with an empty volume.`,
@@ -88,7 +113,7 @@ export function judge(report: DataReport, genesis: string): AdoptionVerdict {
       };
     case 'other':
       return refused(
-        `It is the data of another network: block 0 has hash ${report.found ?? 'unknown'}, that of the declared genesis has ${report.declared ?? 'unknown'}.`,
+        `It is the data of another network: block 0 has hash ${report.found ?? 'unknown'}, that of the declared genesis has ${report.declared ?? 'unknown'}. ${CORRECTABLE}`,
       );
     case 'read':
       return judgeSettings(report, genesis, refused);
@@ -100,19 +125,12 @@ function judgeSettings(
   genesis: string,
   refused: (message: string) => AdoptionVerdict,
 ): AdoptionVerdict {
-  let found: object;
-  try {
-    found = JSON.parse(report.config ?? '') as object;
-  } catch {
-    return refused('Its settings could not be read in full: they are longer than 3 KB, or damaged.');
-  }
-  const declared = (JSON.parse(genesis) as { config: object }).config;
-  const differences = configurationDifferences(declared as never, found as never);
-  if (differences.length > 0) {
-    return refused(
-      `Block 0 is the same, but these settings of the data differ from the declared genesis: ${differences.join(', ')}.`,
-    );
-  }
+  const stored = parseObject(report.config ?? '');
+  if (!stored) return refused('The configuration in the data is damaged, or too large for the report of the Job.');
+  const config = member(parseObject(cleanGenesis(genesis)) ?? {}, 'config');
+  if (!isObject(config)) return refused(`The declared genesis has no object "config". ${CORRECTABLE}`);
+  const problem = settingsProblem(config, stored, report.transitions);
+  if (problem) return refused(problem);
   const head = report.head ?? 0;
   const permissions = report.contractPermissions
     ? ' A permission-config.json is in it: permissions are kept by contract there, which this operator does not manage.'
@@ -123,4 +141,42 @@ function judgeSettings(
     head,
     message: `The chain data is that of this network, up to block ${head}.${permissions}`,
   };
+}
+
+function settingsProblem(
+  declared: JsonObject,
+  stored: JsonObject,
+  omitted: DataReport['transitions'],
+): string | undefined {
+  if (omitted === 'other')
+    return `Block 0 is the same, but the transitions in the data differ from the declared genesis, or an older GoQuorum stored them in another form. They are too large to show: compare them with admin_nodeInfo, and if they are equal, run geth init of GoQuorum 24.4.1 on the data. ${CORRECTABLE}`;
+  const { config: found, section } = effectiveConfiguration(
+    omitted ? { ...stored, transitions: member(declared, 'transitions') } : stored,
+  );
+  if (section === 'clique') return `The data is that of a Clique node. ${UNSUPPORTED.Clique}.`;
+  if (section === undefined)
+    return `The configuration in the data has no qbft, ibft or istanbul section, as in a Raft network. ${UNSUPPORTED.Raft}.`;
+  const differences = settingDifferences(declared, found);
+  if (differences.length === 0 || settingDifferences(declared, withoutTesseraRequirement(found)).length === 0)
+    return undefined;
+  const more = differences.length > MAX_DIFFERENCES ? [`and ${differences.length - MAX_DIFFERENCES} more`] : [];
+  const list = [...differences.slice(0, MAX_DIFFERENCES).map(describeDifference), ...more].join('; ');
+  return `Block 0 is the same, but these settings of the data differ from the declared genesis: ${list}. ${CORRECTABLE}`;
+}
+
+function describeDifference({ setting, declared, found }: SettingDifference): string {
+  const show = (value: Json): string => {
+    const text = value === null ? 'none' : canonicalJson(value);
+    return text.length > MAX_VALUE_LENGTH ? `${text.slice(0, MAX_VALUE_LENGTH)}...` : text;
+  };
+  return `${setting} (declared ${show(declared)}, found ${show(found)})`;
+}
+
+function parseObject(text: string): JsonObject | undefined {
+  try {
+    const value: unknown = JSON.parse(text);
+    return isObject(value) ? value : undefined;
+  } catch {
+    return undefined;
+  }
 }

@@ -20,24 +20,58 @@ export const NUMBER_PREFIX = `0x${ascii('H')}`;
 /** Shell function that adds a line to the report. */
 export const SAY = `say() { printf '%s\\n' "$1" >> "$REPORT"; }`;
 
+/** A termination message holds 4096 bytes. The other lines of a report take less than 300. */
+const MAX_CONFIG_BYTES = 3700;
+
 /**
- * Shell script that tells what chain data is, without writing to it: `name=value` lines in the report.
+ * Reports the stored configuration `$config` in the first form that fits: as it is, compressed, or compressed without its transitions.
+ * In the last form, the script itself compares the transitions with the declared ones, byte for byte. geth writes `isQuorum` right after them.
+ */
+const REPORT_CONFIG = `
+packed() { printf '%s' "$1" | gzip -9 | base64 | tr -d '\\n'; }
+transitions() { printf '%s\\n' "$1" | sed -n 's/.*"transitions":\\(.*\\),"isQuorum".*/\\1/p'; }
+if [ "\${#config}" -le ${MAX_CONFIG_BYTES} ]; then
+  say "config=$config"
+  exit 0
+fi
+short=$(packed "$config")
+if [ "\${#short}" -gt ${MAX_CONFIG_BYTES} ]; then
+  wanted=$(read_key "$SCRATCH/declared" "${CONFIG_PREFIX}$declared" | text)
+  if [ "$(transitions "$config")" = "$(transitions "$wanted")" ]; then say transitions=declared; else say transitions=other; fi
+  short=$(packed "$(printf '%s\\n' "$config" | sed 's/"transitions":.*,"isQuorum"/"isQuorum"/')")
+fi
+if [ "\${#short}" -le ${MAX_CONFIG_BYTES} ]; then say "config.gz=$short"; fi`;
+
+/**
+ * Shell script that describes chain data without writing to it, as `name=value` lines in the report. It needs geth and BusyBox.
  *
- * geth has no command for that, but `geth db get` opens a key-value store read-only. Called `lightchaindata` in a folder of its own, the store is opened
- * without the freezer beside it, which geth would repair, and with a shared lock, which fails while another geth runs on it. It is a folder of links, so
- * that the lock which a copy lacks is made there. The declared genesis is
- * initialized in scratch space: its hash is known only then, and the data is that of the same network when it holds settings under this hash.
- * Environment: DATA, GENESIS, SCRATCH, REPORT.
+ * geth has no command for that, but `geth db get` opens a key-value store read-only. Under the name `lightchaindata`, the store is opened
+ * without its freezer, which geth would repair, and with a shared lock, which fails while another geth runs on it. The folder consists of links, so
+ * a missing lock file is created in scratch space. The declared genesis is initialized there too, which gives its hash. The data belongs to the same
+ * network when it has a configuration under that hash.
+ * Environment: DATA, GENESIS (gzip when it ends in `.gz`), SCRATCH, REPORT.
  */
 export const ADOPTION_SCRIPT = `
 set -u
 ${SAY}
 read_key() { geth --datadir "$1" --syncmode light --cache 64 db get "$2" 2> "$SCRATCH/words" | sed -n 's/^key 0x[0-9a-f]*: 0x//p'; }
-text() { awk '{ for (i = 1; i < length($0); i += 2) printf "%c", (index("0123456789abcdef", substr($0, i, 1)) - 1) * 16 + index("0123456789abcdef", substr($0, i + 1, 1)) - 1 }'; }
+text() { fold -w 128 | awk '{ for (i = 1; i < length($0); i += 2) printf "%c", (index("0123456789abcdef", substr($0, i, 1)) - 1) * 16 + index("0123456789abcdef", substr($0, i + 1, 1)) - 1 }'; }
 rm -rf "$SCRATCH/declared" "$SCRATCH/look"
+if [ -d "$DATA/raft-wal" ] || [ -d "$DATA/raft-snap" ]; then
+  say state=raft
+  exit 0
+fi
+case "$GENESIS" in *.gz)
+  if ! gzip -dc "$GENESIS" > "$SCRATCH/unpacked.json" 2> "$SCRATCH/words"; then
+    say state=invalid
+    say "words=$(grep -m 1 . "$SCRATCH/words")"
+    exit 0
+  fi
+  GENESIS="$SCRATCH/unpacked.json"
+esac
 if ! geth --datadir "$SCRATCH/declared" init "$GENESIS" > "$SCRATCH/words" 2>&1; then
   say state=invalid
-  say "words=$(grep -m 1 '^Fatal' "$SCRATCH/words")"
+  say "words=$(grep -E -m 1 '^(Fatal|panic)' "$SCRATCH/words" | cut -c 1-512)"
   exit 0
 fi
 declared=$(read_key "$SCRATCH/declared" ${HASH_OF_BLOCK_0})
@@ -56,7 +90,7 @@ if grep -q 'Could not open database: resource temporarily unavailable' "$SCRATCH
 fi
 if grep -q '^Fatal' "$SCRATCH/words"; then
   say state=unreadable
-  say "words=$(grep -m 1 '^Fatal' "$SCRATCH/words")"
+  say "words=$(grep -E -m 1 '^(Fatal|panic)' "$SCRATCH/words" | cut -c 1-512)"
   exit 0
 fi
 say "found=$found"
@@ -65,6 +99,5 @@ number=$(read_key "$SCRATCH/look" "${NUMBER_PREFIX}$last")
 say "head=$number"
 if [ -e "$DATA/permission-config.json" ]; then say permissions=contract; fi
 config=$(read_key "$SCRATCH/look" "${CONFIG_PREFIX}$declared" | text)
-if [ -z "$config" ]; then say state=other; else say state=read; fi
-say "config=$config"
+if [ -z "$config" ]; then say state=other; else say state=read; fi${REPORT_CONFIG}
 `;
