@@ -94,8 +94,11 @@ test('anchors are read as a node answers them; those of others do not count', as
   await expect(verifyAuditFile({ file: whole, publicKeys, anchors })).rejects.toThrow('--anchor-account');
 });
 
-test('keys come from the status of a signer, the service token first', async () => {
-  const status = { service: { publicKey: '0x04aa' }, accounts: [{ publicKey: '0x04bb' }] };
+test('keys come from the status of a signer, the service token first, and never an imported one', async () => {
+  const status = {
+    service: { publicKey: '0x04aa' },
+    accounts: [{ publicKey: '0x04bb' }, { publicKey: '0x04cc', imported: true }],
+  };
   const get = async (_: unknown, key: { name: string }) => (key.name === 'alpha-signer' ? { status } : undefined);
   const client = { get } as never;
   expect(await keysOfSigner(client, 'demo-alpha/alpha-signer')).toEqual(['0x04aa', '0x04bb']);

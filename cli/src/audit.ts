@@ -104,7 +104,8 @@ export async function keysOfSigner(client: KubeClient, name: string): Promise<st
   if (!namespace || !signer || more.length > 0) throw new Error(`--signer ${name}: write NAMESPACE/NAME`);
   const found = await client.get<HsmSigner & KubeObject>(HSMSIGNERS, { namespace, name: signer });
   const { service, accounts = [] } = found?.status ?? {};
-  const keys = [service, ...accounts].flatMap((each) => each?.publicKey ?? []);
+  // A copy of an imported key could forge checkpoints and reports.
+  const keys = [service, ...accounts.filter(({ imported }) => !imported)].flatMap((each) => each?.publicKey ?? []);
   if (keys.length === 0) throw new Error(`HsmSigner ${name} does not exist, or has no keys in its status yet`);
   return keys;
 }

@@ -7,7 +7,7 @@ const NEW = '0x2222222222222222222222222222222222222222';
 const condition = (type: string, status: string, message = '') => ({ type, status, message });
 
 interface World {
-  keys: { name: string; retired?: boolean }[];
+  keys: { name: string; retired?: boolean; imported?: { address: string } }[];
   policies: { name: string; accounts: string[] }[];
   accounts: string[];
   retired?: string[];
@@ -124,4 +124,21 @@ it('refuses what is no rotation', () => {
   expect(() => rotationSteps(signer(), { ...rotation, to: 'default' })).toThrow(/another name/);
   expect(() => rotationSteps(signer(), { ...rotation, from: 'treasury' })).toThrow(/spec.keys has default/);
   expect(() => rotationSteps(signer(over), { ...rotation, from: 'new', to: 'default' })).toThrow(/retired/);
+});
+
+describe('imported keys', () => {
+  const imported = { address: OLD };
+
+  it('retiring one keeps its opt-in, and the last step warns of the copies', () => {
+    const keys = [{ name: 'default', imported }, { name: 'new' }];
+    const retired = [{ name: 'default', imported, retired: true }, { name: 'new' }];
+    expect(now({ ...both, keys, policies }, { moved: true })?.patch?.spec.keys).toEqual(retired);
+    const steps = rotationSteps(signer({ ...over, keys: retired, retired: ['default'] }), rotation);
+    expect(steps.at(-1)).toMatchObject({ state: 'done', detail: expect.stringContaining('copies outside the HSM') });
+  });
+
+  it('an imported target is not reported as made in the HSM', () => {
+    const keys = [{ name: 'default' }, { name: 'new', imported: { address: NEW } }];
+    expect(now({ keys })).toMatchObject({ id: 'make', title: 'the imported key is found in the HSM' });
+  });
 });

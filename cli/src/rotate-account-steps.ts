@@ -49,7 +49,11 @@ export function rotationSteps(signer: HsmSigner, rotation: Rotation): Step[] {
   assertSensible(signer, rotation);
   const all: [Step['id'], string, (signer: HsmSigner, rotation: Rotation) => Found][] = [
     ['declare', `key ${rotation.to} is declared`, declared],
-    ['make', 'the key is made in the HSM', made],
+    [
+      'make',
+      isImported(signer, rotation.to) ? 'the imported key is found in the HSM' : 'the key is made in the HSM',
+      made,
+    ],
     ['allow', 'policies that name the old account name the new one', allowed],
     ['load', 'every door has these policies', loaded],
     ['move', 'what the old account owns is moved', moved],
@@ -78,6 +82,9 @@ function assertSensible({ spec, metadata }: HsmSigner, { from, to }: Rotation): 
 }
 
 const account = ({ status }: HsmSigner, wanted: string) => status?.accounts?.find(({ name }) => name === wanted);
+
+const isImported = ({ spec }: HsmSigner, wanted: string): boolean =>
+  spec.keys.some(({ name, imported }) => name === wanted && imported !== undefined);
 
 function declared({ spec }: HsmSigner, { to }: Rotation): Found {
   const done = spec.keys.some(({ name }) => name === to);
@@ -163,5 +170,6 @@ function kept(signer: HsmSigner, { from }: Rotation): Found {
   const old = account(signer, from);
   const trouble = notReady(signer) ?? (old?.retired ? undefined : 'the operator has not retired it yet');
   if (trouble !== undefined) return { done: false, detail: trouble };
-  return { done: true, detail: `${old?.address}, public key ${old?.publicKey}` };
+  const copies = isImported(signer, from) ? '; it was imported, so copies outside the HSM can still sign' : '';
+  return { done: true, detail: `${old?.address}, public key ${old?.publicKey}${copies}` };
 }

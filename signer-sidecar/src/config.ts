@@ -66,6 +66,8 @@ const signer = z.strictObject({
         keyId: z.string().min(1),
         /** It signs no more. */
         retired: z.boolean().optional(),
+        /** Copies of its key may exist outside the HSM. */
+        imported: z.boolean().optional(),
       }),
     )
     .min(1),
@@ -186,7 +188,12 @@ export const doorConfigSchema = z.strictObject({
     })
     .prefault({}),
   /** Absent: the door of a node that does not sign. */
-  signer: signer.optional(),
+  signer: signer
+    .refine(({ service, accounts }) => service !== undefined || !accounts[0]?.imported, {
+      path: ['service'],
+      message: 'is required when the first account is imported: an imported key never signs the audit log',
+    })
+    .optional(),
 });
 
 /** The configuration with all defaults filled in. */

@@ -256,9 +256,10 @@ function signersOf(observation: BackupObservation): BackupConfig['signers'] {
       url: keyOpeningUrl(signer.metadata.name, signer.metadata.namespace!),
       serverName: `${signer.metadata.name}.${signer.metadata.namespace}.svc`,
       tls: tlsFiles,
-      publicKeys: [signer.status?.service, ...(signer.status?.accounts ?? [])].flatMap((key) =>
-        key?.publicKey ? [key.publicKey] : [],
-      ),
+      publicKeys: [
+        signer.status?.service,
+        ...(signer.status?.accounts ?? []).filter(({ imported }) => !imported),
+      ].flatMap((key) => (key?.publicKey ? [key.publicKey] : [])),
       database,
       audit,
     }));

@@ -1,5 +1,5 @@
 /** What is concluded of a signer's keys and data where they do not show themselves. */
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { SignerStatus } from '../../../signer-sidecar/src/ops/types.ts';
 import { pending } from './control.ts';
 import { evaluate } from './evaluate.ts';
@@ -89,4 +89,36 @@ it('a database whose replicas do not show is redundant as far as somebody attest
     });
   }
   expect(verdictOf(goodWorld(), 'hsm.redundancy')).toMatchObject({ verdict: 'Pass' });
+});
+
+describe('an imported key', () => {
+  const attributes = { ...ATTRIBUTES, local: false, alwaysSensitive: false, neverExtractable: false };
+  const optIn = { name: 'first', imported: { address: '0x1' } };
+
+  function look(entry: object, { attested = false, extractable = false, loggedIn = true } = {}) {
+    const keys = loggedIn ? [{ id: '01', address: '0x1', attributes: { ...attributes, extractable } }] : [];
+    const seen = told({ keys });
+    Object.assign(seen.signers[0]!.declared.spec, { keys: [entry] });
+    const { attestations = [] } = seen.consortium.declared.spec;
+    if (attested) attestations.push({ ...attestations[0]!, control: 'hsm.keys-in-hsm' });
+    return verdictOf(seen, 'hsm.keys-in-hsm');
+  }
+
+  it.each([
+    ['fails without the opt-in', { name: 'first' }, { attested: true }, 'Fail', /^key first was not always in the/],
+    ['fails without an attestation', optIn, {}, 'Fail', /^imported, not generated in the HSM: first; nobody attests/],
+    ['is reported before any login', optIn, { loggedIn: false }, 'Fail', /^imported, not generated in the HSM/],
+    ['is Attested, never Pass', optIn, { attested: true }, 'Attested', /^imported, not generated in the HSM: first/],
+    ['fails when it is extractable', optIn, { attested: true, extractable: true }, 'Fail', /can be shown or exported/],
+    ['is still named when retired', { ...optIn, retired: true }, {}, 'Pass', /imported and retired: first$/],
+    [
+      'is not covered by the opt-in of another address',
+      { name: 'first', imported: { address: '0x2' } },
+      { attested: true },
+      'Fail',
+      /not always/,
+    ],
+  ])('%s', (_, entry, world, verdict, reason) => {
+    expect(look(entry, world)).toMatchObject({ verdict, reason: expect.stringMatching(reason) });
+  });
 });

@@ -1,6 +1,7 @@
 import type { Consortium } from '../api/consortium.ts';
 import { objectNames } from '../names.ts';
 import { podFindings } from './deployment/decide.ts';
+import { importConflict } from './imported-keys.ts';
 import {
   isSoftHsm,
   jobNeeded,
@@ -210,13 +211,24 @@ export const tokenValid: Policy = ({ signer, token }) => {
   return undefined;
 };
 
+/** A conflict freezes the accounts in status. A refusal by the Job blocks nothing: the Job retries until the key is there. */
+export const importedKeysAccepted: Policy = (observation) => {
+  const conflict = importConflict(observation);
+  if (conflict !== undefined) return stalled(reasons.ImportedKeyRefused, conflict, 'token');
+  const { importRefusal } = observation;
+  if (importRefusal === undefined || !jobNeeded(observation)) return undefined;
+  return stalled(reasons.ImportedKeyRefused, importRefusal, 'nothing');
+};
+
 /** Keys that were added to the spec; the token that is there serves meanwhile. */
 export const keysInToken: Policy = (observation) => {
   if (observation.token.kind !== 'made') return undefined;
   const missing = missingKeys(observation);
   if (missing.length === 0) return undefined;
   const job = objectNames.token(observation.signer.metadata.name);
-  return waiting(reasons.KeysNotInToken, `Job ${job} is making ${missing.join(', ')} in the token.`, 'nothing');
+  const imports = observation.signer.spec.keys.some(({ name, imported }) => imported && missing.includes(name));
+  const verb = imports ? 'looking for' : 'making';
+  return waiting(reasons.KeysNotInToken, `Job ${job} is ${verb} ${missing.join(', ')} in the token.`, 'nothing');
 };
 
 /** The user's own PINs, for the Job. Generated ones are simply made. */
@@ -286,6 +298,7 @@ const policies: readonly Policy[] = [
   namespacePrepared,
   keyNotLost,
   tokenValid,
+  importedKeysAccepted,
   keysInToken,
   policiesValid,
   pinsGiven,

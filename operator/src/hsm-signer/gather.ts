@@ -10,6 +10,7 @@ import { type GivenCertificate, givenCertificate } from '../pki/given.ts';
 import { secretText } from '../pki/secrets.ts';
 import { podName } from '../workload/pod.ts';
 import { readDeployment } from './deployment/observe.ts';
+import { importRefusal } from './imported-keys.ts';
 import {
   type ApiServerAddress,
   isSoftHsm,
@@ -31,6 +32,7 @@ export async function gather(deps: GatherDeps, signer: HsmSigner): Promise<Signe
   const consortium = deps.informers.of<KubeObject>(CONSORTIUMS).get({ name: signer.spec.consortiumRef.name });
   const token = readToken(await secret(deps, namespace!, objectNames.token(name)), isSoftHsm(signer));
   const prepared = cached(CONFIGMAPS, objectNames.organizationCa) !== undefined;
+  const job = cached(JOBS, objectNames.token(name));
   return {
     signer,
     consortium: consortium as Consortium | undefined,
@@ -46,7 +48,8 @@ export async function gather(deps: GatherDeps, signer: HsmSigner): Promise<Signe
     pin: readPins(await secret(deps, namespace!, pinSecretName(signer))),
     token,
     apiServer: jobNeeded({ signer, token }) ? await apiServerAddresses(deps) : [],
-    job: cached(JOBS, objectNames.token(name)),
+    job,
+    importRefusal: job && importRefusal(job, deps.informers.of<KubeObject>(PODS).list(namespace)),
     postgres: signer.spec.database.provision && {
       statefulSet: cached(STATEFULSETS, objectNames.postgres(name)),
       pod: cached(PODS, podName(objectNames.postgres(name))),

@@ -1,3 +1,4 @@
+import type { WantedKey } from '../../../signer-sidecar/src/token/ensure-keys.ts';
 import type { TokenFile } from '../../../signer-sidecar/src/token/types.ts';
 import type { Consortium } from '../api/consortium.ts';
 import type { HsmSigner } from '../api/hsm-signer.ts';
@@ -56,6 +57,8 @@ export interface SignerObservation {
   /** Where the API server listens; read only while a token is to be made. */
   readonly apiServer: readonly ApiServerAddress[];
   readonly job?: KubeObject | undefined;
+  /** Why the Job refused an imported key. */
+  readonly importRefusal?: string | undefined;
   readonly postgres?:
     | { readonly statefulSet?: KubeObject | undefined; readonly pod?: KubeObject | undefined }
     | undefined;
@@ -90,11 +93,12 @@ export function isSoftHsm(signer: HsmSigner): boolean {
 }
 
 /** Names and labels of the keys that the spec asks for, and addresses of those that were made before. */
-export function wantedKeys(signer: HsmSigner): { name: string; label: string; address?: string | undefined }[] {
+export function wantedKeys(signer: HsmSigner): WantedKey[] {
   return signer.spec.keys.map((key) => ({
     name: key.name,
     label: key.label ?? key.name,
     address: signer.status?.accounts?.find((account) => account.name === key.name)?.address,
+    ...(key.imported ? { imported: key.imported } : {}),
   }));
 }
 

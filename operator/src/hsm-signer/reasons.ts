@@ -35,6 +35,8 @@ export const reasons = {
   PinRefused: 'PinRefused',
   /** The spec lists keys that the token does not have yet. */
   KeysNotInToken: 'KeysNotInToken',
+  /** An imported key is missing, lacks the opt-in or is not protected. */
+  ImportedKeyRefused: 'ImportedKeyRefused',
   ApiServerUnknown: 'ApiServerUnknown',
   TokenPending: 'TokenPending',
   TokenJobFailed: 'TokenJobFailed',

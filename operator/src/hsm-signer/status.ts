@@ -135,8 +135,16 @@ function givenOf({ givenCertificate }: SignerObservation): GivenCertificate[] | 
 
 function accountStatus(signer: HsmSigner, key: TokenKey): NonNullable<HsmSignerStatus['accounts']>[number] {
   const { name, address, publicKey, id, attributes } = key;
-  const retired = signer.spec.keys.find((wanted) => wanted.name === name)?.retired === true;
-  return { name, address, publicKey, keyId: id, ...(retired ? { retired } : {}), attributes };
+  const { retired, imported } = signer.spec.keys.find((wanted) => wanted.name === name) ?? {};
+  return {
+    name,
+    address,
+    publicKey,
+    keyId: id,
+    ...(retired ? { retired } : {}),
+    ...(imported ? { imported: true } : {}),
+    attributes,
+  };
 }
 
 function serviceStatus({ service }: TokenFile): HsmSignerStatus['service'] {

@@ -11,6 +11,8 @@ export interface Account {
   keyId: string;
   /** It signs no more: nothing new is taken for it, and what was taken is brought to its end. */
   retired?: boolean;
+  /** Copies of its key may exist outside the HSM. */
+  imported?: boolean;
 }
 
 /** The accounts of the configuration, by address. */
@@ -18,8 +20,14 @@ export class Accounts {
   readonly #byAddress: Map<string, Account>;
 
   constructor(accounts: SignerConfig['accounts']) {
-    const list = accounts.map(({ name, address, keyId, retired }) => {
-      return { name, address: address.toLowerCase(), keyId, ...(retired ? { retired } : {}) };
+    const list = accounts.map(({ name, address, keyId, retired, imported }) => {
+      return {
+        name,
+        address: address.toLowerCase(),
+        keyId,
+        ...(retired ? { retired } : {}),
+        ...(imported ? { imported } : {}),
+      };
     });
     this.#byAddress = new Map(list.map((account) => [account.address, account]));
   }

@@ -2,6 +2,7 @@
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Logger } from 'pino';
+import { checkpointKeys, healthCheckKeyIds } from '../accounts/imported.ts';
 import {
   accountCheckpointKey,
   type CheckpointKey,
@@ -198,7 +199,8 @@ async function startSigner(
   const testEntry: TestEntry = ({ address, id }) =>
     beginSelfTest(signer.context.audit, { address, keyId: id }, 'health check of the token', HEALTH_CHECKS);
   const pins = new SharedPinMemory(store, pinKey);
-  const hsm = overrides.hsm ?? (await startHsm(defined(signerConfig.hsm), log, {}, { pins, testEntry }));
+  const testKeyIds = healthCheckKeyIds(signerConfig.accounts);
+  const hsm = overrides.hsm ?? (await startHsm(defined(signerConfig.hsm), log, {}, { pins, testEntry, testKeyIds }));
   // nobody brings this PIN but by its file: whoever has set it right at the token starts a door anew
   const servicePins = new SharedPinMemory(store, pinKey, SERVICE_PIN_SECONDS);
   const service =
@@ -256,7 +258,10 @@ async function startSigner(
       log,
     });
   }
-  const publicKeys = () => [...hsm.keys(), ...(service?.hsm.keys() ?? [])].map(({ publicKey }) => publicKey);
+  const publicKeys = () =>
+    [...checkpointKeys(hsm.keys(), signer.context.accounts.all()), ...(service?.hsm.keys() ?? [])].map(
+      ({ publicKey }) => publicKey,
+    );
   const auditCheck = new AuditCheck({ store, publicKeys, registry: metrics.registry, log });
   auditCheck.start();
   const key = service?.key ?? accountCheckpointKey(hsm, signer.context.accounts.all()[0]!);
@@ -313,7 +318,12 @@ async function startService(
 ): Promise<{ hsm: ServiceHsm; key: CheckpointKey }> {
   // for times without the database; the account token needs none, as users' sessions are in there
   const goodPin = new GoodPin(join(tmpdir(), `service-pin-${encodeURIComponent(options.tokenSerial)}`));
-  const hsm = await startHsm(defined(options), log.child({ token: 'service' }), {}, { ...records, goodPin });
+  const hsm = await startHsm(
+    defined(options),
+    log.child({ token: 'service' }),
+    {},
+    { ...records, goodPin, testKeyIds: [keyId] },
+  );
   const help = '1 when the service token can sign checkpoints of the audit log.';
   metrics.gauge('quorum_signer_service_hsm_ready', help, () => (hsm.ready() ? 1 : 0));
   return { hsm, key: serviceCheckpointKey(hsm, keyId) };

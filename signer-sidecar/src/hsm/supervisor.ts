@@ -32,6 +32,8 @@ export interface HsmRecords {
   readonly goodPin?: GoodPin;
   /** Absent: no signature is made but those that are asked for, so that a token may fail without being noticed. */
   readonly testEntry?: TestEntry;
+  /** CKA_IDs of the keys to test with, best first. Other keys, such as a faulty import, must not fail the health check. */
+  readonly testKeyIds?: readonly string[];
 }
 
 /** Keeps one HSM process running, and speaks with it. */
@@ -61,12 +63,15 @@ export class Supervisor implements AccountHsm, ServiceHsm {
   #pinVersion = '';
   #archiveVersion = '';
   #failures = 0;
+  readonly #testKeyIds: readonly string[];
   readonly #liveness: Liveness;
   #stopping = false;
   #restart: NodeJS.Timeout | undefined;
   #starting: NodeJS.Timeout | undefined;
 
-  constructor(options: HsmOptions, log: Logger, tuning: HsmTuning, { pins, goodPin, testEntry }: HsmRecords) {
+  constructor(options: HsmOptions, log: Logger, tuning: HsmTuning, records: HsmRecords) {
+    const { pins, goodPin, testEntry, testKeyIds = [] } = records;
+    this.#testKeyIds = testKeyIds;
     this.#options = options;
     this.#log = log;
     this.#tuning = tuning;
@@ -286,14 +291,16 @@ export class Supervisor implements AccountHsm, ServiceHsm {
    * its process is replaced.
    * @returns `untested` when there is no audit entry for it; `gone` when this login has ended
    */
-  async #test([key]: readonly HsmKey[]): Promise<'signs' | 'untested' | 'gone'> {
+  async #test(keys: readonly HsmKey[]): Promise<'signs' | 'untested' | 'gone'> {
+    const index = this.#testKeyIds.map((id) => keys.findIndex((key) => key.id === id)).find((at) => at >= 0) ?? 0;
+    const key = keys[index];
     const epoch = this.#epoch;
     const gone = () => this.#epoch !== epoch || this.#stopping;
     const digest = key && (await this.#tests.next(key));
     if (gone()) return 'gone';
     if (digest === undefined) return 'untested';
     try {
-      await this.#requests.add((id) => this.#signs.add(id, 0, digest));
+      await this.#requests.add((id) => this.#signs.add(id, index, digest));
     } catch (error) {
       if (!gone()) this.#kill('failed a health check', error as HsmError);
     }

@@ -4,15 +4,15 @@ import { z } from 'zod';
 const file = z.string().startsWith('/');
 /** PKCS#11 gives labels of tokens 32 bytes; those of keys have no bound. */
 const label = z.string().min(1).max(32);
+const address = z.string().regex(/^0x[0-9a-fA-F]{40}$/);
 const key = z.strictObject({
   name: z.string().min(1),
   label: z.string().min(1).max(64),
   /** A key that was made before: it is looked for, and never made anew. */
-  address: z
-    .string()
-    .regex(/^0x[0-9a-fA-F]{40}$/)
-    .optional(),
+  address: address.optional(),
 });
+/** Only an account key can be imported. */
+const accountKey = key.extend({ imported: z.strictObject({ address }).optional() });
 const keys = z.array(key).min(1);
 const token = z.strictObject({
   label,
@@ -36,7 +36,8 @@ export const tokenConfigSchema = z.strictObject({
     })
     .optional(),
   pins: z.strictObject({ serviceFile: file, accountFile: file }),
-  account: token,
+  /** `keys` are in the order of the HsmSigner's `spec.keys`; error messages name entries by index. */
+  account: token.extend({ keys: z.array(accountKey).min(1) }),
   /** `sealing`: the key pair that seals keys of transaction managers is wanted, too. */
   service: token.extend({ sealing: z.boolean().default(false) }),
   /** The Secret that receives `token.json`, and with SoftHSM `token.tar.gz`; it must exist. */

@@ -149,8 +149,8 @@ function initializeToken(module: Module, securityOfficerPin: string, request: To
   if (free === undefined) throw new HsmError('TOKEN_NOT_FOUND', 'The module has no free slot for a new token.');
   try {
     // Not slot.initToken: it trims what C_InitToken returns, and pkcs11js 2 returns nothing, so that it throws a TypeError
-    // once the token is made.
-    free.slot.lib.C_InitToken(free.slot.handle, securityOfficerPin, request.label);
+    // once the token is made. PKCS#11 reads 32 bytes of the label, and pkcs11js does not pad it.
+    free.slot.lib.C_InitToken(free.slot.handle, securityOfficerPin, request.label.padEnd(32));
     const session = login(free.slot, securityOfficerPin, UserType.SO);
     session.initPin(request.pin());
     session.logout();

@@ -1,9 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import type { Session } from 'graphene-pk11';
+import { isProtected, neverLeftToken } from '../hsm/attributes.ts';
 import { HsmError } from '../hsm/errors.ts';
 import { generateKey, listKeys } from '../hsm/keys.ts';
 import { findSealingKey, generateSealingKey, type SealingKey } from '../hsm/sealing-key.ts';
 import type { HsmKey } from '../hsm/types.ts';
+import { findImportedKey, hasImportedPrivateKey, optInMissing } from './imported-key.ts';
 import type { SealingRecord, TokenKey } from './types.ts';
 
 export interface TokenRequest {
@@ -22,6 +24,10 @@ export interface WantedKey {
   readonly label: string;
   /** A key that was made before: it is looked for, and never made anew. */
   readonly address?: string | undefined;
+  /** The key's entry in the HsmSigner, such as `spec.keys[1]`. Only account keys have one, and only they can be imported. */
+  readonly field?: string;
+  /** The opt-in for an imported key: it is looked up by this address and never generated. */
+  readonly imported?: { readonly address: string } | undefined;
 }
 
 /**
@@ -30,7 +36,7 @@ export interface WantedKey {
  * @param session logged in
  * @param known keys of a run before; those that are no longer wanted stay in the list
  * @param strict every attribute must be as asked for; else those must that keep the key inside
- * @throws HsmError KEY_NOT_FOUND, KEY_AMBIGUOUS, HSM_FAILURE when a key is not guarded
+ * @throws HsmError KEY_NOT_FOUND, KEY_AMBIGUOUS, HSM_FAILURE when a key is not guarded; ImportedKeyError
  */
 export function ensureKeys(
   session: Session,
@@ -40,17 +46,35 @@ export function ensureKeys(
 ): { keys: TokenKey[]; made: number } {
   const missing = wanted.filter(({ name }) => !known.some((key) => key.name === name));
   const before = listKeys(session);
-  for (const { name, address } of missing) if (address !== undefined) knownBefore(before, name, address);
-  const absent = missing.filter(({ label, address }) => !address && !before.some((key) => key.label === label));
+  // Every refusal of an existing key comes before the first key is generated.
+  const existing = missing.map((key) => existingKey(session, before, key, strict));
+  const absent = missing.filter((_, index) => existing[index] === undefined);
   for (const { label } of absent) generateKey(session, label, randomBytes(16));
   const there = absent.length === 0 ? before : listKeys(session);
   const kept = known.map(({ name, address }) => ({ name, ...knownBefore(there, name, address) }));
-  const added = missing.map(({ name, label, address }) => ({
+  const added = missing.map(({ name, label }, index) => ({
     name,
-    ...(address === undefined ? only(there, label) : knownBefore(there, name, address)),
+    ...(existing[index] ?? guarded(only(there, label), strict)),
   }));
-  for (const key of added) assertGuarded(key, strict);
   return { keys: [...kept, ...added], made: absent.length };
+}
+
+/** @returns undefined when the key is to be generated */
+function existingKey(
+  session: Session,
+  there: readonly HsmKey[],
+  wanted: WantedKey,
+  strict: boolean,
+): HsmKey | undefined {
+  const { name, label, address, imported, field } = wanted;
+  if (imported !== undefined) return findImportedKey(session, there, imported.address, field ?? name);
+  if (address === undefined && !there.some((key) => key.label === label)) {
+    if (field !== undefined && hasImportedPrivateKey(session, label)) throw optInMissing(field, label);
+    return undefined;
+  }
+  const key = address === undefined ? only(there, label) : knownBefore(there, name, address);
+  if (field !== undefined && !neverLeftToken(key.attributes)) throw optInMissing(field, key.label, key.address);
+  return guarded(key, strict);
 }
 
 function knownBefore(there: readonly HsmKey[], name: string, address: string): HsmKey {
@@ -65,10 +89,10 @@ function only(there: readonly HsmKey[], label: string): HsmKey {
   throw new HsmError('KEY_AMBIGUOUS', `${found.length} keys have label ${label}; give each key a label of its own.`);
 }
 
-function assertGuarded(key: HsmKey, strict: boolean): void {
-  const { sensitive, extractable, alwaysSensitive, neverExtractable, local, sign, derive, modifiable } = key.attributes;
-  const inside = sensitive && !extractable && alwaysSensitive && neverExtractable && local && sign;
-  if (inside && !(strict && (derive || modifiable))) return;
+function guarded(key: HsmKey, strict: boolean): HsmKey {
+  const { sign, derive, modifiable } = key.attributes;
+  const inside = isProtected(key.attributes) && neverLeftToken(key.attributes) && sign;
+  if (inside && !(strict && (derive || modifiable))) return key;
   throw new HsmError('HSM_FAILURE', `Key ${key.label} is not as asked for: ${JSON.stringify(key.attributes)}.`);
 }
 

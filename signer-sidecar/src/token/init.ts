@@ -35,6 +35,8 @@ export async function initToken(
   );
   const accounts = record.keys.map((key) => key.address);
   log.info({ secret: config.secret, accounts, made }, known === undefined ? 'tokens are there' : 'keys added');
+  // A new SoftHSM token is stored without its imported keys; the second pass reports them as missing.
+  if (!complete(config, record)) return initToken(config, log, secret);
   return known === undefined ? 'made' : 'keys added';
 }
 
@@ -62,11 +64,14 @@ function complete({ account, service }: TokenConfig, file: TokenFile): boolean {
 
 function make(config: TokenConfig, known: Known | undefined): Promise<Made> {
   const { modulePath, softhsm } = config;
-  const account: TokenRequest = { ...config.account, pin: () => readPin(config.pins.accountFile) };
+  const keys = config.account.keys.map((key, index) => ({ ...key, field: `spec.keys[${index}]` }));
+  const account: TokenRequest = { ...config.account, keys, pin: () => readPin(config.pins.accountFile) };
   const service: TokenRequest = { ...config.service, pin: () => readPin(config.pins.serviceFile) };
   if (softhsm === undefined) return deviceKeys(modulePath, known?.file, account, service);
   if (known !== undefined) {
     return growTokens(modulePath, softhsm.directory, known.archive!, known.file, account, service);
   }
-  return createTokens(modulePath, softhsm.directory, readPin(softhsm.securityOfficerPinFile), account, service);
+  // The token must exist before a key can be imported into it.
+  const generated: TokenRequest = { ...account, keys: keys.filter(({ imported }) => imported === undefined) };
+  return createTokens(modulePath, softhsm.directory, readPin(softhsm.securityOfficerPinFile), generated, service);
 }

@@ -1,18 +1,26 @@
+import { writeFile } from 'node:fs/promises';
 import { HsmError } from '../hsm/errors.ts';
 import { createLogger } from '../ops/log.ts';
 import { readTokenConfig } from './config.ts';
 import { EXIT_PIN_REFUSED } from './exit-codes.ts';
+import { ImportedKeyError } from './imported-key.ts';
 import { initToken } from './init.ts';
+
+const TERMINATION_LOG = '/dev/termination-log';
 
 /**
  * `token-init --config F`: the Job that makes an organization's tokens and keys.
  * @throws Error that says what is wrong, without any PIN
  */
-export async function runTokenInit(configFile: string): Promise<void> {
+export async function runTokenInit(configFile: string, terminationLog: string = TERMINATION_LOG): Promise<void> {
   const log = createLogger('info', 'token-init');
   try {
     await initToken(readTokenConfig(configFile), log);
   } catch (error) {
+    if (error instanceof ImportedKeyError) {
+      // The file exists only in a pod, and r+ does not create it.
+      await writeFile(terminationLog, error.message, { flag: 'r+' }).catch(() => undefined);
+    }
     if (!(error instanceof HsmError) || !/^PIN_(INCORRECT|LOCKED)$/.test(error.code)) throw error;
     log.error({ code: error.code, err: error.message }, 'the token refused a PIN; correct its Secret');
     process.exit(EXIT_PIN_REFUSED);

@@ -1,5 +1,6 @@
 /** One signature over one transaction, checked before anybody sees it. */
 import type { Account } from '../accounts/accounts.ts';
+import { assertImportedKeyProtected } from '../accounts/imported.ts';
 import { hsmUnavailable } from '../errors.ts';
 import type { HsmClient, HsmKey, HsmSignature } from '../hsm/types.ts';
 import { encodeSigned, encodeUnsigned, type TransactionBody } from './encode.ts';
@@ -59,6 +60,7 @@ export function signTransaction(
 
 /** @throws RpcError when the HSM does not sign, or signs with another key */
 export async function signDigest(hsm: HsmClient, account: Account, digest: Uint8Array): Promise<HsmSignature> {
+  assertImportedKeyProtected(hsm, account);
   let signature: HsmSignature;
   try {
     signature = await hsm.sign(account.keyId, digest);

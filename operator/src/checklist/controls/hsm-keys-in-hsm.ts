@@ -1,7 +1,9 @@
+import { isProtected, neverLeftToken } from '../../../../signer-sidecar/src/hsm/attributes.ts';
 import type { HsmKeyAttributes } from '../../../../signer-sidecar/src/hsm/types.ts';
 import type { SignerStatus } from '../../../../signer-sidecar/src/ops/types.ts';
 import { AGE, type Control, fail, listed, notApplicable, pass, type Verdict } from '../control.ts';
-import type { SignerSeen } from '../observations.ts';
+import type { Seen, SignerSeen } from '../observations.ts';
+import { attestation, seenAndAttested } from './attestations.ts';
 import { doorsSay } from './signers.ts';
 
 /**
@@ -11,14 +13,29 @@ import { doorsSay } from './signers.ts';
 export const hsmKeysInHsm: Control = {
   id: 'hsm.keys-in-hsm',
   sentence: 'Private keys are generated and kept in the HSM.',
-  enforcedBy: 'PKCS#11 key generation in the token, SENSITIVE and not EXTRACTABLE.',
+  enforcedBy:
+    'PKCS#11 key generation in the token, SENSITIVE and not EXTRACTABLE. An imported key needs an opt-in and an attestation.',
   maxAgeSeconds: AGE.look,
   verify: { HsmSigner: verify },
 };
 
 const REMEDY = 'Make the key anew in the token: create another entry of spec.keys, and move what the old account owns.';
+const IMPORT_REMEDY = 'Import the key again with the same CKA_ID, as sensitive and not extractable (docs/hsm.md).';
 
-function verify(signer: SignerSeen): Verdict {
+/** The token cannot show what happened to a key before its import, so a signer that uses an imported key never passes. */
+function verify(signer: SignerSeen, seen: Seen): Verdict {
+  const observed = verifyToken(signer);
+  const inUse = signer.declared.spec.keys.filter(({ imported, retired }) => imported && !retired);
+  if (observed.verdict === 'Fail' || inUse.length === 0) return observed;
+  const asks = 'that the copies outside the HSM are destroyed or secured';
+  const said = attestation(seen, hsmKeysInHsm.id, signer.organization, asks);
+  const reason = `imported, not generated in the HSM: ${listed(inUse.map(({ name }) => name))}; ${said.reason}`;
+  const remedy = said.remedy && { remedy: `${said.remedy} Or rotate the account to a generated key (docs/hsm.md).` };
+  return seenAndAttested(observed, { ...said, reason, ...remedy });
+}
+
+function verifyToken(signer: SignerSeen): Verdict {
+  const imports = signer.declared.spec.keys.filter(({ imported }) => imported);
   const doors = doorsSay(signer);
   if (!doors.known) return doors.verdict;
   const old = doors.value.find(({ keys }) => keys === undefined);
@@ -34,23 +51,25 @@ function verify(signer: SignerSeen): Verdict {
     for (const { name, address, keyId, isRetired } of accountsOf(door)) {
       const key = keys.find(({ id }) => sameText(id, keyId));
       const lacks = `the token has no such key as ${name} any more`;
+      const isImported = imports.some(({ imported }) => sameText(imported!.address, address));
+      const remedy = isImported ? IMPORT_REMEDY : REMEDY;
       if (key === undefined) {
         if (isRetired) continue;
-        return fail(lacks, REMEDY, node, doors.at);
+        return fail(lacks, remedy, node, doors.at);
       }
       const shown = `${name}, ${node}: ${key.attributes === undefined ? 'unknown' : attributesShown(key.attributes)}`;
-      const wrong = wrongWith(name, key.attributes);
-      if (wrong !== undefined) return fail(wrong, REMEDY, shown, doors.at);
-      if (!sameText(key.address, address) && !isRetired) return fail(lacks, REMEDY, shown, doors.at);
+      const wrong = wrongWith(name, key.attributes, isImported);
+      if (wrong !== undefined) return fail(wrong, remedy, shown, doors.at);
+      if (!sameText(key.address, address) && !isRetired) return fail(lacks, remedy, shown, doors.at);
       evidence.push(shown);
       if (key.attributes.signOnly === false && !isRetired) versatile.add(name);
     }
   }
-  return pass(
-    `all keys were made in the token and never leave it${versatileHint([...versatile])}`,
-    listed(evidence),
-    doors.at,
-  );
+  const origin =
+    imports.length === 0
+      ? 'all keys were made in the token and never leave it'
+      : `the keys in use were generated in the token; imported and retired: ${listed(imports.map(({ name }) => name))}`;
+  return pass(`${origin}${versatileHint([...versatile])}`, listed(evidence), doors.at);
 }
 
 /** The accounts of a door, also those that sign no more: what they own is theirs still. */
@@ -69,11 +88,10 @@ function versatileHint(names: readonly string[]): string {
 
 const sameText = (one: string, other: string) => one.toLowerCase() === other.toLowerCase();
 
-function wrongWith(name: string, attributes: HsmKeyAttributes | undefined): string | undefined {
+function wrongWith(name: string, attributes: HsmKeyAttributes | undefined, isImported: boolean): string | undefined {
   if (attributes === undefined) return `the token does not tell the attributes of key ${name}`;
-  const { sensitive, extractable, alwaysSensitive, neverExtractable, local } = attributes;
-  if (!sensitive || extractable) return `key ${name} can be shown or exported`;
-  if (!alwaysSensitive || !neverExtractable || !local) return `key ${name} was not always in the token`;
+  if (!isProtected(attributes)) return `key ${name} can be shown or exported`;
+  if (!isImported && !neverLeftToken(attributes)) return `key ${name} was not always in the token`;
   return undefined;
 }
 

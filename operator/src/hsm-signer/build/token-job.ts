@@ -30,6 +30,7 @@ export interface TokenPlan {
     readonly label: string;
     /** Of a key that was made before. */
     readonly address?: string | undefined;
+    readonly imported?: { readonly address: string } | undefined;
   }[];
 }
 
@@ -61,8 +62,13 @@ export function tokenConfig(frame: SignerFrame, plan: TokenPlan): TokenConfig {
   };
 }
 
-function wantedKey({ name, label, address }: TokenPlan['keys'][number]): TokenConfig['account']['keys'][number] {
-  return address === undefined ? { name, label } : { name, label, address };
+function wantedKey({
+  name,
+  label,
+  address,
+  imported,
+}: TokenPlan['keys'][number]): TokenConfig['account']['keys'][number] {
+  return { name, label, ...(address === undefined ? {} : { address }), ...(imported ? { imported } : {}) };
 }
 
 function tokenName({ label, serial }: TokenName): { label: string; serial?: string } {

@@ -45,6 +45,7 @@ export interface DoorSigner {
     readonly address: string;
     readonly keyId: string;
     readonly retired?: boolean | undefined;
+    readonly imported?: boolean | undefined;
   }[];
   readonly module: ModuleSettings;
   readonly tokenLabel: string;
@@ -133,11 +134,12 @@ function tesseraConfig(manager: NonNullable<DoorPlan['transactionManager']>): No
 function signerConfig(signer: DoorSigner): NonNullable<DoorConfigInput['signer']> {
   return {
     name: signer.name,
-    accounts: signer.accounts.map(({ name, address, keyId, retired }) => ({
+    accounts: signer.accounts.map(({ name, address, keyId, retired, imported }) => ({
       name,
       address,
       keyId,
       ...(retired ? { retired } : {}),
+      ...(imported ? { imported } : {}),
     })),
     hsm: {
       ...hsmConfig(signer.module, 'account'),
