@@ -93,6 +93,12 @@ export const commands: readonly Command[] = [
     load: async () => (await import('./audit-command.ts')).audit,
   },
   {
+    name: 'import',
+    summary: 'plan: checks whether a running GoQuorum network can move to the operator, and writes the manifests',
+    actions: ['plan'],
+    load: async () => (await import('./import/command.ts')).importCommand,
+  },
+  {
     name: 'export',
     summary:
       'the way out: chain, accounts, validators, genesis in documented forms; replay, verify DIRECTORY: by the files alone',

@@ -1,0 +1,116 @@
+/** The flags of a geth command. Values can be secrets and must not be printed. */
+export interface CommandLine {
+  /** By current name, without dashes. A boolean flag has the value `true` or `false`. */
+  readonly flags: ReadonlyMap<string, string>;
+  /** A variable or a `--config` file can set flags that are not listed. */
+  readonly partial: boolean;
+}
+
+/** Names that earlier releases used. */
+const ALIASES = new Map([
+  ['targetgaslimit', 'miner.gastarget'],
+  ['gasprice', 'miner.gasprice'],
+  ['minerthreads', 'miner.threads'],
+  ['etherbase', 'miner.etherbase'],
+  ['extradata', 'miner.extradata'],
+  ['whitelist', 'authorizationlist'],
+]);
+
+/** Flags of GoQuorum 24.4.1 that take no value, as far as they are used on a private network. */
+const BOOLEAN =
+  /^(http|ws|rpc|graphql|ipcdisable|mine|nodiscover|v5disc|(no)?usb|lightkdf|dev|raft|raftdnsenable|permissioned|multitenancy|revertreason|emitcheckpoints|allow-insecure-unlock|rpc\.allow-unprotected-txs|metrics(\.expensive|\.influxdb)?|pprof|vmdebug|snapshot|log\.(json|debug)|txpool\.nolocals|cache\.(noprefetch|preimages)|miner\.noverify|plugins\.(skip|local)verify|qlight\.(server|client|tls)|.*\.(enabled?|insecureskipverify))$/;
+
+/** The value of these flags is never read as another flag, whose name would be printed. */
+const SECRET = /password|token|nodekeyhex|ethstats/;
+
+/** A shell variable, a command substitution or a Helm expression. */
+const EXPANSION = /[$`]|\{\{/;
+
+const TOKEN = /#.*|[\n;&|]|(?:'[^']*'|"(?:\\.|[^"\\])*"|\$\([^)]*\)|\$\{[^}]*\}|\{\{.*?\}\}|`[^`]*`|\\.|[^\s;&|])+/g;
+
+/**
+ * Finds the command that starts geth in a shell script, in /proc/PID/cmdline, or in a JSON or YAML list of arguments.
+ * @returns undefined when the text contains no flag
+ */
+export function parseCommandLine(text: string): CommandLine | undefined {
+  const commands = argumentList(text) ?? shellCommands(text);
+  const started = gethCommands(commands).map(parseArguments);
+  // `geth init` and `geth attach` have fewer flags than the node.
+  const longest = started.sort((a, b) => a.flags.size - b.flags.size).at(-1);
+  const found = longest?.flags.size || longest?.partial ? longest : parseArguments(commands.flat());
+  return found.flags.size > 0 || found === longest ? found : undefined;
+}
+
+function argumentList(text: string): string[][] | undefined {
+  if (text.includes('\0')) return [text.split('\0')];
+  try {
+    const list: unknown = JSON.parse(text);
+    return Array.isArray(list) ? [list.map(String)] : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function shellCommands(script: string): string[][] {
+  const commands: string[][] = [[]];
+  const joined = script
+    .replace(/\r\n?/g, '\n')
+    .replace(/^[ \t]*#.*$/gm, '')
+    .replace(/\\[ \t]*\n/g, '');
+  for (const [token] of joined.matchAll(TOKEN)) {
+    if (/^[\n;&|]$/.test(token)) commands.push([]);
+    else if (!token.startsWith('#') && token !== '-') commands.at(-1)!.push(unquote(token));
+  }
+  return commands;
+}
+
+const unquote = (word: string): string => word.replace(/'([^']*)'|"((?:\\.|[^"\\])*)"|\\(.)/g, '$1$2$3');
+
+/** The arguments of each geth command, including those inside `sh -c SCRIPT`. */
+function gethCommands(commands: readonly (readonly string[])[]): string[][] {
+  return commands.flatMap((words) => {
+    const script = words.find((word, index) => /^-[a-z]*c$/.test(words[index - 1] ?? '') && /geth\s/.test(word));
+    if (script) return gethCommands(shellCommands(script));
+    const start = words.findIndex(
+      (word, index) => /(^|[/=])geth$/.test(word) && !/^--?[a-z][^=]*$/.test(words[index - 1] ?? '') && word[0] !== '-',
+    );
+    return start < 0 ? [] : [words.slice(start + 1)];
+  });
+}
+
+function parseArguments(words: readonly string[]): CommandLine {
+  const flags = new Map<string, string>();
+  let partial = false;
+  for (let index = 0; index < words.length; index += 1) {
+    const word = words[index]!;
+    if (/^\d?[<>]+$/.test(word)) index += 1;
+    const [, name, inline] = /^--?([a-zA-Z][\w.-]{0,63})(?:=(.*))?$/s.exec(word) ?? [];
+    if (name === undefined) {
+      partial ||= EXPANSION.test(word) && !/^\d?[<>]/.test(word);
+      continue;
+    }
+    const next = words[index + 1];
+    const takesNext =
+      inline === undefined && !BOOLEAN.test(name) && next !== undefined && (SECRET.test(name) || next[0] !== '-');
+    if (takesNext) index += 1;
+    flags.set(ALIASES.get(name) ?? name, inline ?? (takesNext ? next : 'true'));
+  }
+  return { flags, partial: partial || flags.has('config') };
+}
+
+/** Whether the flag is given and not switched off. */
+export function isSet(commandLine: CommandLine | undefined, name: string): boolean {
+  return (commandLine?.flags.get(name) ?? 'false') !== 'false';
+}
+
+/** The value of an integer flag, or its default. Undefined when the command line does not reveal it. */
+export function integerFlag(commandLine: CommandLine | undefined, name: string, fallback?: bigint): bigint | undefined {
+  const value = commandLine?.flags.get(name);
+  if (value === undefined) return commandLine?.partial === false ? fallback : undefined;
+  return /^(\d+|0x[\da-f]+)$/i.test(value) ? BigInt(value) : undefined;
+}
+
+/** The flags whose value is a variable. */
+export function unresolvedFlags({ flags }: CommandLine): string[] {
+  return [...flags].filter(([, value]) => EXPANSION.test(value)).map(([name]) => name);
+}

@@ -1,0 +1,21 @@
+/** One result of the checks. */
+export interface Finding {
+  /** `blocker`: no manifests are written. `unseen`: a check could not run, or a value is inferred. */
+  readonly kind: 'blocker' | 'warning' | 'unseen';
+  /** Stable identifier for scripts. */
+  readonly code: string;
+  /** What was found and what to do. */
+  readonly message: string;
+}
+
+/** Messages quote the node's answers, so control characters are escaped before they reach a terminal. */
+const printable = (text: string): string =>
+  text.replace(/[\p{C}\p{Zl}\p{Zp}]/gu, (character) => `\\u{${character.codePointAt(0)!.toString(16)}}`);
+
+const of =
+  (kind: Finding['kind']) =>
+  (code: string, message: string): Finding => ({ kind, code, message: printable(message) });
+
+export const blocker = of('blocker');
+export const warning = of('warning');
+export const unseen = of('unseen');

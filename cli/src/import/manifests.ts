@@ -1,0 +1,122 @@
+import type { GethSettings } from '@quorum-operator/operator/api/geth.ts';
+import { genesisContent } from '@quorum-operator/operator/consensus/genesis-file.ts';
+import type { ImportedGenesis } from '@quorum-operator/operator/consensus/import.ts';
+import { GROUP, labels, VERSION } from '@quorum-operator/operator/names.ts';
+import type { MovingNode, PlacedNode, Placement } from './placement.ts';
+
+/** Where the network goes. */
+export interface Target {
+  readonly name: string;
+  readonly organization: string;
+  readonly environment: 'Development' | 'Production';
+  readonly image?: string | undefined;
+  /** geth's data directory inside each volume. */
+  readonly dataPath?: string | undefined;
+  /** Added to the ranges of every remote organization. */
+  readonly cidrs: readonly string[];
+}
+
+export interface Network extends Placement {
+  readonly genesis: ImportedGenesis;
+  readonly networkId: number;
+  readonly geth: GethSettings;
+  readonly extraArgs: readonly string[];
+}
+
+export interface Manifest {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly metadata: { readonly name: string; readonly namespace?: string; readonly labels?: object };
+  readonly spec?: object;
+}
+
+export interface ManifestFile {
+  readonly name: string;
+  readonly objects: readonly Manifest[];
+}
+
+export const FIRST_FILE = '00-network.yaml';
+const GENESIS_CONFIG_MAP = 'genesis-to-import';
+/** A larger genesis is compressed to keep the file readable. */
+const MAX_PLAIN_GENESIS_BYTES = 128 * 1024;
+const apiVersion = `${GROUP}/${VERSION}`;
+
+export const namespaceOf = ({ name, organization }: Target): string => `${name}-${organization}`;
+
+/** @param index position in the moving order */
+export const fileOf = ({ name }: MovingNode, index: number): string =>
+  `${String(index + 1).padStart(2, '0')}-${name}.yaml`;
+
+/** The files in the order in which they are applied. Each contains the whole Consortium as of its step. */
+export function manifestFiles(target: Target, network: Network): ManifestFile[] {
+  const namespace = namespaceOf(target);
+  const owner = { [labels.consortium]: target.name, [labels.organization]: target.organization };
+  const { json } = network.genesis;
+  // YAML 1.1, which kubectl reads, treats some non-ASCII characters as line breaks.
+  const content = genesisContent({ 'genesis.json': json }, /[^\t\r\n -~]/.test(json) ? 0 : MAX_PLAIN_GENESIS_BYTES);
+  const first = [
+    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: owner } },
+    { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: GENESIS_CONFIG_MAP, namespace }, ...content },
+    consortium(target, network, 0),
+  ];
+  return [
+    { name: FIRST_FILE, objects: first },
+    ...network.moving.map((node, index) => ({
+      name: fileOf(node, index),
+      objects: [consortium(target, network, index + 1), quorumNode(target, node, network.extraArgs)],
+    })),
+  ];
+}
+
+function consortium(target: Target, network: Network, movedCount: number): Manifest {
+  const { genesis, networkId, geth, moving, staying } = network;
+  const outside: PlacedNode[] = [...moving.slice(movedCount), ...staying];
+  const isValidator = ({ role }: PlacedNode): boolean => role === 'Validator';
+  const remote = [...Map.groupBy(outside, (node) => node.organization)].map(([name, nodes]) => ({
+    name,
+    hosted: false,
+    remote: {
+      enodes: nodes.filter((node) => !isValidator(node)).map(({ enode }) => enode),
+      cidrs: [...new Set([...target.cidrs, ...nodes.flatMap(({ cidrs }) => cidrs)])],
+    },
+  }));
+  return {
+    apiVersion,
+    kind: 'Consortium',
+    metadata: { name: target.name },
+    spec: {
+      environment: target.environment,
+      chainId: genesis.chainId,
+      networkId,
+      consensus: { algorithm: genesis.algorithm },
+      geth,
+      genesis: { import: { configMapRef: { namespace: namespaceOf(target), name: GENESIS_CONFIG_MAP } } },
+      organizations: [{ name: target.organization }, ...remote],
+      validators: [
+        ...moving
+          .slice(0, movedCount)
+          .filter(isValidator)
+          .map(({ name }) => ({ organization: target.organization, node: name })),
+        ...outside.filter(isValidator).map(({ organization, address, enode }) => ({ organization, address, enode })),
+      ],
+    },
+  };
+}
+
+function quorumNode(target: Target, node: MovingNode, extraArgs: readonly string[]): Manifest {
+  return {
+    apiVersion,
+    kind: 'QuorumNode',
+    metadata: { name: node.name, namespace: namespaceOf(target) },
+    spec: {
+      consortiumRef: { name: target.name },
+      organization: target.organization,
+      environment: target.environment,
+      role: node.role,
+      ...(target.image && { image: target.image }),
+      ...(node.tessera && { tesseraRef: { name: node.tessera } }),
+      ...(extraArgs.length > 0 && { extraArgs }),
+      adopt: { claimName: node.claimName, ...(target.dataPath && { path: target.dataPath }) },
+    },
+  };
+}

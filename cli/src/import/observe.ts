@@ -1,0 +1,148 @@
+import type { JsonObject } from '@quorum-operator/operator/consensus/json-members.ts';
+import { z } from 'zod';
+import { call, type RpcEndpoint } from './rpc.ts';
+
+const hex = z.string().regex(/^0x[\da-f]*$/i);
+const quantity = z.string().regex(/^0x[\da-f]{1,64}$/i);
+const integer = quantity.transform(Number);
+const address = hex.length(42).toLowerCase();
+
+const block = z.object({
+  number: integer,
+  timestamp: integer,
+  gasLimit: integer,
+  extraData: hex,
+  mixHash: hex.optional(),
+  transactions: z.array(z.unknown()),
+});
+
+const blockZero = z.object({
+  hash: hex.length(66),
+  stateRoot: hex.length(66),
+  parentHash: hex,
+  miner: address,
+  nonce: quantity.default('0x0'),
+  timestamp: quantity,
+  gasLimit: quantity,
+  gasUsed: quantity,
+  difficulty: quantity,
+  extraData: hex,
+  mixHash: hex.optional(),
+});
+
+const protocol = z.object({
+  network: z.int().optional(),
+  config: z.record(z.string(), z.unknown()).transform((config) => config as JsonObject),
+});
+
+const nodeInfo = z.object({
+  name: z.string(),
+  enode: z.string(),
+  protocols: z.object({ eth: protocol.optional(), istanbul: protocol.optional().catch(undefined) }),
+});
+
+const peer = z.object({
+  enode: z.string().default(''),
+  network: z.object({ remoteAddress: z.string(), inbound: z.boolean().default(true) }),
+});
+
+const activity = z.object({ numBlocks: z.int(), sealerActivity: z.record(address, z.int()) });
+
+const digits = z.string().regex(/^([\da-f]{2})*$/i);
+const dump = z.object({
+  accounts: z.record(
+    address,
+    z.object({
+      balance: z.string().regex(/^\d{1,78}$/),
+      nonce: z.int().nonnegative(),
+      code: digits.optional(),
+      storage: z.record(hex, digits).optional(),
+    }),
+  ),
+});
+
+export type Block = z.output<typeof block>;
+export type BlockZero = z.output<typeof blockZero>;
+
+/** What one node reports over RPC. A field is undefined when its API is disabled. */
+export interface Observation {
+  /** Scheme, host and port of its RPC URL. */
+  readonly origin: string;
+  readonly client?: string | undefined;
+  readonly chainId?: number | undefined;
+  readonly networkId?: number | undefined;
+  /** Address of the node key, lower case. */
+  readonly address?: string | undefined;
+  readonly enode?: string | undefined;
+  readonly config?: JsonObject | undefined;
+  readonly peers?: readonly z.output<typeof peer>[] | undefined;
+  readonly validators?: readonly string[] | undefined;
+  /** Recent blocks proposed per validator. */
+  readonly activity?: z.output<typeof activity> | undefined;
+  readonly usesTessera?: boolean | undefined;
+  readonly blockZero: BlockZero;
+  /** The first blocks after block 0 and the latest ones, ascending. */
+  readonly blocks: readonly Block[];
+  readonly head: Block;
+  /** The accounts of block 0. */
+  readonly accounts?: z.output<typeof dump>['accounts'] | undefined;
+}
+
+const FIRST_BLOCKS = 8;
+export const RECENT_BLOCKS = 32;
+/** Three turns for each of the 64 validators that a Consortium can have. */
+const ACTIVITY_BLOCKS = 192;
+
+/**
+ * Reads a node. Every method called here is read-only.
+ * @throws Error when the node does not serve blocks
+ */
+export async function observe(endpoint: RpcEndpoint, withAccounts: boolean): Promise<Observation> {
+  const { origin } = endpoint.url;
+  const optional = async <T>(schema: z.ZodType<T>, method: string, ...params: unknown[]): Promise<T | undefined> => {
+    const answer = await call(endpoint, method, params);
+    return 'result' in answer ? schema.safeParse(answer.result).data : undefined;
+  };
+  const blockAt = async <T>(schema: z.ZodType<T>, tag: string): Promise<T> => {
+    const answer = await call(endpoint, 'eth_getBlockByNumber', [tag, false]);
+    const parsed = 'result' in answer ? schema.safeParse(answer.result).data : undefined;
+    if (parsed) return parsed;
+    throw new Error(`cannot read block ${tag} from ${origin}: ${'reason' in answer ? answer.reason : 'not a block'}`);
+  };
+  const tag = (number: number): string => `0x${number.toString(16)}`;
+
+  const head = await blockAt(block, 'latest');
+  const blocks: Block[] = [];
+  for (const number of sample(head.number)) blocks.push(await blockAt(block, tag(number)));
+  const admin = await optional(nodeInfo, 'admin_nodeInfo');
+  const { eth, istanbul } = admin?.protocols ?? {};
+  const networkId = z.string().regex(/^\d+$/).transform(Number);
+  const since = tag(Math.max(1, head.number - ACTIVITY_BLOCKS));
+  // GoQuorum checks for Tessera first and rejects the empty digest before it contacts Tessera.
+  const payload = await call(endpoint, 'eth_getQuorumPayload', ['']);
+  const refusal = ('message' in payload && payload.message) || '';
+  return {
+    origin,
+    client: (await optional(z.string(), 'web3_clientVersion')) ?? admin?.name,
+    chainId: await optional(integer, 'eth_chainId'),
+    networkId: (await optional(networkId, 'net_version')) ?? (eth ?? istanbul)?.network,
+    // GoQuorum sets the coinbase to the address of the node key.
+    address: (await optional(address, 'istanbul_nodeAddress')) ?? (await optional(address, 'eth_coinbase')),
+    enode: admin?.enode,
+    config: (eth ?? istanbul)?.config,
+    peers: await optional(z.array(peer), 'admin_peers'),
+    validators: await optional(z.array(address), 'istanbul_getValidators', 'latest'),
+    activity: await optional(activity, 'istanbul_status', since, tag(head.number)),
+    usesTessera: /Invalid digest/.test(refusal) ? true : /is not enabled/.test(refusal) ? false : undefined,
+    blockZero: await blockAt(blockZero, '0x0'),
+    blocks,
+    head,
+    accounts: withAccounts ? (await optional(dump, 'debug_dumpBlock', '0x0'))?.accounts : undefined,
+  };
+}
+
+function sample(head: number): number[] {
+  const range = (first: number, length: number): number[] => Array.from({ length }, (_, index) => first + index);
+  const numbers = new Set([...range(1, FIRST_BLOCKS), ...range(head - RECENT_BLOCKS + 1, RECENT_BLOCKS)]);
+  return [...numbers].filter((number) => number >= 1 && number <= head).sort((a, b) => a - b);
+}

@@ -1,0 +1,153 @@
+/** The options of `import plan`, validated. Errors never quote a file or an RPC URL, which can contain secrets. */
+import { readFile } from 'node:fs/promises';
+import { isIP } from 'node:net';
+import { parseArgs } from 'node:util';
+import {
+  CONSORTIUM_NAME_LENGTH,
+  dnsLabel,
+  NAME_LENGTH,
+  ORGANIZATION_NAME_LENGTH,
+} from '@quorum-operator/operator/api/common.ts';
+import { decodeText } from '@quorum-operator/operator/consensus/genesis-file.ts';
+import { identityOfPublicKey, parseEnode } from '@quorum-operator/operator/consensus/node-key.ts';
+import { oneOf } from '../options.ts';
+import { parseCommandLine } from './command-line.ts';
+import { isRoutable, type PeerOptions } from './peers.ts';
+import type { PlanOptions } from './plan.ts';
+import type { RpcEndpoint } from './rpc.ts';
+
+const text = { type: 'string' } as const;
+const list = { type: 'string', multiple: true, default: [] as string[] } as const;
+
+const options = {
+  rpc: list,
+  genesis: text,
+  'command-line': text,
+  'static-nodes': list,
+  'token-file': text,
+  'header-file': text,
+  'ca-file': text,
+  out: text,
+  name: { type: 'string', default: 'imported' },
+  organization: { type: 'string', default: 'main' },
+  environment: text,
+  image: text,
+  'data-path': text,
+  move: list,
+  stay: list,
+  'node-name': list,
+  tessera: list,
+  peer: list,
+  'peer-host': text,
+  cidr: list,
+  output: { type: 'string', short: 'o', default: 'text' },
+  help: { type: 'boolean', short: 'h', default: false },
+} as const;
+
+type Arguments = ReturnType<typeof parseArgs<{ options: typeof options; allowPositionals: true }>>;
+type Values = Arguments['values'];
+
+export const parseOptions = (args: string[]): Arguments => parseArgs({ args, options, allowPositionals: true });
+
+export async function rpcEndpoints(values: Values): Promise<RpcEndpoint[]> {
+  const lines = values['header-file'] ? (await readText('header-file', values['header-file'])).split('\n') : [];
+  if (values['token-file']) {
+    const token = (await readText('token-file', values['token-file'])).trim().replace(/^Bearer /i, '');
+    if (!/^[!-~]+$/.test(token)) throw new Error('--token-file must contain one token');
+    lines.push(`authorization: Bearer ${token}`);
+  }
+  const headers = lines.flatMap((line, index) => {
+    if (line.trim() === '') return [];
+    const [, name, value] = /^([\w-]+):\s*([ -~]+)$/.exec(line.trim()) ?? [];
+    if (!name) throw new Error(`line ${index + 1} of --header-file must be "Name: value"`);
+    return [[name, value]];
+  });
+  const ca = values['ca-file'] ? await read('ca-file', values['ca-file']) : undefined;
+  return [...new Set(values.rpc)].map((url) => {
+    if (!/^https?:\/\//i.test(url) || !URL.canParse(url)) throw new Error('--rpc must be an http:// or https:// URL');
+    return { url: new URL(url), headers: Object.fromEntries(headers), ca };
+  });
+}
+
+export async function planOptions(values: Values): Promise<PlanOptions> {
+  const { image } = values;
+  const environment = oneOf('environment', values.environment ?? (image ? 'Production' : 'Development'), [
+    'Development',
+    'Production',
+  ]);
+  if (environment === 'Production' && !image?.includes('@sha256:'))
+    throw new Error('Production requires --image NAME@sha256:DIGEST; for a trial, give --environment Development');
+  const commandLineFile = values['command-line'];
+  const commandLine = commandLineFile ? parseCommandLine(await readText('command-line', commandLineFile)) : undefined;
+  if (commandLineFile && !commandLine) throw new Error(`--command-line ${commandLineFile} contains no geth command`);
+  const byNode = <T>(option: 'move' | 'stay' | 'node-name' | 'tessera', parse: (value?: string) => T) =>
+    new Map(values[option].map((entry) => assignment(option, entry, parse)));
+  return {
+    name: label('name', values.name, CONSORTIUM_NAME_LENGTH),
+    organization: label('organization', values.organization, ORGANIZATION_NAME_LENGTH),
+    environment,
+    image,
+    dataPath: values['data-path']?.replace(/\/+$/, ''),
+    cidrs: values.cidr.map(cidr),
+    move: new Set(byNode('move', () => undefined).keys()),
+    stay: byNode('stay', (name) => (name === undefined ? undefined : label('stay', name, ORGANIZATION_NAME_LENGTH))),
+    names: byNode('node-name', (name) => label('node-name', name, NAME_LENGTH)),
+    tessera: byNode('tessera', (name) => label('tessera', name, NAME_LENGTH)),
+    peers: await peerOptions(values),
+    genesis: values.genesis ? await read('genesis', values.genesis) : undefined,
+    commandLine,
+  };
+}
+
+async function peerOptions(values: Values): Promise<PeerOptions> {
+  const host = values['peer-host'];
+  if (host !== undefined && (!isRoutable(host) || (host.includes(':') && !isIP(host))))
+    throw new Error('--peer-host must be a host name or IP address that the cluster can reach, without a port');
+  const endpoint = (hostAndPort?: string): { host: string; port: number } => {
+    const parsed = parseEnode(`enode://${'0'.repeat(128)}@${hostAndPort}`);
+    if (!parsed || !isRoutable(parsed.host))
+      throw new Error('--peer must be an enode URL or ADDRESS=HOST:PORT, with a host that the cluster can reach');
+    return { host: parsed.host, port: parsed.port };
+  };
+  const endpoints = values.peer.map((entry) => {
+    const publicKey = parseEnode(entry)?.publicKey;
+    return publicKey
+      ? ([identityOfPublicKey(publicKey).address, endpoint(entry.split('@')[1])] as const)
+      : assignment('peer', entry, endpoint);
+  });
+  const enodes = values.peer.filter((entry) => parseEnode(entry));
+  for (const file of values['static-nodes']) {
+    const found = (await readText('static-nodes', file)).match(/enode:\/\/[^\s"',]+/g) ?? [];
+    if (found.length === 0 || !found.every((enode) => parseEnode(enode)))
+      throw new Error(`--static-nodes ${file} must list URLs of the form enode://PUBLIC_KEY@HOST:PORT`);
+    enodes.push(...found);
+  }
+  return { endpoints: new Map(endpoints), enodes, host };
+}
+
+/** Splits `ADDRESS[=VALUE]`. */
+function assignment<T>(option: string, entry: string, parse: (value?: string) => T): readonly [string, T] {
+  const [, address, value] = /^(0x[\da-f]{40})(?:=(.*))?$/i.exec(entry) ?? [];
+  if (!address) throw new Error(`--${option} must start with a node address: 0x and 40 hex digits`);
+  return [address.toLowerCase(), parse(value)];
+}
+
+function label(option: string, value: string | undefined, maxLength: number): string {
+  if (dnsLabel(maxLength).safeParse(value).success) return value!;
+  throw new Error(`--${option} needs a name of at most ${maxLength} lower-case letters, digits and hyphens`);
+}
+
+function cidr(range: string): string {
+  const [, ip = '', bits] = /^(.+)\/(\d{1,3})$/.exec(range) ?? [];
+  if (isIP(ip) && Number(bits) <= (isIP(ip) === 4 ? 32 : 128)) return range;
+  throw new Error(`--cidr ${range} is not an address range such as 198.51.100.0/24`);
+}
+
+function read(option: string, file: string): Promise<Buffer> {
+  return readFile(file).catch(({ code }: NodeJS.ErrnoException) => {
+    // The argument is not repeated: it can be a token or a command line given in place of its file.
+    throw new Error(`cannot read the file given as --${option} (${code})`);
+  });
+}
+
+const readText = async (option: string, file: string): Promise<string> => decodeText(await read(option, file));

@@ -1,0 +1,111 @@
+/** Where moved nodes can dial the nodes that still run outside the cluster. */
+import { isIP } from 'node:net';
+import { enodeUrl, identityOfPublicKey, parseEnode } from '@quorum-operator/operator/consensus/node-key.ts';
+import { ports } from '@quorum-operator/operator/names.ts';
+import type { Observation } from './observe.ts';
+
+export interface PeerOptions {
+  /** `--peer`: host and port by node address. */
+  readonly endpoints: ReadonlyMap<string, { readonly host: string; readonly port: number }>;
+  /** Enode URLs from `--peer` and `--static-nodes`. */
+  readonly enodes: readonly string[];
+  /** Replaces loopback and unspecified hosts. */
+  readonly host?: string | undefined;
+}
+
+export interface Peer {
+  readonly address: string;
+  readonly publicKey: string;
+  /** Has a placeholder address when `problem` is set; that still permits the node ID. */
+  readonly enode: string;
+  readonly host: string;
+  readonly port: number;
+  /** Single-address ranges at which the node is known. */
+  readonly cidrs: readonly string[];
+  /** How host or port was inferred. */
+  readonly assumption?: string;
+  /** Why it cannot be dialled. */
+  readonly problem?: string;
+}
+
+interface Sighting {
+  readonly source: 'given' | 'dialled' | 'advertised' | 'inbound';
+  readonly publicKey: string;
+  readonly host: string;
+  /** For `inbound`, the ephemeral source port. */
+  readonly port: number;
+  /** The remote IP address of the connection. */
+  readonly ip?: string;
+  /** Host of the RPC URL of the node that reported it. */
+  readonly reporter?: string;
+}
+
+/** Whether a host means the same machine to everybody. */
+export function isRoutable(host: string | undefined): host is string {
+  if (host === undefined || !/^[\da-z.:-]{1,128}$/i.test(host)) return false;
+  return !/^(localhost|127(\.\d+){3}|0\.0\.0\.0|::1?)$/i.test(host);
+}
+
+/** Every node whose public key is known, ordered by address. */
+export function resolvePeers(nodes: readonly Observation[], options: PeerOptions): Peer[] {
+  const all = sightings(nodes, options.enodes);
+  const listeners = new Set(all.filter(({ source }) => source !== 'inbound').map(({ port }) => port));
+  return [...Map.groupBy(all, ({ publicKey }) => publicKey)]
+    .map(([publicKey, seen]): Peer => {
+      const { address } = identityOfPublicKey(publicKey);
+      const alone = (host: string): boolean => all.every((one) => one.host !== host || one.publicKey === publicKey);
+      const usualPort = (host: string) => (listeners.size === 1 && alone(host) ? [...listeners][0] : undefined);
+      const endpoint = options.endpoints.get(address) ?? locate(seen, options.host, usualPort);
+      const ips = isIP(endpoint.host) ? [endpoint.host] : seen.flatMap(({ ip }) => (ip && isIP(ip) ? ip : []));
+      const cidrs = ips.filter(isRoutable).map((ip) => `${ip}/${isIP(ip) === 6 ? 128 : 32}`);
+      return { address, publicKey, enode: enodeUrl(publicKey, endpoint.host, endpoint.port), cidrs, ...endpoint };
+    })
+    .sort((a, b) => (a.address < b.address ? -1 : 1));
+}
+
+/** In order of trust. */
+function sightings(nodes: readonly Observation[], given: readonly string[]): Sighting[] {
+  const sighting = (enode: string | undefined, rest: Pick<Sighting, 'source' | 'ip' | 'reporter'>): Sighting[] => {
+    const parsed = parseEnode(enode ?? '');
+    return parsed ? [{ ...parsed, ...rest }] : [];
+  };
+  const bare = (hostAndPort: string): string => hostAndPort.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
+  const reporter = ({ origin }: Observation): string => bare(new URL(origin).host);
+  return [
+    ...given.flatMap((enode) => sighting(enode, { source: 'given' })),
+    ...nodes.flatMap((node) =>
+      (node.peers ?? []).flatMap(({ enode, network: { inbound, remoteAddress } }) =>
+        sighting(enode, { source: inbound ? 'inbound' : 'dialled', ip: bare(remoteAddress), reporter: reporter(node) }),
+      ),
+    ),
+    ...nodes.flatMap((node) => sighting(node.enode, { source: 'advertised', reporter: reporter(node) })),
+  ];
+}
+
+function locate(
+  seen: readonly Sighting[],
+  localHost: string | undefined,
+  usualPort: (host: string) => number | undefined,
+): Pick<Peer, 'host' | 'port' | 'assumption' | 'problem'> {
+  const listening = seen.filter(({ source }) => source !== 'inbound');
+  const direct = listening.find(({ host }) => isRoutable(host));
+  if (direct) return { host: direct.host, port: direct.port };
+  const source = seen.find(({ host }) => isRoutable(host))?.host;
+  const port = listening.at(-1)?.port;
+  if (port === undefined) {
+    const guess = source && usualPort(source);
+    if (guess)
+      return { host: source, port: guess, assumption: 'it connects inbound, and the other nodes use that port' };
+    const problem = 'admin_peers shows only the ephemeral port of its inbound connection';
+    return { host: source ?? '0.0.0.0', port: ports.peer, problem };
+  }
+  if (localHost) return { host: localHost, port };
+  if (source) return { host: source, port, assumption: 'it advertises a local address and connects from that host' };
+  const reporter = listening.findLast((one) => isRoutable(one.reporter))?.reporter;
+  if (reporter) return { host: reporter, port, assumption: 'it has a local address on the host of an --rpc URL' };
+  return {
+    host: '0.0.0.0',
+    port,
+    problem: `its address ${listening[0]!.host.slice(0, 128)} is not reachable from a cluster`,
+  };
+}

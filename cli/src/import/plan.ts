@@ -1,0 +1,147 @@
+import { consortiumSpec } from '@quorum-operator/operator/api/consortium.ts';
+import { quorumNodeSpec } from '@quorum-operator/operator/api/quorum-node.ts';
+import { type ImportedGenesis, parseImportedGenesis } from '@quorum-operator/operator/consensus/import.ts';
+import { identityOfPublicKey, parseEnode } from '@quorum-operator/operator/consensus/node-key.ts';
+import { type CommandLine, integerFlag, isSet } from './command-line.ts';
+import { blocker, type Finding, warning } from './finding.ts';
+import { extraArgs, flagFindings } from './flags.ts';
+import { resolveGenesis } from './genesis.ts';
+import { gethSettings } from './geth-settings.ts';
+import { type ManifestFile, manifestFiles, type Target } from './manifests.ts';
+import {
+  idleValidators,
+  networkIdFindings,
+  nodeFindings,
+  quorumFindings,
+  RECOMMIT,
+  recommitsWithin,
+  unsupported,
+  validatorsOf,
+} from './network-checks.ts';
+import type { Observation } from './observe.ts';
+import { type PeerOptions, resolvePeers } from './peers.ts';
+import { type Membership, type MovingNode, type PlacementOptions, place, placementFindings } from './placement.ts';
+
+export interface PlanOptions extends Target, PlacementOptions {
+  readonly peers: PeerOptions;
+  /** The content of the genesis file. */
+  readonly genesis?: Uint8Array | undefined;
+  /** Of the first observed node. */
+  readonly commandLine?: CommandLine | undefined;
+}
+
+export interface Plan {
+  readonly findings: readonly Finding[];
+  readonly moving: readonly MovingNode[];
+  /** Empty when there is a blocker. */
+  readonly files: readonly ManifestFile[];
+  /** Set when the old validators need a longer recommit interval: the RPC origins of those that were observed. */
+  readonly raiseRecommitAt?: readonly string[] | undefined;
+}
+
+/**
+ * Decides whether and how the observed network can move.
+ * @param nodes at least one
+ * @param nowSeconds Unix time
+ */
+export function planImport(nodes: readonly Observation[], options: PlanOptions, nowSeconds: number): Plan {
+  const { commandLine } = options;
+  const findings = [...unsupported(nodes, commandLine)];
+  if (findings.length > 0) return { findings, moving: [], files: [] };
+
+  const latest = nodes.reduce((best, node) => (node.head.number > best.head.number ? node : best));
+  const resolved = resolveGenesis(options.genesis, nodes);
+  const membership = membershipOf(nodes, options, resolved.genesis);
+  const placement = place(membership, options);
+  const { moving } = placement;
+  const first = addressOf(nodes[0]!);
+  const ofValidator = first === undefined || membership.validators.includes(first);
+  const { geth, findings: inferred } = resolved.genesis
+    ? gethSettings({ effective: resolved.genesis.effective, blocks: latest.blocks, commandLine, ofValidator })
+    : { geth: {}, findings: [] };
+  // Timing and verdicts depend on the flags.
+  const genesis = resolved.genesis && (parseImportedGenesis(resolved.genesis.json, geth) as ImportedGenesis);
+  const settings = genesis?.consensus.findLast(({ block }) => block <= latest.head.number);
+  const flagged = integerFlag(commandLine, 'networkid');
+  const networkId =
+    nodes.find((node) => node.networkId !== undefined)?.networkId ?? (flagged ? Number(flagged) : undefined);
+  const raiseRecommit =
+    moving.some(({ role }) => role === 'Validator') &&
+    recommitsWithin(settings?.requestTimeoutSeconds ?? 0, ofValidator ? commandLine : undefined);
+  const qbft = (settings?.algorithm ?? genesis?.algorithm) === 'QBFT';
+  findings.push(
+    ...resolved.findings,
+    ...nodeFindings(nodes, settings, nowSeconds),
+    ...networkIdFindings(networkId, commandLine),
+    ...quorumFindings(membership, placement),
+    ...(raiseRecommit && qbft ? [RECOMMIT] : []),
+    ...placementFindings(membership, placement, options),
+    ...flagFindings(commandLine, first === undefined || moving.some(({ address }) => address === first)),
+    ...(genesis ? verdictFindings(genesis, moving) : []),
+    ...inferred,
+  );
+  if (!genesis || networkId === undefined || isBlocked(findings)) return { findings, moving, files: [] };
+  const files = manifestFiles(options, { ...placement, genesis, networkId, geth, extraArgs: extraArgs(commandLine) });
+  findings.push(...schemaFindings(files));
+  const origins = nodes
+    .filter((node) => membership.validators.includes(addressOf(node) ?? ''))
+    .map(({ origin }) => origin);
+  return {
+    findings,
+    moving,
+    files: isBlocked(findings) ? [] : files,
+    raiseRecommitAt: raiseRecommit ? origins : undefined,
+  };
+}
+
+const isBlocked = (findings: readonly Finding[]): boolean => findings.some(({ kind }) => kind === 'blocker');
+
+function addressOf({ enode, address }: Observation): string | undefined {
+  const publicKey = parseEnode(enode ?? '')?.publicKey;
+  return publicKey ? identityOfPublicKey(publicKey).address : address;
+}
+
+function membershipOf(
+  nodes: readonly Observation[],
+  { peers, commandLine }: PlanOptions,
+  genesis: ImportedGenesis | undefined,
+): Membership {
+  const newestFirst = nodes.toSorted((a, b) => b.head.number - a.head.number);
+  const witness = newestFirst.find((node) => node.validators) ?? newestFirst[0]!;
+  const tesseraFlag = isSet(commandLine, 'ptm.url') || isSet(commandLine, 'ptm.socket');
+  return {
+    peers: resolvePeers(nodes, peers),
+    validators: validatorsOf(witness),
+    idle: idleValidators(witness, genesis),
+    observed: new Map(
+      nodes.flatMap((node, index) => {
+        const address = addressOf(node);
+        return address ? [[address, (index === 0 && tesseraFlag) || node.usesTessera] as const] : [];
+      }),
+    ),
+  };
+}
+
+function* verdictFindings({ verdicts, effective }: ImportedGenesis, moving: readonly MovingNode[]): Generator<Finding> {
+  for (const { setting, verdict, message } of verdicts) {
+    if (verdict === 'Fatal') yield blocker('genesis-fatal', `Genesis ${setting}: ${message}.`);
+    if (verdict === 'Risky') yield warning('genesis-risky', `Genesis ${setting}: ${message}.`);
+  }
+  const without = moving.filter(({ tessera }) => !tessera).map(({ address }) => address);
+  if (effective.requiresTessera && without.length > 0)
+    yield blocker(
+      'tessera-required',
+      `With this genesis, geth does not start without Tessera, and these nodes would have none: ${without.join(', ')}. The warning about privacy enhancements names the remedy.`,
+    );
+}
+
+/** A network can exceed the limits of the API, for example with more than 64 validators. */
+function schemaFindings(files: readonly ManifestFile[]): Finding[] {
+  const problems = files
+    .flatMap(({ objects }) => objects)
+    .flatMap(({ kind, spec }) => {
+      const issues = spec && (kind === 'Consortium' ? consortiumSpec : quorumNodeSpec).safeParse(spec).error?.issues;
+      return (issues ?? []).map(({ path, message }) => `${kind} ${['spec', ...path].join('.')}: ${message}`);
+    });
+  return [...new Set(problems)].map((problem) => blocker('manifest-invalid', `The API would reject ${problem}.`));
+}

@@ -1,0 +1,66 @@
+import { once } from 'node:events';
+import { request as httpRequest, type IncomingMessage } from 'node:http';
+import { request as httpsRequest } from 'node:https';
+import { z } from 'zod';
+
+export interface RpcEndpoint {
+  /** Can contain credentials in any part but the origin, so only the origin is printed. */
+  readonly url: URL;
+  readonly headers: Readonly<Record<string, string>>;
+  /** PEM. */
+  readonly ca?: Buffer | undefined;
+}
+
+/** `reason` is printable. `message` comes from the server and can echo credentials. */
+export type RpcAnswer = { readonly result: unknown } | { readonly reason: string; readonly message?: string };
+
+const TIMEOUT_SECONDS = 60;
+const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
+
+const reply = z.object({
+  result: z.unknown().optional(),
+  error: z.object({ code: z.number(), message: z.string() }).nullish(),
+});
+
+/**
+ * One JSON-RPC call. Redirects are not followed, so the headers reach no other host.
+ * @throws Error when the server cannot be reached or is overloaded
+ */
+export async function call(endpoint: RpcEndpoint, method: string, params: readonly unknown[]): Promise<RpcAnswer> {
+  const { status, body } = await post(endpoint, JSON.stringify({ jsonrpc: '2.0', id: 1, method, params })).catch(
+    (error: NodeJS.ErrnoException) => {
+      const cause = error.name === 'AbortError' ? `timeout after ${TIMEOUT_SECONDS} s` : (error.code ?? error.message);
+      const hint = /CERT|SIGNATURE/.test(cause) ? "the server's certificate and --ca-file" : 'the --rpc URL';
+      throw new Error(`${method} at ${endpoint.url.origin} failed (${cause}); check ${hint}`);
+    },
+  );
+  if (status === 429 || status >= 500) throw new Error(`${endpoint.url.origin} answered HTTP ${status}; try again`);
+  if (status === 401 || status === 403)
+    return { reason: `HTTP ${status}; give --token-file or --header-file, or check geth's --http.vhosts` };
+  if (status !== 200) return { reason: `HTTP ${status}` };
+  try {
+    const { result, error } = reply.parse(JSON.parse(body));
+    return error ? { reason: `JSON-RPC error ${error.code}`, message: error.message } : { result };
+  } catch {
+    return { reason: 'the answer is not JSON-RPC' };
+  }
+}
+
+async function post({ url, headers, ca }: RpcEndpoint, text: string): Promise<{ status: number; body: string }> {
+  const request = (url.protocol === 'https:' ? httpsRequest : httpRequest)(url, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json', ...headers },
+    signal: AbortSignal.timeout(TIMEOUT_SECONDS * 1000),
+    ...(ca && { ca }),
+  });
+  const [response] = (await once(request.end(text), 'response')) as [IncomingMessage];
+  request.on('error', (error) => response.destroy(error));
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    size += chunk.length;
+    if (size > MAX_ANSWER_BYTES) return { status: 413, body: '' };
+    chunks.push(chunk);
+  }
+  return { status: response.statusCode!, body: Buffer.concat(chunks).toString() };
+}

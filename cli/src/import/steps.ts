@@ -1,0 +1,101 @@
+import { join } from 'node:path';
+import { objectNames, uids } from '@quorum-operator/operator/names.ts';
+import { FIRST_FILE, fileOf, namespaceOf, type Target } from './manifests.ts';
+import type { MovingNode } from './placement.ts';
+import type { Plan } from './plan.ts';
+
+export interface Step {
+  readonly title: string;
+  /** The QuorumNode that the step is about. */
+  readonly node?: string;
+  /** What to do before or while running the commands. */
+  readonly instructions: readonly string[];
+  /** For a POSIX shell. */
+  readonly commands: readonly string[];
+}
+
+const quote = (word: string): string => (/^[\w./:=@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
+
+/** @param directory where the manifests are */
+export function stepsOf(target: Target, { moving, raiseRecommitAt }: Plan, directory: string): Step[] {
+  // Client-side apply copies each object into an annotation, which is limited to 256 KiB.
+  const apply = (file: string): string => `kubectl apply --server-side -f ${quote(join(directory, file))}`;
+  return [
+    {
+      title: 'Declare the network',
+      instructions: ['The operator must be installed. No node is stopped or started yet. Read the genesis verdicts.'],
+      commands: [
+        apply(FIRST_FILE),
+        `kubectl wait consortium/${target.name} --for=jsonpath='{.status.genesis.sha256}' --timeout=5m`,
+        `kubectl get consortium ${target.name} -o jsonpath='{.status.genesis.verdicts}'`,
+      ],
+    },
+    ...(raiseRecommitAt ? [recommitStep(raiseRecommitAt)] : []),
+    ...moving.flatMap((node, index) => nodeSteps(target, node, apply(fileOf(node, index)))),
+    {
+      title: 'Add an HsmSigner and send a transaction',
+      instructions: [
+        `Create an HsmSigner in namespace ${namespaceOf(target)}, and set spec.signerRef on a Member node (docs/hsm.md).`,
+        'Allow your applications in spec.rpc.clients and spec.rpc.issuers of that node. Its RPC requires TLS and a token.',
+        'Enrol a user (docs/users.md), then call eth_sendTransaction at the node (docs/transactions.md).',
+      ],
+      commands: [`kubectl quorum status ${target.name}`],
+    },
+  ];
+}
+
+function recommitStep(origins: readonly string[]): Step {
+  const call = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'miner_setRecommitInterval', params: [600_000] });
+  return {
+    title: 'Raise the recommit interval of the old validators',
+    instructions: [
+      'Call miner_setRecommitInterval with 600000 on every old validator, including those of other members. Add any URL path and credentials.',
+      'The call needs the miner API and lasts until geth restarts. Alternatively, start geth with --miner.recommit 10m.',
+    ],
+    commands: origins.map(
+      (origin) => `curl -sS -H 'content-type: application/json' -d ${quote(call)} ${quote(origin)}`,
+    ),
+  };
+}
+
+function nodeSteps(target: Target, node: MovingNode, apply: string): Step[] {
+  const { name, address, publicKey, claimName, role, tessera } = node;
+  const namespace = namespaceOf(target);
+  const keyFile = `${name}.nodekey`;
+  return [
+    {
+      title: `Store the node key of ${name}`,
+      node: name,
+      instructions: [
+        `Copy the key of ${address} (geth/nodekey in its data directory, or its --nodekey file) to ${keyFile}.`,
+        `Check that "bootnode -nodekey ${keyFile} -writeaddress" starts with ${publicKey.slice(0, 16)}. Delete the copy afterwards.`,
+      ],
+      commands: [
+        `kubectl create secret generic ${objectNames.nodeKey(name)} -n ${namespace} --from-file=nodekey=${keyFile}`,
+      ],
+    },
+    {
+      title: `Stop the old node ${address} and provide its data`,
+      node: name,
+      instructions: [
+        'Stop geth with SIGTERM, wait until it exits, and disable its restart. One key must never run twice.',
+        `Create PersistentVolumeClaim ${claimName} with the data directory ${target.dataPath ? `in ${target.dataPath}` : 'at its root'}, owned by ${uids.geth}:${uids.geth} (docs/import.md).`,
+        ...(tessera ? [`Move its Tessera keys and database to TesseraNode ${tessera} (docs/import.md).`] : []),
+      ],
+      commands: [
+        `kubectl get pvc ${claimName} -n ${namespace}`,
+        ...(tessera ? [`kubectl get tesseranode ${tessera} -n ${namespace}`] : []),
+      ],
+    },
+    {
+      title: `Start ${name}`,
+      node: name,
+      instructions: role === 'Validator' ? ['Continue only when the last command shows that it seals.'] : [],
+      commands: [
+        apply,
+        `kubectl wait quorumnode/${name} -n ${namespace} --for=condition=Ready --timeout=30m`,
+        ...(role === 'Validator' ? [`kubectl quorum validators ${target.name}`] : []),
+      ],
+    },
+  ];
+}
