@@ -82,6 +82,12 @@ export const commands: readonly Command[] = [
     load: async () => (await import('./rotate.ts')).rotate,
   },
   {
+    name: 'seal',
+    summary: "encrypts an existing Tessera key on this computer for the organization's HSM",
+    actions: ['tessera-key'],
+    load: async () => (await import('./seal.ts')).seal,
+  },
+  {
     name: 'relay',
     summary: 'passes connections on to a door, from a pod that may reach it',
     load: async () => (await import('./relay.ts')).relay,

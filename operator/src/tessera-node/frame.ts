@@ -17,7 +17,10 @@ export interface TesseraFrame {
   readonly external?: { readonly host: string; readonly port: number } | undefined;
 }
 
-export function frameLabels(frame: TesseraFrame): Record<string, string> {
+/** Names a TesseraNode, which need not exist yet. */
+export type TesseraIdentity = Pick<TesseraFrame, 'name' | 'namespace' | 'consortium' | 'organization'>;
+
+export function frameLabels(frame: TesseraIdentity): Record<string, string> {
   const { name, consortium, organization } = frame;
   return childLabels({ program: 'tessera', instance: name, consortium, organization, component: 'tessera' });
 }

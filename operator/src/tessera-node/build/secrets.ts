@@ -2,7 +2,7 @@ import { type SealedKey, sealKey } from '../../../../signer-sidecar/src/unsealin
 import type { KubeObject } from '../../kube/types.ts';
 import type { Authority } from '../../pki/x509.ts';
 import { base64Values, manifest } from '../../workload/manifest.ts';
-import { frameLabels, type TesseraFrame } from '../frame.ts';
+import { frameLabels, type TesseraFrame, type TesseraIdentity } from '../frame.ts';
 import type { TesseraKey } from '../keys.ts';
 import { KEY_LABEL, ROTATED_FOR_ANNOTATION } from '../lineage.ts';
 
@@ -16,7 +16,7 @@ export interface KeySecretOptions {
 }
 
 /** Secrets of keys are immutable, and owned by nobody, because old payloads can be read with them alone. */
-function keySecretOf(frame: TesseraFrame, options: KeySecretOptions, texts: Record<string, string>): KubeObject {
+function keySecretOf(frame: TesseraIdentity, options: KeySecretOptions, texts: Record<string, string>): KubeObject {
   const { secretName: name, lineage, request } = options;
   return manifest(
     {
@@ -38,11 +38,11 @@ export function keySecret(frame: TesseraFrame, options: KeySecretOptions, key: T
 }
 
 /**
- * Secret of a generated key as ciphertext: `<key name>.json`, see SealedKey. Created once.
+ * Secret of a key as ciphertext: `<key name>.json`, see SealedKey. Created once.
  * @param sealingKey PEM of the public key of the organization's service token
  */
 export function sealedKeySecret(
-  frame: TesseraFrame,
+  frame: TesseraIdentity,
   options: KeySecretOptions,
   key: TesseraKey,
   sealingKey: string,
