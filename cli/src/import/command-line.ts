@@ -33,13 +33,24 @@ const TOKEN = /#.*|[\n;&|]|(?:'[^']*'|"(?:\\.|[^"\\])*"|\$\([^)]*\)|\$\{[^}]*\}|
  * @returns undefined when the text contains no flag
  */
 export function parseCommandLine(text: string): CommandLine | undefined {
-  const commands = argumentList(text) ?? shellCommands(text);
-  const started = gethCommands(commands).map(parseArguments);
-  // `geth init` and `geth attach` have fewer flags than the node.
-  const longest = started.sort((a, b) => a.flags.size - b.flags.size).at(-1);
-  const found = longest?.flags.size || longest?.partial ? longest : parseArguments(commands.flat());
-  return found.flags.size > 0 || found === longest ? found : undefined;
+  const commands = expand(argumentList(text) ?? shellCommands(text)).filter(
+    (words) => !words.some((word) => /^(init|attach|account)$/.test(word)),
+  );
+  const [longest] = commands
+    .flatMap((words) => {
+      const start = words.findIndex((word, index) => isGeth(word, words[index - 1]));
+      return start < 0 ? [] : parseArguments(words.slice(start + 1));
+    })
+    .sort((a, b) => b.flags.size - a.flags.size);
+  if (longest && (longest.flags.size > 0 || longest.partial)) return longest;
+  // A list with one argument per line, or a binary with another name.
+  const all = parseArguments(commands.flat());
+  return all.flags.size > 0 ? all : undefined;
 }
+
+/** `--datadir /data/geth` and `sudo -u geth` do not name the binary. */
+const isGeth = (word: string, previous = ''): boolean =>
+  /^([^-].*[/=]|\/)?geth$/.test(word) && !/^--?[a-z][^=]*$/.test(previous);
 
 function argumentList(text: string): string[][] | undefined {
   if (text.includes('\0')) return [text.split('\0')];
@@ -66,15 +77,11 @@ function shellCommands(script: string): string[][] {
 
 const unquote = (word: string): string => word.replace(/'([^']*)'|"((?:\\.|[^"\\])*)"|\\(.)/g, '$1$2$3');
 
-/** The arguments of each geth command, including those inside `sh -c SCRIPT`. */
-function gethCommands(commands: readonly (readonly string[])[]): string[][] {
+/** Replaces `sh -c SCRIPT` with the commands of the script. */
+function expand(commands: readonly string[][]): string[][] {
   return commands.flatMap((words) => {
     const script = words.find((word, index) => /^-[a-z]*c$/.test(words[index - 1] ?? '') && /geth\s/.test(word));
-    if (script) return gethCommands(shellCommands(script));
-    const start = words.findIndex(
-      (word, index) => /(^|[/=])geth$/.test(word) && !/^--?[a-z][^=]*$/.test(words[index - 1] ?? '') && word[0] !== '-',
-    );
-    return start < 0 ? [] : [words.slice(start + 1)];
+    return script ? expand(shellCommands(script)) : [words];
   });
 }
 
@@ -100,7 +107,8 @@ function parseArguments(words: readonly string[]): CommandLine {
 
 /** Whether the flag is given and not switched off. */
 export function isSet(commandLine: CommandLine | undefined, name: string): boolean {
-  return (commandLine?.flags.get(name) ?? 'false') !== 'false';
+  const value = commandLine?.flags.get(name);
+  return value !== undefined && !(BOOLEAN.test(name) && /^(false|f|0)$/i.test(value));
 }
 
 /** The value of an integer flag, or its default. Undefined when the command line does not reveal it. */

@@ -86,7 +86,7 @@ export function* flagFindings(commandLine: CommandLine | undefined, moves: boole
   const dropped = [...flags]
     .filter(([name, value]) => !DECLARED.test(name) && !REPLACED.test(name) && !isCopied(name, value))
     .map(([name]) => name)
-    .filter((name) => isSet(commandLine, name) && !CONSEQUENCES.some(([flag]) => flag === name));
+    .filter((name) => !CONSEQUENCES.some(([flag]) => flag === name));
   if (dropped.length > 0)
     yield warning(
       'flags-dropped',

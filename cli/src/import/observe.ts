@@ -90,8 +90,8 @@ export interface Observation {
 
 const FIRST_BLOCKS = 8;
 export const RECENT_BLOCKS = 32;
-/** Three turns for each of the 64 validators that a Consortium can have. */
-const ACTIVITY_BLOCKS = 192;
+/** Proposer turns per validator over which activity is measured. */
+const TURNS = 4;
 
 /**
  * Reads a node. Every method called here is read-only.
@@ -117,7 +117,8 @@ export async function observe(endpoint: RpcEndpoint, withAccounts: boolean): Pro
   const admin = await optional(nodeInfo, 'admin_nodeInfo');
   const { eth, istanbul } = admin?.protocols ?? {};
   const networkId = z.string().regex(/^\d+$/).transform(Number);
-  const since = tag(Math.max(1, head.number - ACTIVITY_BLOCKS));
+  const validators = await optional(z.array(address), 'istanbul_getValidators', tag(head.number));
+  const since = tag(Math.max(1, head.number - TURNS * (validators?.length ?? 0)));
   // GoQuorum checks for Tessera first and rejects the empty digest before it contacts Tessera.
   const payload = await call(endpoint, 'eth_getQuorumPayload', ['']);
   const refusal = ('message' in payload && payload.message) || '';
@@ -131,7 +132,7 @@ export async function observe(endpoint: RpcEndpoint, withAccounts: boolean): Pro
     enode: admin?.enode,
     config: (eth ?? istanbul)?.config,
     peers: await optional(z.array(peer), 'admin_peers'),
-    validators: await optional(z.array(address), 'istanbul_getValidators', 'latest'),
+    validators,
     activity: await optional(activity, 'istanbul_status', since, tag(head.number)),
     usesTessera: /Invalid digest/.test(refusal) ? true : /is not enabled/.test(refusal) ? false : undefined,
     blockZero: await blockAt(blockZero, '0x0'),

@@ -77,6 +77,8 @@ export async function planOptions(values: Values): Promise<PlanOptions> {
   ]);
   if (environment === 'Production' && !image?.includes('@sha256:'))
     throw new Error('Production requires --image NAME@sha256:DIGEST; for a trial, give --environment Development');
+  if (/^kube(-|$)/.test(values.name))
+    throw new Error('--name would give a kube-* namespace, which Kubernetes reserves');
   const commandLineFile = values['command-line'];
   const commandLine = commandLineFile ? parseCommandLine(await readText('command-line', commandLineFile)) : undefined;
   if (commandLineFile && !commandLine) throw new Error(`--command-line ${commandLineFile} contains no geth command`);

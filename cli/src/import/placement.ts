@@ -2,7 +2,7 @@
 import { isIP } from 'node:net';
 import { ORGANIZATION_NAME_LENGTH } from '@quorum-operator/operator/api/common.ts';
 import { blocker, type Finding, unseen, warning } from './finding.ts';
-import type { Peer } from './peers.ts';
+import type { Peer, PeerOptions } from './peers.ts';
 
 /** Every key is a node address in lower case. */
 export interface PlacementOptions {
@@ -15,6 +15,7 @@ export interface PlacementOptions {
   /** The name of a TesseraNode, or `none`. */
   readonly tessera: ReadonlyMap<string, string>;
   readonly cidrs: readonly string[];
+  readonly peers: PeerOptions;
 }
 
 export interface PlacedNode extends Peer {
@@ -99,6 +100,11 @@ export function* placementFindings(
     yield unseen(
       'nodes',
       `The peers and Tessera use of these moving nodes were not checked: ${hidden.join(', ')}. Add --rpc for each, or --stay for those that other members run.`,
+    );
+  if (options.peers.enodes.length === 0)
+    yield unseen(
+      'offline-peers',
+      'RPC shows connected peers only, and moved nodes refuse every node that the Consortium does not list. Give static-nodes.json or permissioned-nodes.json as --static-nodes.',
     );
   if (staying.length > 0)
     yield warning(

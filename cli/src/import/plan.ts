@@ -19,11 +19,10 @@ import {
   validatorsOf,
 } from './network-checks.ts';
 import type { Observation } from './observe.ts';
-import { type PeerOptions, resolvePeers } from './peers.ts';
+import { resolvePeers } from './peers.ts';
 import { type Membership, type MovingNode, type PlacementOptions, place, placementFindings } from './placement.ts';
 
 export interface PlanOptions extends Target, PlacementOptions {
-  readonly peers: PeerOptions;
   /** The content of the genesis file. */
   readonly genesis?: Uint8Array | undefined;
   /** Of the first observed node. */

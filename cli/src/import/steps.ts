@@ -23,7 +23,11 @@ export function stepsOf(target: Target, { moving, raiseRecommitAt }: Plan, direc
   return [
     {
       title: 'Declare the network',
-      instructions: ['The operator must be installed. No node is stopped or started yet. Read the genesis verdicts.'],
+      instructions: [
+        `Install the operator first. Namespace ${namespaceOf(target)} must not contain other workloads.`,
+        'Apply the files one at a time, in order. Each contains the whole Consortium, so an earlier file undoes later ones.',
+        'This step stops and starts no node. Read the genesis verdicts before you continue.',
+      ],
       commands: [
         apply(FIRST_FILE),
         `kubectl wait consortium/${target.name} --for=jsonpath='{.status.genesis.sha256}' --timeout=5m`,
@@ -80,7 +84,12 @@ function nodeSteps(target: Target, node: MovingNode, apply: string): Step[] {
       instructions: [
         'Stop geth with SIGTERM, wait until it exits, and disable its restart. One key must never run twice.',
         `Create PersistentVolumeClaim ${claimName} with the data directory ${target.dataPath ? `in ${target.dataPath}` : 'at its root'}, owned by ${uids.geth}:${uids.geth} (docs/import.md).`,
-        ...(tessera ? [`Move its Tessera keys and database to TesseraNode ${tessera} (docs/import.md).`] : []),
+        ...(tessera
+          ? [
+              `Move its Tessera keys and database to TesseraNode ${tessera} (docs/import.md).`,
+              'Add its Tessera peers to remote.tesseraUrls of the Consortium (docs/exposure.md).',
+            ]
+          : []),
       ],
       commands: [
         `kubectl get pvc ${claimName} -n ${namespace}`,

@@ -99,7 +99,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): import plan
         ...others.flatMap(({ url }) => ['--rpc', url]),
         ...['--genesis', first.genesisFile, ...commandLineOf(first), '--peer-host', PEER_HOST],
       );
-      expect(report).toMatchObject({ code: 0, canMove: true, blockers: [], unseen: [] });
+      expect(report).toMatchObject({ code: 0, canMove: true, blockers: [], unseen: [{ code: 'offline-peers' }] });
       expect(codes(report.warnings)).toContain('recommit');
       expect(report.nodes.map(({ address }) => address).sort()).toEqual(
         [first, ...others].map(({ key }) => key.address).sort(),
@@ -163,7 +163,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): import plan
     test('flags become fields of the Consortium', async () => {
       const node = nodes[0]!;
       const report = await plan(node, '--genesis', node.genesisFile, ...commandLineOf(node));
-      expect(report).toMatchObject({ code: 0, blockers: [], unseen: [] });
+      expect(report).toMatchObject({ code: 0, blockers: [], unseen: [{ code: 'offline-peers' }] });
       expect(codes(report.warnings)).toContain('chain-pauses');
       expect(readManifests(outOf(node), report.nodes[0]!.manifest).consortium).toMatchObject({
         networkId: 2018,
@@ -197,7 +197,14 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): import plan
     test('RPC alone shows the block period, the gas limit and the genesis', async () => {
       const node = nodes[0]!;
       const report = await plan(node);
-      expect(codes(report.unseen)).toEqual(['genesis', 'command-line', 'block-period', 'request-timeout', 'gas-limit']);
+      expect(codes(report.unseen)).toEqual([
+        'genesis',
+        'offline-peers',
+        'command-line',
+        'block-period',
+        'request-timeout',
+        'gas-limit',
+      ]);
       expect(readManifests(outOf(node), '00-network.yaml').consortium.geth).toEqual(limits);
       await expectAdoption(node);
     });

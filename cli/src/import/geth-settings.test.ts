@@ -1,0 +1,100 @@
+import { effectiveConfiguration } from '@quorum-operator/operator/consensus/effective-configuration.ts';
+import type { JsonObject } from '@quorum-operator/operator/consensus/json-members.ts';
+import { expect, test } from 'vitest';
+import { parseCommandLine } from './command-line.ts';
+import { gethSettings } from './geth-settings.ts';
+
+interface Case {
+  readonly flags?: string;
+  readonly config?: JsonObject;
+  readonly ofValidator?: boolean;
+  /** Of blocks 1, 2, ... */
+  readonly times?: readonly number[];
+  readonly limits?: readonly number[];
+}
+
+const M = 1_000_000;
+
+function derive({ flags, config, ofValidator = true, times = [10, 15, 20], limits = [] }: Case) {
+  const { geth, findings } = gethSettings({
+    effective: effectiveConfiguration(config ?? { istanbul: {} }),
+    blocks: times.map((timestamp, index) => ({
+      number: index + 1,
+      timestamp,
+      gasLimit: limits[index] ?? limits.at(-1) ?? 700 * M,
+      extraData: '0x',
+      transactions: [],
+    })),
+    commandLine: flags === undefined ? undefined : parseCommandLine(`geth --mine ${flags}`),
+    ofValidator,
+  });
+  return { geth, kinds: (code: string) => findings.filter((one) => one.code === code).map(({ kind }) => kind) };
+}
+
+test.each<[string, Case, number | undefined, string[]]>([
+  ['the flag', { flags: '--istanbul.blockperiod 3' }, 3, []],
+  ['the default of the flag', { flags: '' }, 5, []],
+  [
+    'the genesis, which overrides the flag',
+    { flags: '--istanbul.blockperiod 3', config: { qbft: { blockperiodseconds: 5 } } },
+    undefined,
+    [],
+  ],
+  ['the shortest gap', { times: [10, 22, 24, 27] }, 2, ['unseen']],
+  ['blocks, for a variable', { flags: '--istanbul.blockperiod $P', times: [1, 3] }, 2, ['unseen']],
+  ['blocks, for a config file', { flags: '--config a.toml', times: [1, 3] }, 2, ['unseen']],
+  ["blocks, for a member's flags", { flags: '--istanbul.blockperiod 1', ofValidator: false }, 5, ['unseen']],
+  ['blocks that are faster than the flag', { flags: '', times: [1, 2] }, 1, ['warning']],
+  [
+    'blocks before a transition',
+    { config: { istanbul: {}, transitions: [{ block: 3, blockperiodseconds: 1 }] }, times: [1, 4, 5] },
+    3,
+    ['unseen'],
+  ],
+  [
+    'nothing, when only empty blocks wait',
+    { config: { qbft: { emptyblockperiodseconds: 60 } }, times: [0, 60] },
+    undefined,
+    ['unseen'],
+  ],
+])('the block period comes from %s', (_, input, period, expected) => {
+  const { geth, kinds } = derive(input);
+  expect([geth.blockPeriodSeconds, kinds('block-period')]).toEqual([period, expected]);
+});
+
+test('a period that was shorter in the first blocks is reported', () => {
+  const { geth, kinds } = derive({ times: [0, ...Array.from({ length: 39 }, (_, index) => 1 + 5 * index)] });
+  expect([geth.blockPeriodSeconds, kinds('block-period-history')]).toEqual([5, ['warning']]);
+});
+
+test.each<[string, Case, number, number, string[]]>([
+  ['default flags', { flags: '' }, 700, 800, []],
+  ['a ceiling below the default target', { flags: `--miner.gaslimit ${10 * M}`, limits: [10 * M] }, 10, 10, []],
+  ['an old alias', { flags: `--targetgaslimit ${900 * M}`, limits: [900 * M] }, 900, 900, []],
+  ['flags that the blocks contradict', { flags: '', limits: [10 * M] }, 10, 10, ['warning']],
+  ['a steady limit', { limits: [10 * M] }, 10, 10, ['unseen']],
+  ['a steady limit at the default target', {}, 700, 800, ['unseen']],
+  ['a limit that falls to the defaults', { limits: [3700 * M, 3699 * M] }, 700, 800, ['unseen']],
+  ['a limit that falls below them', { limits: [30 * M, 29 * M] }, 29, 29, ['unseen']],
+  ['a limit that rises above them', { limits: [900 * M, 901 * M] }, 901, 901, ['unseen']],
+])('gas target and ceiling for %s', (_, input, target, ceiling, expected) => {
+  const { geth, kinds } = derive(input);
+  expect([geth.gasTarget, geth.gasLimit, kinds('gas-limit')]).toEqual([`${target * M}`, `${ceiling * M}`, expected]);
+});
+
+test.each<[string, number, string[]]>([
+  ['', 10, []],
+  ['--istanbul.requesttimeout 3000', 3, []],
+  ['--istanbul.requesttimeout 2500', 3, ['warning']],
+])('the request timeout of %j is %i s', (flags, seconds, expected) => {
+  const { geth, kinds } = derive({ flags });
+  expect([geth.requestTimeoutSeconds, kinds('request-timeout')]).toEqual([seconds, expected]);
+});
+
+test("a network with gas prices keeps GoQuorum's default minimum price", () => {
+  const config = { istanbul: {}, enableGasPriceBlock: 0 };
+  expect(derive({ config, flags: '' }).geth.minGasPrice).toBe('1000000000');
+  expect(derive({ config, flags: '--gasprice 7' }).geth.minGasPrice).toBe('7');
+  expect(derive({ config }).kinds('gas-price')).toEqual(['unseen']);
+  expect(derive({ flags: '' }).geth.minGasPrice).toBeUndefined();
+});
