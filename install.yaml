@@ -432,9 +432,15 @@ spec:
                   x-kubernetes-validations:
                     - rule: self != 1
                       message: "chainId must not be 1, the Ethereum main network: a transaction signed here could be replayed there; choose a number of your own"
-                    - rule: self == oldSelf
-                      message: "chainId cannot be changed: it is part of the genesis block; a network with other settings is a new Consortium"
-                      reason: FieldValueForbidden
+                networkId:
+                  description: Network ID (--networkid). Peers with different IDs reject each other. Defaults to chainId.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                  x-kubernetes-validations:
+                    - rule: self != 1
+                      message: "networkId must not be 1: GoQuorum does not start with the ID of the Ethereum main network"
                 consensus:
                   description: Consensus settings; part of the genesis.
                   type: object
@@ -482,12 +488,8 @@ spec:
                       format: int32
                       minimum: 1
                       maximum: 3600
-                  x-kubernetes-validations:
-                    - rule: self == oldSelf
-                      message: "consensus cannot be changed: it is part of the genesis block; a network with other settings is a new Consortium"
-                      reason: FieldValueForbidden
                 genesis:
-                  description: Where the genesis comes from. Never changes.
+                  description: Source of the genesis. Immutable, except that an import can be corrected until a node has started on it.
                   type: object
                   properties:
                     create:
@@ -545,17 +547,20 @@ spec:
                           description: Private transactions (default true). The Berlin fork is left out then, because privacy and access lists break each other in GoQuorum.
                           type: boolean
                           default: true
+                        privacyEnhancements:
+                          description: Enables privacyFlag 1 (counterparty protection) and 3 (private state validation) in the genesis and in Tessera. Requires privacy. Defaults to false.
+                          type: boolean
                     import:
                       description: Takes over the genesis of a running network.
                       type: object
                       properties:
                         genesis:
-                          description: The genesis.json of the running network, verbatim. Every setting is taken as it is; unsafe ones show as verdicts.
+                          description: The genesis.json of the running network, unchanged. Unsafe settings are reported in status.genesis.verdicts.
                           type: string
                           minLength: 1
                           maxLength: 524288
                         configMapRef:
-                          description: ConfigMap that holds the genesis.json.
+                          description: ConfigMap that holds the genesis.json, as UTF-8 or UTF-16 text or compressed with gzip (up to 8 MiB of JSON). If the key is missing, the key with the suffix .gz is read.
                           type: object
                           required:
                             - namespace
@@ -586,9 +591,57 @@ spec:
                   x-kubernetes-validations:
                     - rule: has(self.create) != has(self.__import__)
                       message: "must have exactly one of create and import: write create: {} for a new network, import for a running one"
-                    - rule: self == oldSelf
-                      message: "genesis cannot be changed: all blocks build on it; a network with another genesis is a new Consortium"
-                      reason: FieldValueForbidden
+                    - rule: "!has(self.create) || self.create.privacy || !has(self.create.privacyEnhancements) || !self.create.privacyEnhancements"
+                      message: "create.privacyEnhancements requires private transactions: remove it, or set create.privacy to true"
+                geth:
+                  description: Settings that GoQuorum takes as flags, for all nodes in this cluster. A change starts a rollout.
+                  type: object
+                  properties:
+                    blockPeriodSeconds:
+                      description: Minimum time between blocks (--istanbul.blockperiod). Applies only where an imported genesis sets none. Must match the other nodes. Defaults to 5.
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 3600
+                    requestTimeoutSeconds:
+                      description: Timeout of the first consensus round, in seconds (--istanbul.requesttimeout, which takes milliseconds). Applies only where an imported genesis sets none. Defaults to 10.
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 3600
+                    gasTarget:
+                      description: Lower bound that validators move the block gas limit to (--miner.gastarget), as a decimal string. Defaults to the lower of gasLimit and the gas limit of the genesis.
+                      type: string
+                      minLength: 1
+                      maxLength: 19
+                      pattern: ^[1-9][0-9]{3,18}$
+                    gasLimit:
+                      description: Upper bound that validators move the block gas limit to (--miner.gaslimit), as a decimal string. Defaults to the higher of gasTarget and the gas limit of the genesis.
+                      type: string
+                      minLength: 1
+                      maxLength: 19
+                      pattern: ^[1-9][0-9]{3,18}$
+                    minGasPrice:
+                      description: Minimum gas price in wei (--miner.gasprice), as a decimal string. Applies only where the genesis enables gas prices. Defaults to 0.
+                      type: string
+                      minLength: 1
+                      maxLength: 30
+                      pattern: ^(0|[1-9][0-9]*)$
+                    rpcGasCap:
+                      description: Gas limit of eth_call and eth_estimateGas (--rpc.gascap). 0 means no limit. Defaults to 25000000.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    revertReasons:
+                      description: Stores the revert reason in the receipt of a failed transaction (--revertreason). Defaults to false.
+                      type: boolean
+                    allowedFutureBlockTimeSeconds:
+                      description: How far the timestamp of a block may be ahead of the local clock (--allowedfutureblocktime). GoQuorum applies it only to a genesis with an istanbul section. Defaults to 0.
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 86400
                 transitions:
                   description: Changes of consensus settings, each from a future block on. Nodes get them one by one in a roll-out; condition TransitionReady says who lacks them. What has passed stays for ever.
                   type: array
@@ -695,8 +748,8 @@ spec:
                         description: Enode of a validator that runs elsewhere.
                         type: string
                         minLength: 1
-                        maxLength: 300
-                        pattern: ^enode:\/\/[0-9a-f]{128}@[0-9a-zA-Z.:[\]-]{1,128}:[0-9]{1,5}(\?(discport|raftport)=[0-9]{1,5})?$
+                        maxLength: 430
+                        pattern: ^enode:\/\/[0-9a-fA-F]{128}@[0-9a-zA-Z_.:[\]-]{1,253}:[0-9]{1,5}(\?(discport|raftport)=[0-9]{1,5}(&(discport|raftport)=[0-9]{1,5})?)?$
                     x-kubernetes-validations:
                       - rule: has(self.node) != has(self.address) && has(self.address) == has(self.enode)
                         message: must be either {organization, node} for a node hosted here or {organization, address, enode} for a remote one
@@ -787,8 +840,8 @@ spec:
                             items:
                               type: string
                               minLength: 1
-                              maxLength: 300
-                              pattern: ^enode:\/\/[0-9a-f]{128}@[0-9a-zA-Z.:[\]-]{1,128}:[0-9]{1,5}(\?(discport|raftport)=[0-9]{1,5})?$
+                              maxLength: 430
+                              pattern: ^enode:\/\/[0-9a-fA-F]{128}@[0-9a-zA-Z_.:[\]-]{1,253}:[0-9]{1,5}(\?(discport|raftport)=[0-9]{1,5}(&(discport|raftport)=[0-9]{1,5})?)?$
                           tesseraUrls:
                             description: URLs of its transaction managers.
                             type: array
@@ -1196,6 +1249,8 @@ spec:
                   message: "transitions[].confirmedBy must name organizations that run elsewhere: the nodes of those hosted here are asked by the operator"
                 - rule: "!has(oldSelf.transitions) || oldSelf.transitions.size() == 0 || (has(self.transitions) && self.transitions.size() > 0)"
                   message: "transitions cannot become empty: nodes that had one refuse to start without any; to take a future one back, write the settings of today into it"
+                - rule: has(self.genesis.__import__) || !has(self.geth) || (!has(self.geth.blockPeriodSeconds) && !has(self.geth.requestTimeoutSeconds))
+                  message: "geth.blockPeriodSeconds and geth.requestTimeoutSeconds apply only to an imported genesis: set them in consensus, or change them with transitions"
                 - rule: self.consensus.algorithm != 'Raft' || (self.environment == 'Development' && self.organizations.size() == 1)
                   message: "consensus.algorithm must be QBFT or IBFT: Raft lets a single faulty organization rewrite the chain, so it is for one organization in environment Development only"
                 - rule: self.environment == 'Development' || has(self.genesis.__import__) || self.validators.size() >= 4
@@ -1359,8 +1414,14 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 66
+                    inUse:
+                      description: True once a node has started on an imported genesis. Until then the genesis can be corrected.
+                      type: boolean
+                    privacyEnhancements:
+                      description: True if the genesis enables privacy enhancements.
+                      type: boolean
                     verdicts:
-                      description: What the operator thinks of the settings of an imported genesis, worst first. They are used as they are.
+                      description: Assessment of the settings of an imported genesis, worst first. The first node does not start while one is Fatal.
                       type: array
                       maxItems: 64
                       x-kubernetes-list-type: atomic
@@ -1633,6 +1694,18 @@ spec:
               message: "metadata.name must be a DNS label of at most 32 characters: names of child objects are made from it"
             - rule: (has(self.spec.transitions) == has(oldSelf.spec.transitions) && (!has(self.spec.transitions) || self.spec.transitions == oldSelf.spec.transitions)) || !has(oldSelf.status) || !has(oldSelf.status.transitions) || oldSelf.status.transitions.all(t, !t.passed || (has(self.spec.transitions) && self.spec.transitions.exists(s, s.block == t.block && s.blockPeriodSeconds == t.blockPeriodSeconds && s.requestTimeoutSeconds == t.requestTimeoutSeconds && s.maxRequestTimeoutSeconds == t.maxRequestTimeoutSeconds && has(s.emptyBlockPeriodSeconds) == has(t.emptyBlockPeriodSeconds) && (!has(s.emptyBlockPeriodSeconds) || s.emptyBlockPeriodSeconds == t.emptyBlockPeriodSeconds) && has(s.epochLength) == has(t.epochLength) && (!has(s.epochLength) || s.epochLength == t.epochLength) && has(s.algorithm) == has(t.algorithm) && (!has(s.algorithm) || s.algorithm == t.algorithm))))
               message: "transitions whose block has passed cannot be changed or removed: blocks were made by them; leave them as status.transitions shows them, and add another one for a future block"
+            - rule: self.spec.chainId == oldSelf.spec.chainId || (has(self.spec.genesis.__import__) && has(oldSelf.spec.genesis.__import__) && (!has(oldSelf.status) || !has(oldSelf.status.genesis) || (!has(oldSelf.status.genesis.inUse) && !has(oldSelf.status.genesis.hash))))
+              message: "chainId cannot be changed: it defines the genesis, and only an import that no node has started on can be corrected; a network with another genesis is a new Consortium"
+              reason: FieldValueForbidden
+              fieldPath: .spec.chainId
+            - rule: self.spec.consensus == oldSelf.spec.consensus || (has(self.spec.genesis.__import__) && has(oldSelf.spec.genesis.__import__) && (!has(oldSelf.status) || !has(oldSelf.status.genesis) || (!has(oldSelf.status.genesis.inUse) && !has(oldSelf.status.genesis.hash))))
+              message: "consensus cannot be changed: it defines the genesis, and only an import that no node has started on can be corrected; a network with another genesis is a new Consortium"
+              reason: FieldValueForbidden
+              fieldPath: .spec.consensus
+            - rule: self.spec.genesis == oldSelf.spec.genesis || (has(self.spec.genesis.__import__) && has(oldSelf.spec.genesis.__import__) && (!has(oldSelf.status) || !has(oldSelf.status.genesis) || (!has(oldSelf.status.genesis.inUse) && !has(oldSelf.status.genesis.hash))))
+              message: "genesis cannot be changed: it defines the genesis, and only an import that no node has started on can be corrected; a network with another genesis is a new Consortium"
+              reason: FieldValueForbidden
+              fieldPath: .spec.genesis
 ---
 # Source: quorum-operator/templates/crds/hsmsigners.yaml
 # Generated by `npm run generate` from operator/src/api. Do not edit.
@@ -1693,7 +1766,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
-          description: "An HsmSigner is the signer of an organization: a PKCS#11 module and token, the accounts whose keys were made in it, and who may use them. Nodes that name it sign at their door."
+          description: "An HsmSigner is the signer of an organization: a PKCS#11 module and token, the accounts whose keys it holds, and who may use them. Nodes that name it sign at their door."
           type: object
           required:
             - spec
@@ -1938,7 +2011,7 @@ spec:
                       message: "serial can be neither added nor removed: the keys live in that token; create another HsmSigner for another token"
                       reason: FieldValueForbidden
                 keys:
-                  description: Accounts of the organization; one key each, made in the token and never leaving it. An entry that is added gets its key.
+                  description: Accounts of the organization, one key each. The key of a new entry is generated in the token, unless the entry sets `imported`.
                   type: array
                   default:
                     - name: default
@@ -1964,6 +2037,18 @@ spec:
                         minLength: 1
                         maxLength: 63
                         pattern: ^[-a-zA-Z0-9._ ]+$
+                      imported:
+                        description: Use a key that the HSM administrator imported into the token. The operator never generates this key. It must be sensitive and not extractable.
+                        type: object
+                        required:
+                          - address
+                        properties:
+                          address:
+                            description: Address of the existing account. The key is looked up by this address, not by label.
+                            type: string
+                            minLength: 42
+                            maxLength: 42
+                            pattern: ^0x[0-9a-fA-F]{40}$
                       retired:
                         description: The key signs no more. It stays in the token and in status, to verify what it has signed.
                         type: boolean
@@ -2751,6 +2836,9 @@ spec:
                         maxLength: 128
                       retired:
                         description: Whether it signs no more.
+                        type: boolean
+                      imported:
+                        description: The key was imported, so copies may exist outside the HSM.
                         type: boolean
                       attributes:
                         description: What the module says of the private key, read back from it.
@@ -4354,6 +4442,11 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 66
+                requestedGenesis:
+                  description: SHA-256 of the imported genesis.json that this node was ready to start on. The Consortium then sets status.genesis.inUse.
+                  type: string
+                  minLength: 1
+                  maxLength: 64
                 configHash:
                   description: Digest of the chain configuration that the node itself reported, in which it agrees with its genesis.json.
                   type: string
@@ -4431,6 +4524,11 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 66
+                    genesisSha256:
+                      description: SHA-256 of the genesis.json that the data was checked against.
+                      type: string
+                      minLength: 1
+                      maxLength: 64
                     block:
                       description: Last block in the data.
                       type: integer
@@ -4643,7 +4741,7 @@ spec:
                           - name
                         properties:
                           name:
-                            description: Name of the Secret, with keys `privateKey` and `publicKey`, both base64.
+                            description: Name of the Secret. `privateKey` is Tessera's unlocked `.key` file or the key in base64; `publicKey` is the `.pub` file.
                             type: string
                             minLength: 1
                             maxLength: 253

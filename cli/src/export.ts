@@ -4,6 +4,7 @@ import { parseArgs } from 'node:util';
 import type { Consortium } from '@quorum-operator/operator/api/consortium.ts';
 import type { QuorumNode } from '@quorum-operator/operator/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/operator/api/resources.ts';
+import { decodeGenesisFile, storedGenesis } from '@quorum-operator/operator/consensus/genesis-file.ts';
 import { CONFIGMAPS } from '@quorum-operator/operator/kube/resources.ts';
 import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
 import { exportAccounts } from './export/accounts.ts';
@@ -159,7 +160,7 @@ type Data = KubeObject & { data?: Record<string, string> };
 /** Genesis with transitions, and the member directory, as the cluster has them for the node. */
 async function declared(values: Values): Promise<{ genesis?: string | undefined; members?: unknown }> {
   const file = values['genesis-file'];
-  if (file !== undefined) return { genesis: await readFile(file, 'utf8') };
+  if (file !== undefined) return { genesis: decodeGenesisFile(await readFile(file)) };
   const { node: name, namespace } = values;
   if (name === undefined || namespace === undefined) return {};
   const client = cluster(values);
@@ -173,7 +174,7 @@ async function declared(values: Values): Promise<{ genesis?: string | undefined;
   );
   const directory = members?.data?.['members.json'];
   return {
-    genesis: genesis?.data?.['genesis.json'],
+    genesis: storedGenesis(genesis),
     members: directory === undefined ? undefined : (JSON.parse(directory) as unknown),
   };
 }

@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { mkdir, open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual, parseArgs } from 'node:util';
+import { storedGenesis } from '@quorum-operator/operator/consensus/genesis-file.ts';
 import { CONFIGMAPS, SECRETS } from '@quorum-operator/operator/kube/resources.ts';
 import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
 import { labels, objectNames } from '@quorum-operator/operator/names.ts';
@@ -150,7 +151,10 @@ function madeAgain(object: KubeObject, live: KubeObject): boolean {
   if (object.kind !== 'ConfigMap') return false;
   const consortium = object.metadata.labels?.[labels.consortium];
   const isDirectory = consortium !== undefined && object.metadata.name === objectNames.members(consortium);
-  return isDirectory || isDeepStrictEqual(live.data ?? {}, object.data ?? {});
+  return (
+    isDirectory ||
+    (isDeepStrictEqual(live.data ?? {}, object.data ?? {}) && storedGenesis(live) === storedGenesis(object))
+  );
 }
 
 /** Once it is there, the operator prepares the namespace, and makes the keys that are missing then. */

@@ -7,6 +7,7 @@ import { findLua } from '../gitops/lua.ts';
 /** What the unit tests take from the distribution: a PKCS#11 module, a Postgres server, a Lua interpreter, a Prometheus, all real. */
 const needs = [
   { package: 'softhsm2', present: () => existsSync('/usr/lib/softhsm/libsofthsm2.so') },
+  { package: 'opensc', present: async () => (await findProgram('pkcs11-tool')) !== undefined },
   { package: 'postgresql', present: () => postgresVersions().length > 0 },
   { package: 'lua5.1', present: () => findLua() !== undefined },
   { package: 'openssl', present: async () => (await findProgram('openssl')) !== undefined },

@@ -15,6 +15,7 @@ import {
   testConsortium,
   testMember,
 } from '../workload/operator-testing.ts';
+import { reportAdoption } from './testing.ts';
 
 const unique = Date.now().toString(36);
 const consortium = `ad${unique}`;
@@ -44,40 +45,7 @@ const reason = (name: string, wanted: string) =>
     40_000,
   );
 
-/** In the place of the Job's controller and the kubelet: its pod has ended, with this report. */
-async function report(name: string, lines: readonly string[]): Promise<void> {
-  const [job] = await eventually(async () => {
-    const found = await jobs(name);
-    return found.length > 0 ? found : undefined;
-  }, 'the Job is made');
-  const { template } = job!.spec;
-  const pod = `${job!.metadata.name}-1`;
-  const owner = {
-    apiVersion: 'batch/v1',
-    kind: 'Job',
-    name: job!.metadata.name,
-    uid: job!.metadata.uid!,
-    controller: true,
-  };
-  await client.create(PODS, {
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: { name: pod, namespace, labels: template.metadata.labels, ownerReferences: [owner] },
-    spec: template.spec,
-  });
-  const state = { terminated: { exitCode: 0, message: `${lines.join('\n')}\n` } };
-  await client.patch(
-    PODS,
-    { namespace, name: pod },
-    {
-      status: {
-        phase: 'Succeeded',
-        containerStatuses: [{ name: 'adopt', ready: false, restartCount: 0, image: '', imageID: '', state }],
-      },
-    },
-    { subresource: 'status' },
-  );
-}
+const report = (name: string, lines: readonly string[]) => reportAdoption(client, namespace, name, lines);
 
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);

@@ -1,4 +1,5 @@
 import type { QuorumNode } from '../api/quorum-node.ts';
+import { storedGenesis } from '../consensus/genesis-file.ts';
 import type { ControllerDeps } from '../deps.ts';
 import { CONFIGMAPS, JOBS, PODS } from '../kube/resources.ts';
 import type { KubeObject } from '../kube/types.ts';
@@ -26,12 +27,22 @@ export async function lookAtData(deps: AdoptionDeps, observation: NodeObservatio
   const image = gethImage(observation);
   const { adopt } = node.spec;
   if (!adopt) return undefined;
-  if (node.status?.adoption) return { kind: 'fits', record: node.status.adoption };
+  const { adoption: record, startedAt } = node.status ?? {};
+  // Until the node starts, the genesis may be corrected, and the proof holds only for the text that it was made for.
+  if (record && (startedAt || wasStarted(observation) || record.genesisSha256 === genesis?.sha256))
+    return { kind: 'fits', record };
   // Its own pod uses the data now.
   if (!genesis?.configMap || !image || wasStarted(observation)) return undefined;
   const frame = frameOf(observation);
   const { claimName, path } = adopt;
-  const plan = { image, genesisConfigMap: genesis.configMap, genesisSha256: genesis.sha256, claimName, path };
+  const plan = {
+    image,
+    genesisConfigMap: genesis.configMap,
+    genesisSha256: genesis.sha256,
+    compressed: genesis.compressed,
+    claimName,
+    path,
+  };
   const name = adoptionJobName(frame, plan);
   const namespace = frame.namespace;
   const job = deps.informers.of(JOBS).get({ namespace, name });
@@ -39,7 +50,7 @@ export async function lookAtData(deps: AdoptionDeps, observation: NodeObservatio
     await createJob(deps, observation, plan);
     return { kind: 'checking', message: `Job ${name} looks at the data in PersistentVolumeClaim ${claimName}.` };
   }
-  const text = genesisText(deps, namespace, genesis.configMap);
+  const text = storedGenesis(deps.informers.of(CONFIGMAPS).get({ namespace, name: genesis.configMap }));
   const report = reportOf(deps, namespace, name);
   const parsed = report === undefined ? undefined : parseReport(report);
   if (!parsed || text === undefined) return unfinished(job, name, claimName);
@@ -50,7 +61,10 @@ export async function lookAtData(deps: AdoptionDeps, observation: NodeObservatio
     .now()
     .toISOString()
     .replace(/\.\d{3}Z$/, 'Z');
-  return { kind: 'fits', record: { time, genesisHash, block: head, message: message.slice(0, 1024) } };
+  return {
+    kind: 'fits',
+    record: { time, genesisHash, genesisSha256: genesis.sha256, block: head, message: message.slice(0, 1024) },
+  };
 }
 
 async function createJob(deps: AdoptionDeps, observation: NodeObservation, plan: AdoptionPlan): Promise<void> {
@@ -85,9 +99,4 @@ function unfinished(job: KubeObject, name: string, claimName: string): Adoption 
         message: `Job ${name} could not look at PersistentVolumeClaim ${claimName}: ${failed.message ?? 'it failed'}. Nothing was written.`,
       }
     : { kind: 'checking', message: `Job ${name} looks at the data in PersistentVolumeClaim ${claimName}.` };
-}
-
-function genesisText(deps: AdoptionDeps, namespace: string, name: string): string | undefined {
-  const text: unknown = deps.informers.of(CONFIGMAPS).get({ namespace, name })?.data?.['genesis.json'];
-  return typeof text === 'string' ? text : undefined;
 }

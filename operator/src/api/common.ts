@@ -103,8 +103,8 @@ export const dataKey = text(253).regex(/^[-._a-zA-Z0-9]+$/);
 
 export const address = text(42, 42).regex(/^0x[0-9a-fA-F]{40}$/);
 export const sha256 = text(64, 64).regex(/^[0-9a-f]{64}$/);
-export const enode = text(300).regex(
-  /^enode:\/\/[0-9a-f]{128}@[0-9a-zA-Z.:[\]-]{1,128}:[0-9]{1,5}(\?(discport|raftport)=[0-9]{1,5})?$/,
+export const enode = text(430).regex(
+  /^enode:\/\/[0-9a-fA-F]{128}@[0-9a-zA-Z_.:[\]-]{1,253}:[0-9]{1,5}(\?(discport|raftport)=[0-9]{1,5}(&(discport|raftport)=[0-9]{1,5})?)?$/,
 );
 export const cidr = text(43).regex(/^[0-9a-fA-F.:]+\/[0-9]{1,3}$/);
 

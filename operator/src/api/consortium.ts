@@ -28,15 +28,14 @@ import {
   text,
 } from './common.ts';
 import { type KindDefinition, nameRule } from './definition.ts';
+import { geth, networkId } from './geth.ts';
 import { CONSORTIUMS } from './resources.ts';
 import { passedTransitionsStay, transitionRecords, transitionRules, transitions } from './transitions.ts';
 
 const SAFE = Number.MAX_SAFE_INTEGER;
 
-const GENESIS_FIXED = 'it is part of the genesis block; a network with other settings is a new Consortium';
-
-const consensus = rules(
-  z.strictObject({
+const consensus = z
+  .strictObject({
     algorithm: z
       .enum(['QBFT', 'IBFT', 'Raft'])
       .default('QBFT')
@@ -59,9 +58,7 @@ const consensus = rules(
       .describe(
         'Least time between two empty blocks, in seconds. Best left out: an idle proposer looks like a dead one.',
       ),
-  }),
-  immutable('consensus', GENESIS_FIXED),
-)
+  })
   .prefault({})
   .describe('Consensus settings; part of the genesis.');
 
@@ -104,6 +101,12 @@ const create = z.strictObject({
     .describe(
       'Private transactions (default true). The Berlin fork is left out then, because privacy and access lists break each other in GoQuorum.',
     ),
+  privacyEnhancements: z
+    .boolean()
+    .optional()
+    .describe(
+      'Enables privacyFlag 1 (counterparty protection) and 3 (private state validation) in the genesis and in Tessera. Requires privacy. Defaults to false.',
+    ),
 });
 
 const imported = rules(
@@ -111,7 +114,7 @@ const imported = rules(
     genesis: text(524_288)
       .optional()
       .describe(
-        'The genesis.json of the running network, verbatim. Every setting is taken as it is; unsafe ones show as verdicts.',
+        'The genesis.json of the running network, unchanged. Unsafe settings are reported in status.genesis.verdicts.',
       ),
     configMapRef: z
       .strictObject({
@@ -122,7 +125,9 @@ const imported = rules(
         key: dataKey.default('genesis.json').describe('Key in the ConfigMap.'),
       })
       .optional()
-      .describe('ConfigMap that holds the genesis.json.'),
+      .describe(
+        'ConfigMap that holds the genesis.json, as UTF-8 or UTF-16 text or compressed with gzip (up to 8 MiB of JSON). If the key is missing, the key with the suffix .gz is read.',
+      ),
   }),
   {
     rule: 'has(self.genesis) != has(self.configMapRef)',
@@ -141,8 +146,12 @@ const genesis = rules(
     message: 'must have exactly one of create and import: write create: {} for a new network, import for a running one',
     check: (self) => (self.create !== undefined) !== (self.import !== undefined),
   },
-  immutable('genesis', 'all blocks build on it; a network with another genesis is a new Consortium'),
-).describe('Where the genesis comes from. Never changes.');
+  {
+    rule: '!has(self.create) || self.create.privacy || !has(self.create.privacyEnhancements) || !self.create.privacyEnhancements',
+    message: 'create.privacyEnhancements requires private transactions: remove it, or set create.privacy to true',
+    check: ({ create }) => !create?.privacyEnhancements || create.privacy,
+  },
+).describe('Source of the genesis. Immutable, except that an import can be corrected until a node has started on it.');
 
 const validator = rules(
   z.strictObject({
@@ -326,18 +335,16 @@ const specShape = z.strictObject({
   environment: environmentSchema.describe(
     'Production (default) or Development, which permits what a try-out needs: one machine, no backups, nothing attested, images without digest, keys in Secrets; the checklist shows Fail for it, marked as relaxed.',
   ),
-  chainId: rules(
-    integer(1, 4_503_599_627_370_476),
-    {
-      rule: 'self != 1',
-      message:
-        'chainId must not be 1, the Ethereum main network: a transaction signed here could be replayed there; choose a number of your own',
-      check: (self) => self !== 1,
-    },
-    immutable('chainId', GENESIS_FIXED),
-  ).describe('Chain id of the network, which signatures of public transactions cover.'),
+  chainId: rules(integer(1, 4_503_599_627_370_476), {
+    rule: 'self != 1',
+    message:
+      'chainId must not be 1, the Ethereum main network: a transaction signed here could be replayed there; choose a number of your own',
+    check: (self) => self !== 1,
+  }).describe('Chain id of the network, which signatures of public transactions cover.'),
+  networkId,
   consensus,
   genesis,
+  geth,
   transitions,
   validators: listAtomic(z.array(validator).min(1).max(64)).describe(
     'The validators of the genesis, later the declared set, which votes bring about.',
@@ -371,6 +378,13 @@ const relaxed = (self: Shape) => self.environment === 'Development' || self.gene
 
 const specRules: Rule<Shape>[] = [
   ...transitionRules,
+  {
+    rule: 'has(self.genesis.__import__) || !has(self.geth) || (!has(self.geth.blockPeriodSeconds) && !has(self.geth.requestTimeoutSeconds))',
+    message:
+      'geth.blockPeriodSeconds and geth.requestTimeoutSeconds apply only to an imported genesis: set them in consensus, or change them with transitions',
+    check: ({ genesis, geth }) =>
+      genesis.import !== undefined || (geth?.blockPeriodSeconds ?? geth?.requestTimeoutSeconds) === undefined,
+  },
   {
     rule: "self.consensus.algorithm != 'Raft' || (self.environment == 'Development' && self.organizations.size() == 1)",
     message:
@@ -466,6 +480,11 @@ export const consortiumStatus = z.object({
       configHash: text(128).describe('Digest of the settings that must be equal at all nodes.'),
       chainId: integer(0, Number.MAX_SAFE_INTEGER).describe('Chain id of the genesis.'),
       hash: text(66).optional().describe('Hash of block 0 as nodes report it.'),
+      inUse: z
+        .boolean()
+        .optional()
+        .describe('True once a node has started on an imported genesis. Until then the genesis can be corrected.'),
+      privacyEnhancements: z.boolean().optional().describe('True if the genesis enables privacy enhancements.'),
       verdicts: listAtomic(
         z
           .array(
@@ -483,7 +502,7 @@ export const consortiumStatus = z.object({
       )
         .optional()
         .describe(
-          'What the operator thinks of the settings of an imported genesis, worst first. They are used as they are.',
+          'Assessment of the settings of an imported genesis, worst first. The first node does not start while one is Fatal.',
         ),
       consensus: listAtomic(
         z
@@ -562,6 +581,19 @@ export type ConsortiumSpec = z.output<typeof consortiumSpec>;
 export type ConsortiumStatus = z.output<typeof consortiumStatus>;
 export type Consortium = Resource<'Consortium', ConsortiumSpec, ConsortiumStatus>;
 
+const CORRECTABLE = [
+  'has(self.spec.genesis.__import__) && has(oldSelf.spec.genesis.__import__)',
+  '(!has(oldSelf.status) || !has(oldSelf.status.genesis) || (!has(oldSelf.status.genesis.inUse) && !has(oldSelf.status.genesis.hash)))',
+].join(' && ');
+
+/** Rules over the whole object, because only its status shows whether a node has started. */
+const genesisIsFixed = ['chainId', 'consensus', 'genesis'].map((field) => ({
+  rule: `self.spec.${field} == oldSelf.spec.${field} || (${CORRECTABLE})`,
+  message: `${field} cannot be changed: it defines the genesis, and only an import that no node has started on can be corrected; a network with another genesis is a new Consortium`,
+  reason: 'FieldValueForbidden',
+  fieldPath: `.spec.${field}`,
+}));
+
 export const consortiumDefinition: KindDefinition = {
   resource: CONSORTIUMS,
   shortName: 'qc',
@@ -569,7 +601,7 @@ export const consortiumDefinition: KindDefinition = {
     'A Consortium is one GoQuorum network: its genesis and consensus, its organizations with their validators, and a namespace with a certificate authority for each organization hosted in this cluster.',
   spec: consortiumSpec,
   status: consortiumStatus,
-  rules: [nameRule(CONSORTIUM_NAME_LENGTH), passedTransitionsStay],
+  rules: [nameRule(CONSORTIUM_NAME_LENGTH), passedTransitionsStay, ...genesisIsFixed],
   columns: [
     { name: 'Chain', type: 'integer', jsonPath: '.spec.chainId', description: 'Chain id of the network.' },
     { name: 'Summary', type: 'string', jsonPath: '.status.summary', description: 'Members and nodes in one line.' },

@@ -219,6 +219,11 @@ export const quorumNodeStatus = z.object({
   digest: text(128).optional().describe('Digest of the running image.'),
   clientVersion: text(256).optional().describe('What the node says it is.'),
   genesisHash: text(66).optional().describe('Hash of block 0 that the node runs on.'),
+  requestedGenesis: text(64)
+    .optional()
+    .describe(
+      'SHA-256 of the imported genesis.json that this node was ready to start on. The Consortium then sets status.genesis.inUse.',
+    ),
   configHash: text(128)
     .optional()
     .describe(
@@ -246,6 +251,7 @@ export const quorumNodeStatus = z.object({
     .object({
       time: text(64).meta({ format: 'date-time' }).describe('When it was proved, RFC 3339.'),
       genesisHash: text(66).describe('Hash of block 0 of the data, and of the declared genesis.'),
+      genesisSha256: text(64).optional().describe('SHA-256 of the genesis.json that the data was checked against.'),
       block: integer(0, Number.MAX_SAFE_INTEGER).describe('Last block in the data.'),
       message: text(1024, 0).describe('What was found.'),
     })

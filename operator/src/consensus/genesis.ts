@@ -1,5 +1,6 @@
 import { encodeRlp } from 'ethers';
 import { canonicalJson, type Json, sha256Hex } from './canonical-json.ts';
+import { PRIVACY_ENHANCEMENTS } from './effective-configuration.ts';
 
 /** An account that exists in block 0. */
 export interface GenesisAccount {
@@ -27,6 +28,7 @@ export interface GenesisParameters {
   readonly alloc: Readonly<Record<string, GenesisAccount>>;
   /** Private transactions are used: no Berlin, because a private call that writes storage panics every party node under Berlin rules. */
   readonly privacy: boolean;
+  readonly privacyEnhancements?: boolean | undefined;
   /** Validator addresses, 0x and 40 hex digits, any order. */
   readonly validators: readonly string[];
   /** Time of block 0: RFC 3339, the creationTimestamp of the Consortium. */
@@ -114,6 +116,7 @@ function chainConfig(parameters: GenesisParameters): { readonly [key: string]: J
     isQuorum: true,
     txnSizeLimit: 128,
     maxCodeSizeConfig: [{ block: 0, size: 64 }],
+    transitions: parameters.privacyEnhancements ? [PRIVACY_ENHANCEMENTS] : undefined,
     ...(parameters.algorithm === 'QBFT' ? { qbft: bft } : { ibft: bft }),
   };
 }

@@ -1,7 +1,7 @@
 import { computeAddress, getAddress, SigningKey } from 'ethers';
 import { describe, expect, it } from 'vitest';
 import type { MemberDirectory } from '../consortium/directory.ts';
-import { enodeUrl, generateNodeKey, identityOfPublicKey, nodeIdentity, parseEnode } from './node-key.ts';
+import { enodeUrl, generateNodeKey, gethReadsKey, identityOfPublicKey, nodeIdentity, parseEnode } from './node-key.ts';
 import { faultTolerance, quorumSize } from './quorum.ts';
 import { permissionedNodes, staticNodes } from './static-nodes.ts';
 
@@ -113,4 +113,27 @@ describe('quorum', () => {
   ])('of %i validators: f = %i, %i votes seal', (n, f, q) => {
     expect([faultTolerance(n), quorumSize(n)]).toEqual([f, q]);
   });
+});
+
+describe('a node key as it is saved', () => {
+  const { nodekey, address } = generateNodeKey();
+
+  it.each([
+    ['clean', nodekey, true],
+    ['with CRLF', `${nodekey}\r\n`, true],
+    ['with a byte order mark', `\uFEFF${nodekey}`, false],
+    ['with a trailing space', `${nodekey} \n`, false],
+    ['with blank lines', `${nodekey}\n\n\n`, false],
+    ['indented', `\n\t${nodekey}`, false],
+  ])('%s gives the same identity', (_, text, readByGeth) => {
+    expect([nodeIdentity(text).address, gethReadsKey(text)]).toEqual([address, readByGeth]);
+  });
+
+  it.each([
+    ['starts with 0x', `0x${nodekey}`],
+    ['is UTF-16', Buffer.from(`\uFEFF${nodekey}`, 'utf16le').toString()],
+    ['is JSON', '{"crypto":{}}'],
+    ['has 63 digits', nodekey.slice(1)],
+    ['contains other characters', `"${nodekey}"`],
+  ])('is refused when it %s', (cause, text) => expect(() => nodeIdentity(text)).toThrow(cause));
 });

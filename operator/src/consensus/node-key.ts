@@ -51,16 +51,15 @@ function randomNodeKey(): NodeKey {
 /**
  * Identity of an existing key. Results are remembered: every reconcile of a Consortium looks at the keys of all its nodes, and
  * deriving one takes a millisecond.
- * @param nodekey 64 hex digits; white space around them is accepted, as geth accepts it.
+ * @param nodekey 64 hex digits; a byte order mark and white space around them are accepted.
  * @throws Error without the key in its text, when this is no secp256k1 private key.
  */
 export const nodeIdentity: Memoized<NodeIdentity> = memoize(deriveIdentity);
 
 function deriveIdentity(nodekey: string): NodeIdentity {
   const digits = nodekey.trim();
-  if (!/^[0-9a-fA-F]{64}$/.test(digits)) {
-    throw new Error('a node key is 64 hexadecimal digits without 0x; this value has another form');
-  }
+  if (!/^[0-9a-fA-F]{64}$/.test(digits))
+    throw new Error(`a node key is 64 hexadecimal digits without 0x; this value ${defectOf(digits)}`);
   const curve = createECDH('secp256k1');
   try {
     curve.setPrivateKey(digits, 'hex');
@@ -68,6 +67,18 @@ function deriveIdentity(nodekey: string): NodeIdentity {
     throw new Error('this value is no secp256k1 private key: it must be above 0 and below the order of the curve');
   }
   return identityOfPublicKey(curve.getPublicKey('hex', 'uncompressed').slice(2));
+}
+
+function defectOf(text: string): string {
+  if (text.includes('\0')) return 'is UTF-16 or binary: save it as ASCII';
+  if (/^0x/i.test(text)) return 'starts with 0x: remove the prefix';
+  if (text.startsWith('{')) return 'is JSON: use the file geth/nodekey, not an account keystore';
+  return /^[0-9a-f]*$/i.test(text) ? `has ${text.length} digits` : 'contains other characters';
+}
+
+/** geth rejects anything before the digits, and anything but two line break characters after them. */
+export function gethReadsKey(nodekey: string): boolean {
+  return /^[0-9a-fA-F]{64}[\r\n]{0,2}$/.test(nodekey);
 }
 
 /**

@@ -31,6 +31,7 @@ import { type Decision, decide } from './decide.ts';
 import { emergencyCondition, endEmergencies, watchEmergencies } from './emergencies.ts';
 import { expiries, expiriesOfOwner } from './expiries.ts';
 import { gather, gatherClaims } from './gather.ts';
+import { GENESIS_SOURCE, genesisSourceMatches } from './genesis-status.ts';
 import { applyProbes } from './managed.ts';
 import { memberDirectory } from './members.ts';
 import type { Observation } from './observation.ts';
@@ -250,24 +251,36 @@ async function report(
   warnOfAttestations(deps, consortium, observation.now);
   tellOfTransitions(deps, observation, decision);
   tellOfVotes(deps, observation);
+  warnOfSourceChange(deps, observation, decision);
   if (verdict.kind === 'stalled' && (before?.reason !== verdict.reason || before.message !== verdict.message)) {
     deps.events.event(consortium, { type: 'Warning', reason: verdict.reason, message: verdict.message });
   }
   if (decision.findings.some((finding) => UNWATCHED.has(finding.reason)))
     return { kind: 'requeue', afterSeconds: RECHECK_SECONDS };
   const ending = breakGlassDue(emergencies);
-  if (verdict.kind === 'stalled' && ending === undefined) return verdict;
+  // The user's ConfigMap has none of our labels, so no watch reports a change.
+  const polled = consortium.spec.genesis.import?.configMapRef !== undefined;
+  if (verdict.kind === 'stalled' && ending === undefined && !polled) return verdict;
   const attestations = attestationsDue(consortium, observation.now);
   const times = [
     observation.operatorAuthority.renewAt,
     ...(due ? [due] : []),
     ...(attestations ? [attestations] : []),
     ...(ending ? [ending] : []),
+    ...(polled ? [new Date(observation.now.getTime() + RECHECK_SECONDS * 1000)] : []),
     ...(decision.forks && awaitsTransition(decision.forks)
       ? [new Date(observation.now.getTime() + TRANSITION_LOOK_MS)]
       : []),
   ].map((time) => time.getTime());
   return { kind: 'requeue', afterSeconds: secondsUntil(new Date(Math.min(...times)), observation.now) };
+}
+
+function warnOfSourceChange(deps: ControllerDeps, observation: Observation, decision: Decision): void {
+  const { consortium } = observation;
+  const message = genesisSourceMatches(observation, decision)?.message;
+  const before = getCondition(consortium.status?.conditions as Condition[] | undefined, GENESIS_SOURCE);
+  if (message !== undefined && message !== before?.message)
+    deps.events.event(consortium, { type: 'Warning', reason: reasons.GenesisSourceChanged, message });
 }
 
 /** An event when it changes who is ready for a transition, loudly when somebody is not and it is near or past. */

@@ -11,7 +11,9 @@ export type Step =
   | { readonly kind: 'authority'; readonly organization: string; readonly namespace: string }
   | { readonly kind: 'nodeKey'; readonly node: ObservedNode }
   | { readonly kind: 'peerService'; readonly node: ObservedNode }
-  | { readonly kind: 'genesis'; readonly organization: string; readonly namespace: string };
+  | { readonly kind: 'genesis'; readonly organization: string; readonly namespace: string }
+  /** Deletes the stored copy of an imported genesis that was corrected. */
+  | { readonly kind: 'discardGenesis'; readonly namespace: string };
 
 export interface Decision {
   /** What stands in the way, in the order in which a person would want to know. */
@@ -119,7 +121,7 @@ export const keysValid: Policy = (observation) =>
           stalled(
             'nodes',
             reasons.KeyInvalid,
-            `Secret ${namespace}/${name}-nodekey: ${key.message}; restore it from your backup`,
+            `Secret ${namespace}/${name}-nodekey: ${key.message}; correct the Secret or restore it from your backup`,
           ),
         ]
       : [],
@@ -231,6 +233,8 @@ function nextSteps(observation: Observation, genesis: GenesisResolution): Step[]
   ];
   // A claim that waits (a namespace that is being deleted) may hide keys that would be missed in the genesis.
   if (keys.length > 0 || genesis.kind !== 'known' || observation.claims.length !== organizations.length) return keys;
+  const outdated = organizations.filter((one) => genesis.provisional && (one.genesis ?? genesis.text) !== genesis.text);
+  if (outdated.length > 0) return outdated.map(({ namespace }) => ({ kind: 'discardGenesis', namespace }));
   return organizations
     .filter((organization) => organization.genesis === undefined)
     .map(({ name, namespace }) => ({ kind: 'genesis', organization: name, namespace }));

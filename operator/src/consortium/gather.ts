@@ -2,10 +2,12 @@ import type { Consortium } from '../api/consortium.ts';
 import type { QuorumNode } from '../api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMNODES, TESSERANODES } from '../api/resources.ts';
 import type { TesseraNode } from '../api/tessera-node.ts';
+import { configMapFile, decodeGenesisFile, storedGenesis } from '../consensus/genesis-file.ts';
+import { isProvisional } from '../consensus/genesis-use.ts';
 import { type NodeIdentity, nodeIdentity } from '../consensus/node-key.ts';
 import type { ControllerDeps } from '../deps.ts';
 import { KubeApiError } from '../kube/errors.ts';
-import { CONFIGMAPS, NAMESPACES, PERSISTENTVOLUMECLAIMS, SECRETS, SERVICES } from '../kube/resources.ts';
+import { CONFIGMAPS, NAMESPACES, PERSISTENTVOLUMECLAIMS, SECRETS, SERVICES, STATEFULSETS } from '../kube/resources.ts';
 import type { Key, KubeObject, ResourceType } from '../kube/types.ts';
 import { objectNames } from '../names.ts';
 import type { OperatorAuthority } from '../pki/operator-authority.ts';
@@ -83,9 +85,11 @@ async function gatherOrganization(
   const { namespace, organization } = claim;
   const segment = all.find((one) => one.segment && one.organization.name === organization.name)?.namespace;
   const namespaces = segment === undefined ? [namespace] : [namespace, segment];
+  const genesisKey = { namespace, name: objectNames.genesis(consortium.metadata.name) };
   const [authority, genesis] = await Promise.all([
     gatherAuthority(deps, consortium, namespaces, all),
-    read(deps, CONFIGMAPS, { namespace, name: objectNames.genesis(consortium.metadata.name) }),
+    // The cache may still hold a copy that was just replaced.
+    isProvisional(consortium) ? deps.client.get(CONFIGMAPS, genesisKey) : read(deps, CONFIGMAPS, genesisKey),
   ]);
   return {
     name: organization.name,
@@ -93,7 +97,7 @@ async function gatherOrganization(
     segment,
     ...authority,
     // A ConfigMap without the key is a damaged genesis, not an absent one.
-    genesis: genesis && String(genesis.data?.['genesis.json'] ?? ''),
+    genesis: genesis && (storedGenesis(genesis) ?? ''),
     storedForks: storedForks(deps, namespace, consortium.metadata.name),
     genesisSeats: parseSeats(genesis?.data?.[SEATS_KEY]),
     keyAddresses: keyAddresses(deps, namespace),
@@ -109,7 +113,7 @@ function storedForks(deps: GatherDeps, namespace: string, consortium: string): s
     .of<KubeObject>(CONFIGMAPS)
     .list(namespace)
     .filter(({ metadata }) => metadata.name.startsWith(`${objectNames.genesis(consortium)}-`))
-    .flatMap(({ data }) => forkKeys(String(data?.['genesis.json'] ?? '')));
+    .flatMap((configMap) => forkKeys(storedGenesis(configMap) ?? ''));
 }
 
 /**
@@ -191,6 +195,7 @@ async function gatherNode(
     name,
     ...rest,
     key,
+    statefulSet: deps.informers.of(STATEFULSETS).get({ namespace, name }) !== undefined,
     volume:
       rest.declared && key.kind === 'absent' && (await deps.client.get(PERSISTENTVOLUMECLAIMS, volume)) !== undefined,
     clusterIP: typeof clusterIP === 'string' && clusterIP !== '' && clusterIP !== 'None' ? clusterIP : undefined,
@@ -204,12 +209,14 @@ async function gatherImport(deps: GatherDeps, consortium: Consortium): Promise<I
   const { namespace, name, key } = source.configMapRef!;
   const where = `ConfigMap ${namespace}/${name}, named by spec.genesis.import.configMapRef,`;
   try {
-    const text: unknown = (await deps.client.get(CONFIGMAPS, { namespace, name }))?.data?.[key];
-    if (typeof text === 'string') return { kind: 'text', text };
-    return {
-      kind: 'missing',
-      message: `${where} with key ${key} does not exist; create it with the genesis.json of the network`,
-    };
+    const configMap = await deps.client.get(CONFIGMAPS, { namespace, name });
+    const file = configMap && configMapFile(configMap, key);
+    if (!file) {
+      const problem = configMap ? `has no key ${key}; add it` : 'does not exist; create it';
+      return { kind: 'missing', message: `${where} ${problem} with the genesis.json of the network` };
+    }
+    const text = held(() => decodeGenesisFile(file));
+    return text.kind === 'present' ? { kind: 'text', text: text.value } : text;
   } catch (error) {
     if (!(error instanceof KubeApiError && error.isForbidden)) throw error;
     return {

@@ -1,9 +1,9 @@
-import { type Consortium, consensusDefaults } from '../api/consortium.ts';
 import { createGenesis } from '../consensus/genesis.ts';
-import { type ImportedGenesis, parseImportedGenesis } from '../consensus/import.ts';
+import type { ImportedGenesis } from '../consensus/import.ts';
 import type { SettingsFrom } from '../consensus/import-settings.ts';
 import type { GenesisVerdict } from '../consensus/import-verdicts.ts';
 import { withForks } from '../transitions/genesis.ts';
+import { isInUse, parseWithFlags, readImport } from './genesis-import.ts';
 import { hostedValidators, identityOf, type Observation } from './observation.ts';
 import { type Finding, reasons, stalled, waiting } from './reasons.ts';
 import { type GenesisSeats, renderSeats, SEATS_KEY, seatName } from './seats.ts';
@@ -22,6 +22,10 @@ export interface KnownGenesis {
   readonly verdicts: readonly GenesisVerdict[];
   /** Of an imported genesis; in one made here they are those of the spec. */
   readonly consensus?: readonly SettingsFrom[] | undefined;
+  readonly privacyEnhancements?: boolean | undefined;
+  readonly initializesOnce?: boolean | undefined;
+  /** Imported, and no node has started on it: it replaces stored copies that differ. */
+  readonly provisional?: boolean | undefined;
   /** Who sits in it; unknown of an imported one, and of one that was stored without. */
   readonly seats?: GenesisSeats | undefined;
 }
@@ -29,16 +33,31 @@ export interface KnownGenesis {
 export type GenesisResolution = KnownGenesis | { readonly kind: 'pending'; readonly finding: Finding };
 
 /**
- * Which genesis this network has.
+ * The genesis of this network.
  *
- * What the status recorded is law: only a text with that checksum is used, be it a stored copy or one computed anew. With nothing recorded, a stored copy (of a
- * Consortium that was deleted and applied again) is taken up when it fits the spec. Only with neither is a genesis made or imported.
+ * Only a text with the checksum in the status is used, whether stored or computed again. Without a recorded checksum, a stored copy is used if it
+ * matches the spec: the Consortium was restored or applied again. The exception is an import that no node has started on, which follows its source.
  */
 export function resolveGenesis(observation: Observation): GenesisResolution {
-  const recorded = observation.consortium.status?.genesis?.sha256;
+  const { spec, status } = observation.consortium;
   const stored = storedCopies(observation);
   const candidate = candidateGenesis(observation);
+  const digests = stored.map(({ sha256 }) => sha256);
+  if (!spec.genesis.import || isInUse(observation, digests)) return fixedGenesis(observation, stored, candidate);
+  const sourceIsGone = (observation.imported?.kind ?? 'missing') === 'missing';
+  const resolved = status?.genesis && !sourceIsGone ? candidate : fixedGenesis(observation, stored, candidate);
+  if (resolved.kind === 'pending') return resolved;
+  // A restored copy that differs from the source is what nodes ran on before. The source must not replace it.
+  const restored = !status?.genesis && (candidate.kind === 'pending' || candidate.sha256 !== resolved.sha256);
+  return { ...resolved, provisional: !restored };
+}
 
+function fixedGenesis(
+  observation: Observation,
+  stored: readonly StoredCopy[],
+  candidate: GenesisResolution,
+): GenesisResolution {
+  const recorded = observation.consortium.status?.genesis?.sha256;
   const foreign = stored.find((copy) => copy.sha256 !== (recorded ?? stored[0]!.sha256));
   if (foreign) {
     const [expected, where] = recorded
@@ -70,27 +89,20 @@ function seatsOf(
   return stored ?? (candidate.kind === 'known' && candidate.sha256 === sha256 ? candidate.seats : undefined);
 }
 
-interface StoredCopy extends ImportedGenesis {
+interface StoredCopy {
   readonly namespace: string;
+  readonly sha256: string;
+  /** Undefined when the ConfigMap is damaged. */
+  readonly genesis?: ImportedGenesis;
 }
 
-function storedCopies(observation: Observation): StoredCopy[] {
-  return observation.organizations.flatMap(({ namespace, genesis }) => {
-    const parsed = genesis === undefined ? undefined : parseImportedGenesis(genesis);
-    if (!parsed || genesis === undefined) return [];
-    const unreadable = {
-      json: genesis,
-      sha256: 'of no genesis at all',
-      configHash: '',
-      chainId: 0,
-      algorithm: 'Unknown',
-      validators: [],
-      consensus: [],
-      verdicts: [],
-    } as const;
-    return [
-      parsed.kind === 'genesis' ? { ...parsed, namespace } : { ...unreadable, kind: 'genesis' as const, namespace },
-    ];
+function storedCopies({ organizations, consortium }: Observation): StoredCopy[] {
+  return organizations.flatMap(({ namespace, genesis: text }) => {
+    if (text === undefined) return [];
+    const genesis = parseWithFlags(text, consortium.spec);
+    return genesis.kind === 'genesis'
+      ? { namespace, sha256: genesis.sha256, genesis }
+      : { namespace, sha256: 'of no genesis at all' };
   });
 }
 
@@ -100,7 +112,7 @@ function recordedGenesis(
   stored: StoredCopy | undefined,
   candidate: GenesisResolution,
 ): GenesisResolution {
-  if (stored) return known(observation, stored);
+  if (stored?.genesis) return known(observation, stored.genesis);
   if (candidate.kind === 'known' && candidate.sha256 === recorded) return candidate;
   return pending(
     stalled(
@@ -111,15 +123,19 @@ function recordedGenesis(
   );
 }
 
-function adoptedGenesis(observation: Observation, stored: StoredCopy, candidate: GenesisResolution): GenesisResolution {
-  const where = `ConfigMap ${stored.namespace}/${observation.consortium.metadata.name}-genesis`;
+function adoptedGenesis(
+  observation: Observation,
+  { namespace, genesis: stored }: StoredCopy,
+  candidate: GenesisResolution,
+): GenesisResolution {
+  const where = `ConfigMap ${namespace}/${observation.consortium.metadata.name}-genesis`;
   const { chainId } = observation.consortium.spec;
-  if (stored.chainId !== chainId) {
+  if (stored?.chainId !== chainId) {
     return pending(
       stalled(
         'genesis',
         reasons.ChainIdMismatch,
-        `spec.chainId is ${chainId}, but ${where} has chain id ${stored.chainId}; ${undo}`,
+        `spec.chainId is ${chainId}, but ${where} has chain id ${stored?.chainId ?? 'none'}; ${undo}`,
       ),
     );
   }
@@ -139,7 +155,17 @@ const undo = 'apply the Consortium as it was, or use a name and namespaces of th
 
 function known(observation: Observation, genesis: ImportedGenesis): KnownGenesis {
   const { json: text, sha256, configHash, chainId, validators } = genesis;
-  const known = { kind: 'known', text, sha256, configHash, chainId, validators } as const;
+  const { privacyEnhancements, initializesOnce } = genesis.effective;
+  const known = {
+    kind: 'known',
+    text,
+    sha256,
+    configHash,
+    chainId,
+    validators,
+    privacyEnhancements,
+    initializesOnce,
+  } as const;
   return observation.consortium.spec.genesis.import
     ? { ...known, verdicts: verdictsNow(observation, genesis), consensus: genesis.consensus }
     : { ...known, verdicts: [] };
@@ -148,7 +174,7 @@ function known(observation: Observation, genesis: ImportedGenesis): KnownGenesis
 /** A transition that has passed is the remedy for what the genesis began with. */
 function verdictsNow({ consortium }: Observation, genesis: ImportedGenesis): readonly GenesisVerdict[] {
   const passed = (consortium.status?.transitions ?? []).filter((transition) => transition.passed);
-  const now = passed.length > 0 ? parseImportedGenesis(withForks(genesis.json, passed).text) : genesis;
+  const now = passed.length > 0 ? parseWithFlags(withForks(genesis.json, passed).text, consortium.spec) : genesis;
   return now.kind === 'genesis' ? now.verdicts : genesis.verdicts;
 }
 
@@ -158,52 +184,8 @@ function candidateGenesis(observation: Observation): GenesisResolution {
 }
 
 function importedGenesis(observation: Observation): GenesisResolution {
-  const { spec } = observation.consortium;
-  const source = observation.imported ?? { kind: 'missing', message: 'spec.genesis.import was not read' };
-  if (source.kind === 'missing') return pending(waiting('genesis', reasons.GenesisSourceNotFound, source.message));
-  const parsed = parseImportedGenesis(source.text);
-  if (parsed.kind === 'invalid')
-    return pending(stalled('genesis', reasons.GenesisInvalid, `spec.genesis.import: ${parsed.message}`));
-  if (parsed.chainId !== spec.chainId) {
-    return pending(
-      stalled(
-        'genesis',
-        reasons.ChainIdMismatch,
-        `spec.chainId is ${spec.chainId}, but the imported genesis has chain id ${parsed.chainId}; they must be equal`,
-      ),
-    );
-  }
-  if (parsed.algorithm !== 'Unknown' && parsed.algorithm !== spec.consensus.algorithm) {
-    return pending(
-      stalled(
-        'genesis',
-        reasons.ConsensusMismatch,
-        `spec.consensus.algorithm is ${spec.consensus.algorithm}, but the imported genesis has ${parsed.algorithm}; they must be equal`,
-      ),
-    );
-  }
-  const contradictions = contradicted(spec.consensus, parsed.consensus);
-  if (contradictions.length > 0) {
-    return pending(
-      stalled(
-        'genesis',
-        reasons.ConsensusMismatch,
-        `the imported genesis has other settings: ${contradictions.join('; ')}. The genesis counts: leave these fields out, or write what it has; spec.consensus cannot be changed, so delete this Consortium and create it anew`,
-      ),
-    );
-  }
-  return known(observation, parsed);
-}
-
-/** What somebody wrote that the genesis never had. A value that is the default may be nobody's word, so it contradicts nothing. */
-function contradicted(declared: Consortium['spec']['consensus'], imported: readonly SettingsFrom[]): string[] {
-  const { algorithm: _, ...settings } = declared;
-  return (Object.keys(settings) as (keyof typeof settings)[]).flatMap((name) => {
-    const value = settings[name];
-    if (value === undefined || value === consensusDefaults[name]) return [];
-    if (imported.some((step) => step[name] === value)) return [];
-    return [`spec.consensus.${name} is ${value}, there it is ${imported[0]?.[name] ?? 'absent'}`];
-  });
+  const read = readImport(observation);
+  return read.kind === 'genesis' ? known(observation, read) : pending(read);
 }
 
 function createdGenesis(observation: Observation): GenesisResolution {
@@ -238,6 +220,7 @@ function createdGenesis(observation: Observation): GenesisResolution {
     gasLimit: create.gasLimit,
     alloc: create.alloc,
     privacy: create.privacy,
+    privacyEnhancements: create.privacyEnhancements,
     validators: addresses.known,
     createdAt: consortium.metadata.creationTimestamp ?? '',
   });
@@ -250,6 +233,7 @@ function createdGenesis(observation: Observation): GenesisResolution {
     chainId: spec.chainId,
     validators: [...addresses.known].sort(),
     verdicts: [],
+    privacyEnhancements: create.privacyEnhancements,
     seats: addresses.seats,
   };
 }

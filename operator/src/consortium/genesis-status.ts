@@ -2,6 +2,7 @@ import type { ConsortiumStatus } from '../api/consortium.ts';
 import type { GenesisVerdict } from '../consensus/import-verdicts.ts';
 import type { NewCondition } from '../kube/conditions.ts';
 import type { Decision } from './decide.ts';
+import { sourceChange } from './genesis-import.ts';
 import { hostedValidators, identityOf, type Observation } from './observation.ts';
 import { type Finding, reasons } from './reasons.ts';
 
@@ -29,8 +30,21 @@ export function genesisReady(observation: Observation, decision: Decision): Doma
   const questionable = genesis.verdicts.filter(({ verdict }) => verdict !== 'Safe');
   const identity = `chain ${genesis.chainId}, SHA-256 ${genesis.sha256}`;
   if (questionable.length === 0) return { type, status: 'True', reason: reasons.GenesisStored, message: identity };
-  const list = questionable.map(({ setting, verdict, message }) => `${verdict}: ${setting}: ${message}`).join('; ');
-  return { type, status: 'True', reason: reasons.GenesisRisky, message: `${identity}; used as it is, but ${list}` };
+  const list = verdictRecords(questionable)
+    .slice(0, 16)
+    .map(({ setting, verdict, message }) => `${verdict}: ${setting}: ${message}`)
+    .join('; ');
+  return { type, status: 'True', reason: reasons.GenesisRisky, message: `${identity}; verdicts: ${list}` };
+}
+
+export const GENESIS_SOURCE = 'GenesisSourceMatches';
+
+/** Condition GenesisSourceMatches, present only while the source differs from the genesis in use. */
+export function genesisSourceMatches(observation: Observation, { genesis }: Decision): DomainCondition | undefined {
+  const message = genesis.kind === 'known' ? sourceChange(observation, genesis.sha256) : undefined;
+  return message === undefined
+    ? undefined
+    : { type: GENESIS_SOURCE, status: 'False', reason: reasons.GenesisSourceChanged, message };
 }
 
 /** Each namespace of ours has its copy; a namespace that is blocked cannot have one. */
@@ -44,7 +58,7 @@ export function genesisRecord(observation: Observation, { genesis }: Decision): 
   const previous = consortium.status?.genesis;
   // First together with the address of every validator: a key that is away by then would pass for one that never was.
   if (!previous && hostedValidators(observation).some((node) => !identityOf(node))) return undefined;
-  if (genesis.kind !== 'known' || !organizations.some((organization) => organization.genesis !== undefined))
+  if (genesis.kind !== 'known' || !organizations.some((organization) => organization.genesis === genesis.text))
     return previous;
   const { sha256, configHash, chainId } = genesis;
   return {
@@ -52,6 +66,8 @@ export function genesisRecord(observation: Observation, { genesis }: Decision): 
     configHash,
     chainId,
     ...genesisHash(observation),
+    ...(consortium.spec.genesis.import && !genesis.provisional ? { inUse: true } : {}),
+    ...(genesis.privacyEnhancements ? { privacyEnhancements: true } : {}),
     ...(genesis.verdicts.length === 0 ? {} : { verdicts: verdictRecords(genesis.verdicts) }),
     ...(genesis.consensus ? { consensus: genesis.consensus.slice(-64) } : {}),
   };

@@ -139,7 +139,7 @@ function remoteNode(enode: string, validator: boolean): MemberNode | undefined {
     role: validator ? 'Validator' : 'Member',
     publicKey,
     address,
-    enode,
+    enode: enode.replace(/^enode:\/\/\w+/, `enode://${publicKey}`),
     validator,
   };
 }

@@ -27,6 +27,8 @@ export interface ObservedNode {
   readonly key: Held<NodeIdentity>;
   /** A volume of the node exists, so it ran before. Looked up only while the key of a declared validator is absent. */
   readonly volume: boolean;
+  /** The node has a StatefulSet, so it may have started. */
+  readonly statefulSet?: boolean | undefined;
   /** Cluster IP of Service `<node>-p2p`. */
   readonly clusterIP?: string | undefined;
   readonly quorumNode?: QuorumNode | undefined;
@@ -74,7 +76,8 @@ export interface ManagedAuthority {
 /** Where an imported genesis was looked for. */
 export type ImportSource =
   | { readonly kind: 'text'; readonly text: string }
-  | { readonly kind: 'missing'; readonly message: string };
+  | { readonly kind: 'missing'; readonly message: string }
+  | { readonly kind: 'invalid'; readonly message: string };
 
 /** What gather read: everything that a decision about a Consortium rests on, at one moment. */
 export interface Observation {

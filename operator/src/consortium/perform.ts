@@ -3,6 +3,7 @@ import { generateNodeKey } from '../consensus/node-key.ts';
 import { peerService } from '../consensus/peer-service.ts';
 import type { ControllerDeps } from '../deps.ts';
 import { CONFIGMAPS, SECRETS, SERVICES } from '../kube/resources.ts';
+import { objectNames } from '../names.ts';
 import { AUTHORITY_DAYS } from '../pki/rotate.ts';
 import { createAuthority } from '../pki/x509.ts';
 import { authoritySecret } from './build/authority-secret.ts';
@@ -12,7 +13,7 @@ import type { Decision, Step } from './decide.ts';
 import { genesisData } from './genesis-source.ts';
 import { type Reason, reasons } from './reasons.ts';
 
-type PerformDeps = Pick<ControllerDeps, 'applier' | 'events' | 'now'>;
+type PerformDeps = Pick<ControllerDeps, 'applier' | 'client' | 'events' | 'now'>;
 
 /** Makes what is made once. Each object is created, never applied over: one that somebody made meanwhile stays, and is what counts. */
 export async function perform(deps: PerformDeps, consortium: Consortium, decision: Decision): Promise<void> {
@@ -56,12 +57,16 @@ async function performStep(deps: PerformDeps, consortium: Consortium, decision: 
       await deps.applier.apply(SERVICES, peerService({ consortium: name, organization, namespace, node }));
       return;
     }
+    case 'discardGenesis':
+      await deps.client.delete(CONFIGMAPS, { namespace: step.namespace, name: objectNames.genesis(name) });
+      return;
     case 'genesis': {
       const { organization, namespace } = step;
       if (decision.genesis.kind !== 'known') return;
       const configMap = genesisConfigMap({ consortium: name, organization, namespace }, genesisData(decision.genesis));
       const { created } = await deps.applier.createOnly(CONFIGMAPS, configMap, null);
-      const reason = consortium.status?.genesis ? reasons.GenesisRestored : reasons.GenesisCreated;
+      const restored = consortium.status?.genesis?.sha256 === decision.genesis.sha256;
+      const reason = restored ? reasons.GenesisRestored : reasons.GenesisCreated;
       if (created)
         note(reason, `genesis with SHA-256 ${decision.genesis.sha256}: ConfigMap ${namespace}/${name}-genesis`);
       return;

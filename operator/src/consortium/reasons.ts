@@ -31,11 +31,13 @@ export const reasons = {
   /** The ConfigMap that holds the genesis to import does not exist, or may not be read. */
   GenesisSourceNotFound: 'GenesisSourceNotFound',
   GenesisInvalid: 'GenesisInvalid',
+  /** Of condition GenesisSourceMatches: the source changed after a node had started. */
+  GenesisSourceChanged: 'GenesisSourceChanged',
   /** Two genesis documents where there may be one. */
   GenesisConflict: 'GenesisConflict',
   ChainIdMismatch: 'ChainIdMismatch',
   ConsensusMismatch: 'ConsensusMismatch',
-  /** Raft has no validators in its genesis, so this operator makes none. */
+  /** The network uses neither QBFT nor IBFT. */
   ConsensusUnsupported: 'ConsensusUnsupported',
   /** Nodes know each other by lists only. */
   DiscoveryUnsupported: 'DiscoveryUnsupported',

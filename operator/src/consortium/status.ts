@@ -10,13 +10,27 @@ import { ATTESTATIONS, attestationsCurrent } from './attestations.ts';
 import { expiringAuthorities, remoteAuthorities } from './authority-ends.ts';
 import { BREAK_GLASS } from './break-glass.ts';
 import { type Decision, sharedAuthority } from './decide.ts';
-import { type DomainCondition, failed, genesisReady, genesisRecord, isStored } from './genesis-status.ts';
+import {
+  type DomainCondition,
+  failed,
+  GENESIS_SOURCE,
+  genesisReady,
+  genesisRecord,
+  genesisSourceMatches,
+  isStored,
+} from './genesis-status.ts';
 import { hostedValidators, identityOf, type Observation, type ObservedNode } from './observation.ts';
 import { headline, reasons } from './reasons.ts';
 import { rotationMessage } from './rotations.ts';
 
 /** Conditions that are there only while there is something to tell. */
-const PASSING: ReadonlySet<string> = new Set([ATTESTATIONS, TRANSITION_READY, BREAK_GLASS, VALIDATORS_AGREED]);
+const PASSING: ReadonlySet<string> = new Set([
+  ATTESTATIONS,
+  TRANSITION_READY,
+  BREAK_GLASS,
+  VALIDATORS_AGREED,
+  GENESIS_SOURCE,
+]);
 
 /** How many missing validators a message names. */
 const NAMED = 4;
@@ -35,7 +49,8 @@ export function statusOf(
   const generation = consortium.metadata.generation ?? 0;
   const attestations = attestationsCurrent(consortium, now);
   const transition = decision.forks && transitionReady(observation, decision.forks);
-  const passing = [attestations, transition, emergency, validatorsAgreed(observation)].filter(
+  const source = genesisSourceMatches(observation, decision);
+  const passing = [attestations, transition, emergency, validatorsAgreed(observation), source].filter(
     (condition) => condition !== undefined,
   );
   let conditions = ((consortium.status?.conditions ?? []) as readonly Condition[]).filter(

@@ -84,7 +84,8 @@ async function applyExternalService(deps: ChildDeps, observation: NodeObservatio
 export async function createNodeKey(deps: ChildDeps, observation: NodeObservation): Promise<NodeIdentity | undefined> {
   const { identity, node } = observation;
   // The key of a node that is taken over exists already: another one would be another node.
-  if (identity || node.status?.address || node.spec.adopt || isDeclaredValidator(observation)) return undefined;
+  if (identity || observation.keyProblem || node.status?.address || node.spec.adopt || isDeclaredValidator(observation))
+    return undefined;
   const key = generateNodeKey();
   const { name, namespace, consortium, organization } = frameOf(observation);
   const { created } = await deps.applier.createOnly(

@@ -1,6 +1,7 @@
 import { wasStarted } from '../adoption/decide.ts';
+import { isProvisional } from '../consensus/genesis-use.ts';
 import { allNodes } from '../consortium/directory.ts';
-import { isTrue } from '../kube/conditions.ts';
+import { getCondition, isTrue } from '../kube/conditions.ts';
 import type { Condition } from '../kube/types.ts';
 import { labels } from '../names.ts';
 import { membershipFinding, organizationOf, tesseraNamespaceOf } from '../workload/membership.ts';
@@ -86,6 +87,11 @@ export const authoritiesExist: Policy = ({ node, consortium, authorities }) => {
   );
 };
 
+export const keyValid: Policy = ({ node, keyProblem }) =>
+  keyProblem === undefined
+    ? undefined
+    : stalled(reasons.KeyInvalid, `Secret ${node.metadata.name}-nodekey: ${keyProblem}.`, 'template');
+
 /** Where the organization is not prepared, nothing could be read, so nothing is lost. */
 export const keyNotLost: Policy = ({ node, consortium, authorities, identity }) => {
   const known = node.status?.address;
@@ -120,6 +126,23 @@ export const genesisExists: Policy = ({ consortium, genesis }) =>
         reasons.GenesisNotReady,
         `The genesis of Consortium ${consortium.metadata.name} is not there yet; see the conditions of the Consortium.`,
       );
+
+/** A start on a genesis that geth cannot run would only end the chance to correct it. */
+export const genesisRunsHere: Policy = ({ node, consortium, genesis, statefulSet }) => {
+  if (!consortium || statefulSet) return undefined;
+  const fatal = consortium.status?.genesis?.verdicts?.filter(({ verdict }) => verdict === 'Fatal') ?? [];
+  if (fatal.length > 0 && isProvisional(consortium)) {
+    const list = fatal.slice(0, 4).map(({ setting, message }) => `${setting}: ${message}`);
+    const message = `GoQuorum cannot run the imported genesis: ${list.join('; ')}. Correct spec.genesis.import of the Consortium.`;
+    return stalled(reasons.GenesisInvalid, message, 'start');
+  }
+  if (!genesis?.effective?.requiresTessera || node.spec.tesseraRef) return undefined;
+  return stalled(
+    reasons.TesseraMismatch,
+    'The genesis requires Tessera at every node, and this node has no spec.tesseraRef; see status.genesis.verdicts of the Consortium.',
+    'start',
+  );
+};
 
 /** Data that is not proved to be that of this network is never started on: `geth init` would write other settings over it without a word. */
 export const dataFits: Policy = (observation) => {
@@ -242,26 +265,57 @@ export const issuersKnown: Policy = ({ consortium, issuers }) => {
   return undefined;
 };
 
+/** A first start waits until the Consortium no longer replaces its imported genesis. See `requestedGenesis`. */
+export const genesisFinal: Policy = ({ consortium, genesisUnconfirmed, statefulSet }) => {
+  if (!consortium || !genesisUnconfirmed || statefulSet) return undefined;
+  const ready = getCondition(consortium.status?.conditions as Condition[] | undefined, 'GenesisReady');
+  const why = ready?.status === 'False' ? `: ${ready.message}` : '';
+  return waiting(
+    reasons.GenesisNotReady,
+    `Consortium ${consortium.metadata.name} has not confirmed its imported genesis${why}.`,
+    'start',
+  );
+};
+
 /** In the order in which a person would want to know. */
 const policies: readonly Policy[] = [
   membershipHolds,
   archivesAsValidator,
   imageKnown,
   authoritiesExist,
+  keyValid,
   keyNotLost,
   keyExists,
   genesisExists,
+  genesisRunsHere,
   dataFits,
   directoryLists,
   reachableFromOutside,
   signerUsable,
   tesseraUsable,
   issuersKnown,
+  genesisFinal,
 ];
 
 /** Everything that stands in the way, in order. */
 export function decide(observation: NodeObservation): Finding[] {
   return policies.flatMap((policy) => policy(observation) ?? []);
+}
+
+/**
+ * `status.requestedGenesis`: asks the Consortium to confirm its imported genesis once nothing else keeps the node from starting. Tessera is not
+ * waited for, because the signer that unseals its keys may itself wait for the confirmation.
+ */
+export function requestedGenesis(observation: NodeObservation): string | undefined {
+  const { node, consortium, genesis } = observation;
+  const conditions = consortium?.status?.conditions as Condition[] | undefined;
+  const asks =
+    consortium &&
+    isProvisional(consortium) &&
+    isTrue(conditions, 'GenesisReady') &&
+    genesis?.sha256 === consortium.status?.genesis?.sha256 &&
+    decide(observation).every(({ reason }) => reason === reasons.GenesisNotReady || reason === reasons.TesseraNotReady);
+  return asks ? genesis?.sha256 : node.status?.requestedGenesis;
 }
 
 /** What to tell first: a fault that needs a person before one that passes. */

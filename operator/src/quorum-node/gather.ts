@@ -4,12 +4,15 @@ import type { HsmSigner } from '../api/hsm-signer.ts';
 import type { QuorumNode } from '../api/quorum-node.ts';
 import { CONSORTIUMS, HSMSIGNERS, QUORUMBACKUPS, QUORUMNODES, TESSERANODES } from '../api/resources.ts';
 import type { TesseraNode } from '../api/tessera-node.ts';
-import { sha256Hex } from '../consensus/canonical-json.ts';
-import { type NodeIdentity, nodeIdentity } from '../consensus/node-key.ts';
+import { COMPRESSED_GENESIS_KEY, storedGenesis } from '../consensus/genesis-file.ts';
+import { confirms } from '../consensus/genesis-use.ts';
+import { parseImportedGenesis } from '../consensus/import.ts';
+import { gethReadsKey, nodeIdentity } from '../consensus/node-key.ts';
 import { MEMBERS_KEY, type MemberDirectory, parseDirectory } from '../consortium/directory.ts';
 import type { ControllerDeps } from '../deps.ts';
+import { getCondition } from '../kube/conditions.ts';
 import { CONFIGMAPS, PODS, SECRETS, SERVICES, STATEFULSETS } from '../kube/resources.ts';
-import type { Key, KubeObject, ResourceType } from '../kube/types.ts';
+import type { Condition, Key, KubeObject, ResourceType } from '../kube/types.ts';
 import { audience, objectNames, ports } from '../names.ts';
 import { secretText } from '../pki/secrets.ts';
 import { cordonedMachine } from '../rollout/machines.ts';
@@ -18,6 +21,7 @@ import { podName } from '../workload/pod.ts';
 import { readJwks } from './jwks.ts';
 import type { DoorReading, GenesisReading, IssuerReading, JwksReading, NodeObservation } from './observation.ts';
 import { isDeclaredValidator } from './observation.ts';
+import { reasons } from './reasons.ts';
 
 type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config'>;
 
@@ -49,17 +53,19 @@ export async function gather(
     defaultQuorumImage: deps.config.defaultImages.quorum,
     defaultSofthsmImage: deps.config.defaultImages.softhsm,
   };
+  const genesis = readGenesis(cached(CONFIGMAPS, givenGenesis(consortium, consortiumRef.name) ?? ''));
   return {
     node,
     consortium,
     operator,
-    genesis: readGenesis(cached(CONFIGMAPS, givenGenesis(consortium, consortiumRef.name) ?? '')),
+    genesis,
+    genesisUnconfirmed: consortium && genesis && !confirms(consortium, genesis.sha256),
     directory: readDirectory(cached(CONFIGMAPS, objectNames.members(consortiumRef.name))),
     authorities: {
       organization: cached(CONFIGMAPS, objectNames.organizationCa)?.data?.['ca.crt'],
       operator: cached(CONFIGMAPS, objectNames.operatorCa)?.data?.['ca.crt'],
     },
-    identity: now.prepared ? await readIdentity(deps, node, consortium) : undefined,
+    ...(now.prepared ? await readNodeKey(deps, node, consortium) : {}),
     peerService: cached(SERVICES, objectNames.peerService(name)),
     externalService: cached(SERVICES, objectNames.externalPeerService(name)),
     signer,
@@ -118,17 +124,13 @@ function givenGenesis(consortium: Consortium | undefined, name: string): string 
 
 /** The genesis as the Consortium's controller stored it. */
 export function readGenesis(configMap: KubeObject | undefined): GenesisReading | undefined {
-  const text: unknown = configMap?.data?.['genesis.json'];
+  const text = storedGenesis(configMap);
   const configHash: unknown = configMap?.data?.configHash;
-  if (typeof text !== 'string' || typeof configHash !== 'string') return undefined;
-  const genesis = JSON.parse(text) as { gasLimit: string | number; config: { chainId: number } };
-  return {
-    configMap: configMap!.metadata.name,
-    sha256: sha256Hex(text),
-    configHash,
-    chainId: Number(genesis.config.chainId),
-    gasLimit: BigInt(genesis.gasLimit).toString(),
-  };
+  const genesis = text === undefined ? undefined : parseImportedGenesis(text);
+  if (genesis?.kind !== 'genesis' || typeof configHash !== 'string') return undefined;
+  const { sha256, chainId, gasLimit, effective } = genesis;
+  const compressed = configMap!.binaryData?.[COMPRESSED_GENESIS_KEY] !== undefined;
+  return { configMap: configMap!.metadata.name, sha256, configHash, chainId, gasLimit, compressed, effective };
 }
 
 /** The member directory as the Consortium's controller delivered it. */
@@ -141,17 +143,26 @@ export function readDirectory(configMap: KubeObject | undefined): MemberDirector
  * A key that the cache does not have is asked for before anybody calls it lost, or waits for it: what a person brings, with `kubectl create secret`,
  * has none of the labels by which caches are filled.
  */
-async function readIdentity(
+async function readNodeKey(
   deps: GatherDeps,
   node: QuorumNode,
   consortium: Consortium | undefined,
-): Promise<NodeIdentity | undefined> {
+): Promise<Pick<NodeObservation, 'identity' | 'keyProblem' | 'keyNeedsCleaning'>> {
   const key: Key = { namespace: node.metadata.namespace!, name: objectNames.nodeKey(node.metadata.name) };
   let secret = deps.informers.of(SECRETS).get(key);
+  const reason = getCondition(node.status?.conditions as Condition[] | undefined, 'Ready')?.reason;
+  const brought =
+    consortium?.spec.genesis.import || reason === reasons.NodeKeyNotReady || reason === reasons.KeyInvalid;
   const exists = node.status?.address !== undefined || node.spec.adopt || isDeclaredValidator({ node, consortium });
-  if (!secret && exists) secret = await deps.client.get(SECRETS, key);
+  if (!secret && (exists || brought)) secret = await deps.client.get(SECRETS, key);
+  if (!secret) return {};
   const nodekey = secretText(secret, 'nodekey');
-  return nodekey === undefined ? undefined : nodeIdentity(nodekey);
+  if (nodekey === undefined) return { keyProblem: 'key nodekey is missing' };
+  try {
+    return { identity: nodeIdentity(nodekey), keyNeedsCleaning: !gethReadsKey(nodekey) };
+  } catch (error) {
+    return { keyProblem: (error as Error).message };
+  }
 }
 
 type IssuerSpec = QuorumNode['spec']['rpc']['issuers'][number];

@@ -1,3 +1,5 @@
+import { storedGenesis } from '../consensus/genesis-file.ts';
+import { parseImportedGenesis } from '../consensus/import.ts';
 import { allNodes } from '../consortium/directory.ts';
 import type { ControllerDeps } from '../deps.ts';
 import type { DoorTarget } from '../door/client.ts';
@@ -85,16 +87,15 @@ export class IntegrityWatch {
   ): Promise<Pick<Integrity, 'differences' | 'configHash'> | undefined> {
     const name = genesisOf(pod) ?? objectNames.genesis(node.spec.consortiumRef.name);
     const genesis = this.#deps.informers.of(CONFIGMAPS).get({ namespace: node.metadata.namespace!, name });
-    const text: unknown = genesis?.data?.['genesis.json'];
-    if (typeof text !== 'string') return undefined;
+    const declared = parseImportedGenesis(storedGenesis(genesis) ?? '');
+    if (declared.kind !== 'genesis') return undefined;
     try {
       const info = (await this.#deps.doors.consensus(target, 'admin_nodeInfo')) as {
         protocols?: { eth?: { config?: object } };
       } | null;
       const reported = info?.protocols?.eth?.config;
-      const declared = (JSON.parse(text) as { config?: object }).config;
-      if (!reported || !declared) return undefined;
-      const differences = configurationDifferences(declared as never, reported as never);
+      if (!reported) return undefined;
+      const differences = configurationDifferences(declared.effective.config, reported as never);
       const configHash: unknown = genesis?.data?.configHash;
       return { differences, ...(differences.length === 0 && typeof configHash === 'string' ? { configHash } : {}) };
     } catch (error) {

@@ -5,6 +5,7 @@ import type { Consortium } from '../api/consortium.ts';
 import type { HsmSigner } from '../api/hsm-signer.ts';
 import type { QuorumNode } from '../api/quorum-node.ts';
 import type { TesseraNode } from '../api/tessera-node.ts';
+import type { EffectiveConfiguration } from '../consensus/effective-configuration.ts';
 import type { NodeIdentity } from '../consensus/node-key.ts';
 import type { MemberDirectory } from '../consortium/directory.ts';
 import type { KubeObject } from '../kube/types.ts';
@@ -23,6 +24,8 @@ export interface NodeObservation {
     readonly defaultSofthsmImage?: string | undefined;
   };
   readonly genesis?: GenesisReading | undefined;
+  /** The Consortium may still replace this imported genesis, or already has. */
+  readonly genesisUnconfirmed?: boolean | undefined;
   readonly directory?: MemberDirectory | undefined;
   /** PEM of the organization's and the operator's certificate authorities, from the organization's namespace. */
   readonly authorities: { readonly organization?: string | undefined; readonly operator?: string | undefined };
@@ -33,6 +36,10 @@ export interface NodeObservation {
   /** What is known of the data that it is to take over. */
   readonly adoption?: Adoption | undefined;
   readonly identity?: NodeIdentity | undefined;
+  /** Why the content of the key's Secret is not a node key. */
+  readonly keyProblem?: string | undefined;
+  /** The key has a byte order mark or white space that geth would reject. */
+  readonly keyNeedsCleaning?: boolean | undefined;
   readonly peerService?: KubeObject | undefined;
   /** The Service for peers outside the cluster. */
   readonly externalService?: KubeObject | undefined;
@@ -87,6 +94,9 @@ export interface GenesisReading {
   readonly chainId: number;
   /** Decimal string. */
   readonly gasLimit: string;
+  /** The ConfigMap holds it compressed. */
+  readonly compressed?: boolean | undefined;
+  readonly effective?: EffectiveConfiguration | undefined;
 }
 
 /** One token issuer with the keys that were found for it. */

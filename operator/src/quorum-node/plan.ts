@@ -157,7 +157,12 @@ export function podPlanOf(observation: NodeObservation, doorConfigSecret: string
   return {
     images: { geth: image, sidecar: operator.sidecarImage },
     chainId: genesis.chainId,
+    networkId: observation.consortium?.spec.networkId,
     gasLimit: genesis.gasLimit,
+    settings: observation.consortium?.spec.geth,
+    compressedGenesis: genesis.compressed,
+    initializesOnce: genesis.effective?.initializesOnce,
+    cleanNodeKey: observation.keyNeedsCleaning,
     genesisSha256: genesis.sha256,
     genesisConfigMap: genesis.configMap,
     verbosity: node.spec.logging.verbosity,

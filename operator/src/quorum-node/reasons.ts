@@ -23,6 +23,8 @@ export const reasons = {
   /** The Consortium's namespace, certificate authority or genesis does not exist yet. */
   OrganizationNotPrepared: 'OrganizationNotPrepared',
   GenesisNotReady: 'GenesisNotReady',
+  /** The imported genesis has a Fatal verdict. */
+  GenesisInvalid: 'GenesisInvalid',
   /** Data that the node is to take over is being looked at. */
   DataUnderProof: 'DataUnderProof',
   /** Somebody else runs on the data. */
@@ -37,6 +39,8 @@ export const reasons = {
   DirectoryNotReady: 'DirectoryNotReady',
   /** The node key does not exist yet. */
   NodeKeyNotReady: 'NodeKeyNotReady',
+  /** The Secret does not hold a node key. */
+  KeyInvalid: 'KeyInvalid',
   /** The node key existed once and is gone. */
   KeyLost: 'KeyLost',
   ...certificateReasons,
@@ -117,6 +121,9 @@ export const reasons = {
   JoiningNeedsConfirmation: 'JoiningNeedsConfirmation',
   /** Voted in. */
   VotedIn: 'VotedIn',
+
+  /** Peers offer newer blocks, and geth rejects them. */
+  BlocksRejected: 'BlocksRejected',
 
   /** Of domain conditions. */
   Connected: 'Connected',

@@ -54,6 +54,7 @@ const DATA_REASONS: ReadonlySet<string> = new Set([
   reasons.DataInUse,
   reasons.DataRefused,
   reasons.KeyRequired,
+  reasons.NodeKeyNotReady,
 ]);
 
 /** Annotation of a pod that is written to make the kubelet bring its mounted peer lists up to date at once. */
@@ -290,7 +291,7 @@ export class QuorumNodeReconciler {
     if (findings.some(({ reason }) => DATA_REASONS.has(reason)))
       return { kind: 'requeue', afterSeconds: LOOK_AGAIN.missingKeys };
     // A key that comes back from a backup may come without our labels, so no watch tells of it.
-    if (findings.some(({ reason }) => reason === reasons.KeyLost))
+    if (findings.some(({ reason }) => reason === reasons.KeyLost || reason === reasons.KeyInvalid))
       return { kind: 'requeue', afterSeconds: LOOK_AGAIN.notReady };
     if (result.kind === 'stalled') return { kind: 'stalled', reason: result.reason, message: result.message };
     if (result.kind === 'ready') return { kind: 'requeue', afterSeconds: Math.min(LOOK_AGAIN.ready, renewSeconds) };

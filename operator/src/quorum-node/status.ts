@@ -7,9 +7,9 @@ import { certificateStatuses } from '../pki/status.ts';
 import { rolloutRecord } from '../rollout/record.ts';
 import { startedAt } from '../rollout/stops.ts';
 import { podIsReady, podTrouble, runningImage } from '../workload/pod.ts';
-import { type Finding, headline } from './decide.ts';
+import { type Finding, headline, requestedGenesis } from './decide.ts';
 import { externalEndpoint } from './exposure.ts';
-import { expectedPeers, freshBlockLimit, isFresh, proposesNothing } from './health.ts';
+import { expectedPeers, freshBlockLimit, isFresh, proposesNothing, rejectedBlocks } from './health.ts';
 import { integrityConditions } from './health-integrity.ts';
 import type { NodeObservation } from './observation.ts';
 import { type Reason, reasons } from './reasons.ts';
@@ -88,8 +88,16 @@ function doorVerdict(observation: NodeObservation): Verdict | undefined {
     );
   }
   const expected = expectedPeers(observation).length;
+  const rejected = rejectedBlocks(observation);
+  if (rejected) return failing(reasons.BlocksRejected, rejected);
   if (expected > 0 && (status.peers ?? 0) === 0) {
-    return progressing(reasons.NoPeers, `None of the ${expected} other nodes in the member directory is connected.`);
+    const hint = consortium?.spec.genesis.import
+      ? ` Peers reject a node with another network ID; this one uses ${consortium.spec.networkId ?? consortium.spec.chainId} (spec.networkId of the Consortium).`
+      : '';
+    return progressing(
+      reasons.NoPeers,
+      `None of the ${expected} other nodes in the member directory is connected.${hint}`,
+    );
   }
   if (!isFresh(observation)) {
     const limit = consortium ? freshBlockLimit(consortium, status.blockNumber) : 0;
@@ -183,13 +191,20 @@ export function status(
       digest: running.digest ?? previous?.digest,
       clientVersion: seen?.clientVersion ?? previous?.clientVersion,
       genesisHash: seen?.genesisHash ?? previous?.genesisHash,
+      requestedGenesis: requestedGenesis(observation),
       configHash: configHash(observation),
-      adoption: observation.adoption?.kind === 'fits' ? observation.adoption.record : previous?.adoption,
+      adoption: adoptionRecord(observation),
       startedAt: (observation.pod && startedAt(observation.pod)) ?? previous?.startedAt,
       lastStop: observation.lastStop ?? previous?.lastStop,
       rollout: rolloutRecord(observation, decision, serves.kind === 'ready', now),
     }),
   };
+}
+
+/** A proof is dropped while the data is checked again, against a corrected genesis. */
+function adoptionRecord({ node, adoption }: NodeObservation): QuorumNodeStatus['adoption'] {
+  if (!adoption) return node.status?.adoption;
+  return adoption.kind === 'fits' ? adoption.record : undefined;
 }
 
 /** As the node reported it; what it reported before stands until it is asked again, and falls when it runs with something else. */

@@ -101,3 +101,9 @@ describe('the genesis with transitions', () => {
     expect(withForks(genesis, []).text).toBe(genesis);
   });
 });
+
+it('a genesis that geth initializes only once takes no transition', () => {
+  const { accepted, refusal } = decide({ declared: [fork(5000)], initializesOnce: true });
+  expect(accepted).toEqual([]);
+  expect(refusal).toContain('2FPlus1Enabled');
+});

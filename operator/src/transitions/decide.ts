@@ -11,6 +11,8 @@ export interface ForkInput {
   readonly stored: ReadonlySet<string>;
   /** Blocks of transitions that the genesis itself has. */
   readonly ofGenesis: readonly number[];
+  /** `geth init` refuses every change of this genesis on existing data. */
+  readonly initializesOnce?: boolean | undefined;
   /** Head of the chain, where it should be by now; undefined while no node has reported a block. */
   readonly head?: number | undefined;
   /** The chain may have blocks although nobody here has reported one: it was taken over, or its resources were restored. */
@@ -52,6 +54,12 @@ export function decideForks(input: ForkInput): ForkDecision {
   });
   const added = declared.filter((fork) => {
     if (kept.some(({ block }) => block === fork.block)) return false;
+    if (input.initializesOnce) {
+      refusals.push(
+        `transition at block ${fork.block} cannot be applied: GoQuorum accepts no change of a genesis that has a transition with 2FPlus1Enabled; remove it`,
+      );
+      return false;
+    }
     const last = Math.max(0, ...ofGenesis);
     if (fork.block <= last) {
       refusals.push(

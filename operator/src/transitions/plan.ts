@@ -26,6 +26,7 @@ export function planForks(observation: Observation, genesis: KnownGenesis): Fork
     recorded: consortium.status?.transitions ?? [],
     stored: new Set(observation.organizations.flatMap(({ storedForks }) => storedForks ?? [])),
     ofGenesis: forkBlocks(genesis.text),
+    initializesOnce: genesis.initializesOnce,
     head,
     old: !isNew(observation, genesis),
     network: {

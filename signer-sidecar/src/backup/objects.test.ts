@@ -1,4 +1,5 @@
 import { createHash, generateKeyPairSync, randomBytes } from 'node:crypto';
+import { gzipSync } from 'node:zlib';
 import { computeAddress, SigningKey } from 'ethers';
 import { beforeAll, expect, it } from 'vitest';
 import { createAuthority } from '../../../operator/src/pki/x509.ts';
@@ -70,6 +71,12 @@ const check = (changes: Record<string, StoredData | undefined> = {}) => {
 
 it('objects of a backup pass when each gives what the network knows', () => {
   expect(() => check()).not.toThrow();
+});
+
+it('a compressed genesis is checked by its text', () => {
+  const compressed = (text: string) => ({ 'ConfigMap-genesis': secret({ 'genesis.json.gz': gzipSync(text) }) });
+  expect(() => check(compressed(GENESIS))).not.toThrow();
+  expect(() => check(compressed('{}'))).toThrow('and that of the network is');
 });
 
 const otherKey = randomBytes(32);

@@ -74,8 +74,8 @@ class Trials {
 
   async take({ path, body }: TarFile): Promise<void> {
     if (path.startsWith('objects/')) {
-      const { data = {} } = JSON.parse((await bytes(body)).toString('utf8')) as { data?: StoredData };
-      this.#objects.set(path, data);
+      const object = JSON.parse((await bytes(body)).toString('utf8')) as { data?: StoredData; binaryData?: StoredData };
+      this.#objects.set(path, { ...object.data, ...object.binaryData });
       return;
     }
     const [, stream] = /^((?:databases|audit)\/.*\.ndjson)\.\d{6}$/.exec(path) ?? [];

@@ -56,7 +56,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
-          description: "An HsmSigner is the signer of an organization: a PKCS#11 module and token, the accounts whose keys were made in it, and who may use them. Nodes that name it sign at their door."
+          description: "An HsmSigner is the signer of an organization: a PKCS#11 module and token, the accounts whose keys it holds, and who may use them. Nodes that name it sign at their door."
           type: object
           required:
             - spec
@@ -301,7 +301,7 @@ spec:
                       message: "serial can be neither added nor removed: the keys live in that token; create another HsmSigner for another token"
                       reason: FieldValueForbidden
                 keys:
-                  description: Accounts of the organization; one key each, made in the token and never leaving it. An entry that is added gets its key.
+                  description: Accounts of the organization, one key each. The key of a new entry is generated in the token, unless the entry sets `imported`.
                   type: array
                   default:
                     - name: default
@@ -327,6 +327,18 @@ spec:
                         minLength: 1
                         maxLength: 63
                         pattern: ^[-a-zA-Z0-9._ ]+$
+                      imported:
+                        description: Use a key that the HSM administrator imported into the token. The operator never generates this key. It must be sensitive and not extractable.
+                        type: object
+                        required:
+                          - address
+                        properties:
+                          address:
+                            description: Address of the existing account. The key is looked up by this address, not by label.
+                            type: string
+                            minLength: 42
+                            maxLength: 42
+                            pattern: ^0x[0-9a-fA-F]{40}$
                       retired:
                         description: The key signs no more. It stays in the token and in status, to verify what it has signed.
                         type: boolean
@@ -1114,6 +1126,9 @@ spec:
                         maxLength: 128
                       retired:
                         description: Whether it signs no more.
+                        type: boolean
+                      imported:
+                        description: The key was imported, so copies may exist outside the HSM.
                         type: boolean
                       attributes:
                         description: What the module says of the private key, read back from it.

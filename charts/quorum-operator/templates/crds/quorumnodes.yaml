@@ -697,6 +697,11 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 66
+                requestedGenesis:
+                  description: SHA-256 of the imported genesis.json that this node was ready to start on. The Consortium then sets status.genesis.inUse.
+                  type: string
+                  minLength: 1
+                  maxLength: 64
                 configHash:
                   description: Digest of the chain configuration that the node itself reported, in which it agrees with its genesis.json.
                   type: string
@@ -774,6 +779,11 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 66
+                    genesisSha256:
+                      description: SHA-256 of the genesis.json that the data was checked against.
+                      type: string
+                      minLength: 1
+                      maxLength: 64
                     block:
                       description: Last block in the data.
                       type: integer

@@ -150,7 +150,7 @@ spec:
                           - name
                         properties:
                           name:
-                            description: Name of the Secret, with keys `privateKey` and `publicKey`, both base64.
+                            description: Name of the Secret. `privateKey` is Tessera's unlocked `.key` file or the key in base64; `publicKey` is the `.pub` file.
                             type: string
                             minLength: 1
                             maxLength: 253

@@ -13,6 +13,8 @@ export interface AdoptionPlan {
   /** ConfigMap of the genesis that the node will be given. */
   readonly genesisConfigMap: string;
   readonly genesisSha256: string;
+  /** The ConfigMap holds the genesis compressed. */
+  readonly compressed?: boolean | undefined;
   readonly claimName: string;
   /** Folder in the volume; empty: its root. */
   readonly path: string;
@@ -62,7 +64,7 @@ export function adoptionJob(frame: NodeFrame, plan: AdoptionPlan): KubeObject {
               {
                 ...gethScript('adopt', plan.image, ADOPTION_SCRIPT, {
                   DATA: data,
-                  GENESIS: genesis,
+                  GENESIS: plan.compressed ? `${genesis}.gz` : genesis,
                   SCRATCH: scratch,
                   REPORT: report,
                 }),

@@ -1,3 +1,4 @@
+import { genesisContent } from '../../consensus/genesis-file.ts';
 import type { KubeObject } from '../../kube/types.ts';
 import { objectNames } from '../../names.ts';
 import { manifest } from '../../workload/manifest.ts';
@@ -13,6 +14,6 @@ export function genesisConfigMap(place: Place, data: Record<string, string>): Ku
       namespace: place.namespace,
       labels: organizationLabels(place.consortium, place.organization),
     },
-    { immutable: true, data },
+    { immutable: true, ...genesisContent(data) },
   );
 }

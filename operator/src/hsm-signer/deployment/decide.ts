@@ -1,4 +1,5 @@
 import type { HsmSigner } from '../../api/hsm-signer.ts';
+import { isProvisional } from '../../consensus/genesis-use.ts';
 import type { NewCondition, Verdict } from '../../kube/conditions.ts';
 import type { KubeObject } from '../../kube/types.ts';
 import { podIsReady, podTrouble } from '../../workload/pod.ts';
@@ -16,6 +17,13 @@ export function podFindings({ signer, consortium, prepared, pods }: SignerObserv
     return waiting(
       reasons.GenesisNotReady,
       `The genesis of Consortium ${consortium.metadata.name} is not there yet; see the conditions of the Consortium.`,
+    );
+  }
+  // Accounts are bound to the genesis at the first start, so it must be final.
+  if (isProvisional(consortium) && !pods.deployment) {
+    return waiting(
+      reasons.GenesisNotReady,
+      `No node has started on the imported genesis of Consortium ${consortium.metadata.name}; the signer starts after the first node.`,
     );
   }
   for (const { field, keys } of pods.issuers) {

@@ -1,3 +1,4 @@
+import { COMPRESSED_GENESIS_KEY } from '../../consensus/genesis-file.ts';
 import { ports, uids } from '../../names.ts';
 import { hardenedCommand } from '../../workload/hardened-command.ts';
 import { containerResources, type Environment, type ResourceRequirements } from '../../workload/resources.ts';
@@ -11,6 +12,9 @@ export interface GethPlan extends GethFlagOptions {
   readonly resources?: ResourceRequirements | undefined;
   /** Folder of the volume that is geth's data directory; its root when absent. */
   readonly dataFolder?: string | undefined;
+  readonly compressedGenesis?: boolean | undefined;
+  /** `geth init` would fail on existing data, so it runs only on an empty volume. */
+  readonly initializesOnce?: boolean | undefined;
 }
 
 const data = ({ dataFolder }: Pick<GethPlan, 'dataFolder'>): VolumeMount & { readonly subPath?: string } => ({
@@ -55,17 +59,26 @@ function firstRun(chainId: number): string[] {
  * With the same genesis it changes nothing. The peer lists become links into a mounted ConfigMap, so they can change.
  */
 export function genesisInit(
-  plan: Pick<GethPlan, 'image' | 'environment' | 'dataFolder' | 'chainId'>,
+  plan: Pick<GethPlan, 'image' | 'environment' | 'dataFolder' | 'chainId' | 'compressedGenesis' | 'initializesOnce'>,
 ): Record<string, unknown> {
   const links = ['static-nodes.json', 'permissioned-nodes.json'].map(
     (file) => `ln -sfn ${gethPaths.peers}/${file} ${gethPaths.data}/${file}`,
   );
+  const genesis = `${plan.compressedGenesis ? tmp.mountPath : gethPaths.genesis}/genesis.json`;
+  const unpack = plan.compressedGenesis
+    ? [`gunzip -c ${gethPaths.genesis}/${COMPRESSED_GENESIS_KEY} > ${genesis}`]
+    : [];
   return {
     name: 'genesis-init',
     image: plan.image,
     imagePullPolicy: 'IfNotPresent',
-    command: hardenedCommand('geth', [...links, 'unset HOME', ...firstRun(plan.chainId)]),
-    args: ['--datadir', gethPaths.data, 'init', `${gethPaths.genesis}/genesis.json`],
+    command: hardenedCommand(plan.initializesOnce ? 'true' : 'geth', [
+      ...links,
+      ...unpack,
+      'unset HOME',
+      ...firstRun(plan.chainId),
+    ]),
+    args: ['--datadir', gethPaths.data, 'init', genesis],
     env: NO_TRANSACTION_MANAGER,
     securityContext: containerSecurityContext(uids.geth),
     resources: containerResources('init', plan.environment),
@@ -110,11 +123,12 @@ export function dataCopy(plan: Pick<GethPlan, 'image' | 'environment'>, path: st
  */
 export function gethContainer(plan: GethPlan): Record<string, unknown> {
   const member = plan.transactionManagerUrl !== undefined;
+  const clean = `umask 077 && tr -cd 0-9a-fA-F < ${gethPaths.nodekey}/nodekey > ${gethPaths.cleanNodekey}/nodekey`;
   return {
     name: 'geth',
     image: plan.image,
     imagePullPolicy: 'IfNotPresent',
-    command: hardenedCommand('geth', ['unset HOME']),
+    command: hardenedCommand('geth', ['unset HOME', ...(plan.cleanNodeKey ? [`(${clean})`] : [])]),
     args: gethFlags(plan),
     ...(member ? {} : { env: NO_TRANSACTION_MANAGER }),
     securityContext: containerSecurityContext(uids.geth),
@@ -132,6 +146,7 @@ export function gethContainer(plan: GethPlan): Record<string, unknown> {
       tmp,
       { name: 'keystore', mountPath: gethPaths.keystore, readOnly: true },
       { name: 'nodekey', mountPath: gethPaths.nodekey, readOnly: true },
+      ...(plan.cleanNodeKey ? [{ name: 'nodekey-clean', mountPath: gethPaths.cleanNodekey }] : []),
       { name: 'peers', mountPath: gethPaths.peers, readOnly: true },
       ...(member ? [{ name: MANAGER_TLS_VOLUME, mountPath: gethPaths.ptmTls, readOnly: true }] : []),
     ],

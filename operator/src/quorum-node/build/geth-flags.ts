@@ -1,3 +1,4 @@
+import type { GethSettings } from '../../api/geth.ts';
 import { ports } from '../../names.ts';
 
 /** Where geth finds its files; the StatefulSet mounts them there. */
@@ -6,6 +7,8 @@ export const gethPaths = {
   genesis: '/config/genesis',
   peers: '/config/peers',
   nodekey: '/secrets/nodekey',
+  /** In memory: the node key without the byte order mark or white space that it has in its Secret. */
+  cleanNodekey: '/secrets/nodekey-clean',
   /** Empty and read-only: no account can ever be in it. */
   keystore: '/keystore',
   ptmTls: '/secrets/ptm-tls',
@@ -16,6 +19,11 @@ export const MANAGER_TLS_VOLUME = 'ptm-tls';
 
 export interface GethFlagOptions {
   readonly chainId: number;
+  /** Defaults to `chainId`. */
+  readonly networkId?: number | undefined;
+  readonly settings?: GethSettings | undefined;
+  /** Read the node key from `gethPaths.cleanNodekey`. */
+  readonly cleanNodeKey?: boolean | undefined;
   /** Block gas limit of the genesis, decimal string. */
   readonly gasLimit: string;
   /** 0 silent … 5 detail. */
@@ -44,7 +52,6 @@ const MIN_FREE_DISK_MB = 512;
  * - `gcmode archive`: otherwise a kill of all validators at once rewrites finalised blocks.
  * - `mine` on every node: harmless on a non-validator, and a validator that is voted in must not wait for a restart.
  * - `networkid`: without it geth believes it is on the main net and takes 4 GiB of cache.
- * - gas target and ceiling equal to the genesis' limit keep the limit where the consortium put it.
  * - `--nodekey FILE`: without it geth silently makes a new identity on an empty volume.
  */
 export function gethFlags(options: GethFlagOptions): string[] {
@@ -52,8 +59,8 @@ export function gethFlags(options: GethFlagOptions): string[] {
     ...['--datadir', gethPaths.data],
     ...['--datadir.minfreedisk', String(MIN_FREE_DISK_MB)],
     ...['--keystore', gethPaths.keystore],
-    ...['--nodekey', `${gethPaths.nodekey}/nodekey`],
-    ...['--networkid', String(options.chainId)],
+    ...['--nodekey', `${options.cleanNodeKey ? gethPaths.cleanNodekey : gethPaths.nodekey}/nodekey`],
+    ...['--networkid', String(options.networkId ?? options.chainId)],
     ...['--port', String(ports.peer)],
     '--nodiscover',
     ...['--nat', options.externalAddress ? `extip:${options.externalAddress}` : 'none'],
@@ -63,9 +70,7 @@ export function gethFlags(options: GethFlagOptions): string[] {
     ...['--cache', '128'],
     '--mine',
     ...['--miner.threads', '1'],
-    ...['--miner.gasprice', '0'],
-    ...['--miner.gastarget', options.gasLimit],
-    ...['--miner.gaslimit', options.gasLimit],
+    ...gasFlags(options),
     ...['--miner.recommit', '10m'],
     '--http',
     ...['--http.addr', '127.0.0.1', '--http.port', String(ports.gethHttp), '--http.api', HTTP_API],
@@ -76,8 +81,32 @@ export function gethFlags(options: GethFlagOptions): string[] {
     '--ipcdisable',
     ...['--verbosity', String(options.verbosity)],
     '--log.json',
+    ...optionalFlags(options.settings),
     ...transactionManagerFlags(options.transactionManagerUrl),
     ...(options.extraArgs ?? []),
+  ];
+}
+
+/** Target and ceiling default to the limit of the genesis, which keeps it constant. A default never crosses the declared bound. */
+function gasFlags({ gasLimit: ofGenesis, settings = {} }: GethFlagOptions): string[] {
+  const { gasTarget, gasLimit, minGasPrice = '0' } = settings;
+  return [
+    ...['--miner.gasprice', minGasPrice],
+    ...['--miner.gastarget', gasTarget ?? (gasLimit && BigInt(gasLimit) < BigInt(ofGenesis) ? gasLimit : ofGenesis)],
+    ...['--miner.gaslimit', gasLimit ?? (gasTarget && BigInt(gasTarget) > BigInt(ofGenesis) ? gasTarget : ofGenesis)],
+  ];
+}
+
+function optionalFlags(settings: GethSettings = {}): string[] {
+  const values = {
+    '--istanbul.blockperiod': settings.blockPeriodSeconds,
+    '--istanbul.requesttimeout': settings.requestTimeoutSeconds && settings.requestTimeoutSeconds * 1000,
+    '--rpc.gascap': settings.rpcGasCap,
+    '--allowedfutureblocktime': settings.allowedFutureBlockTimeSeconds,
+  };
+  return [
+    ...Object.entries(values).flatMap(([flag, value]) => (value === undefined ? [] : [flag, String(value)])),
+    ...(settings.revertReasons ? ['--revertreason'] : []),
   ];
 }
 

@@ -9,7 +9,7 @@ import { podDefaults, SECRET_MODE } from '../../workload/security.ts';
 import { sidecarContainer, type VolumeMount } from '../../workload/sidecar.ts';
 import { claimLabels, frameLabels, frameSelector, type NodeFrame } from '../frame.ts';
 import { doorPaths } from './door-config.ts';
-import { dataCopy, genesisInit, gethContainer } from './geth-containers.ts';
+import { dataCopy, type GethPlan, genesisInit, gethContainer } from './geth-containers.ts';
 import { MANAGER_TLS_VOLUME } from './geth-flags.ts';
 
 /** What the pod needs of the signer beyond the door's configuration. */
@@ -27,7 +27,8 @@ export interface SignerVolumes {
   readonly embeddedDatabaseClaim?: string | undefined;
 }
 
-export interface PodPlan {
+export interface PodPlan
+  extends Pick<GethPlan, 'networkId' | 'settings' | 'cleanNodeKey' | 'compressedGenesis' | 'initializesOnce'> {
   readonly images: { readonly geth: string; readonly sidecar: string };
   readonly chainId: number;
   /** Block gas limit of the genesis, decimal string. */
@@ -197,6 +198,7 @@ function volumes(frame: NodeFrame, plan: PodPlan): Record<string, unknown>[] {
     configMap(GENESIS_VOLUME, plan.genesisConfigMap ?? objectNames.genesis(frame.consortium)),
     configMap('peers', objectNames.peers(frame.name)),
     secret('nodekey', objectNames.nodeKey(frame.name), ['nodekey']),
+    ...(plan.cleanNodeKey ? [{ name: 'nodekey-clean', emptyDir: { medium: 'Memory', sizeLimit: '1Mi' } }] : []),
     ...(plan.adopt ? [adoptedVolume(plan.adopt)] : []),
     { name: 'keystore', emptyDir: { sizeLimit: '1Mi' } },
     { name: 'geth-tmp', emptyDir: { sizeLimit: '64Mi' } },

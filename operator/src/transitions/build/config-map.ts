@@ -1,3 +1,4 @@
+import { genesisContent } from '../../consensus/genesis-file.ts';
 import { organizationLabels, type Place } from '../../consortium/build/labels.ts';
 import type { KubeObject } from '../../kube/types.ts';
 import { objectNames } from '../../names.ts';
@@ -19,6 +20,9 @@ export function configurationConfigMap(place: Place, configuration: ChainConfigu
       namespace: place.namespace,
       labels: organizationLabels(place.consortium, place.organization),
     },
-    { immutable: true, data: { 'genesis.json': configuration.text, configHash: configuration.configHash } },
+    {
+      immutable: true,
+      ...genesisContent({ 'genesis.json': configuration.text, configHash: configuration.configHash }),
+    },
   );
 }

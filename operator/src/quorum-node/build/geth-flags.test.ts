@@ -1,0 +1,27 @@
+import { expect, it } from 'vitest';
+import { gethFlags } from './geth-flags.ts';
+
+it.each([
+  [{}, '60000000', '60000000'],
+  [{ gasLimit: '10000000' }, '10000000', '10000000'],
+  [{ gasLimit: '90000000' }, '60000000', '90000000'],
+  [{ gasTarget: '10000000' }, '10000000', '60000000'],
+  [{ gasTarget: '700000000' }, '700000000', '700000000'],
+  [{ gasTarget: '700000000', gasLimit: '10000000' }, '700000000', '10000000'],
+])('with a genesis of 60M gas, %j gives target %s and limit %s', (settings, target, limit) => {
+  const flags = gethFlags({ chainId: 7, gasLimit: '60000000', verbosity: 3, settings }).join(' ');
+  expect(flags).toContain(`--miner.gastarget ${target} --miner.gaslimit ${limit} `);
+});
+
+it('passes the value 0, and the request timeout in milliseconds', () => {
+  const settings = { rpcGasCap: 0, requestTimeoutSeconds: 4, minGasPrice: '7', allowedFutureBlockTimeSeconds: 2 };
+  const flags = gethFlags({ chainId: 7, networkId: 0, gasLimit: '60000000', verbosity: 3, settings }).join(' ');
+  for (const flag of [
+    'networkid 0',
+    'rpc.gascap 0',
+    'istanbul.requesttimeout 4000',
+    'miner.gasprice 7',
+    'allowedfutureblocktime 2',
+  ])
+    expect(`${flags} `).toContain(`--${flag} `);
+});
