@@ -53,6 +53,10 @@ export interface LocalNetworkOptions {
   };
   /** Of every node: URL, and the folder with ca.crt, tls.crt and tls.key. */
   readonly transactionManager?: { readonly url: string; readonly folder: string };
+  /** In place of `transactionManager`: one per member, by index among the members. Validators then have none. */
+  readonly memberTesseras?: readonly { readonly url: string; readonly folder: string }[];
+  /** `genesis.create.privacyEnhancements`. */
+  readonly privacyEnhancements?: boolean;
   /** A key store with an account that geth unlocks, as no node of ours ever has one: to show what geth does with it. */
   readonly unlocked?: { readonly keystore: string; readonly address: string; readonly passwordFile: string };
   /** One node runs Raft at this port in place of QBFT, as no node of ours ever does. */
@@ -110,6 +114,7 @@ export class LocalNetwork {
       gasLimit: '60000000',
       alloc: {},
       privacy: true,
+      privacyEnhancements: options.privacyEnhancements,
       validators: network.validators.map(({ key }) => key.address),
       createdAt: '2026-01-01T00:00:00Z',
     });
@@ -175,8 +180,11 @@ export class LocalNetwork {
    */
   async run(node: LocalNode, without: readonly string[] = []): Promise<void> {
     const log = openSync(join(node.folder, 'geth.log'), 'a');
-    const { transactionManager } = this.#options;
-    const flags = (await localFlags(node, this.#options)).filter((flag) => !without.includes(flag));
+    const { validators, memberTesseras } = this.#options;
+    const transactionManager =
+      memberTesseras?.[this.nodes.indexOf(node) - validators] ?? this.#options.transactionManager;
+    const options = { ...this.#options, ...(transactionManager && { transactionManager }) };
+    const flags = (await localFlags(node, options)).filter((flag) => !without.includes(flag));
     node.process = spawn(this.#binary, flags, {
       stdio: ['ignore', log, log],
       env: { ...(transactionManager ? {} : { PRIVATE_CONFIG: 'ignore' }), PATH: process.env.PATH },

@@ -18,16 +18,25 @@ export class LocalTessera {
   publicKey = '';
   running: RunningTessera | undefined;
 
-  private constructor(name: string) {
+  readonly #privacyEnhancements: boolean;
+
+  private constructor(name: string, privacyEnhancements = false) {
     this.name = name;
+    this.#privacyEnhancements = privacyEnhancements;
   }
 
   /** P2P. */
   peerUrl = '';
 
   /** Two transaction managers of two organizations that know and trust each other. */
-  static async pair(names: readonly [string, string]): Promise<[LocalTessera, LocalTessera]> {
-    const [one, other] = names.map((name) => new LocalTessera(name)) as [LocalTessera, LocalTessera];
+  static async pair(
+    names: readonly [string, string],
+    { privacyEnhancements = false }: { readonly privacyEnhancements?: boolean } = {},
+  ): Promise<[LocalTessera, LocalTessera]> {
+    const [one, other] = names.map((name) => new LocalTessera(name, privacyEnhancements)) as [
+      LocalTessera,
+      LocalTessera,
+    ];
     for (const each of [one, other]) await each.#makeCertificates();
     const trusted = [one, other].map((each) => each.tls.caFile);
     for (const each of [one, other]) each.peerUrl = `https://127.0.0.1:${await freePort()}`;
@@ -116,6 +125,7 @@ export class LocalTessera {
     });
     if (this.peerUrl === '') this.peerUrl = `https://127.0.0.1:${await freePort()}`;
     const config = {
+      features: { enablePrivacyEnhancements: this.#privacyEnhancements },
       jdbc: { url: `jdbc:h2:${this.file('h2')}/tessera` },
       serverConfigs: [server('P2P', this.peerUrl, peerAuthorities), server('Q2T', this.url, [caFile])],
       peer: peers.map((url) => ({ url: `${url}/` })),

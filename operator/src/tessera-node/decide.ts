@@ -93,6 +93,15 @@ export const directoryListsAll: Policy = ({ consortium, directory, managers, sta
   );
 };
 
+/** Tessera reads the setting only at startup, and with the wrong one it refuses the payloads of its peers. */
+const genesisKnown: Policy = (observation) =>
+  observation.consortium && privacyEnhancementsOf(observation) === undefined
+    ? waiting(
+        reasons.GenesisNotReady,
+        `The genesis of Consortium ${observation.consortium.metadata.name} decides whether Tessera enables privacy enhancements, and has not been imported yet; see condition GenesisReady of the Consortium.`,
+      )
+    : undefined;
+
 const policies: readonly Policy[] = [
   membershipHolds,
   segmentDeclared,
@@ -107,6 +116,7 @@ const policies: readonly Policy[] = [
   keysDiffer,
   signersUsable,
   databaseUsable,
+  genesisKnown,
   directoryListsAll,
 ];
 
@@ -123,4 +133,10 @@ export function headline(findings: readonly Finding[]): Finding | undefined {
 /** The image that Tessera runs from: the resource's, or in Development the operator's default. */
 export function tesseraImage({ tessera, operator }: TesseraObservation): string | undefined {
   return tessera.spec.image ?? (tessera.spec.environment === 'Development' ? operator.defaultTesseraImage : undefined);
+}
+
+/** Undefined until an imported genesis is stored. A genesis to be created is known from the spec before that. */
+export function privacyEnhancementsOf({ consortium }: Pick<TesseraObservation, 'consortium'>): boolean | undefined {
+  const genesis = consortium?.status?.genesis ?? consortium?.spec.genesis.create;
+  return genesis && genesis.privacyEnhancements === true;
 }

@@ -14,7 +14,7 @@ import { databasePasswordName } from './build/secrets.ts';
 import type { TesseraPodPlan } from './build/stateful-set.ts';
 import { hasPassword, type TesseraDatabase, type TesseraKeyPlan, type TesseraPlan } from './build/tessera-config.ts';
 import { vaultKinds } from './build/vaults.ts';
-import { tesseraImage } from './decide.ts';
+import { privacyEnhancementsOf, tesseraImage } from './decide.ts';
 import { externalEndpoint, isExposed } from './exposure.ts';
 import { peerUrl, type TesseraFrame } from './frame.ts';
 import { keysAtStart } from './lineage.ts';
@@ -105,6 +105,7 @@ export function planOf(observation: TesseraObservation): TesseraPlan {
     database: databaseOf(observation),
     memberAuthorities: certificatesOf(authorities.members),
     nodesAuthority: authorities.nodes,
+    privacyEnhancements: privacyEnhancementsOf(observation),
   };
 }
 

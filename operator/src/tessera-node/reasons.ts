@@ -13,6 +13,8 @@ export const reasons = {
   OrganizationNotPrepared: 'OrganizationNotPrepared',
   /** The member directory does not list every transaction manager of this cluster yet. */
   DirectoryNotReady: 'DirectoryNotReady',
+  /** The imported genesis, which decides on privacy enhancements, has not been read yet. */
+  GenesisNotReady: 'GenesisNotReady',
   ...certificateReasons,
   /** The authority of the nodes that use it is being replaced. */
   AuthorityRotating: 'AuthorityRotating',

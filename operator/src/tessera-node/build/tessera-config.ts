@@ -44,6 +44,8 @@ export interface TesseraPlan {
   readonly memberAuthorities: readonly string[];
   /** PEM of the authority of the organization's GoQuorum nodes. */
   readonly nodesAuthority: string;
+  /** Whether the genesis enables privacy enhancements. */
+  readonly privacyEnhancements?: boolean | undefined;
 }
 
 /**
@@ -66,7 +68,11 @@ export function tesseraConfig(frame: TesseraFrame, plan: TesseraPlan): TesseraCo
     // It compares addresses with host names, which says nothing behind Services; policies and certificates decide.
     useWhiteList: false,
     disablePeerDiscovery: true,
-    features: { enableRemoteKeyValidation: true, enablePrivacyEnhancements: false, enableMultiplePrivateStates: false },
+    features: {
+      enableRemoteKeyValidation: true,
+      enablePrivacyEnhancements: plan.privacyEnhancements ?? false,
+      enableMultiplePrivateStates: false,
+    },
     jdbc: jdbc(plan.database),
     serverConfigs: servers(frame),
     peer: plan.peers.map(({ url }) => ({ url })),
