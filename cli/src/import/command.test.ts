@@ -226,7 +226,7 @@ describe('output', () => {
         "kubectl get pvc one-chain -n imported-main",
         "kubectl apply --server-side -f '/work/bob'\\''s plan/01-one.yaml'",
         "kubectl wait quorumnode/one -n imported-main --for=condition=Ready --timeout=30m",
-        "kubectl quorum validators imported",
+        "kubectl wait quorumnode/one -n imported-main --for=condition=Sealing --timeout=30m",
         "kubectl quorum status imported",
       ]
     `);

@@ -22,7 +22,7 @@ const CONSEQUENCES: readonly (readonly [flag: string, kind: typeof blocker, mess
   [
     'unlock',
     warning,
-    'moved nodes have no keystore, so eth_sendTransaction stops working for these accounts. Keep the keystore files. Sign in the application, or import the keys into the HSM (docs/import.md).',
+    'moved nodes have no keystore, so eth_sendTransaction stops working for these accounts. Keep the keystore files. Sign in the application, or import the keys into the HSM (docs/hsm.md).',
   ],
   ['signer', warning, 'moved nodes do not use Clef. Sign in the application or with an HsmSigner (docs/hsm.md).'],
   [

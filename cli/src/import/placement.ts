@@ -153,12 +153,12 @@ function* tesseraFindings(
   if (role === 'Validator' && (tessera || (usesTessera && !choices.has(address))))
     yield blocker(
       'tessera',
-      `Validator ${address} cannot keep Tessera: validators run without it, so its private state would stop updating. Give --tessera ${address}=none, and start a Member with a TesseraNode from a copy of its data (docs/import.md).`,
+      `Validator ${address} cannot keep Tessera: validators run without it, so its private state would stop updating. Give --tessera ${address}=none, and start a Member with a TesseraNode from a copy of its data (docs/import-privacy.md).`,
     );
   else if (usesTessera && !choices.has(address))
     yield blocker(
       'tessera',
-      `Node ${address} uses Tessera and would miss private transactions without it. Give --tessera ${address}=NAME with the name of the TesseraNode that takes over its keys and database (docs/import.md), or --stay ${address}.`,
+      `Node ${address} uses Tessera and would miss private transactions without it. Give --tessera ${address}=NAME with the name of the TesseraNode that takes over its keys and database (docs/import-privacy.md), or --stay ${address}.`,
     );
   else if (usesTessera && !tessera)
     yield warning('tessera', `Node ${address} moves without Tessera, so its private state stops updating.`);

@@ -39,9 +39,9 @@ export function stepsOf(target: Target, { moving, raiseRecommitAt }: Plan, direc
     {
       title: 'Add an HsmSigner and send a transaction',
       instructions: [
-        `Create an HsmSigner in namespace ${namespaceOf(target)}, and set spec.signerRef on a Member node (docs/hsm.md).`,
-        'Allow your applications in spec.rpc.clients and spec.rpc.issuers of that node. Its RPC requires TLS and a token.',
-        'Enrol a user (docs/users.md), then call eth_sendTransaction at the node (docs/transactions.md).',
+        `Create an HsmSigner in namespace ${namespaceOf(target)} (docs/hsm.md). Set spec.signerRef on a node, or give the signer placement: Deployment.`,
+        'Point your applications to the gateway, which requires TLS and a token, and allow them as clients.',
+        'Enrol a user (docs/users.md), then call eth_sendTransaction at the gateway (docs/transactions.md).',
       ],
       commands: [`kubectl quorum status ${target.name}`],
     },
@@ -66,6 +66,8 @@ function nodeSteps(target: Target, node: MovingNode, apply: string): Step[] {
   const { name, address, publicKey, claimName, role, tessera } = node;
   const namespace = namespaceOf(target);
   const keyFile = `${name}.nodekey`;
+  const wait = (condition: string): string =>
+    `kubectl wait quorumnode/${name} -n ${namespace} --for=condition=${condition} --timeout=30m`;
   return [
     {
       title: `Store the node key of ${name}`,
@@ -82,11 +84,11 @@ function nodeSteps(target: Target, node: MovingNode, apply: string): Step[] {
       title: `Stop the old node ${address} and provide its data`,
       node: name,
       instructions: [
-        'Stop geth with SIGTERM, wait until it exits, and disable its restart. One key must never run twice.',
+        'Disable automatic restarts, stop geth with SIGTERM, and wait until it exits. One key must never run twice.',
         `Create PersistentVolumeClaim ${claimName} with the data directory ${target.dataPath ? `in ${target.dataPath}` : 'at its root'}, owned by ${uids.geth}:${uids.geth} (docs/import.md).`,
         ...(tessera
           ? [
-              `Move its Tessera keys and database to TesseraNode ${tessera} (docs/import.md).`,
+              `Move its Tessera keys and database to TesseraNode ${tessera} (docs/import-privacy.md).`,
               'Add its Tessera peers to remote.tesseraUrls of the Consortium (docs/exposure.md).',
             ]
           : []),
@@ -99,12 +101,11 @@ function nodeSteps(target: Target, node: MovingNode, apply: string): Step[] {
     {
       title: `Start ${name}`,
       node: name,
-      instructions: role === 'Validator' ? ['Continue only when the last command shows that it seals.'] : [],
-      commands: [
-        apply,
-        `kubectl wait quorumnode/${name} -n ${namespace} --for=condition=Ready --timeout=30m`,
-        ...(role === 'Validator' ? [`kubectl quorum validators ${target.name}`] : []),
-      ],
+      instructions:
+        role === 'Validator'
+          ? [`Before you stop another validator, check that istanbul_status counts new blocks for ${address}.`]
+          : [],
+      commands: [apply, wait('Ready'), ...(role === 'Validator' ? [wait('Sealing')] : [])],
     },
   ];
 }
