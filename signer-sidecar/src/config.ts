@@ -138,6 +138,8 @@ export const doorConfigSchema = z.strictObject({
     /** sha256 of genesis.json and the hash of its configuration: accounts are bound to both. */
     genesisSha256: z.string().min(1),
     configHash: z.string().min(1),
+    /** `<genesisSha256>/<configHash>` of this chain before its transitions. A database bound to one of them is of this chain. */
+    earlier: z.array(z.string().min(1)).readonly().optional(),
   }),
   listen: z.strictObject({ door: listener(8443), ops: listener(9443), probes: listener(8080) }).prefault({}),
   tls: z.strictObject({ certFile: path, keyFile: path, organizationCaFile: path, operatorCaFile: path }),

@@ -17,6 +17,7 @@ import { audience, objectNames, ports } from '../names.ts';
 import { secretText } from '../pki/secrets.ts';
 import { cordonedMachine } from '../rollout/machines.ts';
 import { nodesOf, otherNodes } from '../rollout/others.ts';
+import { earlierConfigurations } from '../transitions/earlier.ts';
 import { podName } from '../workload/pod.ts';
 import { readJwks } from './jwks.ts';
 import type { DoorReading, GenesisReading, IssuerReading, JwksReading, NodeObservation } from './observation.ts';
@@ -59,6 +60,14 @@ export async function gather(
     consortium,
     operator,
     genesis,
+    earlierConfigurations:
+      signer &&
+      genesis &&
+      earlierConfigurations(
+        consortiumRef.name,
+        genesis.configMap!,
+        deps.informers.of<KubeObject>(CONFIGMAPS).list(node.metadata.namespace),
+      ),
     genesisUnconfirmed: consortium && genesis && !confirms(consortium, genesis.sha256),
     directory: readDirectory(cached(CONFIGMAPS, objectNames.members(consortiumRef.name))),
     authorities: {

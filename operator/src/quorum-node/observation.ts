@@ -26,6 +26,8 @@ export interface NodeObservation {
   readonly genesis?: GenesisReading | undefined;
   /** The Consortium may still replace this imported genesis, or already has. */
   readonly genesisUnconfirmed?: boolean | undefined;
+  /** Those that transitions have replaced, as `<SHA-256>/<configHash>`. */
+  readonly earlierConfigurations?: readonly string[] | undefined;
   readonly directory?: MemberDirectory | undefined;
   /** PEM of the organization's and the operator's certificate authorities, from the organization's namespace. */
   readonly authorities: { readonly organization?: string | undefined; readonly operator?: string | undefined };

@@ -86,11 +86,16 @@ export function databaseAccess(signer: HsmSigner): { peers: PolicyPeer[]; port: 
 
 /** Content of door.json. The observation must have no finding that blocks the template. */
 export function doorPlanOf(observation: NodeObservation): DoorPlan {
-  const { node, genesis, signer } = observation;
+  const { node, genesis, signer, earlierConfigurations: earlier = [] } = observation;
   if (!genesis) throw new Error('the genesis is unknown');
   const signs = signer && carriedSigner(observation) !== undefined;
   return {
-    chain: { chainId: genesis.chainId, genesisSha256: genesis.sha256, configHash: genesis.configHash },
+    chain: {
+      chainId: genesis.chainId,
+      genesisSha256: genesis.sha256,
+      configHash: genesis.configHash,
+      ...(signs && earlier.length > 0 ? { earlier } : {}),
+    },
     issuers: observation.issuers.flatMap(({ issuer, audience, keys }) =>
       keys.kind === 'ok' ? [{ issuer, audience, jwks: keys.jwks }] : [],
     ),

@@ -68,6 +68,7 @@ export class AccountBoundElsewhereError extends Error {
 
 /** Makes the accounts known to the database, or checks that they are the ones it knows, on the chain it knows. */
 export async function bindAccounts(store: Store, accounts: Accounts, chain: DoorConfig['chain']): Promise<void> {
+  const configurations = [`${chain.genesisSha256}/${chain.configHash}`, ...(chain.earlier ?? [])];
   for (const account of accounts.all()) {
     await store.query(
       `INSERT INTO accounts (address, name, key_id, chain_id, genesis_sha256, config_hash)
@@ -81,8 +82,7 @@ export async function bindAccounts(store: Store, accounts: Accounts, chain: Door
     const same =
       known !== undefined &&
       Number(known.chain_id) === chain.chainId &&
-      known.genesis_sha256 === chain.genesisSha256 &&
-      known.config_hash === chain.configHash;
+      configurations.includes(`${known.genesis_sha256}/${known.config_hash}`);
     if (!same) {
       throw new AccountBoundElsewhereError(
         `account ${account.address} belongs to chain ${known?.chain_id} (configuration ${known?.config_hash}), ` +

@@ -8,6 +8,7 @@ import { auditEntry, transactionPurpose } from '../audit/entry.ts';
 import { AuditLog } from '../audit/log.ts';
 import { TestPki } from '../gateway/door-fixture.ts';
 import type { ChainClient, UpstreamAnswer } from '../gateway/upstream.ts';
+import { LedgerStore } from '../ledger/store.ts';
 import { EmbeddedStore } from '../store/embedded.ts';
 import { failCommits } from '../store/failing-commit-fixture.ts';
 import { PostgresStore } from '../store/postgres.ts';
@@ -273,6 +274,22 @@ function behaviour(open: () => Store): void {
     await expect(bindAccounts(store, accounts, { ...chainConfig, configHash: 'c' })).rejects.toThrow(
       'Use a new key for a new chain',
     );
+  });
+
+  test('account and ledger stay usable after a transition', async () => {
+    const hsm = newHsm();
+    await bound(store, hsm);
+    const accounts = new Accounts([{ name: 'default', address: hsm.account.address, keyId: '01' }]);
+    const earlier = [`${chainConfig.genesisSha256}/${chainConfig.configHash}`];
+    const forked = { ...chainConfig, genesisSha256: 'forked', configHash: 'forked' };
+    await expect(bindAccounts(store, accounts, { ...forked, earlier })).resolves.toBeUndefined();
+    await expect(bindAccounts(store, accounts, { ...forked, earlier: ['other/other'] })).rejects.toThrow(
+      'belongs to chain',
+    );
+    const ledger = new LedgerStore(store);
+    const term = await ledger.lease('one', earlier[0]!, 600);
+    expect(await ledger.lease('one', 'forked/forked', 600, earlier)).toBe(term);
+    await expect(ledger.lease('one', 'forked/forked', 600, ['other/other'])).rejects.toThrow('another chain');
   });
 }
 

@@ -46,6 +46,8 @@ export interface ObserverParts {
   holder: string;
   /** What binds the database to its chain: hashes of genesis and configuration. */
   chainKey: string;
+  /** The same of this chain before its transitions. */
+  earlierChainKeys?: readonly string[] | undefined;
   log: Logger;
   options?: Partial<ObserverOptions>;
   /** Milliseconds since 1970. */

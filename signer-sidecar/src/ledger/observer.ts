@@ -142,14 +142,14 @@ export class Observer {
   }
 
   async #hasLease(): Promise<boolean> {
-    const { store, holder, chainKey, log } = this.#parts;
+    const { store, holder, chainKey, earlierChainKeys, log } = this.#parts;
     if (!store.ready()) throw new StoreUnavailableError('the database is not available');
     const now = performance.now();
     // a third of its time before it ends; the database decides, by its own clock
     if (this.#leads && now < this.#leasedUntil) return true;
     const { leaseSeconds } = this.#options;
     try {
-      const term = await store.lease(holder, chainKey, leaseSeconds);
+      const term = await store.lease(holder, chainKey, leaseSeconds, earlierChainKeys);
       if (term !== undefined && !this.#leads) log.info({ term }, 'observing the ledger for the organization');
       this.#term = term;
       this.#lead(term !== undefined);
@@ -239,9 +239,10 @@ export class Observer {
 
   /** The answer was lost and not the batch: the cursor stands where this batch put it. */
   async #isStored(scan: Scan, batch: readonly BlockEvents[]): Promise<boolean> {
-    const { holder, chainKey } = this.#parts;
+    const { holder, chainKey, earlierChainKeys } = this.#parts;
     // whoever observed meanwhile counted it
-    if ((await this.#parts.store.lease(holder, chainKey, this.#options.leaseSeconds)) !== this.#term) return false;
+    if ((await this.#parts.store.lease(holder, chainKey, this.#options.leaseSeconds, earlierChainKeys)) !== this.#term)
+      return false;
     const now = (await this.#parts.store.scans()).find(({ id }) => id === scan.id);
     const last = batch.at(-1)!;
     if (now === undefined) return (await this.#parts.store.hashOf(last.number)) === last.hash;

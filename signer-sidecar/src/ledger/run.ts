@@ -74,6 +74,7 @@ export function startLedger({ config, chain, store, status, metrics, output, log
           node: node.name,
           holder: `${node.name}/${Date.now().toString(36)}`,
           chainKey: `${config.chain.genesisSha256}/${config.chain.configHash}`,
+          earlierChainKeys: config.chain.earlier,
           log,
           options: { retentionDays: config.ledger.retentionDays },
         });

@@ -34,21 +34,28 @@ export class LedgerStore {
   /**
    * Takes the lease, keeps it, or finds that somebody else has it; by the database's clock.
    * @param chain genesis and configuration: a database belongs to one chain
+   * @param earlier the same of this chain before its transitions
    * @returns the term, which grows whenever the lease changes hands; undefined when another holds it
    * @throws OtherChainError
    */
-  async lease(holder: string, chain: string, seconds: number): Promise<number | undefined> {
+  async lease(
+    holder: string,
+    chain: string,
+    seconds: number,
+    earlier: readonly string[] = [],
+  ): Promise<number | undefined> {
+    const known = [chain, ...earlier];
     const [row] = await this.#store.query<{ term: string | number }>(
       `INSERT INTO ledger_lease AS l (chain, holder, term, expires_at) VALUES ($2, $1, 1, now() + make_interval(secs => $3))
        ON CONFLICT (single) DO UPDATE SET holder = $1, expires_at = now() + make_interval(secs => $3),
          term = CASE WHEN l.holder = $1 AND l.expires_at > now() THEN l.term ELSE l.term + 1 END
-       WHERE l.chain = $2 AND (l.holder = $1 OR l.expires_at <= now())
+       WHERE l.chain = ANY($4::text[]) AND (l.holder = $1 OR l.expires_at <= now())
        RETURNING term`,
-      [holder, chain, seconds],
+      [holder, chain, seconds, known],
     );
     if (row !== undefined) return Number(row.term);
     const [held] = await this.#store.query<{ chain: string }>('SELECT chain FROM ledger_lease');
-    if (held !== undefined && held.chain !== chain)
+    if (held !== undefined && !known.includes(held.chain))
       throw new OtherChainError('the database holds the ledger of another chain');
     return undefined;
   }

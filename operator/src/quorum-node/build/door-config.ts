@@ -59,7 +59,12 @@ export interface DoorSigner {
 }
 
 export interface DoorPlan {
-  readonly chain: { readonly chainId: number; readonly genesisSha256: string; readonly configHash: string };
+  readonly chain: {
+    readonly chainId: number;
+    readonly genesisSha256: string;
+    readonly configHash: string;
+    readonly earlier?: readonly string[];
+  };
   readonly issuers: readonly {
     readonly issuer: string;
     readonly audience: string;
