@@ -40,17 +40,27 @@ export async function askGoQuorum(binary: string, genesis: string): Promise<Gene
   const node = await PlainNode.create(binary, VALIDATOR_KEY);
   try {
     if (!(await node.init(genesis))) return { outcome: 'init-fails' };
-    node.start(['--networkid', '10', '--istanbul.blockperiod', '1', '--maxpeers', '0']);
-    const settled = async () => !node.running || STUCK.test(node.log) || (await node.head()) >= SEALED_BLOCK;
-    await vi.waitUntil(settled, { timeout: 90_000, interval: 200 }).catch((cause) => {
-      throw new Error(`GoQuorum neither sealed nor failed with ${genesis}\n${node.log.slice(-3000)}`, { cause });
-    });
+    await runUntilSettled(node)
+      .catch(async () => {
+        // A single validator can lose its proposal in the switch from IBFT to QBFT, and then waits until it is restarted.
+        await node.stop('SIGKILL');
+        await runUntilSettled(node);
+      })
+      .catch((cause) => {
+        throw new Error(`GoQuorum neither sealed nor failed with ${genesis}\n${node.log.slice(-3000)}`, { cause });
+      });
     if (STUCK.test(node.log)) return { outcome: 'never-seals' };
     if (node.running) return await describeSealing(node, genesis);
     return { outcome: /privacy enhancements enabled while/.test(node.log) ? 'needs-tessera' : 'exits' };
   } finally {
     await node.remove();
   }
+}
+
+async function runUntilSettled(node: PlainNode): Promise<void> {
+  node.start(['--networkid', '10', '--istanbul.blockperiod', '1', '--maxpeers', '0']);
+  const settled = async () => !node.running || STUCK.test(node.log) || (await node.head()) >= SEALED_BLOCK;
+  await vi.waitUntil(settled, { timeout: 60_000, interval: 200 });
 }
 
 async function describeSealing(node: PlainNode, genesis: string): Promise<Sealing> {

@@ -51,11 +51,6 @@ function sectionChecks(config: ChainConfig): Check[] {
   return [
     [quorum && config.chainId === 1, 'config.chainId', 'GoQuorum does not start with chain ID 1'],
     [quorum && sections.length > 1, 'config', `sections ${sections.join(', ')} exclude each other; keep one`],
-    [
-      sections.length === 0 && !config.transitions?.findLast(({ block }) => block === 0)?.algorithm,
-      'config.transitions',
-      'the last transition at block 0 must name the algorithm; otherwise nodes exit with "Consensus not specified"',
-    ],
     ...(['qbft', 'ibft'] as const).map(
       (name): Check => [
         config[name] && !Object.keys(bftFields).some((key) => key in config[name]!),
