@@ -39,6 +39,7 @@ export async function lookAtData(deps: AdoptionDeps, observation: NodeObservatio
     image,
     genesisConfigMap: genesis.configMap,
     genesisSha256: genesis.sha256,
+    genesisUid: genesis.uid,
     compressed: genesis.compressed,
     claimName,
     path,

@@ -49,13 +49,17 @@ if [ "\${#short}" -le ${MAX_CONFIG_BYTES} ]; then say "config.gz=$short"; fi`;
  * without its freezer, which geth would repair, and with a shared lock, which fails while another geth runs on it. The folder consists of links, so
  * a missing lock file is created in scratch space. The declared genesis is initialized there too, which gives its hash. The data belongs to the same
  * network when it has a configuration under that hash.
- * Environment: DATA, GENESIS (gzip when it ends in `.gz`), SCRATCH, REPORT.
+ * Environment: DATA, GENESIS (gzip when it ends in `.gz`), GENESIS_SHA256 (optional), SCRATCH, REPORT.
  */
 export const ADOPTION_SCRIPT = `
 set -u
 ${SAY}
 read_key() { geth --datadir "$1" --syncmode light --cache 64 db get "$2" 2> "$SCRATCH/words" | sed -n 's/^key 0x[0-9a-f]*: 0x//p'; }
 text() { fold -w 128 | awk '{ for (i = 1; i < length($0); i += 2) printf "%c", (index("0123456789abcdef", substr($0, i, 1)) - 1) * 16 + index("0123456789abcdef", substr($0, i + 1, 1)) - 1 }'; }
+# A corrected genesis replaces the ConfigMap under the same name, so the mounted file may not be the one that this Job is for.
+if [ -n "\${GENESIS_SHA256-}" ]; then
+  case "$GENESIS" in *.gz) gunzip -c "$GENESIS";; *) cat "$GENESIS";; esac | sha256sum | grep -q "^$GENESIS_SHA256 " || exit 1
+fi
 rm -rf "$SCRATCH/declared" "$SCRATCH/look"
 if [ -d "$DATA/raft-wal" ] || [ -d "$DATA/raft-snap" ]; then
   say state=raft

@@ -1,42 +1,18 @@
-import { wasStarted } from '../adoption/decide.ts';
 import { isProvisional } from '../consensus/genesis-use.ts';
 import { allNodes } from '../consortium/directory.ts';
-import { getCondition, isTrue } from '../kube/conditions.ts';
+import { isTrue } from '../kube/conditions.ts';
 import type { Condition } from '../kube/types.ts';
 import { labels } from '../names.ts';
 import { membershipFinding, organizationOf, tesseraNamespaceOf } from '../workload/membership.ts';
+import { dataFits, genesisExists, genesisFinal, genesisRunsHere } from './decide-genesis.ts';
 import { externalEndpoint } from './exposure.ts';
+import { type Finding, type Policy, stalled, waiting } from './finding.ts';
 import { isDeclaredValidator, type NodeObservation } from './observation.ts';
-import { type Reason, reasons } from './reasons.ts';
+import { reasons } from './reasons.ts';
 import { isSame, managerIn, managerOf } from './transaction-manager.ts';
 
-/**
- * Something that stands in the way of a node.
- * `waiting`: ends by itself, when what is missing appears. `stalled`: a person must change this resource or another.
- */
-export interface Finding {
-  readonly kind: 'waiting' | 'stalled';
-  readonly reason: Reason;
-  readonly message: string;
-  /** What must not be made while it holds: all children, the pod's template, or only the first pod. */
-  readonly blocks: 'children' | 'template' | 'start';
-}
-
-/** Looks at one thing; undefined when it is as it should be. */
-export type Policy = (observation: NodeObservation) => Finding | undefined;
-
-const waiting = (reason: Reason, message: string, blocks: Finding['blocks'] = 'template'): Finding => ({
-  kind: 'waiting',
-  reason,
-  message,
-  blocks,
-});
-const stalled = (reason: Reason, message: string, blocks: Finding['blocks'] = 'children'): Finding => ({
-  kind: 'stalled',
-  reason,
-  message,
-  blocks,
-});
+export type { Finding, Policy };
+export { dataFits, genesisExists };
 
 /** Consortium, organization, namespace and environment fit together. */
 export const membershipHolds: Policy = ({ node, consortium }) => {
@@ -117,40 +93,6 @@ export const keyExists: Policy = (observation) => {
     reasons.NodeKeyNotReady,
     `Secret ${observation.node.metadata.name}-nodekey does not exist yet; ${maker}.`,
   );
-};
-
-export const genesisExists: Policy = ({ consortium, genesis }) =>
-  !consortium || genesis
-    ? undefined
-    : waiting(
-        reasons.GenesisNotReady,
-        `The genesis of Consortium ${consortium.metadata.name} is not there yet; see the conditions of the Consortium.`,
-      );
-
-/** A start on a genesis that geth cannot run would only end the chance to correct it. */
-export const genesisRunsHere: Policy = ({ node, consortium, genesis, statefulSet }) => {
-  if (!consortium || statefulSet) return undefined;
-  const fatal = consortium.status?.genesis?.verdicts?.filter(({ verdict }) => verdict === 'Fatal') ?? [];
-  if (fatal.length > 0 && isProvisional(consortium)) {
-    const list = fatal.slice(0, 4).map(({ setting, message }) => `${setting}: ${message}`);
-    const message = `GoQuorum cannot run the imported genesis: ${list.join('; ')}. Correct spec.genesis.import of the Consortium.`;
-    return stalled(reasons.GenesisInvalid, message, 'start');
-  }
-  if (!genesis?.effective?.requiresTessera || node.spec.tesseraRef) return undefined;
-  return stalled(
-    reasons.TesseraMismatch,
-    'The genesis requires Tessera at every node, and this node has no spec.tesseraRef; see status.genesis.verdicts of the Consortium.',
-    'start',
-  );
-};
-
-/** Data that is not proved to be that of this network is never started on: `geth init` would write other settings over it without a word. */
-export const dataFits: Policy = (observation) => {
-  const { node, genesis, adoption } = observation;
-  if (!node.spec.adopt || !genesis || wasStarted(observation) || adoption?.kind === 'fits') return undefined;
-  if (adoption?.kind === 'refused') return stalled(reasons.DataRefused, adoption.message, 'start');
-  if (adoption?.kind === 'used') return waiting(reasons.DataInUse, adoption.message, 'start');
-  return waiting(reasons.DataUnderProof, adoption?.message ?? 'The data is being looked at.', 'start');
 };
 
 export const directoryLists: Policy = ({ node, consortium, directory, identity }) => {
@@ -263,18 +205,6 @@ export const issuersKnown: Policy = ({ consortium, issuers }) => {
     }
   }
   return undefined;
-};
-
-/** A first start waits until the Consortium no longer replaces its imported genesis. See `requestedGenesis`. */
-export const genesisFinal: Policy = ({ consortium, genesisUnconfirmed, statefulSet }) => {
-  if (!consortium || !genesisUnconfirmed || statefulSet) return undefined;
-  const ready = getCondition(consortium.status?.conditions as Condition[] | undefined, 'GenesisReady');
-  const why = ready?.status === 'False' ? `: ${ready.message}` : '';
-  return waiting(
-    reasons.GenesisNotReady,
-    `Consortium ${consortium.metadata.name} has not confirmed its imported genesis${why}.`,
-    'start',
-  );
 };
 
 /** In the order in which a person would want to know. */

@@ -139,7 +139,8 @@ export function readGenesis(configMap: KubeObject | undefined): GenesisReading |
   if (genesis?.kind !== 'genesis' || typeof configHash !== 'string') return undefined;
   const { sha256, chainId, gasLimit, effective } = genesis;
   const compressed = configMap!.binaryData?.[COMPRESSED_GENESIS_KEY] !== undefined;
-  return { configMap: configMap!.metadata.name, sha256, configHash, chainId, gasLimit, compressed, effective };
+  const { name, uid } = configMap!.metadata;
+  return { configMap: name, uid, sha256, configHash, chainId, gasLimit, compressed, effective };
 }
 
 /** The member directory as the Consortium's controller delivered it. */

@@ -90,6 +90,8 @@ export function waitsForTurn({ kept }: Pick<NodeObservation, 'kept'>): boolean {
 export interface GenesisReading {
   /** ConfigMap that holds it. */
   readonly configMap?: string | undefined;
+  /** UID of that ConfigMap. */
+  readonly uid?: string | undefined;
   /** SHA-256 of the text of genesis.json, hex. */
   readonly sha256: string;
   readonly configHash: string;

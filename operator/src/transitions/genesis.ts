@@ -1,6 +1,7 @@
 import type { Consortium } from '../api/consortium.ts';
 import { canonicalJson, type Json, sha256Hex } from '../consensus/canonical-json.ts';
 import { isObject, member, number } from '../consensus/json-members.ts';
+import { memoize } from '../memoize.ts';
 
 /** Settings that hold from a block on, as the Consortium's status records them. */
 export type Fork = Omit<NonNullable<NonNullable<Consortium['status']>['transitions']>[number], 'passed'>;
@@ -20,6 +21,22 @@ export interface ChainConfiguration {
  * @param genesis text of a genesis.json that has a `config`
  */
 export function withForks(genesis: string, forks: readonly Fork[]): ChainConfiguration {
+  return configurations(JSON.stringify(forks))(genesis);
+}
+
+/** Every reconcile asks for these, and a genesis can have megabytes. */
+const configurations = memoize(
+  (forks) => memoize((genesis) => configure(genesis, JSON.parse(forks) as Fork[]), 16),
+  16,
+);
+const transitionsIn = memoize((genesis): readonly Json[] => {
+  const document: unknown = JSON.parse(genesis);
+  const config = isObject(document) ? member(document, 'config') : undefined;
+  const list = isObject(config) ? member(config, 'transitions') : undefined;
+  return Array.isArray(list) ? list : [];
+}, 256);
+
+function configure(genesis: string, forks: readonly Fork[]): ChainConfiguration {
   const document = JSON.parse(genesis, keepNumber) as Record<string, Json>;
   const key = Object.keys(document).find((name) => name.toLowerCase() === 'config') ?? 'config';
   const config = document[key] as Record<string, Json>;
@@ -35,10 +52,7 @@ export function withForks(genesis: string, forks: readonly Fork[]): ChainConfigu
 
 /** Blocks of the transitions that a genesis.json brings along. */
 export function forkBlocks(genesis: string): number[] {
-  const document: unknown = JSON.parse(genesis);
-  const config = isObject(document) ? member(document, 'config') : undefined;
-  const list = isObject(config) ? member(config, 'transitions') : undefined;
-  return Array.isArray(list) ? list.flatMap((one) => (isObject(one) ? (number(member(one, 'block')) ?? []) : [])) : [];
+  return transitionsIn(genesis).flatMap((one) => (isObject(one) ? (number(member(one, 'block')) ?? []) : []));
 }
 
 /** GoQuorum's own words for it; what is left out stays as it was before. */
@@ -74,8 +88,7 @@ export function forkKey(fork: Fork): string {
 /** The same of the transitions in a genesis.json; none when it is not one. */
 export function forkKeys(genesis: string): string[] {
   try {
-    const { config } = JSON.parse(genesis) as { config?: { transitions?: Json[] } };
-    return (config?.transitions ?? []).map((transition) => canonicalJson(transition));
+    return transitionsIn(genesis).map((transition) => canonicalJson(transition));
   } catch {
     return [];
   }

@@ -7,7 +7,7 @@ export interface ResourceRequirements {
   readonly limits?: Readonly<Record<string, string>> | undefined;
 }
 
-type Workload = 'geth' | 'tessera' | 'sidecar' | 'init' | 'backup';
+type Workload = 'geth' | 'tessera' | 'sidecar' | 'init' | 'largeGenesis' | 'backup';
 
 /**
  * Production is Guaranteed (requests = limits): a container that is killed for memory loses what it has not flushed.
@@ -19,6 +19,8 @@ const defaults: Readonly<Record<Environment, Readonly<Record<Workload, ResourceR
     tessera: guaranteed('1', '2Gi'),
     sidecar: guaranteed('500m', '512Mi'),
     init: guaranteed('500m', '512Mi'),
+    // geth init peaks at about 700 MB with a genesis of 8 MiB.
+    largeGenesis: guaranteed('500m', '1536Mi'),
     backup: guaranteed('500m', '2Gi'),
   },
   Development: {
@@ -26,6 +28,7 @@ const defaults: Readonly<Record<Environment, Readonly<Record<Workload, ResourceR
     tessera: { requests: { cpu: '50m', memory: '256Mi' }, limits: { memory: '768Mi' } },
     sidecar: { requests: { cpu: '50m', memory: '160Mi' }, limits: { memory: '384Mi' } },
     init: { requests: { cpu: '20m', memory: '64Mi' }, limits: { memory: '256Mi' } },
+    largeGenesis: { requests: { cpu: '20m', memory: '256Mi' }, limits: { memory: '1536Mi' } },
     backup: { requests: { cpu: '20m', memory: '128Mi' }, limits: { memory: '1536Mi' } },
   },
 };

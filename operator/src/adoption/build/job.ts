@@ -13,6 +13,8 @@ export interface AdoptionPlan {
   /** ConfigMap of the genesis that the node will be given. */
   readonly genesisConfigMap: string;
   readonly genesisSha256: string;
+  /** UID of that ConfigMap. It changes when an imported genesis is corrected. */
+  readonly genesisUid?: string | undefined;
   /** The ConfigMap holds the genesis compressed. */
   readonly compressed?: boolean | undefined;
   readonly claimName: string;
@@ -28,7 +30,7 @@ const KEPT_SECONDS = 60;
 
 /** Name of the Job: another genesis, claim or folder is another Job. */
 export function adoptionJobName({ name }: Pick<NodeFrame, 'name'>, plan: AdoptionPlan): string {
-  return `${name}-adopt-${shortHash(`${plan.genesisSha256} ${plan.claimName} ${plan.path}`)}`;
+  return `${name}-adopt-${shortHash(`${plan.genesisSha256} ${plan.claimName} ${plan.path}${plan.genesisUid ?? ''}`)}`;
 }
 
 /** Labels without those by which Services and policies find the node's pods. */
@@ -65,10 +67,11 @@ export function adoptionJob(frame: NodeFrame, plan: AdoptionPlan): KubeObject {
                 ...gethScript('adopt', plan.image, ADOPTION_SCRIPT, {
                   DATA: data,
                   GENESIS: plan.compressed ? `${genesis}.gz` : genesis,
+                  GENESIS_SHA256: plan.genesisSha256,
                   SCRATCH: scratch,
                   REPORT: report,
                 }),
-                resources: containerResources('init', frame.environment),
+                resources: containerResources(plan.compressed ? 'largeGenesis' : 'init', frame.environment),
                 volumeMounts: [
                   {
                     name: 'data',

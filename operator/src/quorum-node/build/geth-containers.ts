@@ -81,7 +81,7 @@ export function genesisInit(
     args: ['--datadir', gethPaths.data, 'init', genesis],
     env: NO_TRANSACTION_MANAGER,
     securityContext: containerSecurityContext(uids.geth),
-    resources: containerResources('init', plan.environment),
+    resources: containerResources(plan.compressedGenesis ? 'largeGenesis' : 'init', plan.environment),
     volumeMounts: [data(plan), { name: 'genesis', mountPath: gethPaths.genesis, readOnly: true }, tmp],
   };
 }
