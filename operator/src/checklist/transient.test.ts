@@ -204,3 +204,16 @@ describe('what was seen in part, and is attested for the rest', () => {
     expect(verdict(age + 1).verdict).toBe('Fail');
   });
 });
+
+it('a head is recent by the block period that a flag sets', () => {
+  const slow: Change[] = [
+    ['nodes.0.evidence.door.chainConfiguration', '{"chainId":83210,"istanbul":{}}'],
+    ['nodes.0.metrics quorum_node_block_timestamp_seconds', String(NOW.getTime() / 1000 - 55)],
+  ];
+  const failing = (...more: Change[]) =>
+    evaluate(changed(...slow, ...more)).filter(
+      ({ control, verdict }) => control.id === 'client.metrics' && verdict.verdict === 'Fail',
+    );
+  expect(failing()).toHaveLength(1);
+  expect(failing(['consortium.declared.spec.geth', '{"blockPeriodSeconds":60}'])).toEqual([]);
+});

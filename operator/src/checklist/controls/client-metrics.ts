@@ -20,7 +20,7 @@ function verify(node: NodeSeen, seen: Seen): Verdict {
   const time = metrics.value.get('quorum_node_block_timestamp_seconds');
   if (block === undefined || time === undefined)
     return fail('the metrics do not tell the head of the chain', remedy, '', metrics.at);
-  const limit = freshBlockLimit({ spec: seen.consortium.declared.spec }, block, settingsOf(node));
+  const limit = freshBlockLimit({ spec: seen.consortium.declared.spec }, block, settingsOf(node, seen));
   const age = metrics.at.getTime() / 1000 - time;
   const evidence = `block ${block}, ${Math.round(age)} s old (limit ${limit} s)`;
   if (age > limit)
@@ -34,7 +34,9 @@ function verify(node: NodeSeen, seen: Seen): Verdict {
 }
 
 /** Periods and time-outs that geth runs with; where it does not tell, those that are declared have to do. */
-export function settingsOf({ evidence }: NodeSeen) {
+export function settingsOf({ evidence }: NodeSeen, seen?: Seen) {
   const config = evidence !== undefined && 'value' in evidence ? evidence.value.door?.chainConfiguration : undefined;
-  return config && consensusSettings(config as Parameters<typeof consensusSettings>[0]);
+  return (
+    config && consensusSettings(config as Parameters<typeof consensusSettings>[0], seen?.consortium.declared.spec.geth)
+  );
 }

@@ -37,7 +37,7 @@ function verify({ name, declared }: OrganizationSeen, seen: Seen): Verdict {
   // Who sealed the last blocks says nothing of now where these are long ago.
   const { spec } = seen.consortium.declared;
   const isFresh =
-    (blockAge(counting.value) ?? Infinity) <= freshBlockLimit({ spec }, blockNumber, settingsOf(counting.of));
+    (blockAge(counting.value) ?? Infinity) <= freshBlockLimit({ spec }, blockNumber, settingsOf(counting.of, seen));
   if (!isFresh) {
     const remedy =
       'See condition ChainProgressing of the Consortium: too few validators seal, or they do not reach each other.';
