@@ -12,6 +12,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { enodeUrl, nodeIdentity } from '@quorum-operator/operator/consensus/node-key.ts';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { GENESIS, NODES, nodeInfo, type StandInOptions, standInNode, VALIDATORS } from './stand-in-node.ts';
 import { codes, planReport, readManifests, runPlan } from './testing.ts';
@@ -230,6 +231,17 @@ describe('output', () => {
         "kubectl quorum status imported",
       ]
     `);
+  });
+
+  test.each([
+    [[30, 26, 7, 12], true],
+    [[30, 26, 7], false],
+  ])('the validators with keys %j need a restart before the move: %s', async (keys, needed) => {
+    const nodes = keys.map((key) => nodeIdentity(key.toString(16).padStart(64, '0')));
+    const answers = { istanbul_getValidators: nodes.map(({ address }) => address), istanbul_status: undefined };
+    const peers = nodes.flatMap(({ publicKey }) => ['--peer', enodeUrl(publicKey, '192.0.2.1')]);
+    const { code, steps } = await plan({ answers }, ...peers);
+    expect([code, steps.some(({ title }) => title.startsWith('Restart'))]).toEqual([0, needed]);
   });
 
   test('a long recommit interval needs no step', async () => {

@@ -2,6 +2,7 @@ import { consortiumSpec } from '@quorum-operator/operator/api/consortium.ts';
 import { quorumNodeSpec } from '@quorum-operator/operator/api/quorum-node.ts';
 import { type ImportedGenesis, parseImportedGenesis } from '@quorum-operator/operator/consensus/import.ts';
 import { identityOfPublicKey, parseEnode } from '@quorum-operator/operator/consensus/node-key.ts';
+import { turnsAlike } from '@quorum-operator/operator/consensus/turns.ts';
 import { type CommandLine, integerFlag, isSet } from './command-line.ts';
 import { blocker, type Finding, warning } from './finding.ts';
 import { extraArgs, flagFindings } from './flags.ts';
@@ -36,6 +37,8 @@ export interface Plan {
   readonly files: readonly ManifestFile[];
   /** Set when the old validators need a longer recommit interval: the RPC origins of those that were observed. */
   readonly raiseRecommitAt?: readonly string[] | undefined;
+  /** The validators expect other proposers after their first restart, so a moved one might never get its turn. */
+  readonly restartFirst?: boolean | undefined;
 }
 
 /**
@@ -90,6 +93,7 @@ export function planImport(nodes: readonly Observation[], options: PlanOptions, 
     moving,
     files: isBlocked(findings) ? [] : files,
     raiseRecommitAt: raiseRecommit ? origins : undefined,
+    restartFirst: qbft && moving.some(({ role }) => role === 'Validator') && !turnsAlike(membership.validators),
   };
 }
 

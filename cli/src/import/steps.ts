@@ -17,7 +17,7 @@ export interface Step {
 const quote = (word: string): string => (/^[\w./:=@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
 
 /** @param directory where the manifests are */
-export function stepsOf(target: Target, { moving, raiseRecommitAt }: Plan, directory: string): Step[] {
+export function stepsOf(target: Target, { moving, raiseRecommitAt, restartFirst }: Plan, directory: string): Step[] {
   // Client-side apply copies each object into an annotation, which is limited to 256 KiB.
   const apply = (file: string): string => `kubectl apply --server-side -f ${quote(join(directory, file))}`;
   return [
@@ -35,6 +35,7 @@ export function stepsOf(target: Target, { moving, raiseRecommitAt }: Plan, direc
       ],
     },
     ...(raiseRecommitAt ? [recommitStep(raiseRecommitAt)] : []),
+    ...(restartFirst ? [RESTART_STEP] : []),
     ...moving.flatMap((node, index) => nodeSteps(target, node, apply(fileOf(node, index)))),
     {
       title: 'Add an HsmSigner and send a transaction',
@@ -47,6 +48,15 @@ export function stepsOf(target: Target, { moving, raiseRecommitAt }: Plan, direc
     },
   ];
 }
+
+const RESTART_STEP: Step = {
+  title: 'Restart the old validators that are in their first run',
+  instructions: [
+    'With these addresses, GoQuorum changes the proposer order at the first restart, and a restarted validator may propose nothing until the others have restarted (docs/consensus-safety.md).',
+    'Restart each one that has never been restarted, one at a time, with --miner.recommit 10m. Blocks are slower until the last one is done.',
+  ],
+  commands: [],
+};
 
 function recommitStep(origins: readonly string[]): Step {
   const call = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'miner_setRecommitInterval', params: [600_000] });

@@ -31,10 +31,12 @@ function blockPeriod(setting: string, { blockPeriodSeconds }: SettingsFrom): Gen
 function emptyBlockPeriod(setting: string, settings: SettingsFrom): GenesisVerdict[] {
   const { emptyBlockPeriodSeconds: empty = 0, blockPeriodSeconds, requestTimeoutSeconds: timeout } = settings;
   if (empty <= blockPeriodSeconds) return [];
+  const wait =
+    'with the long recommit interval that prevents halts, a transaction can wait that long whenever the pool was empty';
   const risk =
     timeout < empty
-      ? `${empty} seconds, above requesttimeoutseconds ${timeout}: with one validator down, an idle chain needs several timeouts per block, so a halt is detected late`
-      : `${empty} seconds: a single transaction can wait that long`;
+      ? `${empty} seconds, above requesttimeoutseconds ${timeout}: ${wait}, and with one validator down an idle chain needs several timeouts per block`
+      : `${empty} seconds: ${wait}`;
   return [risky(setting, `${risk}; to disable it, ${remedy('emptyBlockPeriodSeconds: 1')}`)];
 }
 
