@@ -1,132 +1,230 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
-import { consensusDefaults } from '@quorum-operator/operator/api/consortium.ts';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { extraData, ISTANBUL_MIX_HASH } from '@quorum-operator/operator/consensus/genesis.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Cluster } from '../src/cluster/provider.ts';
-import { applyManifests } from '../src/demo/install.ts';
+import { applyManifests, type Images, namespace as namespaceManifest } from '../src/demo/install.ts';
+import { CLIENT_NAMESPACE, CONSORTIUM, usersOf } from '../src/demo/network.ts';
 import { consoleOutput } from '../src/demo/output.ts';
-import { CHAIN_ID, LocalNetwork, type LocalNode } from '../src/goquorum/local-network.ts';
-import { askGethAll, askInside } from '../src/scenario/consensus.ts';
-import { bringData } from '../src/scenario/old-node.ts';
+import { sendTransactions } from '../src/demo/transact.ts';
+import { createLoginKey, issuerOf } from '../src/demo/users.ts';
+import { askGethAll } from '../src/scenario/consensus.ts';
+import { ExistingNetwork, type NetworkShape } from '../src/scenario/existing-network.ts';
+import { quorumBeside } from '../src/scenario/kubectl-quorum.ts';
+import { bringVolume } from '../src/scenario/old-node.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
-import { OUTSIDE, type Outside, openOutside } from '../src/scenario/outside.ts';
-import {
-  becomeReady,
-  blockNumber,
-  consortium,
-  makeNamespace,
-  namespaceOf,
-  type SmallNetwork,
-  validator,
-} from '../src/scenario/small-network.ts';
-import { hasCluster, hasGoQuorum, isLocal, openStage } from '../src/scenario/stage.ts';
+import { type Outside, openOutside } from '../src/scenario/outside.ts';
+import { ownSigner } from '../src/scenario/own-signer.ts';
+import { becomeReady, bringKey, namespaceOf, validator } from '../src/scenario/small-network.ts';
+import { hasGoQuorum, hasTime, isLocal, openStage } from '../src/scenario/stage.ts';
 
-const possible = hasCluster() && isLocal() && hasGoQuorum() && process.env.QUORUM_NIGHTLY === '1';
-const MOVED: SmallNetwork = { name: 'moved', organization: 'alpha' };
-const NAMES = ['first', 'second', 'third', 'fourth'];
-/** Seconds, as LocalNetwork has them. */
-const { blockPeriodSeconds: PERIOD, requestTimeoutSeconds: ROUND } = consensusDefaults;
+const MOVED = { name: CONSORTIUM, organization: 'alpha' };
+const namespace = namespaceOf(MOVED);
+const FORKS = ['homestead', 'eip150', 'eip155', 'eip158', 'byzantium', 'constantinople'];
+const forks = Object.fromEntries(FORKS.map((fork) => [`${fork}Block`, 0]));
+const header = { difficulty: '0x1', mixHash: ISTANBUL_MIX_HASH, alloc: {} };
+/** Seconds, in both networks. */
+const ROUND = 5;
+/** The chart's empty block period is 60 seconds, three times its request timeout. */
+const EMPTY = 3 * ROUND;
+
+/** Network ID unlike the chain ID, keys that GoQuorum ignores, and GoQuorum's default recommit interval. */
+const likeTheChart: NetworkShape = {
+  chainId: 1337,
+  flags: ['--networkid', '10', '--istanbul.blockperiod', '5', '--miner.gasprice', '0', '--emitcheckpoints', '--nousb'],
+  genesis: (validators) => {
+    const timing = { blockperiodseconds: 2, emptyblockperiodseconds: EMPTY, requesttimeoutseconds: ROUND };
+    const qbft = { policy: 0, epoch: 30_000, ceil2Nby3Block: 0, testQBFTBlock: 0, ...timing };
+    const config = { chainId: 1337, ...forks, isQuorum: true, qbft, txnSizeLimit: 64, zeroBaseFee: true };
+    return JSON.stringify({ ...header, config, gasLimit: '0x47b760', extraData: extraData('QBFT', validators) });
+  },
+};
+
+/** Timing and gas limit by flags, and a genesis of more than 1 MiB. */
+const legacy: NetworkShape = {
+  chainId: 10,
+  flags: [
+    ...['--networkid', '10', '--istanbul.blockperiod', '1', '--istanbul.requesttimeout', `${ROUND}000`],
+    ...['--miner.gastarget', '10000000', '--miner.gaslimit', '10000000', '--revertreason'],
+  ],
+  genesis: (validators) => {
+    const accounts = Array.from({ length: 20_000 }, (_, index) => (index + 4096).toString(16).padStart(40, '0'));
+    const alloc = Object.fromEntries(accounts.map((account) => [account, { balance: '1000000' }]));
+    const config = { chainId: 10, ...forks, istanbul: { epoch: 30_000, policy: 0 } };
+    return JSON.stringify({ ...header, config, alloc, gasLimit: '0x98a000', extraData: extraData('IBFT', validators) });
+  },
+};
 
 interface Block {
-  number: string;
+  hash: string;
   timestamp: string;
-  miner: string;
+  gasLimit: string;
+  transactions: string[];
 }
 
-describe.skipIf(!possible)('import, one at a time (QUORUM_NIGHTLY=1, GOQUORUM_BIN, a local cluster)', () => {
+describe.skipIf(!hasTime() || !isLocal() || !hasGoQuorum()).each([
+  ['a network like that of the official Helm chart', likeTheChart],
+  ['a legacy istanbul network with flags', legacy],
+])('import plan: %s (nightly, GOQUORUM_BIN, a local cluster)', (_, shape) => {
   let cluster: Cluster;
+  let images: Images;
   let outside: Outside;
-  let folder: string;
-  let old: LocalNetwork | undefined;
+  let old: ExistingNetwork;
+  let nodes: { name: string; address: string; claimName: string; manifest: string }[] = [];
+
+  const volumeOf = (name: string) => `${MOVED.name}-${name}`;
+  const reports = (node: string, reason: string) => {
+    const ready = `--for=jsonpath={.status.conditions[?(@.type=="Ready")].reason}=${reason}`;
+    return cluster.kubectl(['wait', `quorumnode/${node}`, '-n', namespace, ready, '--timeout=180s'], {
+      timeoutMs: 210_000,
+    });
+  };
+  const blocksPass = async (count: number) => {
+    const from = await old.head();
+    await expect.poll(() => old.head(), { timeout: 90_000, interval: 1_000 }).toBeGreaterThan(from + count);
+  };
+
+  /** The user has imported the wrong file, learns it from the first node, and corrects the ConfigMap. */
+  async function withWrongGenesis(node: string, move: () => Promise<unknown>): Promise<void> {
+    const right = await readFile(old.member.genesisFile, 'utf8');
+    const wrong = JSON.stringify({ ...JSON.parse(right), timestamp: '0x1' });
+    const setSource = (text: string) =>
+      cluster.kubectl([
+        'patch',
+        'configmap',
+        'genesis-to-import',
+        '-n',
+        namespace,
+        '-p',
+        JSON.stringify({ data: { 'genesis.json': text } }),
+      ]);
+    await setSource(wrong);
+    await move();
+    await reports(node, 'DataRefused');
+    await setSource(right);
+  }
+
+  /** A new member joins while the block period is not declared. Its status names the cause, and it follows once the field is back. */
+  async function withoutBlockPeriod(declare: () => Promise<unknown>): Promise<void> {
+    await cluster.kubectl([
+      'patch',
+      'consortium',
+      MOVED.name,
+      '--type=merge',
+      '-p',
+      '{"spec":{"geth":{"blockPeriodSeconds":null}}}',
+    ]);
+    await applyManifests(cluster, [validator(MOVED, 'new-member', { role: 'Member' })]);
+    await reports('new-member', 'BlocksRejected');
+    await declare();
+    await becomeReady(cluster, MOVED, ['new-member']);
+  }
 
   beforeAll(async () => {
-    ({ cluster } = await openStage());
+    ({ cluster, images } = await openStage());
     await removeNetworks(cluster);
     outside = await openOutside(cluster, []);
-    folder = await mkdtemp(join(tmpdir(), 'goquorum-outside-'));
+    old = await ExistingNetwork.start(process.env.GOQUORUM_BIN!, outside, shape);
   });
   afterAll(async () => {
+    if (cluster) await removeNetworks(cluster);
+    if (nodes.length > 0)
+      await cluster.kubectl(['delete', 'pv', '--ignore-not-found', ...nodes.map(({ name }) => volumeOf(name))]);
     await old?.remove();
     await outside?.close();
-    if (folder) await rm(folder, { recursive: true });
-    if (!cluster) return;
-    await removeNetworks(cluster);
-    await cluster.kubectl(['delete', 'pv', ...NAMES.map((name) => `${MOVED.name}-${name}`), '--ignore-not-found']);
   });
 
-  test('old and new validators are one network meanwhile, and blocks go on', async () => {
-    const geth = join(folder, 'geth');
-    const inside = `exec nsenter --net --target ${outside.pid} -- ${process.env.GOQUORUM_BIN} "$@"`;
-    await writeFile(geth, `#!/bin/sh\n${inside}\n`, { mode: 0o755 });
-    old = await LocalNetwork.start(geth, { validators: 4 });
-    const nodes = new Map(NAMES.map((name, index) => [name, old!.nodes[index] as LocalNode]));
-    const oldHead = async () => {
-      const calls = [{ method: 'eth_blockNumber' }];
-      return Number((await askInside<string>(outside.pid, old!.nodes[3]!.httpPort, calls))[0]);
-    };
-    await expect.poll(() => oldHead().catch(() => 0), { timeout: 120_000, interval: 1_000 }).toBeGreaterThan(5);
-
-    await makeNamespace(cluster, MOVED);
-    const metadata = { name: 'genesis-of-before', namespace: namespaceOf(MOVED) };
-    const data = { 'genesis.json': old.genesis(old.nodes[0]!) };
-    await applyManifests(cluster, [{ apiVersion: 'v1', kind: 'ConfigMap', metadata, data }]);
-    const begin = await oldHead();
-    const here: string[] = [];
-    for (const [name, node] of nodes) {
-      expect(await old.stop(node, 'SIGTERM')).toBe(0);
-      await bringData(cluster, MOVED, name, node);
-      here.push(name);
-      const adopt = { claimName: `old-${name}`, path: basename(node.folder) };
-      await applyManifests(cluster, [declared(nodes, here), validator(MOVED, name, { adopt })]);
-      await becomeReady(cluster, MOVED, [name]);
-      const ready = await blockNumber(cluster, MOVED, name);
-      const proposers = async () =>
-        (await lastBlocks(name, (await blockNumber(cluster, MOVED, name)) - ready)).map(({ miner }) => miner);
-      await expect.poll(proposers, { timeout: 120_000, interval: 2_000 }).toContain(node.key.address);
-    }
-
-    const blocks = await lastBlocks('fourth', (await blockNumber(cluster, MOVED, 'fourth')) - begin);
-    const times = blocks.map(({ timestamp }) => Number(timestamp));
-    const gaps = times.slice(1).map((time, index) => time - times[index]!);
-    const long = gaps.filter((gap) => gap > 3 * PERIOD + ROUND + 1); // times of blocks are whole seconds
-    consoleOutput().line(
-      `${gaps.length} gaps between blocks, the longest: ${gaps.sort((a, b) => b - a).slice(0, 8)} s`,
+  test('moves one validator at a time under load; the chain does not halt, and nothing is lost', async () => {
+    await expect.poll(() => old.head(), { timeout: 60_000, interval: 1_000 }).toBeGreaterThanOrEqual(0);
+    const stopLoad = old.load(shape.chainId);
+    await blocksPass(12);
+    const [out, commandLine] = [join(old.folder, 'plan'), join(old.folder, 'cmdline')];
+    await writeFile(commandLine, ['geth', ...old.validators[0]!.args].join('\0'));
+    const planned = await quorumBeside(
+      outside.pid,
+      ...['import', 'plan', ...old.validators.flatMap(({ url }) => ['--rpc', url])],
+      ...['--genesis', old.member.genesisFile, '--command-line', commandLine, '--out', out, '-o', 'json'],
+      ...['--name', MOVED.name, '--organization', MOVED.organization, '--environment', 'Development'],
     );
-    // GoQuorum may miss a round by a few milliseconds; the next one lasts twice as long (docs/consensus-safety.md, "Measured").
-    expect(long.length).toBeLessThanOrEqual(1);
-    expect(Math.max(...gaps)).toBeLessThanOrEqual(PERIOD + ROUND + 2 * ROUND + 1);
+    expect(planned.code, planned.stdout + planned.stderr).toBe(0);
+    const plan = JSON.parse(planned.stdout);
+    nodes = plan.nodes;
+    expect(nodes).toHaveLength(4);
+
+    const apply = (file: string) => cluster.kubectl(['apply', '--server-side', '-f', file]);
+    for (const file of (await readdir(out)).filter((name) => name.startsWith('00-')).sort())
+      await apply(join(out, file));
+    await cluster.kubectl(
+      ['wait', `consortium/${MOVED.name}`, '--for=jsonpath={.status.genesis.sha256}', '--timeout=90s'],
+      {
+        timeoutMs: 120_000,
+      },
+    );
+    expect(JSON.stringify(plan.steps)).toContain('miner_setRecommitInterval');
+    for (const node of old.validators)
+      await old.ask([{ method: 'miner_setRecommitInterval', params: [600_000] }], node);
+
+    if (shape === legacy) await withoutBlockPeriod(() => apply(join(out, '00-network.yaml')));
+
+    const begin = await old.head();
+    for (const { name, address, claimName, manifest } of nodes) {
+      const node = old.validators.find(({ key }) => key.address === address)!;
+      await bringKey(cluster, MOVED, name, shape === legacy ? `\uFEFF${node.key.nodekey} \r\n\r\n` : node.key.nodekey);
+      await node.stop();
+      await blocksPass(4);
+      await bringVolume(cluster, MOVED, { volume: volumeOf(name), claimName }, node.dataDirectory);
+      const move = () => apply(resolve(out, manifest));
+      await (shape === likeTheChart && name === nodes[0]!.name ? withWrongGenesis(name, move) : move());
+      await becomeReady(cluster, MOVED, [name]);
+      const author = async () =>
+        (await old.ask<{ Author: string }>([{ method: 'istanbul_getSignersFromBlock' }]))[0]!.Author;
+      await expect.poll(author, { timeout: 120_000, interval: 300 }).toBe(address);
+    }
+    const sent = await stopLoad();
+    const last = { method: 'eth_getTransactionReceipt', params: [sent.at(-1)] };
+    await expect.poll(async () => (await old.ask([last]))[0], { timeout: 120_000, interval: 1_000 }).not.toBeNull();
+
+    const numbers = Array.from({ length: (await old.head()) + 1 }, (_, number) => `0x${number.toString(16)}`);
+    const calls = numbers.map((number) => ({ method: 'eth_getBlockByNumber', params: [number, false] }));
+    const blocks = await old.ask<Block>(calls);
+    const moved = async () =>
+      (await askGethAll<Block | null>(cluster, namespace, `${nodes[0]!.name}-0`, calls)).at(-1)?.hash;
+    await expect.poll(moved).toBe(blocks.at(-1)!.hash);
+    expect(blocks.flatMap(({ transactions }) => transactions)).toEqual(sent);
+    if (shape === legacy)
+      expect(new Set(blocks.slice(begin).map(({ gasLimit }) => Number(gasLimit)))).toEqual(new Set([10_000_000]));
+
+    const loaded = blocks.slice(
+      begin,
+      blocks.findLastIndex(({ transactions }) => transactions.length > 0),
+    );
+    const times = loaded.map(({ timestamp }) => Number(timestamp));
+    const gaps = times
+      .slice(1)
+      .map((time, index) => time - times[index]!)
+      .sort((a, b) => b - a);
+    consoleOutput().line(`${sent.length} transactions, ${gaps.length} blocks, the longest gaps: ${gaps.slice(0, 8)} s`);
+    // GoQuorum may miss a round by a few milliseconds, and the next one lasts twice as long (docs/consensus-safety.md).
+    expect(gaps[0]).toBeLessThanOrEqual((shape === likeTheChart ? EMPTY : 0) + ROUND + 2 * ROUND + 4);
+    const matches = ['wait', 'quorumnodes', '--all', '-n', namespace, '--for=condition=ConfigurationMatches'];
+    await cluster.kubectl(matches);
   }, 1_200_000);
 
-  /** The last blocks that a node here has, oldest first. */
-  async function lastBlocks(name: string, count: number): Promise<Block[]> {
-    const head = await blockNumber(cluster, MOVED, name);
-    const calls = Array.from({ length: Math.min(count, head) }, (_, index) => ({
-      method: 'eth_getBlockByNumber',
-      params: [`0x${(head - Math.min(count, head) + 1 + index).toString(16)}`, false],
-    }));
-    return askGethAll<Block>(cluster, namespaceOf(MOVED), `${name}-0`, calls);
-  }
+  test('a user then sends a transaction that is signed in the HSM', async () => {
+    const issuer = await issuerOf(MOVED.name, MOVED.organization, await createLoginKey());
+    await applyManifests(cluster, [namespaceManifest(CLIENT_NAMESPACE), usersOf(issuer)]);
+    // A name per network: users are enrolled once per signer name.
+    const name = `signer-${shape.chainId}`;
+    await applyManifests(cluster, [{ ...ownSigner, metadata: { name, namespace } }]);
+    await cluster.kubectl(['wait', `hsmsigner/${name}`, '-n', namespace, '--for=condition=Ready', '--timeout=300s'], {
+      timeoutMs: 330_000,
+    });
+    const [receipt] = await sendTransactions(cluster, images, issuer, [
+      { user: 'alice', node: name, signer: name, count: 1 },
+    ]);
+    const path = 'jsonpath={.status.accounts[0].address}';
+    const { stdout: account } = await cluster.kubectl(['get', 'hsmsigner', name, '-n', namespace, '-o', path]);
+    const mined = async () => (await old.ask([{ method: 'eth_getTransactionReceipt', params: [receipt!.hash] }]))[0];
+    await expect.poll(mined).toMatchObject({ status: '0x1', from: account.toLowerCase() });
+  }, 600_000);
 });
-
-/** The Consortium while some validators are here and the others still where they were. */
-function declared(nodes: ReadonlyMap<string, LocalNode>, here: readonly string[]): object {
-  const elsewhere = [...nodes].filter(([name]) => !here.includes(name));
-  const remote = { cidrs: [OUTSIDE.memberRange] };
-  return consortium(MOVED, {
-    chainId: CHAIN_ID,
-    genesis: { import: { configMapRef: { namespace: namespaceOf(MOVED), name: 'genesis-of-before' } } },
-    organizations: [
-      { name: MOVED.organization },
-      ...(elsewhere.length > 0 ? [{ name: 'alpha-before', hosted: false, remote }] : []),
-    ],
-    validators: [
-      ...here.map((node) => ({ organization: MOVED.organization, node })),
-      ...elsewhere.map(([, { key, peerPort }]) => ({
-        organization: 'alpha-before',
-        address: key.address,
-        enode: `enode://${key.publicKey}@${OUTSIDE.member}:${peerPort}?discport=0`,
-      })),
-    ],
-  });
-}

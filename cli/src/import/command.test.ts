@@ -239,9 +239,9 @@ describe('output', () => {
   ])('the validators with keys %j need a restart before the move: %s', async (keys, needed) => {
     const nodes = keys.map((key) => nodeIdentity(key.toString(16).padStart(64, '0')));
     const answers = { istanbul_getValidators: nodes.map(({ address }) => address), istanbul_status: undefined };
-    const peers = nodes.flatMap(({ publicKey }) => ['--peer', enodeUrl(publicKey, '192.0.2.1')]);
-    const { code, steps } = await plan({ answers }, ...peers);
-    expect([code, steps.some(({ title }) => title.startsWith('Restart'))]).toEqual([0, needed]);
+    const peers = nodes.flatMap(({ publicKey }, index) => ['--peer', enodeUrl(publicKey, '192.0.2.1', 30303 + index)]);
+    const { blockers, steps } = await plan({ answers }, ...peers);
+    expect([blockers, steps.some(({ title }) => title.startsWith('Restart'))]).toEqual([[], needed]);
   });
 
   test('a long recommit interval needs no step', async () => {

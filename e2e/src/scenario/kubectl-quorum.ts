@@ -19,6 +19,11 @@ export async function quorumInside(cluster: Cluster, directory: string, ...args:
   return runQuorum('nsenter', [...enter, PROGRAM, ...args, '--kubeconfig', kubeconfig]);
 }
 
+/** `kubectl quorum` without a cluster, in the network of a process. */
+export function quorumBeside(pid: number, ...args: string[]) {
+  return runQuorum('nsenter', ['--target', `${pid}`, '--net', '--', process.execPath, PROGRAM, ...args]);
+}
+
 /** `kubectl quorum`; without a cluster it finds none. */
 export async function quorum(cluster: Cluster | undefined, ...args: string[]) {
   const access = cluster === undefined ? [] : ['--kubeconfig', cluster.kubeconfig];

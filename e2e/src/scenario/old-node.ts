@@ -13,9 +13,19 @@ export async function bringData(
   name: string,
   { folder }: LocalNode,
 ): Promise<void> {
-  await run('chown', ['-R', '10001:10001', folder], {});
   await bringKey(cluster, of, name, readFileSync(`${folder}/nodekey`, 'utf8'));
-  const [volume, claimName] = [`${of.name}-${name}`, `old-${name}`];
+  await bringVolume(cluster, of, { volume: `${of.name}-${name}`, claimName: `old-${name}` }, folder, dirname(folder));
+}
+
+/** Creates a claim for `root` on this host, which is the data directory or contains it. */
+export async function bringVolume(
+  cluster: Cluster,
+  of: SmallNetwork,
+  { volume, claimName }: { readonly volume: string; readonly claimName: string },
+  dataDirectory: string,
+  root: string = dataDirectory,
+): Promise<void> {
+  await run('chown', ['-R', '10001:10001', dataDirectory], {});
   const size = { accessModes: ['ReadWriteOnce'], storageClassName: '' };
   await applyManifests(cluster, [
     {
@@ -25,7 +35,7 @@ export async function bringData(
       spec: {
         ...size,
         capacity: { storage: '1Gi' },
-        hostPath: { path: dirname(folder) },
+        hostPath: { path: root },
         persistentVolumeReclaimPolicy: 'Retain',
         claimRef: { namespace: namespaceOf(of), name: claimName },
       },
