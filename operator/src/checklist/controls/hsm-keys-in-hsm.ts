@@ -22,10 +22,12 @@ export const hsmKeysInHsm: Control = {
 const REMEDY = 'Make the key anew in the token: create another entry of spec.keys, and move what the old account owns.';
 const IMPORT_REMEDY = 'Import the key again with the same CKA_ID, as sensitive and not extractable (docs/hsm.md).';
 
+const importsOf = ({ declared }: SignerSeen) => (declared.spec.keys ?? []).filter(({ imported }) => imported);
+
 /** The token cannot show what happened to a key before its import, so a signer that uses an imported key never passes. */
 function verify(signer: SignerSeen, seen: Seen): Verdict {
   const observed = verifyToken(signer);
-  const inUse = signer.declared.spec.keys.filter(({ imported, retired }) => imported && !retired);
+  const inUse = importsOf(signer).filter(({ retired }) => !retired);
   if (observed.verdict === 'Fail' || inUse.length === 0) return observed;
   const asks = 'that the copies outside the HSM are destroyed or secured';
   const said = attestation(seen, hsmKeysInHsm.id, signer.organization, asks);
@@ -35,7 +37,7 @@ function verify(signer: SignerSeen, seen: Seen): Verdict {
 }
 
 function verifyToken(signer: SignerSeen): Verdict {
-  const imports = signer.declared.spec.keys.filter(({ imported }) => imported);
+  const imports = importsOf(signer);
   const doors = doorsSay(signer);
   if (!doors.known) return doors.verdict;
   const old = doors.value.find(({ keys }) => keys === undefined);
