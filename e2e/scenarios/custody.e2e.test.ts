@@ -6,9 +6,11 @@ import { rollOutBlocks } from '@quorum-operator/operator/rollout/pace.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { until } from '../src/cluster/process.ts';
 import type { Cluster } from '../src/cluster/provider.ts';
-import { OPERATOR_NAMESPACE } from '../src/demo/install.ts';
+import { type Images, OPERATOR_NAMESPACE } from '../src/demo/install.ts';
 import { CONSORTIUM, organizationNamespace, waitReady } from '../src/demo/network.ts';
 import { consoleOutput } from '../src/demo/output.ts';
+import { sendTransactions } from '../src/demo/transact.ts';
+import type { Issuer } from '../src/demo/users.ts';
 import { BackupPlace } from '../src/scenario/backup-place.ts';
 import { askGeth } from '../src/scenario/consensus.ts';
 import { lightExample } from '../src/scenario/light-example.ts';
@@ -28,6 +30,8 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
   'real GoQuorum (GOQUORUM_BIN): a chain in the custody of the operator',
   () => {
     let cluster: Cluster;
+    let images: Images;
+    let issuer: Issuer;
     let place: BackupPlace;
 
     const consortium = async (): Promise<Live> =>
@@ -44,8 +48,8 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       );
 
     beforeAll(async () => {
-      ({ cluster } = await openStage());
-      await lightExample(cluster);
+      ({ cluster, images } = await openStage());
+      issuer = (await lightExample(cluster)).get('alpha')!;
       place = await BackupPlace.open(cluster, 'alpha');
     });
     afterAll(async () => {
@@ -91,6 +95,8 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
         .toMatchObject([{ block: at, passed: true }]);
       expect(await transitionReady()).toMatchObject({ status: 'True' });
       await waitReady(cluster, consoleOutput(), 60);
+      const receipts = await sendTransactions(cluster, images, issuer, [{ user: 'carol', node: MEMBER, count: 1 }]);
+      expect(receipts[0]?.block, 'the signer still signs').toBeGreaterThan(at);
     }, 900_000);
 
     test('a cold copy: the member alone is stopped, under the lock, and geth opens what was copied', async () => {
