@@ -4,7 +4,7 @@ import { extraData } from '../consensus/genesis.ts';
 import { decide } from './decide.ts';
 import { genesisRecord, genesisSourceMatches } from './genesis-status.ts';
 import type { Observation, ObservedNode } from './observation.ts';
-import { consortium, fixedIdentity, observe, quorumNode, withNode } from './testing.ts';
+import { consortium, fixedIdentity, observe, quorumNode, withNode, withOrganization } from './testing.ts';
 
 const genesis = (config: object, rest: object = {}) =>
   JSON.stringify({
@@ -79,6 +79,13 @@ describe('a source that differs from the stored genesis', () => {
     expect([decision.steps, decision.findings]).toEqual([[], []]);
     expect(genesisRecord(observation, decision)).toMatchObject({ sha256: sha256Hex(first), inUse: true });
     expect(genesisSourceMatches(observation, decision)?.reason).toBe('GenesisSourceChanged');
+  });
+
+  it('is not waited for when transitions were restored beside it: nodes have run on it', () => {
+    const restored = importing(first, { stored: first });
+    const observation = withOrganization(restored, 'alpha', { storedForks: ['{"block":500}'] });
+    expect(genesisRecord(restored, decide(restored))?.inUse).toBeUndefined();
+    expect(genesisRecord(observation, decide(observation))?.inUse).toBe(true);
   });
 
   it('is no change when only its byte order mark differs', () => {

@@ -59,8 +59,10 @@ function consensusMismatch(
  * request for a genesis that has been replaced since does not count.
  * @param stored SHA-256 of each stored copy
  */
-export function isInUse({ consortium, nodes }: Observation, stored: readonly string[]): boolean {
+export function isInUse({ consortium, nodes, organizations }: Observation, stored: readonly string[]): boolean {
   if (!isProvisional(consortium)) return true;
+  // Transitions are stored only after a node has reported a block. After a restore they are the only evidence of that.
+  if (organizations.some(({ storedForks = [] }) => storedForks.length > 0)) return true;
   const recorded = consortium.status?.genesis?.sha256;
   const settled = recorded !== undefined && stored.length > 0 && stored.every((sha256) => sha256 === recorded);
   return nodes.some(
