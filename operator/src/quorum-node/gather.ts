@@ -167,7 +167,8 @@ async function readNodeKey(
   if (!secret && (exists || brought)) secret = await deps.client.get(SECRETS, key);
   if (!secret) return {};
   const nodekey = secretText(secret, 'nodekey');
-  if (nodekey === undefined) return { keyProblem: 'key nodekey is missing' };
+  // A node that had a key reports KeyLost.
+  if (nodekey === undefined) return node.status?.address ? {} : { keyProblem: 'key nodekey is missing' };
   try {
     return { identity: nodeIdentity(nodekey), keyNeedsCleaning: !gethReadsKey(nodekey) };
   } catch (error) {
