@@ -213,19 +213,19 @@ describe('output', () => {
   test('the steps store the key before they apply a node, and quote the directory', async () => {
     const { stdout } = await runPlan(...(await target()), '--move', first, '--node-name', `${first}=one`);
     const commands = stdout
-      .replaceAll(folder, '/work')
+      .replaceAll(folder, '/plans')
       .replace(/http:\S+/, 'URL')
       .match(/(?<=^ {4})\S.*/gm);
     expect(stdout).toMatch(/^The network can move\./);
     expect(commands).toMatchInlineSnapshot(`
       [
-        "kubectl apply --server-side -f '/work/bob'\\''s plan/00-network.yaml'",
+        "kubectl apply --server-side -f '/plans/bob'\\''s plan/00-network.yaml'",
         "kubectl wait consortium/imported --for=jsonpath='{.status.genesis.sha256}' --timeout=5m",
         "kubectl get consortium imported -o jsonpath='{.status.genesis.verdicts}'",
         "curl -sS -H 'content-type: application/json' -d '{"jsonrpc":"2.0","id":1,"method":"miner_setRecommitInterval","params":[600000]}' URL",
         "kubectl create secret generic one-nodekey -n imported-main --from-file=nodekey=one.nodekey",
         "kubectl get pvc one-chain -n imported-main",
-        "kubectl apply --server-side -f '/work/bob'\\''s plan/01-one.yaml'",
+        "kubectl apply --server-side -f '/plans/bob'\\''s plan/01-one.yaml'",
         "kubectl wait quorumnode/one -n imported-main --for=condition=Ready --timeout=30m",
         "kubectl wait quorumnode/one -n imported-main --for=condition=Sealing --timeout=30m",
         "kubectl quorum status imported",

@@ -76,7 +76,7 @@ export async function planOptions(values: Values): Promise<PlanOptions> {
     'Production',
   ]);
   if (environment === 'Production' && !image?.includes('@sha256:'))
-    throw new Error('Production requires --image NAME@sha256:DIGEST; for a trial, give --environment Development');
+    throw new Error('Production requires --image NAME@sha256:DIGEST; to try it out, give --environment Development');
   if (/^kube(-|$)/.test(values.name))
     throw new Error('--name would give a kube-* namespace, which Kubernetes reserves');
   const commandLineFile = values['command-line'];

@@ -382,7 +382,7 @@ export const hsmSignerDefinition: KindDefinition = {
   resource: HSMSIGNERS,
   shortName: 'hsm',
   description:
-    'An HsmSigner is the signer of an organization: a PKCS#11 module and token, the accounts whose keys it holds, and who may use them. Nodes that name it sign at their door.',
+    'An HsmSigner is the signer of an organization: a PKCS#11 module and token, the accounts whose keys it holds, and who may use them. Nodes that name it sign in their gateway.',
   spec: hsmSignerSpec,
   status: hsmSignerStatus,
   rules: [nameRule(NAME_LENGTH)],

@@ -56,7 +56,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
-          description: "An HsmSigner is the signer of an organization: a PKCS#11 module and token, the accounts whose keys it holds, and who may use them. Nodes that name it sign at their door."
+          description: "An HsmSigner is the signer of an organization: a PKCS#11 module and token, the accounts whose keys it holds, and who may use them. Nodes that name it sign in their gateway."
           type: object
           required:
             - spec
