@@ -259,6 +259,13 @@ export const tesseraNodeStatus = z.object({
   replicas: integer(0, 2).optional().describe('Pods that are Ready.'),
   image: text(512).optional().describe('Image of the running manager.'),
   digest: text(128).optional().describe('Digest of the running image.'),
+  baseline: z
+    .object({
+      images: listAtomic(z.array(text(1024)).max(32)).describe('Images of the pods.'),
+      healthy: z.boolean().describe('Whether the pods were Ready when they last ran these images.'),
+    })
+    .optional()
+    .describe('The state before the latest image change. It shows whether a failure came with the new images.'),
 });
 
 /** One Tessera transaction manager. */

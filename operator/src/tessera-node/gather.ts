@@ -3,21 +3,22 @@ import { CONSORTIUMS, TESSERANODES } from '../api/resources.ts';
 import type { TesseraNode } from '../api/tessera-node.ts';
 import { MEMBERS_KEY, type MemberDirectory, parseDirectory } from '../consortium/directory.ts';
 import type { ControllerDeps } from '../deps.ts';
-import { getCondition } from '../kube/conditions.ts';
-import { CONFIGMAPS, PODS, SERVICES, STATEFULSETS } from '../kube/resources.ts';
+import { CONFIGMAPS, PODDISRUPTIONBUDGETS, PODS, SERVICES, STATEFULSETS } from '../kube/resources.ts';
 import type { StoreReader } from '../kube/store.ts';
-import { type Condition, type Key, type KubeObject, keyOf, keyString, type ResourceType } from '../kube/types.ts';
+import { type Key, type KubeObject, keyOf, keyString, type ResourceType } from '../kube/types.ts';
 import { labels, objectNames } from '../names.ts';
 import { stableTrustBundle } from '../pki/authority.ts';
+import { cordonedMachine } from '../rollout/machines.ts';
 import { membershipFinding } from '../workload/membership.ts';
 import { nodesAuthorityName } from './build/secrets.ts';
+import { elsewhere, type Workload } from './elsewhere.ts';
 import { aliasesWithin, knownUrl } from './exposure.ts';
 import { readDatabase } from './gather-database.ts';
 import { readKeys, readSecret, readSigners } from './gather-keys.ts';
 import { readNodesAuthority } from './nodes-authority.ts';
 import type { TesseraObservation } from './observation.ts';
 import { homeOf } from './place.ts';
-import { failedImages, isRestarting, isSurging } from './rollout.ts';
+import { containersOf, isServing } from './pod-state.ts';
 
 type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
 
@@ -51,8 +52,12 @@ export async function gather(deps: GatherDeps, tessera: TesseraNode, prepared: b
   const pods = podsOf(deps, keyOf(tessera));
   const home = homeOf({ tessera, consortium });
   const nodesAuthority = readNodesAuthority(deps, nodesSecret, { statefulSet, pods, home });
+  const others = managers
+    .filter(({ metadata }) => metadata.uid !== tessera.metadata.uid)
+    .map((other) => workloadOf(deps, other));
+  const now = deps.now();
   return {
-    now: deps.now(),
+    now,
     tessera,
     consortium,
     operator: {
@@ -82,7 +87,8 @@ export async function gather(deps: GatherDeps, tessera: TesseraNode, prepared: b
     externalService: cached(SERVICES, objectNames.externalPeerService(tessera.metadata.name)),
     aliases: aliasesWithin(directory, keyOf(tessera), (key) => deps.informers.of<KubeObject>(SERVICES).get(key)),
     pods,
-    ...elsewhere(deps, tessera, managers),
+    cordoned: pods.flatMap((pod) => cordonedMachine(deps.informers, pod) ?? []),
+    ...elsewhere(others, pods, now, (image) => nodesRunning(deps, image)),
   };
 }
 
@@ -118,25 +124,23 @@ export function podsOf(deps: Pick<GatherDeps, 'informers'>, { name, namespace }:
     .sort((a, b) => ordinal(a) - ordinal(b));
 }
 
-/** What the other managers hold back. Of one with two pods one alone may be away: the other serves. */
-function elsewhere(
-  deps: Pick<GatherDeps, 'informers' | 'now'>,
-  tessera: TesseraNode,
-  managers: readonly TesseraNode[],
-): Pick<TesseraObservation, 'restartingElsewhere' | 'failedImages'> {
-  const now = deps.now();
-  const others = managers
-    .filter(({ metadata }) => metadata.uid !== tessera.metadata.uid)
-    .map((manager) => {
-      const database = getCondition(manager.status?.conditions as Condition[] | undefined, 'DatabaseReachable');
-      const { name } = manager.metadata;
-      const statefulSet = deps.informers.of<KubeObject>(STATEFULSETS).get(keyOf(manager));
-      return { name, statefulSet, pods: podsOf(deps, keyOf(manager)), databaseLost: database?.status === 'False' };
-    });
+function workloadOf(deps: Pick<GatherDeps, 'informers'>, tessera: TesseraNode): Workload {
+  const key = keyOf(tessera);
+  const pods = podsOf(deps, key);
   return {
-    restartingElsewhere: others.find(
-      ({ pods, statefulSet }) => pods.some((pod) => isRestarting(pod, now)) || isSurging(statefulSet, pods, now),
-    )?.name,
-    failedImages: failedImages(others, now),
+    tessera,
+    statefulSet: deps.informers.of<KubeObject>(STATEFULSETS).get(key),
+    budget: deps.informers.of<KubeObject>(PODDISRUPTIONBUDGETS).get(key),
+    pods,
+    cordoned: pods.some((pod) => cordonedMachine(deps.informers, pod) !== undefined),
   };
+}
+
+/** Gateways count too: they run the same sidecar image. */
+function nodesRunning(deps: Pick<GatherDeps, 'informers'>, image: string): number {
+  const running = deps.informers
+    .of<KubeObject>(PODS)
+    .list()
+    .filter((pod) => isServing(pod) && containersOf(pod.spec).some((container) => container.image === image));
+  return new Set(running.map(({ spec }) => spec.nodeName)).size;
 }

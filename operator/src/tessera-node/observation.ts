@@ -9,7 +9,7 @@ import type { RotationView } from '../pki/rotation.ts';
 import type { HostAlias } from './exposure.ts';
 
 /** What gather read: everything that a decision about one transaction manager rests on, at one moment. */
-export interface TesseraObservation {
+export interface TesseraObservation extends Elsewhere {
   readonly now: Date;
   readonly tessera: TesseraNode;
   readonly consortium?: Consortium | undefined;
@@ -51,6 +51,18 @@ export interface TesseraObservation {
   readonly pods: readonly KubeObject[];
   /** What the companions say, in the order of `pods`; absent where none was asked. */
   readonly companions?: readonly (CompanionReading | undefined)[] | undefined;
+  /** Cordoned Kubernetes nodes that its pods run on. */
+  readonly cordoned?: readonly string[] | undefined;
+}
+
+/** The state of the consortium's other Tesseras. */
+export interface Elsewhere {
+  /** `namespace/name` of one that is down and has been waiting to be scheduled for less than five minutes. */
+  readonly pendingElsewhere?: string | undefined;
+  /** The disruption budget of one is open for a drain. */
+  readonly evictableElsewhere?: boolean | undefined;
+  /** One has a pod that is due for a restart. */
+  readonly outdatedElsewhere?: boolean | undefined;
   /** Name of another transaction manager of the consortium whose pod is away for a moment, or about to be. */
   readonly restartingElsewhere?: string | undefined;
   /** Images with which other managers of the consortium do not come up, each with the name of one. */

@@ -14,7 +14,6 @@ import {
   keepCertificate,
 } from '../pki/certificate.ts';
 import { secondsUntil } from '../pki/inspect.ts';
-import { cordonedMachine } from '../rollout/machines.ts';
 import type { PairedStops } from '../rollout/paired-stops.ts';
 import { removeOldConfigurations } from '../workload/config-garbage.ts';
 import { followNamespace } from '../workload/follow.ts';
@@ -22,11 +21,11 @@ import { growVolume } from '../workload/grow-volume.ts';
 import { podName } from '../workload/pod.ts';
 import { RolloutLock } from '../workload/rollout-lock.ts';
 import { CONFIG_LABEL, configSecret, tesseraFiles } from './build/config.ts';
-import { disruptionBudget } from './build/disruption-budget.ts';
 import { tesseraNetworkPolicy } from './build/network-policy.ts';
 import { tesseraService } from './build/service.ts';
 import { surgeSince, tesseraStatefulSet, withSurge } from './build/stateful-set.ts';
 import { decide } from './decide.ts';
+import { EvictionTurns, TURN_POLL_SECONDS } from './eviction-turns.ts';
 import { applyExternalService } from './external-service.ts';
 import type { Finding } from './finding.ts';
 import { certificateNames, frameLabels } from './frame.ts';
@@ -69,8 +68,7 @@ export class TesseraNodeReconciler {
   readonly #deps: ControllerDeps;
   readonly #lock: RolloutLock;
   readonly #paired: PairedStops;
-  /** Managers that hold the lock for an eviction. */
-  readonly #evictable = new Set<string>();
+  readonly #evictions: EvictionTurns;
   /** Pod, by its uid, that a manager restarted last. */
   readonly #restarted = new Map<string, string>();
   /** StatefulSets as they were written last: a cache that is behind would have a second pod taken away again. */
@@ -81,6 +79,7 @@ export class TesseraNodeReconciler {
     this.#deps = deps;
     this.#paired = paired;
     this.#lock = new RolloutLock(deps.now);
+    this.#evictions = new EvictionTurns(this.#lock);
     this.#companions = new CompanionWatch(deps.doors, deps.now);
   }
 
@@ -89,7 +88,7 @@ export class TesseraNodeReconciler {
     const tessera = this.#deps.informers.of<KubeObject>(TESSERANODES).get(key) as TesseraNode | undefined;
     if (!tessera) {
       this.#lock.forget(id);
-      this.#evictable.delete(id);
+      this.#evictions.forget(id);
       this.#restarted.delete(id);
       this.#companions.keepOnly([], id);
       return { kind: 'done' };
@@ -114,6 +113,7 @@ export class TesseraNodeReconciler {
       const of = { namespace, name: tessera.metadata.name, label: CONFIG_LABEL, value: 'tessera' };
       await removeOldConfigurations(this.#deps, of);
     }
+    if (this.#evictions.involves(id)) return { kind: 'requeue', afterSeconds: TURN_POLL_SECONDS };
     if (findings.some((finding) => USER_SECRETS.has(finding.reason)))
       return { kind: 'requeue', afterSeconds: LOOK_AGAIN.userSecrets };
     if (result.kind === 'stalled') return { kind: 'stalled', reason: result.reason, message: result.message };
@@ -136,10 +136,7 @@ export class TesseraNodeReconciler {
       this.#applyChild(SERVICES, tesseraService(frame)),
       applyExternalService(this.#deps, before),
       this.#applyChild(NETWORKPOLICIES, tesseraNetworkPolicy(frame, accessOf(before))),
-      this.#applyChild(
-        PODDISRUPTIONBUDGETS,
-        disruptionBudget(frame, before.tessera.spec.replicas, this.#mayBeEvicted(before)),
-      ),
+      this.#applyChild(PODDISRUPTIONBUDGETS, this.#evictions.budget(before)),
     ]);
     let certificates: EnsuredCertificate[];
     try {
@@ -260,23 +257,6 @@ export class TesseraNodeReconciler {
     const { name, namespace } = child.metadata;
     const live = this.#deps.informers.of(type).get({ name, namespace: namespace! });
     return (await this.#deps.applier.apply(type, child, live ?? null)).object;
-  }
-
-  /** One transaction manager of a consortium at a time, while its machine is closed to new pods; one of two needs nobody's word. */
-  #mayBeEvicted({ tessera, pods, restartingElsewhere }: TesseraObservation): boolean {
-    if (tessera.spec.replicas > 1) return false;
-    const [pod] = pods;
-    const id = keyString(keyOf(tessera));
-    const drained = cordonedMachine(this.#deps.informers, pod) !== undefined && !pod?.metadata.deletionTimestamp;
-    const consortium = tessera.spec.consortiumRef.name;
-    if (drained && !restartingElsewhere) {
-      const open = this.#lock.take(consortium, id, pod!.metadata.uid!);
-      if (open) this.#evictable.add(id);
-      return open;
-    }
-    // Nobody drains any more, and the pod is the one of before.
-    if (!drained && this.#evictable.delete(id)) this.#lock.giveUp(consortium, id, pod?.metadata.uid);
-    return false;
   }
 
   async #rollOut(id: string, { observation, findings, declared }: Applied): Promise<Rollout> {

@@ -1,9 +1,15 @@
 import type { KubeObject } from '../kube/types.ts';
 import { CERTIFICATE_ANNOTATION, TRUSTS_ANNOTATION } from '../pki/annotations.ts';
 import { podIsReady, podName, podRevision, podTrouble, readySince } from '../workload/pod.ts';
+import { isStillDown } from './baseline.ts';
 import { PASSWORD_ANNOTATION, surgeSince } from './build/stateful-set.ts';
+import { isStranded } from './drain.ts';
+import { suspectImage } from './failed-images.ts';
 import type { TesseraObservation } from './observation.ts';
 import { mayServeBeside } from './payloads.ts';
+import { hasFailed, isUnchangedForLong, keepsFailing, PATIENCE_MS } from './pod-state.ts';
+
+export { failedImages, type OtherManager } from './failed-images.ts';
 
 export type Rollout =
   | { readonly kind: 'none' }
@@ -146,39 +152,6 @@ function surging(
   return { ...restart(pod, statefulSet, 'a second pod that would serve meanwhile found no place'), alone: true };
 }
 
-/** A change that brings no new image has nothing to do with those that failed. */
-function suspectImage(
-  { statefulSet, failedImages }: Pick<TesseraObservation, 'statefulSet' | 'failedImages'>,
-  pod: KubeObject,
-): string | undefined {
-  const runs = new Set(containersOf(pod.spec).map(({ image }) => image));
-  const image = containersOf(statefulSet?.spec?.template?.spec)
-    .map((container) => container.image)
-    .find((one) => !runs.has(one) && failedImages?.has(one));
-  return (
-    image && `transaction manager ${failedImages!.get(image)} did not come up with image ${image}; see its conditions.`
-  );
-}
-
-interface Container {
-  readonly name: string;
-  readonly image: string;
-}
-
-function containersOf(spec: KubeObject['spec']): readonly Container[] {
-  return [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
-}
-
-/** Minutes for which others wait until a pod is Ready, or gone: Tessera starts within one, and its image may be large. */
-const PATIENCE_MINUTES = 5;
-
-/** Nothing says why it does not get on, and it has had its time: its database is down, a volume is missing, or its machine is lost. */
-function hangs(pod: KubeObject, now: Date): boolean {
-  const { deletionTimestamp, creationTimestamp } = pod.metadata;
-  const since = deletionTimestamp ?? readySince(pod) ?? creationTimestamp ?? now;
-  return now.getTime() - new Date(since).getTime() > PATIENCE_MINUTES * 60_000;
-}
-
 /**
  * Whether a pod of another manager is away for a moment, so that ours waits. One that ends again and again, fits no machine or hangs is not
  * waited for: the wrong password of one organization would hold back the certificates of all.
@@ -186,7 +159,7 @@ function hangs(pod: KubeObject, now: Date): boolean {
 export function isRestarting(pod: KubeObject, now: Date): boolean {
   const stops = pod.metadata.deletionTimestamp !== undefined;
   const starts = !podIsReady(pod) && !podTrouble(pod) && !keepsFailing(pod);
-  return (stops || starts) && !hangs(pod, now);
+  return (stops || starts) && !isUnchangedForLong(pod, now);
 }
 
 /**
@@ -197,7 +170,7 @@ export function isSurging(statefulSet: KubeObject | undefined, pods: readonly Ku
   const since = surgeSince(statefulSet);
   if (!since || !pods.every(podIsReady)) return false;
   const last = Math.max(...[since, ...pods.flatMap((pod) => readySince(pod) ?? [])].map((time) => time.getTime()));
-  return now.getTime() - last <= PATIENCE_MINUTES * 60_000;
+  return now.getTime() - last <= PATIENCE_MS;
 }
 
 /** Whether a manager's turn is over, see restartIsOver; with a second pod that fails it is, too: the first one serves on. */
@@ -205,13 +178,14 @@ export function turnIsOver(
   { tessera, statefulSet, pods, now }: Pick<TesseraObservation, 'tessera' | 'statefulSet' | 'pods' | 'now'>,
   deleted: string | undefined,
 ): boolean {
-  if (surgeSince(statefulSet)) return pods.some((pod) => !podIsReady(pod) && hasFailed(pod, now));
+  if (isStillDown(tessera.status?.baseline, pods)) return true;
+  if (surgeSince(statefulSet)) return pods.some((pod) => !podIsReady(pod) && isGivenUp(pod, now));
   return restartIsOver(pods, tessera.spec.replicas, deleted, now);
 }
 
 /**
  * Whether others may restart after a manager: its pods are there again without the one that was deleted, and each serves, or fails for a reason that
- * no waiting mends. One that fits no machine is waited for: on a drained machine all would be gone otherwise.
+ * no waiting mends. An unschedulable pod is waited for, up to five minutes: a new Kubernetes node may be on its way.
  * @param deleted uid of that pod
  */
 export function restartIsOver(
@@ -221,59 +195,11 @@ export function restartIsOver(
   now: Date,
 ): boolean {
   const replaced = pods.length >= replicas && pods.every(({ metadata }) => metadata.uid !== deleted);
-  return replaced && pods.every((pod) => podIsReady(pod) || hasFailed(pod, now));
+  return replaced && pods.every((pod) => podIsReady(pod) || isGivenUp(pod, now));
 }
 
-function hasFailed(pod: KubeObject, now: Date): boolean {
-  const trouble = podTrouble(pod);
-  return trouble ? trouble.kind === 'failing' : keepsFailing(pod) || hangs(pod, now);
-}
-
-/** Another manager, as far as its images are judged by it. */
-export interface OtherManager {
-  readonly name: string;
-  readonly pods: readonly KubeObject[];
-  /** Its database does not answer, or does not take it: that is no fault of an image. */
-  readonly databaseLost: boolean;
-}
-
-/** What the kubelet calls an image that cannot be had. */
-const NOT_HAD = /: \w*(Image|Pull)/;
-
-/**
- * Images with which managers do not come up, each with the name of one. One that cannot be had counts in any case: where it serves, the machine had it already. One
- * with which a manager ends or hangs counts while nobody serves with it, so that the fault of one organization holds nobody back.
- */
-export function failedImages(managers: readonly OtherManager[], now: Date): ReadonlyMap<string, string> {
-  const serving = managers.flatMap(({ pods }) => pods.filter(podIsReady).flatMap(({ spec }) => containersOf(spec)));
-  const served = new Set(serving.map(({ image }) => image));
-  const failed = managers.flatMap(({ name, pods, databaseLost }) =>
-    pods
-      .filter((pod) => !pod.metadata.deletionTimestamp && !podIsReady(pod) && hasFailed(pod, now))
-      .flatMap((pod) => {
-        const trouble = podTrouble(pod);
-        const notHad = trouble !== undefined && NOT_HAD.test(trouble.message);
-        if (databaseLost && !notHad) return [];
-        return containersOf(pod.spec)
-          .filter((container) => (notHad ? container.name === trouble.container : isBehind(pod, container.name)))
-          .filter(({ image }) => notHad || !served.has(image))
-          .map(({ image }) => [image, name] as const);
-      }),
-  );
-  return new Map(failed);
-}
-
-function isBehind({ status }: KubeObject, container: string): boolean {
-  const all = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
-  return all.some(({ name, ready }) => name === container && !ready);
-}
-
-/** Between two of its failures a container looks as if it were about to run. */
-function keepsFailing({ status }: KubeObject): boolean {
-  const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
-  return containers.some(
-    ({ ready, restartCount, lastState }) => !ready && restartCount > 1 && Boolean(lastState?.terminated?.exitCode),
-  );
+function isGivenUp(pod: KubeObject, now: Date): boolean {
+  return hasFailed(pod, now) || isStranded(pod, now);
 }
 
 const restart = (pod: KubeObject, statefulSet: KubeObject, why: string): Restart => ({

@@ -7,6 +7,7 @@ import type { GivenCertificate } from '../pki/given.ts';
 import type { EnsuredCertificate } from '../pki/request.ts';
 import { certificateStatuses } from '../pki/status.ts';
 import { podIsReady, podTrouble, runningImage } from '../workload/pod.ts';
+import { nextBaseline } from './baseline.ts';
 import { surgeSince } from './build/stateful-set.ts';
 import {
   answers,
@@ -19,6 +20,7 @@ import {
 } from './conditions.ts';
 import { headline } from './decide.ts';
 import { lastingKey, removedKeys } from './decide-keys.ts';
+import { drain } from './drain.ts';
 import { externalEndpoint } from './exposure.ts';
 import type { Finding } from './finding.ts';
 import { peerUrl } from './frame.ts';
@@ -35,6 +37,12 @@ const failing = (reason: Reason, message: string): Verdict => ({ kind: 'failing'
 
 /** How it stands with the transaction manager, in the terms of kstatus. */
 export function verdict(observation: TesseraObservation, findings: readonly Finding[], rollout: Rollout): Verdict {
+  const result = healthVerdict(observation, findings, rollout);
+  const eviction = drain(observation);
+  return eviction.kind === 'none' ? result : { ...result, message: `${result.message} ${eviction.message}` };
+}
+
+function healthVerdict(observation: TesseraObservation, findings: readonly Finding[], rollout: Rollout): Verdict {
   const first = headline(findings);
   if (first) {
     const kept =
@@ -122,6 +130,7 @@ export function status(observation: TesseraObservation, result: Verdict, now: Da
     digest: running.digest ?? previous?.digest,
     ...observedFields(observation),
     replicas: pods.filter(podIsReady).length,
+    baseline: nextBaseline(observation),
   };
   const known = Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
   const certificates = certificateStatuses(issuedTo(observation), previous?.certificates, givenOf(observation));

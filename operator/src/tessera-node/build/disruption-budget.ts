@@ -3,14 +3,21 @@ import { manifest } from '../../workload/manifest.ts';
 import { frameLabels, frameSelector, type TesseraFrame } from '../frame.ts';
 
 /**
- * Nobody evicts a transaction manager, since the nodes that use it end when it is away; but for one at a time whose machine is drained,
- * and for one of two, which serves on.
- * @param open while it holds the lock for that
+ * GoQuorum exits when its Tessera is away for long, so the only pod is evicted in its turn alone. One of two replicas may go at any time.
+ * @param open during its turn
+ * @param stranded unschedulable pods, which count as unavailable and would use up the open budget
  */
-export function disruptionBudget(frame: TesseraFrame, replicas: number, open = false): KubeObject {
+export function disruptionBudget(frame: TesseraFrame, replicas: number, open = false, stranded = 0): KubeObject {
   const { name, namespace, owner } = frame;
   return manifest(
     { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', name, namespace, labels: frameLabels(frame), owner },
-    { spec: { maxUnavailable: open || replicas > 1 ? 1 : 0, selector: { matchLabels: frameSelector(frame) } } },
+    {
+      spec: {
+        maxUnavailable: open ? 1 + stranded : replicas > 1 ? 1 : 0,
+        // By default a pod that is not Ready uses up the budget itself, and can never be evicted.
+        unhealthyPodEvictionPolicy: 'AlwaysAllow',
+        selector: { matchLabels: frameSelector(frame) },
+      },
+    },
   );
 }

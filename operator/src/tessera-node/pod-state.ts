@@ -1,0 +1,62 @@
+import type { KubeObject } from '../kube/types.ts';
+import { podIsReady, podTrouble, readySince } from '../workload/pod.ts';
+
+/** How long others wait for a pod to become Ready or to go. Tessera starts within a minute, but its image may be large. */
+export const PATIENCE_MS = 5 * 60_000;
+
+export interface Container {
+  readonly name: string;
+  readonly image: string;
+}
+
+export interface ContainerStatus {
+  readonly name: string;
+  readonly ready?: boolean;
+  readonly restartCount?: number;
+  readonly state?: ContainerState;
+  readonly lastState?: ContainerState;
+}
+
+interface ContainerState {
+  readonly waiting?: { readonly reason?: string };
+  readonly terminated?: { readonly exitCode?: number; readonly message?: string };
+}
+
+/** Init containers included. */
+export function containersOf(spec: KubeObject['spec']): readonly Container[] {
+  return [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
+}
+
+/** Init containers included. */
+export function containerStatuses({ status }: KubeObject): readonly ContainerStatus[] {
+  return [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+}
+
+/** A terminating pod still reports Ready, but has left its Service. */
+export function isServing(pod: KubeObject): boolean {
+  return podIsReady(pod) && !pod.metadata.deletionTimestamp;
+}
+
+export function isUnschedulable(pod: KubeObject): boolean {
+  return podTrouble(pod)?.kind === 'unschedulable';
+}
+
+/** Whether the pod has been Ready, not Ready or terminating for longer than others wait. */
+export function isUnchangedForLong(pod: KubeObject, now: Date): boolean {
+  const { deletionTimestamp, creationTimestamp } = pod.metadata;
+  const since = deletionTimestamp ?? readySince(pod) ?? creationTimestamp ?? now;
+  return now.getTime() - new Date(since).getTime() > PATIENCE_MS;
+}
+
+/** Between two crashes a container looks as if it were starting. */
+export function keepsFailing(pod: KubeObject): boolean {
+  return containerStatuses(pod).some(
+    ({ ready, restartCount = 0, lastState }) => !ready && restartCount > 1 && Boolean(lastState?.terminated?.exitCode),
+  );
+}
+
+/** For a pod that is not Ready: it was scheduled, and crashes or hangs. */
+export function hasFailed(pod: KubeObject, now: Date): boolean {
+  const trouble = podTrouble(pod);
+  return trouble ? trouble.kind === 'failing' : keepsFailing(pod) || isUnchangedForLong(pod, now);
+}
