@@ -28,6 +28,8 @@ export interface Control {
   readonly enforcedBy: string;
   /** Age in seconds from which what was observed counts no more; 0 for controls that rest on declarations and dates alone. */
   readonly maxAgeSeconds: number;
+  /** It passes only while the cluster enforces network policies. */
+  readonly restsOnPolicies?: true;
   /** One function for each kind of object that the control is about; undefined where it is not about this one. */
   readonly verify: { readonly [Kind in ScopeKind]?: (subject: SubjectOf[Kind], seen: Seen) => Verdict | undefined };
 }

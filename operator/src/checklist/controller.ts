@@ -20,6 +20,7 @@ import { evaluate, type Row } from './evaluate.ts';
 import { eventsOf } from './events.ts';
 import { checklistMetrics } from './metrics.ts';
 import type { ManagerPodSeen, NodeSeen, PodSeen, Seen, TesseraSeen } from './observations.ts';
+import { Enforcement } from './observe/enforcement.ts';
 import { observe } from './observe/gather.ts';
 import { Outsider } from './observe/outsider.ts';
 import { podsAgain } from './observe/pods-again.ts';
@@ -45,8 +46,12 @@ const TYPES: Readonly<Record<string, ResourceType>> = {
 /** Looks at every consortium again and again, and tells what it found: report, status, events, metrics. */
 export function checklistController(deps: ControllerDeps): Controller {
   const consortiums = deps.informers.of<Consortium & KubeObject>(CONSORTIUMS);
-  const checklist = new Checklist(deps);
-  return new Controller({
+  const checklist = new Checklist(deps, {
+    onEnforcementChange: () => {
+      for (const consortium of consortiums.list()) controller.enqueue(keyOf(consortium));
+    },
+  });
+  const controller: Controller = new Controller({
     name: 'checklist',
     primary: consortiums,
     watches: [
@@ -66,11 +71,19 @@ export function checklistController(deps: ControllerDeps): Controller {
       return consortium === undefined ? checklist.forget(key.name) : checklist.look(consortium);
     },
   });
+  return controller;
 }
 
 function consortiumOfPod({ metadata }: KubeObject): Key[] {
   const name = metadata.labels?.[labels.consortium];
   return name === undefined ? [] : [{ name }];
+}
+
+interface ChecklistOptions {
+  /** Called when a forbidden connection opens or closes, which concerns every consortium. */
+  readonly onEnforcementChange?: () => void;
+  readonly observe?: typeof observe;
+  readonly outsider?: Outsider;
 }
 
 /** The checklist of every consortium. */
@@ -79,16 +92,19 @@ export class Checklist {
   readonly #readings: Readings;
   readonly #reaches: Reaches;
   readonly #outsider: Outsider;
+  readonly #enforcement = new Enforcement();
+  readonly #options: ChecklistOptions;
   /** What was said last of each consortium, one row an object; what is stored may hold one for many. */
   readonly #latest = new Map<string, ChecklistReportContent>();
   /** When this process looked at a consortium first, milliseconds since 1970. */
   readonly #began = new Map<string, number>();
 
-  constructor(deps: ControllerDeps) {
+  constructor(deps: ControllerDeps, options: ChecklistOptions = {}) {
+    this.#options = options;
     this.#deps = deps;
     this.#readings = new Readings(deps.now);
     this.#reaches = new Reaches(this.#readings);
-    this.#outsider = new Outsider(deps);
+    this.#outsider = options.outsider ?? new Outsider(deps);
     checklistMetrics(deps.client.metrics.registry, this.#latest);
   }
 
@@ -110,7 +126,7 @@ export class Checklist {
     const live = await this.#deps.client.get<ChecklistReport & KubeObject>(CHECKLISTREPORTS, { name });
     const found = evaluate(seen);
     const before = this.#latest.get(name) ?? (live && whole(live, found));
-    const rows = withPending(found, before, seen.now);
+    const rows = withPending(found, before, seen.now, seen.policyBreach?.at);
     await this.#tell(consortium, reportOf(rows, seen.now, before), { live, before });
     await this.#tellObjects(consortium, seen, rows);
     this.#readings.endRound();
@@ -133,18 +149,39 @@ export class Checklist {
   }
 
   async #observe(consortium: Consortium): Promise<Seen> {
-    const { doors } = this.#deps;
-    const first = await observe(this.#deps, this.#readings, this.#reaches, consortium);
+    const first = await (this.#options.observe ?? observe)(this.#deps, this.#readings, this.#reaches, consortium);
+    let egressAt = await this.#probeEgress(first);
+    this.#withProbes(first, egressAt);
+    await this.#askOutsider(first);
+    let seen = this.#withProbes(first, egressAt);
+    if (seen.policyBreach !== undefined && seen.policyBreach.at > egressAt) {
+      // The Job has just outdated this round's egress results.
+      egressAt = await this.#probeEgress(first);
+      seen = this.#withProbes(first, egressAt);
+    }
+    return podsAgain(this.#deps, seen);
+  }
+
+  /** @returns when the probes began */
+  async #probeEgress(seen: Seen): Promise<Date> {
+    const { doors, now } = this.#deps;
+    const began = now();
     await this.#reaches.lookOut(
-      first,
+      seen,
       (target, targets) => doors.reach(target, targets),
       (subject, pod) => this.#target(subject, pod),
     );
-    await this.#askOutsider(first);
-    const told = <T extends NodeSeen | ManagerPodSeen>(seen: T): T =>
+    return began;
+  }
+
+  /** Adds the latest probe results, and records what they say about the enforcement of network policies. */
+  #withProbes(first: Seen, egressAt: Date): Seen {
+    const probed = <T extends NodeSeen | ManagerPodSeen>(seen: T): T =>
       seen.pod !== undefined && 'value' in seen.pod ? { ...seen, ...this.#reaches.of(seen.pod.value.uid) } : seen;
-    const tesseras = first.tesseras.map((tessera) => ({ ...tessera, pods: tessera.pods.map(told) }));
-    return podsAgain(this.#deps, { ...first, now: this.#deps.now(), nodes: first.nodes.map(told), tesseras });
+    const tesseras = first.tesseras.map((tessera) => ({ ...tessera, pods: tessera.pods.map(probed) }));
+    const seen = { ...first, now: this.#deps.now(), nodes: first.nodes.map(probed), tesseras };
+    if (this.#enforcement.record(seen, egressAt)) this.#options.onEnforcementChange?.();
+    return { ...seen, policyBreach: this.#enforcement.breach };
   }
 
   /** What cannot be tried now is tried in the next round; the rest of the checklist does not wait for it. */
@@ -152,7 +189,7 @@ export class Checklist {
     const of = [...seen.organizations, ...seen.tesseras].map(({ namespace }) => namespace);
     const namespaces = [...new Set(of)].filter((namespace) => namespace !== '');
     try {
-      this.#reaches.tellOutsider(await this.#outsider.turn(seen, namespaces));
+      this.#reaches.tellOutsider(await this.#outsider.turn(seen, namespaces, this.#enforcement.changedAt));
     } catch (error) {
       this.#deps.log.warn({ err: error, consortium: seen.consortium.name }, 'Connections from outside cannot be tried');
     }
@@ -176,7 +213,8 @@ export class Checklist {
     this.#latest.set(name, report);
     for (const { scope, note } of eventsOf(turnsOf(before, report)))
       events.event(scope === undefined ? consortium : this.#objectOf(consortium, scope), note);
-    const age = (now().getTime() - Date.parse(live?.generatedAt ?? '')) / 1000;
+    // A report dated in the future by a fast clock must not suspend the heartbeat.
+    const age = Math.abs(now().getTime() - Date.parse(live?.generatedAt ?? '')) / 1000;
     const stored = storable(report);
     if (live !== undefined && saysTheSame(live, stored) && age < HEARTBEAT_SECONDS) return;
     const owner = { apiVersion: `${GROUP}/${VERSION}`, kind: 'Consortium', name, uid: uid ?? '' };

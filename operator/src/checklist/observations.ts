@@ -96,6 +96,13 @@ export interface OutsiderSeen {
   readonly tries: readonly ReachSeen[];
 }
 
+/** A connection that succeeded although a network policy forbids it, in any consortium of the cluster. */
+export interface PolicyBreach {
+  /** When the probe that first found it began. */
+  readonly at: Date;
+  readonly what: string;
+}
+
 /** Numbers of a metrics page by series, `name{labels}` as written, labels sorted as the door writes them. */
 export type MetricsSeen = ReadonlyMap<string, number>;
 
@@ -262,6 +269,8 @@ export interface ConsortiumSeen {
 
 /** Everything about one consortium at one moment. */
 export interface Seen {
+  /** The newest one since the operator started. */
+  readonly policyBreach?: PolicyBreach | undefined;
   readonly now: Date;
   readonly consortium: ConsortiumSeen;
   readonly organizations: readonly OrganizationSeen[];

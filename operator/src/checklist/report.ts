@@ -166,14 +166,21 @@ export function statusOf(rows: readonly Row[]): ChecklistStatus {
 /**
  * Rows that wait for a first look, with the verdict of the last report in their place as long as that report's observation counts: a new
  * operator or a new pod is no news.
+ * @param breachAt when a forbidden connection was last found; older verdicts that rest on network policies are not kept
  */
-export function withPending(rows: readonly Row[], before: ChecklistReportContent | undefined, now: Date): Row[] {
+export function withPending(
+  rows: readonly Row[],
+  before: ChecklistReportContent | undefined,
+  now: Date,
+  breachAt?: Date,
+): Row[] {
   const old = byKey(before);
   return rows.map((row) => {
     const { verdict, control } = row;
     const last = old.get(rowKey(control.id, row));
     if (last === undefined) return row;
-    if (!verdict.pending || !stillCounts(last, control.maxAgeSeconds, now))
+    const outdated = control.restsOnPolicies && breachAt !== undefined && new Date(last.observedAt ?? 0) < breachAt;
+    if (!verdict.pending || outdated || !stillCounts(last, control.maxAgeSeconds, now))
       return { ...row, verdict: { ...verdict, reason: withLast(verdict.reason, last) } };
     const { reason, evidence, remedy, observedAt } = last;
     const kept = { verdict: last.verdict, reason, evidence, ...(remedy === undefined ? {} : { remedy }) };
@@ -184,7 +191,8 @@ export function withPending(rows: readonly Row[], before: ChecklistReportContent
 /** Attested rests on an observation, too, where people say only what could not be seen. */
 function stillCounts({ verdict, relaxed, observedAt }: ScopeVerdict, maxAgeSeconds: number, now: Date): boolean {
   if (observedAt === undefined || (verdict === 'Fail' && !relaxed)) return false;
-  return (now.getTime() - Date.parse(observedAt)) / 1000 <= maxAgeSeconds;
+  // An operator with a fast clock may have dated it in the future.
+  return Math.abs(now.getTime() - Date.parse(observedAt)) / 1000 <= maxAgeSeconds;
 }
 
 /** Ends the reason of a row that nobody has ever looked at. */

@@ -13,6 +13,7 @@ export const hostRpcFirewall: Control = {
   sentence: 'JSON-RPC is reachable from pre-identified systems only.',
   enforcedBy: 'geth listens on loopback; one NetworkPolicy a node from spec.rpc.clients.',
   maxAgeSeconds: AGE.outsider,
+  restsOnPolicies: true,
   verify: { QuorumNode: verify },
 };
 
@@ -34,7 +35,7 @@ function verify(node: NodeSeen, seen: Seen): Verdict {
     const reason = rpc ? 'geth listens beyond loopback' : 'a port is open in the pod that nobody declared';
     return fail(reason, remedy, shown, evidence.at);
   }
-  const outside = refusedOutside(node.outsider, [ports.door, ports.gethHttp, ports.gethWebSocket]);
+  const outside = refusedOutside(node.outsider, [ports.door, ports.gethHttp, ports.gethWebSocket], seen.policyBreach);
   if (outside.verdict !== 'Pass') return outside;
   // The operator is listed, and has just been answered by the pod; so may be another node of the organization.
   const allowed = listedConnect(node, seen);

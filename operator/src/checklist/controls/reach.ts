@@ -1,5 +1,5 @@
 import { fail, listed, pass, pending, read, type Verdict } from '../control.ts';
-import type { OutsiderSeen, ReachSeen, Reading, ReplicaSeen, Seen } from '../observations.ts';
+import type { OutsiderSeen, PolicyBreach, ReachSeen, Reading, ReplicaSeen, Seen } from '../observations.ts';
 
 const REMEDY =
   'See the NetworkPolicies of the namespace (kubectl get networkpolicies), whether another one opens the port, and whether the cluster’s network enforces them.';
@@ -18,7 +18,11 @@ export function shownReach({ what, outcome }: ReachSeen): string {
  * fail for want of a network.
  * @param needed ports of which at least one try has to be there
  */
-export function refusedOutside(reading: Reading<OutsiderSeen> | undefined, needed: readonly number[]): Verdict {
+export function refusedOutside(
+  reading: Reading<OutsiderSeen> | undefined,
+  needed: readonly number[],
+  breach?: PolicyBreach,
+): Verdict {
   const seen = read(
     reading,
     'what a pod that is not listed can reach',
@@ -47,11 +51,11 @@ export function refusedOutside(reading: Reading<OutsiderSeen> | undefined, neede
   if (!needed.some((port) => tries.some((one) => one.port === port))) {
     return pending('no connection from outside was tried yet', REMEDY, evidence, seen.at);
   }
-  return pass('a pod that is not listed gets no connection', evidence, seen.at);
+  return outdatedBy(breach, seen.at) ?? pass('a pod that is not listed gets no connection', evidence, seen.at);
 }
 
 /** Connections from a pod to where it must not get, which come to nothing, and to where it may, which do not. */
-export function refusedEgress(reading: Reading<readonly ReachSeen[]> | undefined): Verdict {
+export function refusedEgress(reading: Reading<readonly ReachSeen[]> | undefined, breach?: PolicyBreach): Verdict {
   const seen = read(
     reading,
     'what the pod can reach',
@@ -68,7 +72,18 @@ export function refusedEgress(reading: Reading<readonly ReachSeen[]> | undefined
     const reason = 'the pod does not reach what it may either, so that refused connections prove nothing';
     return pending(reason, REMEDY, evidence, seen.at);
   }
-  return pass('the pod reaches nothing but what it needs', evidence, seen.at);
+  return outdatedBy(breach, seen.at) ?? pass('the pod reaches nothing but what it needs', evidence, seen.at);
+}
+
+/** A probe that began before a forbidden connection was found does not show that policies are still enforced. */
+function outdatedBy(breach: PolicyBreach | undefined, probedAt: Date): Verdict | undefined {
+  if (breach === undefined || probedAt >= breach.at) return undefined;
+  return fail(
+    'network policies may no longer be enforced; the probe is being repeated',
+    'Check that the network policy agent runs on every Kubernetes node. The next probe result replaces this verdict.',
+    `${breach.what} at ${breach.at.toISOString()}`,
+    probedAt,
+  );
 }
 
 /**

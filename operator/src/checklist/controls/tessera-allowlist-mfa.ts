@@ -9,6 +9,7 @@ export const tesseraAllowlistMfa: Control = {
   sentence: 'Listed addresses and several factors for the secret storage.',
   enforcedBy: 'Source ranges in policy; several factors are attested.',
   maxAgeSeconds: AGE.outsider,
+  restsOnPolicies: true,
   verify: { TesseraNode: verify },
 };
 

@@ -13,6 +13,7 @@ export const tesseraFirewall: Control = {
   sentence: 'In and out are limited to consumers, the vault, DNS and NTP.',
   enforcedBy: 'A NetworkPolicy for in and out.',
   maxAgeSeconds: AGE.outsider,
+  restsOnPolicies: true,
   verify: {
     TesseraNode: ({ pods, declared }, seen) => openToAll(declared) ?? verdictOfAll(pods, (pod) => verify(pod, seen)),
   },
@@ -33,9 +34,9 @@ function openToAll({ spec }: TesseraNode): Verdict | undefined {
 
 function verify(pod: ManagerPodSeen, seen: Seen): Verdict {
   const { egress, outsider } = pod;
-  const out = refusedEgress(egress);
+  const out = refusedEgress(egress, seen.policyBreach);
   if (out.verdict !== 'Pass') return out;
-  const into = refusedOutside(outsider, [ports.tesseraPeer, ports.tesseraQ2T]);
+  const into = refusedOutside(outsider, [ports.tesseraPeer, ports.tesseraQ2T], seen.policyBreach);
   if (into.verdict !== 'Pass') return into;
   const allowed = listedConnect(pod, seen);
   if ('verdict' in allowed) return allowed.verdict;

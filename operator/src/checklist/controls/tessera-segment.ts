@@ -1,7 +1,7 @@
 import type { ListeningSocket } from '../../../../signer-sidecar/src/evidence/types.ts';
 import { ports } from '../../names.ts';
 import { AGE, type Control, fail, listed, pass, read, type Verdict } from '../control.ts';
-import type { ManagerPodSeen } from '../observations.ts';
+import type { ManagerPodSeen, Seen } from '../observations.ts';
 import { LOOK_AT_POD, verdictOfAll } from './processes.ts';
 import { isLoopback, refusedOutside } from './reach.ts';
 
@@ -14,7 +14,8 @@ export const tesseraSegment: Control = {
   sentence: 'The transaction manager is in an independent network segment.',
   enforcedBy: 'A pod and policies of its own, in and out; a namespace of its own where asked for.',
   maxAgeSeconds: AGE.outsider,
-  verify: { TesseraNode: ({ pods }) => verdictOfAll(pods, verify) },
+  restsOnPolicies: true,
+  verify: { TesseraNode: ({ pods }, seen) => verdictOfAll(pods, (pod) => verify(pod, seen)) },
 };
 
 /** Who listens beyond loopback at a port that a manager's pod does not have. */
@@ -22,7 +23,7 @@ export function undeclared(listening: readonly ListeningSocket[]): ListeningSock
   return listening.filter(({ address, port }) => !isLoopback(address) && !MAY_LISTEN.includes(port));
 }
 
-function verify(pod: ManagerPodSeen): Verdict {
+function verify(pod: ManagerPodSeen, seen: Seen): Verdict {
   const evidence = read(pod.evidence, 'who listens in the pod', LOOK_AT_POD);
   if (!evidence.known) return evidence.verdict;
   const { listening } = evidence.value;
@@ -40,7 +41,7 @@ function verify(pod: ManagerPodSeen): Verdict {
       evidence.at,
     );
   }
-  const outside = refusedOutside(pod.outsider, OF_TESSERA);
+  const outside = refusedOutside(pod.outsider, OF_TESSERA, seen.policyBreach);
   if (outside.verdict !== 'Pass') return outside;
   return pass(
     'connections from outside the segment come to nothing',

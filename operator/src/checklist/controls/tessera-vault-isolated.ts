@@ -1,6 +1,6 @@
 import { vaultPlace } from '../../api/tessera-vault.ts';
 import { AGE, type Control, fail, notApplicable, pass, type Verdict } from '../control.ts';
-import type { ManagerPodSeen, TesseraSeen } from '../observations.ts';
+import type { ManagerPodSeen, Seen, TesseraSeen } from '../observations.ts';
 import { verdictOfAll } from './processes.ts';
 import { refusedOutside } from './reach.ts';
 
@@ -10,17 +10,18 @@ export const tesseraVaultIsolated: Control = {
   sentence: 'The secret storage is isolated from the external network.',
   enforcedBy: 'Policies around the vault; egress to it from its consumers only.',
   maxAgeSeconds: AGE.outsider,
+  restsOnPolicies: true,
   verify: { TesseraNode: verify },
 };
 
-function verify({ declared, pods }: TesseraSeen): Verdict {
+function verify({ declared, pods }: TesseraSeen, seen: Seen): Verdict {
   const vaults = declared.spec.keys.flatMap(({ vault }) => (vault ? [new URL(vaultPlace(vault).url)] : []));
   if (vaults.length === 0) return notApplicable('it uses no vault');
-  return verdictOfAll(pods, (pod) => isolated(pod, vaults));
+  return verdictOfAll(pods, (pod) => isolated(pod, vaults, seen));
 }
 
 /** Connections from outside are tried for each pod, its vaults with them. */
-function isolated({ outsider }: ManagerPodSeen, vaults: readonly URL[]): Verdict {
+function isolated({ outsider }: ManagerPodSeen, vaults: readonly URL[], seen: Seen): Verdict {
   const wanted = vaults.map(({ port }) => Number(port || 443));
   if (outsider === undefined || !('value' in outsider)) return refusedOutside(outsider, wanted);
   const hosts = vaults.map(({ hostname }) => hostname);
@@ -32,7 +33,7 @@ function isolated({ outsider }: ManagerPodSeen, vaults: readonly URL[]): Verdict
       '',
       outsider.at,
     );
-  const verdict = refusedOutside({ at: outsider.at, value: { ...outsider.value, tries } }, wanted);
+  const verdict = refusedOutside({ at: outsider.at, value: { ...outsider.value, tries } }, wanted, seen.policyBreach);
   if (verdict.verdict !== 'Pass') return verdict;
   return pass('who is no consumer of the vault does not reach it', verdict.evidence, outsider.at);
 }

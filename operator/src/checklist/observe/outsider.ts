@@ -65,8 +65,16 @@ export class Outsider {
     this.#waitMs = waitMs;
   }
 
-  /** Takes what the last Job found, and starts the next where one is due. @returns findings by uid of the pod, if there are any */
-  async turn(seen: Seen, namespaces: readonly string[]): Promise<ReadonlyMap<string, Reading<OutsiderSeen>>> {
+  /**
+   * Collects the result of the last Job and starts the next if one is due.
+   * @param changedAt when the enforcement of policies last changed, in milliseconds since 1970; pods probed before then are due
+   * @returns findings by pod UID, dated when their Job began
+   */
+  async turn(
+    seen: Seen,
+    namespaces: readonly string[],
+    changedAt = 0,
+  ): Promise<ReadonlyMap<string, Reading<OutsiderSeen>>> {
     const consortium = seen.consortium.name;
     const state: State = this.#states.get(consortium) ?? { tried: new Map() };
     this.#states.set(consortium, state);
@@ -74,7 +82,7 @@ export class Outsider {
     if (state.running !== undefined && found === undefined) return new Map();
     state.running = undefined;
     try {
-      await this.#start(seen, namespaces, state);
+      await this.#start(seen, namespaces, state, changedAt);
     } catch (error) {
       if (found === undefined) throw error;
       // What was found is told all the same; the next turn starts again, and says what is wrong.
@@ -105,16 +113,16 @@ export class Outsider {
     this.#states.delete(consortium);
   }
 
-  async #start(seen: Seen, namespaces: readonly string[], state: State): Promise<void> {
+  async #start(seen: Seen, namespaces: readonly string[], state: State, changedAt: number): Promise<void> {
     const now = this.#deps.now().getTime();
-    if (state.began !== undefined && now - state.began < REST_SECONDS * 1000) return;
+    if (state.began !== undefined && state.began >= changedAt && now - state.began < REST_SECONDS * 1000) return;
     const asked = seen.consortium.declared.metadata.annotations?.[TRY_ANNOTATION] ?? '';
     const policies = await this.#policies([...new Set([...namespaces, ...vaultNamespaces(seen)])]);
     const pods = Map.groupBy([...targetsOf(seen), ...(await vaultsOf(seen))], ({ pod }) => pod);
     const networks = new Map([...pods].map(([uid, own]) => [uid, networkOf(asked, policies, own)]));
     // A pod that is gone is tried no more.
     state.tried = new Map([...state.tried].filter(([uid]) => pods.has(uid)));
-    const next = dueFirst(networks, state.tried, now);
+    const next = dueFirst(networks, state.tried, now, changedAt);
     if (next === undefined) return;
     const targets = upTo(
       MOST_TARGETS,
@@ -166,7 +174,7 @@ export class Outsider {
       const why = `pod of Job ${job} in namespace ${config.namespace} said nothing: ${podState(pod)}`;
       return new Map(targets.flatMap(({ pod: uid }) => (uid ? [[uid, { at: now(), error: why }] as const] : [])));
     }
-    return told(targets, findings, `${pod?.metadata.name ?? job} in ${config.namespace}`, now());
+    return told(targets, findings, `${pod?.metadata.name ?? job} in ${config.namespace}`, new Date(at));
   }
 }
 
@@ -188,11 +196,12 @@ function dueFirst(
   networks: ReadonlyMap<string, string>,
   tried: ReadonlyMap<string, Tried>,
   now: number,
+  changedAt: number,
 ): string[] | undefined {
   const pods = [...networks].map(([uid, network]) => {
     const last = tried.get(uid);
     const at = last?.at ?? 0;
-    return { uid, at, due: last?.network !== network || now - at >= EVERY_SECONDS * 1000 };
+    return { uid, at, due: last?.network !== network || at < changedAt || now - at >= EVERY_SECONDS * 1000 };
   });
   if (!pods.some(({ due }) => due)) return undefined;
   return pods.sort((a, b) => Number(b.due) - Number(a.due) || a.at - b.at).map(({ uid }) => uid);
