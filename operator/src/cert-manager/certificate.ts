@@ -1,3 +1,4 @@
+import { isInFuture } from '../kube/server-clock.ts';
 import type { KubeObject } from '../kube/types.ts';
 import { type CertificateFacts, inspect, saysExactly } from '../pki/inspect.ts';
 import { lifeOf } from '../pki/life.ts';
@@ -49,6 +50,11 @@ export async function ensureManagedCertificate(
   if (!facts || asked || !saysExactly(facts, request) || facts.notAfter <= deps.now()) {
     throw new CertificatePendingError(
       `waiting for cert-manager to issue Certificate ${namespace}/${name} by ${source.issuer.kind} ${source.issuer.name}${said(certificate)}`,
+    );
+  }
+  if (isInFuture(facts.notBefore, deps.now())) {
+    throw new CertificatePendingError(
+      `cert-manager issued Certificate ${namespace}/${name}, but it is not valid before ${facts.notBefore.toISOString()}; correct the issuer's clock, then run: cmctl renew -n ${namespace} ${name}`,
     );
   }
   const renewal = Date.parse(certificate.status?.renewalTime ?? '');

@@ -1,3 +1,4 @@
+import { isInFuture } from '../kube/server-clock.ts';
 import { certificatesOf, inspect } from '../pki/inspect.ts';
 import type { Observation } from './observation.ts';
 
@@ -17,6 +18,24 @@ export function expiringAuthorities(
     else if (notAfter.getTime() - observation.now.getTime() < AUTHORITY_WARNING_MS) expiring.push(text);
   }
   return { expired, expiring };
+}
+
+/** Organizations none of whose CA certificates is valid yet, each with the time from which one is. Unreadable bundles are left out. */
+export function prematureAuthorities({ consortium, organizations, now }: Observation): string[] {
+  const bundles = [
+    ...organizations.map(({ name, authority }) => ({ name, pem: authority.kind === 'present' ? authority.value : '' })),
+    ...consortium.spec.organizations.map(({ name, remote }) => ({ name, pem: remote?.caBundle ?? '' })),
+  ];
+  return bundles.flatMap(({ name, pem }) => {
+    try {
+      const [start] = certificatesOf(pem)
+        .map((one) => inspect(one).notBefore)
+        .sort((a, b) => a.getTime() - b.getTime());
+      return start && isInFuture(start, now) ? [`organization ${name} from ${start.toISOString()}`] : [];
+    } catch {
+      return [];
+    }
+  });
 }
 
 function authorityEnds(observation: Observation, only?: 'here'): { name: string; notAfter: Date }[] {

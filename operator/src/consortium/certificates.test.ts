@@ -147,3 +147,14 @@ describe('an authority that is replaced', () => {
     }
   });
 });
+
+it('a CA that is not yet valid is reported', async () => {
+  const early = await createAuthority({ commonName: 'early', now: new Date(now.getTime() + 86_400_000), days: 365 });
+  const observation = managed({}, (name) => (name === 'alpha' ? { bundle: early.certificatePem } : {}));
+  expect(statusOf(observation, decide(observation)).conditions).toContainEqual(
+    expect.objectContaining({
+      reason: 'CertificateInvalid',
+      message: expect.stringContaining('organization alpha from'),
+    }),
+  );
+});

@@ -53,6 +53,10 @@ async function take(
 }
 
 const notes: Record<string, readonly [Reason, string] | undefined> = {
+  backdate: [
+    reasons.AuthorityRotationFinished,
+    'its certificate was not yet valid and was signed again with the same key; back the Secret up, and give the new certificate to members in other clusters',
+  ],
   begin: [
     reasons.AuthorityRotationBegun,
     'a new one is made and will issue once everybody trusts it; back the Secret up',

@@ -7,7 +7,7 @@ import { inspect } from '../pki/inspect.ts';
 import { TRANSITION_READY, transitionReady, transitionStatus } from '../transitions/status.ts';
 import { VALIDATORS_AGREED } from '../validators/words.ts';
 import { ATTESTATIONS, attestationsCurrent } from './attestations.ts';
-import { expiringAuthorities, remoteAuthorities } from './authority-ends.ts';
+import { expiringAuthorities, prematureAuthorities, remoteAuthorities } from './authority-ends.ts';
 import { BREAK_GLASS } from './break-glass.ts';
 import { type Decision, sharedAuthority } from './decide.ts';
 import {
@@ -209,6 +209,11 @@ function certificatesValid(observation: Observation, decision: Decision): Domain
   if (unreadable.length > 0) {
     const names = unreadable.map(({ organization }) => organization).join(', ');
     const message = `spec.organizations[].remote.caBundle of ${names} is no bundle of PEM certificates; ask for it again`;
+    return { type, status: 'False', reason: reasons.CertificateInvalid, message };
+  }
+  const premature = prematureAuthorities(observation);
+  if (premature.length > 0) {
+    const message = `CA certificates are not yet valid: ${premature.join(', ')}; check the clock of whoever issued them`;
     return { type, status: 'False', reason: reasons.CertificateInvalid, message };
   }
   const rotating = rotationMessage(observation);

@@ -22,7 +22,7 @@ import {
   type TokenReading,
 } from './observation.ts';
 
-type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config'>;
+type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
 
 /** Reads everything about a signer once: from the caches, but for a PIN Secret of the user's and for what the caches lack. */
 export async function gather(deps: GatherDeps, signer: HsmSigner): Promise<SignerObservation> {
@@ -65,7 +65,9 @@ async function secret(deps: GatherDeps, namespace: string, name: string): Promis
 
 async function readGiven(deps: GatherDeps, { spec, metadata }: HsmSigner): Promise<GivenCertificate | undefined> {
   const name = spec.database.postgres?.certificate?.secretRef?.name;
-  return name === undefined ? undefined : givenCertificate(name, await secret(deps, metadata.namespace!, name));
+  return name === undefined
+    ? undefined
+    : givenCertificate(name, await secret(deps, metadata.namespace!, name), deps.now());
 }
 
 function readPins(found: KubeObject | undefined): PinReading {

@@ -2,6 +2,7 @@ import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { Agent, type Dispatcher, ProxyAgent, request } from 'undici';
 import type { AccessSource, ApiServerAccess } from './credentials.ts';
+import { ServerClock } from './server-clock.ts';
 import { WatchSessions } from './watch-sessions.ts';
 
 export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
@@ -43,6 +44,7 @@ interface Pool {
  * and for watches, each of which lasts for minutes, a few that they share.
  */
 export class Transport {
+  readonly clock = new ServerClock();
   readonly #access: AccessSource;
   readonly #connections: number;
   readonly #userAgent: string;
@@ -100,13 +102,17 @@ export class Transport {
         return answer;
       }
     }
-    return request(`${server}${options.path}`, {
+    const sent = performance.now();
+    const answer = await request(`${server}${options.path}`, {
       method: options.method,
       headers,
       body: options.body ?? null,
       dispatcher: options.streaming === true ? pool.singles : pool.requests,
       signal: options.signal,
     });
+    // An error may come from a proxy, which has its own clock.
+    if (answer.statusCode < 300) this.clock.observe(answer.headers.date, performance.now() - sent);
+    return answer;
   }
 
   #poolFor(access: ApiServerAccess): Pool {

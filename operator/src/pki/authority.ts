@@ -1,5 +1,6 @@
 import type { KubeObject } from '../kube/types.ts';
 import { GROUP } from '../names.ts';
+import { backdated, needsBackdating } from './backdate.ts';
 import { certificatesOf, inspect } from './inspect.ts';
 import { secretData, secretText, tlsPair } from './secrets.ts';
 import { type Authority, checkAuthority } from './x509.ts';
@@ -103,6 +104,7 @@ export function issuingAuthority(secret: KubeObject | undefined): IssuingAuthori
 /** A change of the authority's Secret, as a JSON merge patch; each is one step that is done wholly or not at all. */
 export type AuthorityChange =
   | { readonly kind: 'begin'; readonly authority: Authority }
+  | { readonly kind: 'backdate'; readonly at: Date }
   | { readonly kind: 'markTrusted'; readonly at: Date | undefined }
   | { readonly kind: 'switch' }
   | { readonly kind: 'markUnused'; readonly at: Date | undefined }
@@ -124,6 +126,8 @@ export function authorityPatch(secret: KubeObject, change: AuthorityChange): obj
         secretData({ [NEXT_CERTIFICATE]: certificatePem, [NEXT_KEY]: keyPem }),
       );
     }
+    case 'backdate':
+      return patch({ [TRUSTED_ANNOTATION]: null }, secretData(backdatedCertificates(secret, change.at)));
     case 'markTrusted':
       return patch({ [TRUSTED_ANNOTATION]: change.at ? seconds(change.at) : null });
     case 'switch':
@@ -143,6 +147,21 @@ export function authorityPatch(secret: KubeObject, change: AuthorityChange): obj
     case 'finish':
       return patch({ [UNUSED_ANNOTATION]: null }, { [PREVIOUS_CERTIFICATE]: null });
   }
+}
+
+/** The CA certificates of a Secret that are not yet valid, corrected, by their key in the Secret. */
+function backdatedCertificates(secret: KubeObject, now: Date): Record<string, string> {
+  const pairs = [
+    ['tls.crt', 'tls.key'],
+    [NEXT_CERTIFICATE, NEXT_KEY],
+  ] as const;
+  return Object.fromEntries(
+    pairs.flatMap(([certificate, key]) => {
+      const [certificatePem, keyPem] = [secretText(secret, certificate), secretText(secret, key)];
+      if (!certificatePem || !keyPem || !needsBackdating(certificatePem, now)) return [];
+      return [[certificate, backdated({ certificatePem, keyPem }, now)]];
+    }),
+  );
 }
 
 function seconds(at: Date): string {

@@ -34,7 +34,7 @@ const LIFE_TOLERANCE_MS = 10 * 60_000;
 /**
  * Sees to it that a Secret (kubernetes.io/tls: `tls.crt` leaf, `tls.key` PKCS#8, `ca.crt` authorities to trust) holds a good certificate.
  *
- * It is issued when missing, and again when two thirds of its life are nearly used, its names or usages changed, a shorter life is asked for,
+ * It is issued when missing or not yet valid, and again when two thirds of its life are nearly used, its names or usages changed, a shorter life is asked for,
  * another authority issues now, a person asks by annotation of the owner, or what the Secret holds does not belong together. When only the trusted
  * authorities changed, `ca.crt` follows and the leaf stays. Otherwise nothing is written.
  * @throws AuthorityMissingError when the authority's Secret is not there; AuthorityUnusableError, a kind of it, when it issues nothing.
@@ -171,5 +171,7 @@ function goodLeaf(
   const facts = inspect(pair.certificatePem);
   const lives = facts.notAfter.getTime() - facts.notBefore.getTime();
   if (lives > lifeOf(request) * 86_400_000 + LIFE_TOLERANCE_MS) return undefined;
+  // Issued under a fast clock.
+  if (facts.notBefore > now) return undefined;
   return needsRenewal(facts, now) || !saysExactly(facts, request) ? undefined : { pair, facts };
 }

@@ -1,4 +1,5 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { isInFuture } from '../kube/server-clock.ts';
 import type { KubeObject } from '../kube/types.ts';
 import { memoize } from '../memoize.ts';
 import { tlsPair } from './secrets.ts';
@@ -14,23 +15,33 @@ export type GivenCertificate =
     }
   | { readonly kind: 'unusable'; readonly secretName: string; readonly message: string };
 
-/** Reads the certificate of a user's Secret. The message of an unusable one quotes nothing of the Secret. */
-export function givenCertificate(secretName: string, secret: KubeObject | undefined): GivenCertificate {
+/**
+ * Reads the certificate of a user's Secret. The message of an unusable one quotes nothing of the Secret.
+ * @param now if given, a certificate that is not yet valid is unusable
+ */
+export function givenCertificate(secretName: string, secret: KubeObject | undefined, now?: Date): GivenCertificate {
   const unusable = (message: string): GivenCertificate => ({ kind: 'unusable', secretName, message });
   if (!secret) return unusable('does not exist');
   const pair = tlsPair(secret);
   if (!pair) return unusable('lacks tls.crt or tls.key');
   const read = readPair(JSON.stringify([pair.certificatePem, pair.keyPem]));
-  if (!(read instanceof Date)) return unusable(read);
-  return { kind: 'usable', secretName, notAfter: read, ...(isOfCloudNativePg(secret) ? { renewed: true } : {}) };
+  if (typeof read === 'string') return unusable(read);
+  if (now && isInFuture(read.notBefore, now))
+    return unusable(`holds a certificate that is not valid before ${read.notBefore.toISOString()}`);
+  return {
+    kind: 'usable',
+    secretName,
+    notAfter: read.notAfter,
+    ...(isOfCloudNativePg(secret) ? { renewed: true } : {}),
+  };
 }
 
 function isOfCloudNativePg({ metadata }: KubeObject): boolean {
   return metadata.ownerReferences?.some(({ apiVersion }) => apiVersion.startsWith('postgresql.cnpg.io/')) === true;
 }
 
-/** When the pair ends, or what is wrong with it. */
-const readPair = memoize((texts): Date | string => {
+/** The validity period of the pair, or what is wrong with it. */
+const readPair = memoize((texts): { notBefore: Date; notAfter: Date } | string => {
   const [certificatePem, keyPem] = JSON.parse(texts) as [string, string];
   let certificate: X509Certificate;
   try {
@@ -39,7 +50,8 @@ const readPair = memoize((texts): Date | string => {
     return 'has a tls.crt that is no PEM certificate';
   }
   try {
-    if (certificate.checkPrivateKey(createPrivateKey(keyPem))) return certificate.validToDate;
+    if (certificate.checkPrivateKey(createPrivateKey(keyPem)))
+      return { notBefore: certificate.validFromDate, notAfter: certificate.validToDate };
   } catch {
     // Told as one that does not belong.
   }

@@ -39,6 +39,8 @@ async function changeOf(
       const authority = await createAuthority({ commonName, unit: unitOf(now), now, days: AUTHORITY_DAYS });
       return { kind: 'begin', authority };
     }
+    case 'backdate':
+      return { kind: 'backdate', at: now };
     case 'markTrusted':
     case 'unmarkTrusted':
       return { kind: 'markTrusted', at: decision.kind === 'markTrusted' ? now : undefined };

@@ -26,6 +26,7 @@ export function rotationSentence(what: string, decision: RotationDecision): stri
 }
 
 const steps: Record<Exclude<RotationDecision['kind'], 'rest' | 'wait'>, string> = {
+  backdate: 'its certificate is not yet valid and is being signed again with the same key',
   begin: 'it is being made',
   markTrusted: 'everybody here trusts it',
   unmarkTrusted: 'somebody lost it again',

@@ -1,4 +1,6 @@
+import { isInFuture } from '../kube/server-clock.ts';
 import type { AuthorityState } from './authority.ts';
+import { needsBackdating } from './backdate.ts';
 import { inspect, needsRenewal, renewalTime } from './inspect.ts';
 
 /** What a decision about the change of an authority rests on. */
@@ -18,6 +20,8 @@ export interface RotationView {
 export type RotationDecision =
   /** Nothing is under way; `at` is when the authority is due. */
   | { readonly kind: 'rest'; readonly at: Date }
+  /** The current or the next CA is not yet valid. */
+  | { readonly kind: 'backdate' }
   | { readonly kind: 'begin'; readonly why: 'age' | 'request' }
   | {
       readonly kind: 'wait';
@@ -41,9 +45,11 @@ export type WaitReason =
  * or when a person asks.
  */
 export function decideRotation(view: RotationView): RotationDecision {
-  if (view.state.next !== undefined) return spreading(view);
-  if (view.state.previous !== undefined) return reissuing(view);
   const { state, now } = view;
+  if ([state.current, state.next].some((pem) => pem !== undefined && needsBackdating(pem, now)))
+    return { kind: 'backdate' };
+  if (state.next !== undefined) return spreading(view);
+  if (state.previous !== undefined) return reissuing(view);
   const facts = inspect(state.current);
   if (state.request !== undefined && state.request !== state.handled) return { kind: 'begin', why: 'request' };
   return needsRenewal(facts, now) ? { kind: 'begin', why: 'age' } : { kind: 'rest', at: renewalTime(facts) };
@@ -57,7 +63,7 @@ function spreading({ state, now, spreadMs, untrusting, awaited }: RotationView):
     if (trustedSince) return { kind: 'unmarkTrusted' };
     return { kind: 'wait', phase, reason: { kind: 'untrusting', who: untrusting } };
   }
-  if (!trustedSince) return { kind: 'markTrusted' };
+  if (!trustedSince || isInFuture(trustedSince, now)) return { kind: 'markTrusted' };
   const at = new Date(trustedSince.getTime() + spreadMs);
   if (now < at) return { kind: 'wait', phase, reason: { kind: 'time' }, at };
   if (awaited.length > 0) return { kind: 'wait', phase, reason: { kind: 'awaited', who: awaited } };
@@ -71,7 +77,7 @@ function reissuing({ state, now, spreadMs, holding }: RotationView): RotationDec
     if (unusedSince) return { kind: 'unmarkUnused' };
     return { kind: 'wait', phase, reason: { kind: 'holding', who: holding } };
   }
-  if (!unusedSince) return { kind: 'markUnused' };
+  if (!unusedSince || isInFuture(unusedSince, now)) return { kind: 'markUnused' };
   const at = new Date(unusedSince.getTime() + spreadMs);
   return now < at ? { kind: 'wait', phase, reason: { kind: 'time' }, at } : { kind: 'finish' };
 }

@@ -32,9 +32,9 @@ const GENERAL_NAME = { dns: 2, uri: 6, ip: 7 } as const;
 export const DIGITAL_SIGNATURE = bitString(Buffer.from([0b1000_0000]), 7);
 export const SIGNS_CERTIFICATES_AND_LISTS = bitString(Buffer.from([0b0000_0110]), 1);
 
-const DAY_MS = 86_400_000;
+export const DAY_MS = 86_400_000;
 /** A certificate is valid a little before its issue, because clocks of two machines differ. */
-const CLOCK_SKEW_MS = 5 * 60_000;
+export const CLOCK_SKEW_MS = 5 * 60_000;
 
 /** @param value DER of what the extension says */
 export function extension(name: Buffer, value: Buffer, critical = false): Buffer {

@@ -250,7 +250,7 @@ interface ToBeSigned {
 }
 
 /** A certificate of version 3, signed by ECDSA with SHA-256. */
-function signed(what: ToBeSigned, signingKey: KeyObject): IssuedCertificate {
+export function signed(what: ToBeSigned, signingKey: KeyObject): IssuedCertificate {
   const algorithm = sequence(OID.ecdsaWithSha256);
   const toBeSigned = sequence(
     context(0, unsigned(Buffer.from([2]))),

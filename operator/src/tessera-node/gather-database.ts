@@ -9,7 +9,7 @@ import { databasePasswordName } from './build/secrets.ts';
 import { readSecret } from './gather-keys.ts';
 import type { DatabaseReading, PostgresReading } from './observation.ts';
 
-type GatherDeps = Pick<ControllerDeps, 'client' | 'informers'>;
+type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'now'>;
 type Database = TesseraNode['spec']['database'];
 
 /** What is known of the database, and of the credentials that Tessera shows to it. */
@@ -44,7 +44,7 @@ async function readPostgres(
     secretName,
     authentication: passwordSecretRef
       ? withPassword(secret, passwordSecretRef.key)
-      : withCertificate(secret, secretName, given === undefined),
+      : withCertificate(secret, secretName, given === undefined, deps.now()),
     caBundle: configMap?.data?.[authority.key],
     caSource: `ConfigMap ${authority.name}, key ${authority.key}`,
   };
@@ -70,7 +70,9 @@ async function readCluster(
     name: database,
     user,
     secretName,
-    authentication: certificate ? withCertificate(secret, secretName, false) : withPassword(secret, 'password'),
+    authentication: certificate
+      ? withCertificate(secret, secretName, false, deps.now())
+      : withPassword(secret, 'password'),
     caBundle: secretText(authority, 'ca.crt'),
     caSource: `Secret ${name}-ca, key ca.crt, which CloudNativePG makes for Cluster ${name}`,
   };
@@ -85,12 +87,13 @@ function withCertificate(
   secret: KubeObject | undefined,
   secretName: string,
   issued: boolean,
+  now: Date,
 ): PostgresReading['authentication'] {
   const pair = tlsPair(secret);
   return {
     kind: 'certificate',
     credentials: pair && { certificate: pair.certificatePem, key: pair.keyPem },
     issued,
-    given: issued ? undefined : givenCertificate(secretName, secret),
+    given: issued ? undefined : givenCertificate(secretName, secret, now),
   };
 }

@@ -105,7 +105,7 @@ export function nodesAuthorityCertificate(observation: TesseraObservation): Ensu
 export function nodesAuthorityMadeAnew({ tessera, nodesAuthority: authority }: TesseraObservation): string | undefined {
   if (authority?.kind !== 'usable' || authority.untrusting.length === 0) return undefined;
   const { name, namespace } = tessera.metadata;
-  return `Secret ${namespace}/${nodesAuthorityName(name)}, the authority of the nodes that use this manager, was deleted and is made anew; ${authority.untrusting.join(', ')} trusts it after a restart, and refuses nodes with a new certificate until then.`;
+  return `Secret ${namespace}/${nodesAuthorityName(name)}, the authority of the nodes that use this manager, was deleted and is made anew, or had its start date corrected; ${authority.untrusting.join(', ')} trusts it after a restart, and refuses nodes with a new certificate until then.`;
 }
 
 /** Whom its replacement waits for, in words; undefined while there is none. */
