@@ -2,7 +2,7 @@ import type { KubeObject } from '../kube/types.ts';
 import { surgeSince } from './build/stateful-set.ts';
 import { suspectImage } from './failed-images.ts';
 import type { TesseraObservation } from './observation.ts';
-import { isServing, isUnchangedForLong, isUnschedulable } from './pod-state.ts';
+import { isServing, isStranded } from './pod-state.ts';
 
 /** Where a serving pod on a cordoned Kubernetes node stands. The disruption budget never protects a pod that is not Ready. */
 export type Drain =
@@ -38,9 +38,4 @@ export function drain(observation: TesseraObservation): Drain {
   if (pendingElsewhere)
     return waiting(`the pod of TesseraNode ${pendingElsewhere} is scheduled, for at most five minutes`);
   return { kind: 'due', message: `${subject} can be evicted in turn with the other Tessera pods.` };
-}
-
-/** The pod may need the very Kubernetes node that is being drained, so waiting longer could be a deadlock. */
-export function isStranded(pod: KubeObject, now: Date): boolean {
-  return isUnschedulable(pod) && isUnchangedForLong(pod, now);
 }

@@ -3,10 +3,9 @@ import { getCondition } from '../kube/conditions.ts';
 import { type Condition, type KubeObject, keyOf, keyString } from '../kube/types.ts';
 import { podRevision } from '../workload/pod.ts';
 import { isStillDown } from './baseline.ts';
-import { isStranded } from './drain.ts';
 import { failedImages, type OtherManager } from './failed-images.ts';
 import type { Elsewhere } from './observation.ts';
-import { isServing, isUnschedulable } from './pod-state.ts';
+import { isServing, isStranded, isUnschedulable } from './pod-state.ts';
 import { isRestarting, isSurging } from './rollout.ts';
 
 /** A TesseraNode of the consortium with its cached children. */

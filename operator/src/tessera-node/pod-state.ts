@@ -41,6 +41,13 @@ export function isUnschedulable(pod: KubeObject): boolean {
   return podTrouble(pod)?.kind === 'unschedulable';
 }
 
+/** Unschedulable for longer than others wait. It may need the very Kubernetes node that is being drained. */
+export function isStranded(pod: KubeObject, now: Date): boolean {
+  const conditions = (pod.status?.conditions ?? []) as { type: string; lastTransitionTime?: string | null }[];
+  const since = conditions.find(({ type }) => type === 'PodScheduled')?.lastTransitionTime ?? now;
+  return isUnschedulable(pod) && now.getTime() - new Date(since).getTime() > PATIENCE_MS;
+}
+
 /** Whether the pod has been Ready, not Ready or terminating for longer than others wait. */
 export function isUnchangedForLong(pod: KubeObject, now: Date): boolean {
   const { deletionTimestamp, creationTimestamp } = pod.metadata;

@@ -3,11 +3,10 @@ import { CERTIFICATE_ANNOTATION, TRUSTS_ANNOTATION } from '../pki/annotations.ts
 import { podIsReady, podName, podRevision, podTrouble, readySince } from '../workload/pod.ts';
 import { isStillDown } from './baseline.ts';
 import { PASSWORD_ANNOTATION, surgeSince } from './build/stateful-set.ts';
-import { isStranded } from './drain.ts';
 import { suspectImage } from './failed-images.ts';
 import type { TesseraObservation } from './observation.ts';
 import { mayServeBeside } from './payloads.ts';
-import { hasFailed, isUnchangedForLong, keepsFailing, PATIENCE_MS } from './pod-state.ts';
+import { hasFailed, isStranded, isUnchangedForLong, keepsFailing, PATIENCE_MS } from './pod-state.ts';
 
 export { failedImages, type OtherManager } from './failed-images.ts';
 

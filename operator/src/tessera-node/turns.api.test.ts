@@ -93,13 +93,12 @@ const stopped = (names: readonly string[]) =>
     return names.find((_, index) => pods[index]?.metadata.deletionTimestamp);
   }, `the pod of one of ${names} is deleted`);
 
-async function release(image: string, revision: string): Promise<void> {
+async function release(image: string): Promise<void> {
   await operator.stop();
   operator = await start(image);
   for (const name of NAMES) {
     const template = async () => JSON.stringify((await get(STATEFULSETS, name))!.spec.template);
     await eventually(async () => (await template()).includes(image), `${name} is to run ${image}`);
-    await observed(name, revision);
   }
 }
 
@@ -175,9 +174,11 @@ describe('a new sidecar image', () => {
   it('reaches the others although a Tessera that was already failing fails with it', async () => {
     await setStatus(PODS, 'three-0', crashing());
     await says('three', /^ContainerFailing/);
-    await release('test.local/sidecar:2', 'r2');
+    await release('test.local/sidecar:2');
+    await observed('three', 'r2');
     await stopped(['three']);
     await replacePod('three', crashing());
+    for (const name of ['one', 'two']) await observed(name, 'r2');
     first = await stopped(['one', 'two']);
   });
 
