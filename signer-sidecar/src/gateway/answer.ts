@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { malformedHttp, type RpcError } from '../errors.ts';
 import type { Answer } from './dispatch.ts';
-import { failure } from './jsonrpc.ts';
+import { failure, type ParsedBody } from './jsonrpc.ts';
 import { PART_BYTES, type UnreadAnswers } from './unread.ts';
 
 function headersOf(error: RpcError | undefined): Record<string, string> {
@@ -38,6 +38,12 @@ export function write(
   });
   if (large === undefined || body.length <= PART_BYTES) response.end(body);
   else large.unread.send(response, Buffer.from(body), large.user);
+}
+
+/** The answer that refuses every call of a message under its own id, so that a WebSocket client can match them. */
+export function refuseCalls({ batch, calls }: ParsedBody, error: RpcError): string {
+  const answers = calls.map(({ id }) => failure(id, error));
+  return JSON.stringify(batch ? answers : answers[0]);
 }
 
 /**

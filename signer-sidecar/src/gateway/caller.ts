@@ -2,6 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import { invalidRequest } from '../errors.ts';
 import type { Identity } from './identity.ts';
+import type { Turn } from './turns.ts';
 
 /** What opens the credential of the account's token. Never logged, never stored, never in an error. */
 export type AccessProof = { kind: 'session'; secret: string } | { kind: 'password'; password: string };
@@ -13,8 +14,12 @@ export interface Caller {
   /** The request may come again with the same key: it is done once. */
   idempotencyKey?: string | undefined;
   access?: AccessProof | undefined;
+  /** Its place among the transactions of one batch or WebSocket. */
+  turn?: Turn | undefined;
   /** Address of the client, as the connection shows it. */
   remoteAddress?: string | undefined;
+  /** Aborted when the gateway is about to exit. A request that waits for a receipt then answers without it. */
+  stopWaiting?: AbortSignal | undefined;
 }
 
 const MAX_PASSWORD_BYTES = 1024;

@@ -14,16 +14,18 @@ import {
   type RpcError,
   rateLimited,
   toRpcError,
+  upstreamUnavailable,
   wrongHttp,
 } from '../errors.ts';
 import type { Nodes } from '../forward/nodes.ts';
 import type { Metrics } from '../ops/metrics.ts';
-import { refuseMalformed, refuseUpgrade, write } from './answer.ts';
+import { refuseCalls, refuseMalformed, refuseUpgrade, write } from './answer.ts';
 import type { Authenticator } from './authenticate.ts';
 import { BannedAddresses } from './bans.ts';
 import { readBody } from './body.ts';
 import { accessProof } from './caller.ts';
 import type { Answer, Dispatcher, RpcCaller } from './dispatch.ts';
+import { Drain, type DrainTimes } from './drain.ts';
 import { type Identity, identityKey } from './identity.ts';
 import { failure, parseBody } from './jsonrpc.ts';
 import { InFlight, RateLimiter } from './limits.ts';
@@ -47,6 +49,7 @@ export interface DoorParts {
   nodes: Nodes;
   metrics: Metrics;
   log: Logger;
+  drainTimes: DrainTimes;
 }
 
 /** TLS options shared by the listeners; also used when the files change. */
@@ -68,7 +71,7 @@ export class Door {
   readonly #unread: UnreadAnswers;
   readonly #sockets: WebSocketServer;
   readonly #sessions = new Set<WebSocketSession>();
-  #draining = false;
+  readonly #drain: Drain;
 
   constructor(parts: DoorParts) {
     this.#parts = parts;
@@ -95,6 +98,7 @@ export class Door {
       keepAliveTimeout: 65_000,
       maxHeaderSize: 16_384,
     });
+    this.#drain = new Drain(this.#server, parts.drainTimes);
     this.#server.on('request', (request, response) => void this.#serve(request, response));
     this.#server.on('upgrade', (request, socket, head) => void this.#upgrade(request, socket, head));
     parts.metrics.gauge('quorum_door_banned_addresses', 'Addresses whose connections are dropped.', () => bans.count());
@@ -140,22 +144,23 @@ export class Door {
 
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { authenticator, dispatcher, config } = this.#parts;
-    if (this.#draining) throw draining();
+    const { socket } = request;
     const identity = await authenticator.identify(request);
+    if (identity.isNode) this.#drain.fromGateway(socket);
     const user = limited(identity);
     const answer = await this.#counted<Answer>(user, async () => {
       const parsed = parseBody(await readBody(request, config.limits.maxBodyBytes), config.limits.maxBatch);
       this.#spend(user, parsed.calls.length);
       const access = accessProof(request);
-      const { remoteAddress } = request.socket;
+      const { remoteAddress } = socket;
       return dispatcher.answer(parsed, { identity, idempotencyKey: idempotencyKey(request), access, remoteAddress });
     });
+    this.#drain.beforeAnswer(response);
     write(response, answer, { unread: this.#unread, user });
   }
 
   async #answerRest(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { authenticator, rest, config } = this.#parts;
-    if (this.#draining) throw draining();
     const { route, params } = rest.match(request.method ?? '', path(request));
     const identity = await authenticator.identify(request);
     const rules = checkScope(route, { identity }, path(request));
@@ -177,12 +182,14 @@ export class Door {
           idempotencyKey: idempotencyKey(request),
           access: accessProof(request),
           remoteAddress: request.socket.remoteAddress,
+          stopWaiting: this.#drain.stopWaiting,
         },
         remoteAddress: request.socket.remoteAddress ?? 'unknown',
         host: request.headers.host ?? '',
       });
       return { status, body: value === undefined ? '' : JSON.stringify(value), headers };
     });
+    this.#drain.beforeAnswer(response);
     write(response, answer, { unread: this.#unread, user });
   }
 
@@ -213,6 +220,7 @@ export class Door {
     response.setHeader('access-control-allow-origin', origin);
     response.setHeader('vary', 'origin');
     if (request.method !== 'OPTIONS') return 'goes on';
+    this.#drain.beforeAnswer(response);
     response.writeHead(204, {
       'access-control-allow-methods': 'GET, POST, PUT, DELETE',
       'access-control-allow-headers': 'authorization, content-type, idempotency-key, quorum-session, quorum-password',
@@ -232,6 +240,7 @@ export class Door {
     // a connection that was cut off has no socket any more
     const banned = this.#parts.authenticator.bans.isBanned(request.socket?.remoteAddress ?? '');
     if (banned || (!request.complete && !small)) response.setHeader('connection', 'close');
+    this.#drain.beforeAnswer(response);
     if (!isRest(request)) {
       write(response, { status: error.httpStatus, body: JSON.stringify(failure(null, error)), error });
       return;
@@ -251,10 +260,10 @@ export class Door {
       const { origin } = request.headers;
       if (origin !== undefined && !this.#allowed(origin)) throw originDenied(origin.slice(0, 200));
       if (path(request) !== '/') throw wrongHttp(404);
-      if (this.#draining) throw draining();
       const identity = await this.#parts.authenticator.identify(request);
       const access = identity.kind === 'ticket' ? undefined : accessProof(request);
       if (socket.destroyed) return;
+      if (this.#drain.closed) throw draining();
       const user = limited(identity);
       enter(this.#connected, user, 'WebSockets');
       socket.once('close', () => this.#connected.leave(user));
@@ -277,11 +286,11 @@ export class Door {
       identity,
       openUpstream: () => nodes.openWebSocket(identity.isNode === true),
       log,
-      answer: async (text, subscriptions) => {
+      answer: async (text, subscriptions, closing) => {
         const started = performance.now();
         try {
-          if (this.#draining) throw draining();
           const parsed = parseBody(text, config.limits.maxBatch);
+          if (closing) return refuseCalls(parsed, this.#drain.closed ? draining() : upstreamUnavailable(undefined));
           this.#spend(user, parsed.calls.length);
           return (await this.#counted(user, () => dispatcher.answer(parsed, { ...caller, subscriptions }))).body;
         } catch (thrown) {
@@ -299,23 +308,20 @@ export class Door {
     this.#sessions.add(session);
   }
 
-  /** Stops accepting, lets what is in flight finish (at most `graceMs`), then closes. */
-  async drain(graceMs: number): Promise<void> {
-    this.#draining = true;
-    const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
-    this.#server.closeIdleConnections();
-    let timer: NodeJS.Timeout | undefined;
-    const grace = new Promise<void>((resolve) => {
-      timer = setTimeout(resolve, graceMs);
+  /** Moves clients to other gateways ahead of a shutdown. Takes at least `minMs`. */
+  handOver(minMs: number): Promise<void> {
+    return this.#drain.handOver(minMs);
+  }
+
+  /** Moves clients to other gateways, finishes what is in flight, and closes. */
+  async drain(): Promise<void> {
+    await this.#drain.close({
+      end: () => {
+        for (const session of this.#sessions) session.closeWhenAnswered(1001, 'the door is shutting down');
+      },
+      busy: () => this.#inFlight.count > 0 || this.#sessions.size > 0,
     });
-    await Promise.race([this.#inFlight.idle(), grace]);
-    clearTimeout(timer);
-    for (const session of this.#sessions) session.close(1001, 'the door is shutting down');
-    // answers that were just written reach the wire before their connections are closed
-    await new Promise((resolve) => setTimeout(resolve, 50));
-    this.#server.closeAllConnections();
     this.#sockets.close();
-    await closed;
   }
 }
 

@@ -19,9 +19,7 @@ import { CANARY } from '../evidence/canary.ts';
 import { EvidenceCollector } from '../evidence/collector.ts';
 import { runSelfTests } from '../evidence/self-tests.ts';
 import type { SelfTests } from '../evidence/types.ts';
-import type { Nodes } from '../forward/nodes.ts';
-import { openForwarding } from '../forward/open.ts';
-import type { PrivateRoute } from '../forward/private-route.ts';
+import { type Forwarding, openForwarding } from '../forward/open.ts';
 import { type HsmRecords, startHsm } from '../hsm/client.ts';
 import { GoodPin } from '../hsm/good-pin.ts';
 import type { TestEntry } from '../hsm/test-digests.ts';
@@ -33,7 +31,7 @@ import { ChainedLog } from '../logs/chain.ts';
 import { LogSealer } from '../logs/sealer.ts';
 import { createLogger } from '../ops/log.ts';
 import { Metrics } from '../ops/metrics.ts';
-import { nodeAnswers, nodeListens, ProbeServer } from '../ops/probes.ts';
+import { nodeAnswers, nodeListens, ProbeServer, warmUp } from '../ops/probes.ts';
 import { ReplicationWatch } from '../ops/replication.ts';
 import { type AuditSource, type DumpSource, OpsServer } from '../ops/server.ts';
 import { withObserved } from '../ops/signer-status.ts';
@@ -50,6 +48,7 @@ import { KeyOpening } from '../unsealing/opening.ts';
 import { Authenticator } from './authenticate.ts';
 import { Dispatcher } from './dispatch.ts';
 import { Door } from './door.ts';
+import { type DrainTimes, defaultDrainTimes } from './drain.ts';
 import { type RestRoute, RestRouter } from './rest.ts';
 import { reportRoutes } from './rest-reports.ts';
 import { ticketRoutes } from './rest-tickets.ts';
@@ -58,8 +57,17 @@ import { Tickets } from './tickets.ts';
 import { readTlsFiles, TlsWatcher } from './tls-files.ts';
 import { TokenVerifier } from './tokens.ts';
 
-/** kubelet gives 30 seconds; geth has been stopped by then. */
-const DRAIN_MS = 14_000;
+/** From the deletion of a pod until every Kubernetes node has removed its endpoint. */
+const ENDPOINT_REMOVAL_MS = 5_000;
+
+/** In a pod, also wait for clients that send a request every second. */
+const QUIET_MS = 1_500;
+
+/** Time to stop the HSM process and the database after the drain. With the drain it must fit the pod's grace period of 30 s. */
+const CLEANUP_MS = 5_000;
+
+/** A new pod waits this long for its signer before it reports ready without it. A node must not depend on the signer's database. */
+const WARM_UP_MS = 15_000;
 
 /** So long doors that start do not try a PIN of the service token that it has refused. */
 const SERVICE_PIN_SECONDS = 3_600;
@@ -82,12 +90,17 @@ export interface DoorOverrides {
   tlsPollMs?: number;
   /** Between two looks at the nodes that can be asked. */
   lookMs?: number;
+  drain?: Partial<DrainTimes>;
+  /** Minimum duration of the preStop hook. */
+  preStopMs?: number;
+  /** How long readiness waits for the signer after the start. Default: 0. */
+  warmUpMs?: number;
 }
 
 export interface RunningDoor {
   ports: { door: number; ops: number; probes: number };
   metrics: Metrics;
-  /** Ends within 20 seconds: accepts no more, finishes what is in flight, stops HSM and database. */
+  /** Moves clients to other gateways, finishes what is in flight, and stops the HSM and the database. Takes at most 29 s. */
   stop(): Promise<void>;
 }
 
@@ -95,19 +108,29 @@ export interface RunningDoor {
 export async function startDoor(config: DoorConfig, log: Logger, overrides: DoorOverrides = {}): Promise<RunningDoor> {
   let tls = readTlsFiles(config.tls);
   const metrics = new Metrics();
-  const { nodes, privates, own, close: closeForwarding } = openForwarding(config, () => tls, metrics, log, overrides);
+  const forwarding = openForwarding(config, () => tls, metrics, log, overrides);
+  const { nodes, privates, state, own, close: closeForwarding } = forwarding;
   const answers = nodeAnswers(own);
   const listens = config.upstream === null ? answers : nodeListens(config.upstream.http);
-  const probes = new ProbeServer({ ready: answers, geth: listens });
+  let serving: { door: Door; warm(): boolean } | undefined;
+  const probes = new ProbeServer({
+    ready: async () => serving?.warm() === true && (await answers()),
+    geth: listens,
+    preStop: async () => {
+      await serving?.door.handOver(overrides.preStopMs ?? ENDPOINT_REMOVAL_MS);
+      return true;
+    },
+  });
   const probesPort = await probes.listen(config.listen.probes);
 
   const signing =
-    config.signer === undefined ? undefined : await startSigner(config, nodes, privates, metrics, log, overrides);
+    config.signer === undefined ? undefined : await startSigner(config, forwarding, metrics, log, overrides);
   const tickets = signing?.tickets;
   const authenticator = new Authenticator(new TokenVerifier(config.issuers), tickets, config.node, () => tls);
-  const dispatcher = new Dispatcher({ nodes, privates, signer: signing?.signer, metrics, log });
+  const dispatcher = new Dispatcher({ nodes, privates, state, signer: signing?.signer, metrics, log });
   const rest = new RestRouter([...(signing?.routes ?? []), ...routesOfLedger(config, signing?.store)]);
-  const door = new Door({ config, tls, authenticator, tickets, dispatcher, rest, nodes, metrics, log });
+  const drainTimes = { ...defaultDrainTimes, ...overrides.drain };
+  const door = new Door({ config, tls, authenticator, tickets, dispatcher, rest, nodes, metrics, log, drainTimes });
   const status = new StatusPoller(own, config.chain.configHash, () => signing?.status());
   let listening = { door: config.listen.door.port, ops: config.listen.ops.port };
   const evidence = new EvidenceCollector({
@@ -147,19 +170,20 @@ export async function startDoor(config: DoorConfig, log: Logger, overrides: Door
   }, overrides.lookMs ?? 5_000).unref();
   metrics.gauge('quorum_door_node_up', '1 when geth answered lately.', () => (nodeUp ? 1 : 0));
   listening = { door: await door.listen(), ops: await ops.listen() };
+  serving = { door, warm: warmUp(() => signing?.status().ready ?? true, overrides.warmUpMs ?? 0) };
   const ports = { ...listening, probes: probesPort };
   const ledgerOutput = overrides.ledgerOutput ?? noOutput;
   const ledger =
     overrides.ledger === false
       ? undefined
-      : startLedger({ config, chain: own, store: signing?.store, status, metrics, output: ledgerOutput, log });
+      : startLedger({ config, chain: own, state, store: signing?.store, status, metrics, output: ledgerOutput, log });
   log.info({ ports, node: config.node, signer: config.signer?.name }, 'door open');
 
   const stop = async () => {
-    log.info('stopping: no new requests');
+    log.info('stopping: moving clients to other gateways');
     probes.drain();
     clearInterval(watchNode);
-    await door.drain(DRAIN_MS);
+    await door.drain();
     await ledger?.stop();
     await signing?.stop();
     watcher.close();
@@ -186,8 +210,7 @@ interface Signing {
 
 async function startSigner(
   config: DoorConfig,
-  nodes: Nodes,
-  privates: PrivateRoute,
+  { nodes, privates, state }: Forwarding,
   metrics: Metrics,
   log: Logger,
   overrides: DoorOverrides,
@@ -220,6 +243,7 @@ async function startSigner(
     store,
     chain: nodes,
     privates,
+    state,
     log,
     ...(overrides.repair === undefined ? {} : { repair: overrides.repair }),
     ...(overrides.checkpoints === undefined ? {} : { checkpoints: overrides.checkpoints }),
@@ -370,16 +394,22 @@ export async function runDoor(configFile: string): Promise<void> {
   const writer = [consortium, organization, role === 'Signer' ? hostname() : name, Date.now().toString(36)].join('/');
   const chained = new ChainedLog(process.stdout, writer, CANARY);
   const log = createLogger(config.logging.level, 'door', chained);
-  const door = await startDoor(config, log, { chained, ledgerOutput: chained.output });
+  // In a node's pod SIGTERM comes after geth has exited, and waiting then would keep a validator out of consensus.
+  // There geth's preStop hook has waited for the endpoint's removal.
+  const drain = { ...defaultDrainTimes, minMs: config.upstream === null ? ENDPOINT_REMOVAL_MS : 0, quietMs: QUIET_MS };
+  const door = await startDoor(config, log, { chained, ledgerOutput: chained.output, drain, warmUpMs: WARM_UP_MS });
   const signal = await new Promise<string>((resolve) => {
     process.once('SIGTERM', resolve);
     process.once('SIGINT', resolve);
   });
   log.info({ signal }, 'asked to stop');
-  const forced = setTimeout(() => {
-    log.error('did not stop in time');
-    process.exit(1);
-  }, 19_000);
+  const forced = setTimeout(
+    () => {
+      log.error('did not stop in time');
+      process.exit(1);
+    },
+    drain.maxMs + drain.graceMs + CLEANUP_MS,
+  );
   await door.stop();
   clearTimeout(forced);
 }

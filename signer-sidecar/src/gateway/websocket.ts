@@ -18,7 +18,8 @@ export interface SessionParts {
   /** Opens a WebSocket to a node. @throws Error when there is none */
   openUpstream(): WebSocket;
   log: Logger;
-  answer(text: string, subscriptions: NonNullable<RpcCaller['subscriptions']>): Promise<string>;
+  /** @param closing the WebSocket closes once earlier calls are answered, so this one must be refused */
+  answer(text: string, subscriptions: NonNullable<RpcCaller['subscriptions']>, closing: boolean): Promise<string>;
   onClose(): void;
   /** How long a node may take for an answer. */
   answerMs?: number;
@@ -45,16 +46,22 @@ function watch(socket: WebSocket, pingMs: number): void {
 
 export class WebSocketSession {
   readonly #parts: SessionParts;
-  readonly #subscriptions: Subscriptions;
+  readonly #subscriptions: ClientSubscriptions;
   readonly #expiry: NodeJS.Timeout;
+  #unanswered = 0;
+  #closing: { code: number; reason: string } | undefined;
 
   constructor(parts: SessionParts) {
     this.#parts = parts;
     const { client, identity, openUpstream, onClose, answerMs = ANSWER_MS, pingMs = PING_MS } = parts;
-    this.#subscriptions = new Subscriptions(openUpstream, answerMs, pingMs, {
-      notify: (text) => this.#send(text),
-      lost: () => this.close(1013, 'the node closed its subscriptions: connect and subscribe again'),
-    });
+    const to = {
+      notify: (text: string) => this.#send(text),
+      lost: () => this.closeWhenAnswered(1013, 'the node closed its subscriptions: connect and subscribe again'),
+    };
+    this.#subscriptions = new ClientSubscriptions(
+      openUpstream,
+      (open) => new Subscriptions(open, answerMs, pingMs, to),
+    );
     const left = Math.max(identity.expiresAt - Date.now(), 0);
     this.#expiry = setTimeout(() => this.end(), Math.min(left, MAX_TIMEOUT_MS));
     watch(client, pingMs);
@@ -71,7 +78,16 @@ export class WebSocketSession {
     // a connection that is being closed still brings calls, and takes no answers
     if (this.#parts.client.readyState !== WebSocket.OPEN) return;
     const bytes = Array.isArray(frame) ? Buffer.concat(frame) : Buffer.from(frame as Buffer);
-    this.#send(await this.#parts.answer(bytes.toString('utf8'), this.#subscriptions));
+    this.#unanswered += 1;
+    this.#send(await this.#parts.answer(bytes.toString('utf8'), this.#subscriptions, this.#closing !== undefined));
+    this.#unanswered -= 1;
+    if (this.#closing !== undefined) this.closeWhenAnswered(this.#closing.code, this.#closing.reason);
+  }
+
+  /** Closes once the calls in flight are answered. A call that the client has no answer to by then was not run. */
+  closeWhenAnswered(code: number, reason: string): void {
+    this.#closing ??= { code, reason };
+    if (this.#unanswered === 0) this.close(code, reason);
   }
 
   /** A client that does not read is cut off before it fills our memory. */
@@ -92,6 +108,37 @@ export class WebSocketSession {
     const { client } = this.#parts;
     client.close(code, reason);
     setTimeout(() => client.terminate(), 2_000).unref();
+  }
+}
+
+/** One client's subscriptions and filters: those that need private state at a node that holds it, the others at the first node. */
+class ClientSubscriptions {
+  readonly #atFirst: Subscriptions;
+  readonly #atParty: Subscriptions;
+  readonly #idsAtParty = new Set<unknown>();
+  #toParty: (() => WebSocket) | undefined;
+
+  constructor(toFirst: () => WebSocket, create: (open: () => WebSocket) => Subscriptions) {
+    this.#atFirst = create(toFirst);
+    this.#atParty = create(() => this.#toParty!());
+  }
+
+  async call(call: RpcCall, toParty?: () => WebSocket): Promise<RpcResponse> {
+    if (toParty !== undefined) {
+      this.#toParty = toParty;
+      const response = await this.#atParty.call(call);
+      if ('result' in response) this.#idsAtParty.add(response.result);
+      return response;
+    }
+    const [id] = Array.isArray(call.params) ? call.params : [];
+    if (!this.#idsAtParty.has(id)) return this.#atFirst.call(call);
+    if (call.method === 'eth_unsubscribe' || call.method === 'eth_uninstallFilter') this.#idsAtParty.delete(id);
+    return this.#atParty.call(call);
+  }
+
+  close(): void {
+    this.#atFirst.close();
+    this.#atParty.close();
   }
 }
 

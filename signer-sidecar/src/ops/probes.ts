@@ -43,18 +43,35 @@ export function nodeListens(url: string): () => Promise<boolean> {
   );
 }
 
+/** True from the first moment that `isReady` is, and after `limitMs` in any case. */
+export function warmUp(isReady: () => boolean, limitMs: number): () => boolean {
+  const until = performance.now() + limitMs;
+  let warm = false;
+  return () => {
+    warm ||= performance.now() >= until || isReady();
+    return warm;
+  };
+}
+
 export class ProbeServer {
   readonly #server: Server;
   #draining = false;
 
   /**
    * `/livez`: this program runs. `/readyz`: this node serves. `/livez/geth`: geth listens.
+   * `/prestop`: geth's preStop hook, which answers when clients have moved. Anyone who reaches the port can call it, so it must
+   * not stop anything.
    */
-  constructor(checks: { ready: () => Promise<boolean>; geth: () => Promise<boolean> }) {
+  constructor(checks: {
+    ready: () => Promise<boolean>;
+    geth: () => Promise<boolean>;
+    preStop?: () => Promise<boolean>;
+  }) {
     const paths: Record<string, () => Promise<boolean>> = {
       '/livez': async () => true,
       '/readyz': async () => !this.#draining && (await checks.ready()),
       '/livez/geth': checks.geth,
+      ...(checks.preStop && { '/prestop': checks.preStop }),
     };
     this.#server = createServer({ requestTimeout: 5_000, headersTimeout: 5_000 }, (request, response) => {
       const check = Object.hasOwn(paths, request.url ?? '') ? paths[request.url!] : undefined;

@@ -30,6 +30,7 @@ export async function waitForEnd(
   { chain, store }: { chain: ChainClient; store: Store },
   { id, hash }: { id: string; hash: string },
   deadline: number,
+  stopWaiting?: AbortSignal,
 ): Promise<Ending> {
   for (let look = 0; ; look += 1) {
     // a node that is away for now, or hangs: nobody waits for it longer than he said
@@ -43,7 +44,7 @@ export async function waitForEnd(
       }
     }
     const left = deadline - performance.now();
-    if (left <= 0) return { kind: 'pending' };
+    if (left <= 0 || stopWaiting?.aborted) return { kind: 'pending' };
     await sleep(Math.min(LOOK_MS, left));
   }
 }
@@ -83,15 +84,21 @@ export async function receiptOf(chain: ChainClient, hash: string): Promise<Recei
 /**
  * Why a mined transaction reverted: as the node keeps it, or by running it again on the state before its block. What stood before
  * it in the block is missing from that state, so it may not revert there; then nothing is known.
+ * @param payload calldata of a private transaction
  */
-export async function whyReverted(chain: ChainClient, hash: string, receipt: Receipt): Promise<Revert> {
+export async function whyReverted(
+  chain: ChainClient,
+  hash: string,
+  receipt: Receipt,
+  payload?: string,
+): Promise<Revert> {
   if (receipt.revertReason !== undefined && receipt.revertReason !== '0x') return decodeRevert(receipt.revertReason);
   try {
     const transaction = (await chain.call('eth_getTransactionByHash', [hash])) as Record<string, string> | null;
     if (transaction === null) return { kind: 'silent' };
     if (BigInt(transaction.gas!) === receipt.gasUsed) return { kind: 'out-of-gas' };
     const { from, to, gas, value, input } = transaction;
-    const call = { from, ...(to ? { to } : {}), gas, value, data: input };
+    const call = { from, ...(to ? { to } : {}), gas, value, data: payload ?? input };
     await chain.call('eth_call', [call, `0x${Math.max(receipt.blockNumber - 1, 0).toString(16)}`]);
     return { kind: 'silent' };
   } catch (error) {

@@ -11,14 +11,16 @@ import {
   invalidParams,
   invalidRequest,
   notMoved,
+  privateNotAvailable,
   reverted,
   transactionRejected,
   wouldRevert,
 } from '../errors.ts';
 import type { Caller } from '../gateway/caller.ts';
-import { UpstreamRpcError } from '../gateway/upstream.ts';
+import { type ChainClient, UpstreamRpcError } from '../gateway/upstream.ts';
 import type { SignerContext } from '../transactions/context.ts';
 import type { TransactionRequest } from '../transactions/fields.ts';
+import { type PrivateArgs, privateArgs, privateFields } from '../transactions/private.ts';
 import { sendRequest } from '../transactions/send.ts';
 import { parseAmount } from './amount.ts';
 import { cameTo, decimals, movedFrom, transferData } from './erc20.ts';
@@ -56,6 +58,13 @@ export const transferBody = z
     amountUnits: z.enum(['base', 'token']).default('base').meta({
       description: '"token": the amount may have as many digits behind the point as the token says it has decimals.',
     }),
+    privateFor: privateFields.privateFor.meta({
+      description:
+        'Tessera keys of the other parties, for a token that was deployed with privateFor. [] means no others.',
+    }),
+    privateFrom: privateFields.privateFrom.meta({ description: 'Tessera key of the sender. Defaults to the first.' }),
+    privacyFlag: z.literal([0, 1, 2, 3]).nullish().meta({ description: 'The flag that the token was deployed with.' }),
+    mandatoryFor: privateFields.mandatoryFor.meta({ description: 'With privacyFlag 2, the mandatory recipients.' }),
     password: z.string().min(1).max(1024).optional().meta({
       description: 'The password of the user, in the place of the header Quorum-Session or Quorum-Password.',
     }),
@@ -97,15 +106,17 @@ export async function transfer(context: SignerContext, body: TransferBody, given
   const account = accountOf(context, body.account);
   const receiver = checked(body.receiver, 'receiver');
   const token = body.token === undefined ? undefined : checked(body.token, 'token');
+  const privacy = privacyOf(context, body);
   context.assertUsable();
-  const amount = parseAmount(body.amount, await decimalsOf(context, body, token));
+  const chain = privacy === undefined ? context.chain : (context.state ?? context.chain);
+  const amount = parseAmount(body.amount, await decimalsOf(context, chain, body, token));
   const request: TransactionRequest =
     token === undefined
       ? { from: account.address, to: receiver, value: amount, data: '0x' }
-      : { from: account.address, to: token, value: 0n, data: transferData(receiver, amount) };
+      : { from: account.address, to: token, value: 0n, data: transferData(receiver, amount), private: privacy };
   const stored = await sendRequest(context, request, account, caller, {
     checkFunds: true,
-    before: () => check(context, request, account, token, amount),
+    before: () => check({ ...context, chain }, request, account, token, amount),
   });
   const answer: TransferAnswer = {
     id: stored.id,
@@ -116,9 +127,28 @@ export async function transfer(context: SignerContext, body: TransferBody, given
     ...(token === undefined ? {} : { token }),
     amount: amount.toString(),
   };
-  const receipt = await end(context, stored, body.wait);
+  const party = outcomeSource(context, stored);
+  const receipt = await end({ ...context, chain: party }, stored, body.wait, caller.stopWaiting);
   if (receipt === undefined) return answer;
-  return mined(context, { ...answer, state: 'mined' }, receipt);
+  return mined(party, { ...answer, state: 'mined' }, receipt, privacy && request.data);
+}
+
+function privacyOf({ privates }: SignerContext, body: TransferBody): PrivateArgs | undefined {
+  const privacy = privateArgs(body);
+  if (privacy === undefined) return undefined;
+  if (body.token === undefined) {
+    throw invalidParams("privateFor: the chain's own coin cannot be transferred privately", {
+      field: 'privateFor',
+      action: 'Give the address of a private token in token, or remove privateFor.',
+    });
+  }
+  if (!privates?.available()) throw privateNotAvailable();
+  return privacy;
+}
+
+/** The receipt of a private transaction must come from a node with the Tessera that sent it. */
+function outcomeSource({ chain, state }: SignerContext, { privateSend }: StoredTransaction): ChainClient {
+  return privateSend === undefined ? chain : (state?.of(privateSend.manager) ?? chain);
 }
 
 function withPassword(caller: Caller, password: string | undefined): Caller {
@@ -150,19 +180,33 @@ function checked(text: string, field: string): string {
   }
 }
 
-async function decimalsOf({ chain }: SignerContext, body: TransferBody, token: string | undefined) {
+async function decimalsOf(
+  { state }: SignerContext,
+  chain: ChainClient,
+  body: TransferBody,
+  token: string | undefined,
+): Promise<number | undefined> {
   if (body.amountUnits === 'base') return undefined;
-  return token === undefined ? COIN_DECIMALS : decimals(chain, token);
+  if (token === undefined) return COIN_DECIMALS;
+  // The public state would report a private token as no token at all.
+  if (!body.privateFor) await state?.refusePublicTo(token, transferData(token, 0n));
+  return decimals(chain, token);
 }
 
 /** What would be refused later anyway, found before gas is estimated; the lock decides about funds once more. */
 async function check(
-  { chain, store }: SignerContext,
+  { chain, state, store }: SignerContext,
   request: TransactionRequest,
   account: Account,
   token: string | undefined,
   amount: bigint,
 ): Promise<void> {
+  if (request.private !== undefined && (await state?.kindOf(token!)) === 'public') {
+    throw invalidParams(`privateFor: ${token} is public, and a private transaction cannot change a public contract`, {
+      field: 'privateFor',
+      action: 'Remove privateFor, or give the address of a token that was deployed with it.',
+    });
+  }
   const outflow = token === undefined ? { native: amount } : { native: 0n, token: { address: token, amount } };
   await new Funds(store, account.address).check(chain, outflow);
   const call = {
@@ -187,11 +231,12 @@ async function end(
   context: SignerContext,
   { id, hash }: StoredTransaction,
   seconds: number,
+  stopWaiting: AbortSignal | undefined,
 ): Promise<Receipt | undefined> {
   if (seconds === 0 || waiting >= MAX_WAITING) return undefined;
   waiting += 1;
   try {
-    const ending = await waitForEnd(context, { id, hash }, performance.now() + seconds * 1000);
+    const ending = await waitForEnd(context, { id, hash }, performance.now() + seconds * 1000, stopWaiting);
     if (ending.kind === 'pending') return undefined;
     if (ending.kind === 'mined') return ending.receipt;
     const { state, reason = '' } = ending.transaction;
@@ -202,11 +247,17 @@ async function end(
   }
 }
 
-async function mined(context: SignerContext, answer: TransferAnswer, receipt: Receipt): Promise<TransferAnswer> {
+/** @param payload calldata of a private transfer, which is not on the chain */
+async function mined(
+  chain: ChainClient,
+  answer: TransferAnswer,
+  receipt: Receipt,
+  payload: string | undefined,
+): Promise<TransferAnswer> {
   const { hash, token, account, receiver } = answer;
   const done = { ...answer, blockNumber: receipt.blockNumber, gasUsed: receipt.gasUsed.toString() };
   if (!receipt.ok) {
-    const revert = await whyReverted(context.chain, hash, receipt);
+    const revert = await whyReverted(chain, hash, receipt, payload);
     throw reverted(revertText(revert), { revert, transaction: done });
   }
   // a token may say no without reverting

@@ -29,7 +29,7 @@ import { type SignerFrame, signerLabels, signerSelector } from '../frame.ts';
 
 /** Two pods: one can go at any time. They share accounts, nonces and the audit log in the database. */
 const REPLICAS = 2;
-/** The door finishes what is in flight within 14 s. */
+/** The gateway exits within 29 s. It keeps serving after SIGTERM until its endpoint is removed, so it needs no preStop hook. */
 const GRACE_SECONDS = 30;
 
 export interface DeploymentPlan {

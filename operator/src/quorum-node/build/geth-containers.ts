@@ -134,6 +134,8 @@ export function gethContainer(plan: GethPlan): Record<string, unknown> {
     securityContext: containerSecurityContext(uids.geth),
     resources: containerResources('geth', plan.environment, plan.resources),
     ports: [{ name: 'p2p', containerPort: ports.peer, protocol: 'TCP' }],
+    // The gateway moves its clients away while geth still serves and seals. It gets SIGTERM only after geth has exited.
+    lifecycle: { preStop: { httpGet: { path: '/prestop', port: ports.probes } } },
     livenessProbe: {
       httpGet: { path: '/livez/geth', port: ports.probes },
       initialDelaySeconds: 30,
