@@ -285,3 +285,26 @@ describe('expiry', () => {
     ]);
   });
 });
+
+it('CAs and certificates issued under a fast clock become valid when it is set back, with the same CA keys', async () => {
+  const key = secretText(await authority(), 'tls.key');
+  time = new Date('2026-01-01T12:00:00Z');
+  await look();
+  await look();
+  await look();
+  await leaf();
+  const box = await get(SECRETS, { namespace, name: 'box-tls' });
+  const [issuing] = await bundleOf(namespace, 'organization-ca');
+  const all = [
+    issuing!,
+    secretText(box, 'tls.crt')!,
+    secretText(box, 'ca.crt')!,
+    ...(await bundleOf(`${name}-bravo`, 'members-ca')),
+    ...(await bundleOf(namespace, 'operator-ca')),
+  ];
+  expect(all.filter((pem) => inspect(pem).notBefore > time)).toEqual([]);
+  expect(issuedBy(secretText(box, 'tls.crt')!, issuing!)).toBe(true);
+  expect(secretText(await authority(), 'tls.key')).toBe(key);
+  // The rotation that the tests above began goes on.
+  expect(await look()).toMatch(/^AuthorityRotating: .*waiting until it is trusted/);
+});
