@@ -5,6 +5,9 @@ kind: PersistentVolumeClaim
 metadata:
   name: backups
   namespace: demo-alpha
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   accessModes: [ReadWriteOnce]
   resources: { requests: { storage: 10Gi } }

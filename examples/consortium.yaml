@@ -5,15 +5,21 @@
 #
 #   kubectl apply -f examples/consortium.yaml
 #   kubectl wait --for=condition=Ready --timeout=5m consortium/demo
-#   kubectl wait --for=condition=Ready --timeout=5m quorumnodes,tesseranodes,hsmsigners --all -A
+#   for organization in alpha bravo charlie delta; do
+#     kubectl wait --for=condition=Ready --timeout=5m quorumnodes,tesseranodes,hsmsigners --all -n demo-$organization
+#   done
 #
 # Users' tokens are checked with the JWK Set in ConfigMap users-jwks (key jwks.json) of each organization's namespace.
 # Pods in namespace quorum-clients may connect to the doors of the nodes.
+# The annotations on the Namespaces keep Argo CD and Flux from deleting them (docs/gitops.md).
 ---
 apiVersion: v1
 kind: Namespace
 metadata:
   name: demo-alpha
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
   labels:
     quorum-operator.io/consortium: demo
     quorum-operator.io/organization: alpha
@@ -22,6 +28,9 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: demo-bravo
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
   labels:
     quorum-operator.io/consortium: demo
     quorum-operator.io/organization: bravo
@@ -30,6 +39,9 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: demo-charlie
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
   labels:
     quorum-operator.io/consortium: demo
     quorum-operator.io/organization: charlie
@@ -38,6 +50,9 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: demo-delta
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
   labels:
     quorum-operator.io/consortium: demo
     quorum-operator.io/organization: delta
@@ -46,6 +61,9 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: quorum-clients
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
   labels:
     pod-security.kubernetes.io/enforce: restricted
 ---

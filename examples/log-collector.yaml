@@ -8,6 +8,9 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: quorum-logs
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
   labels:
     # its pods see folders of the machine
     pod-security.kubernetes.io/enforce: privileged

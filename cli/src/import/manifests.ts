@@ -2,6 +2,7 @@ import type { GethSettings } from '@quorum-operator/operator/api/geth.ts';
 import { genesisContent } from '@quorum-operator/operator/consensus/genesis-file.ts';
 import type { ImportedGenesis } from '@quorum-operator/operator/consensus/import.ts';
 import { GROUP, labels, VERSION } from '@quorum-operator/operator/names.ts';
+import { NO_PRUNE_MARKS } from '@quorum-operator/operator/protection/marks.ts';
 import type { MovingNode, PlacedNode, Placement } from './placement.ts';
 
 /** Where the network goes. */
@@ -26,7 +27,12 @@ export interface Network extends Placement {
 export interface Manifest {
   readonly apiVersion: string;
   readonly kind: string;
-  readonly metadata: { readonly name: string; readonly namespace?: string; readonly labels?: object };
+  readonly metadata: {
+    readonly name: string;
+    readonly namespace?: string;
+    readonly labels?: object;
+    readonly annotations?: object;
+  };
   readonly spec?: object;
 }
 
@@ -55,7 +61,7 @@ export function manifestFiles(target: Target, network: Network): ManifestFile[] 
   // YAML 1.1, which kubectl reads, treats some non-ASCII characters as line breaks.
   const content = genesisContent({ 'genesis.json': json }, /[^\t\r\n -~]/.test(json) ? 0 : MAX_PLAIN_GENESIS_BYTES);
   const first = [
-    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: owner } },
+    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: owner, annotations: NO_PRUNE_MARKS } },
     { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: GENESIS_CONFIG_MAP, namespace }, ...content },
     consortium(target, network, 0),
   ];

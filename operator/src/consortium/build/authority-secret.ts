@@ -2,6 +2,7 @@ import type { KubeObject } from '../../kube/types.ts';
 import { objectNames } from '../../names.ts';
 import { secretData } from '../../pki/secrets.ts';
 import type { Authority } from '../../pki/x509.ts';
+import { NO_PRUNE_MARKS } from '../../protection/marks.ts';
 import { manifest } from '../../workload/manifest.ts';
 import { organizationLabels, type Place } from './labels.ts';
 
@@ -14,6 +15,7 @@ export function authoritySecret(place: Place, authority: Authority): KubeObject 
       name: objectNames.organizationCa,
       namespace: place.namespace,
       labels: organizationLabels(place.consortium, place.organization),
+      annotations: NO_PRUNE_MARKS,
     },
     {
       type: 'kubernetes.io/tls',

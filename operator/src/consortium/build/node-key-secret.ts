@@ -2,6 +2,7 @@ import type { NodeKey } from '../../consensus/node-key.ts';
 import type { KubeObject } from '../../kube/types.ts';
 import { objectNames } from '../../names.ts';
 import { secretData } from '../../pki/secrets.ts';
+import { NO_PRUNE_MARKS } from '../../protection/marks.ts';
 import { childLabels } from '../../workload/labels.ts';
 import { manifest } from '../../workload/manifest.ts';
 import type { Place } from './labels.ts';
@@ -16,6 +17,7 @@ export function nodeKeySecret(place: Place & { readonly node: string }, key: Nod
       name: objectNames.nodeKey(node),
       namespace,
       labels: childLabels({ program: 'goquorum', instance: node, consortium, organization, component: 'node' }),
+      annotations: NO_PRUNE_MARKS,
     },
     { type: 'Opaque', data: secretData({ nodekey: key.nodekey, address: key.address, publicKey: key.publicKey }) },
   );

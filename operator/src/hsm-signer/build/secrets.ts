@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import type { KubeObject } from '../../kube/types.ts';
 import { objectNames } from '../../names.ts';
 import { secretData } from '../../pki/secrets.ts';
+import { NO_PRUNE_MARKS } from '../../protection/marks.ts';
 import { manifest } from '../../workload/manifest.ts';
 import { type SignerFrame, signerLabels } from '../frame.ts';
 import { PIN_KEYS } from '../observation.ts';
@@ -23,6 +24,7 @@ export function pinSecret(frame: SignerFrame, pin: () => string = generatePin): 
       name: objectNames.pin(frame.name),
       namespace: frame.namespace,
       labels: signerLabels(frame, 'signer-token'),
+      annotations: NO_PRUNE_MARKS,
       owner: frame.keyOwner,
     },
     { type: 'Opaque', data: secretData(Object.fromEntries(PIN_KEYS.map((key) => [key, pin()]))) },
@@ -38,6 +40,7 @@ export function tokenSecret(frame: SignerFrame): KubeObject {
       name: objectNames.token(frame.name),
       namespace: frame.namespace,
       labels: signerLabels(frame, 'signer-token'),
+      annotations: NO_PRUNE_MARKS,
       owner: frame.keyOwner,
     },
     { type: 'Opaque' },

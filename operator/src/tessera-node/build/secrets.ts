@@ -1,6 +1,7 @@
 import { type SealedKey, sealKey } from '../../../../signer-sidecar/src/unsealing/sealed-key.ts';
 import type { KubeObject } from '../../kube/types.ts';
 import type { Authority } from '../../pki/x509.ts';
+import { NO_PRUNE_MARKS } from '../../protection/marks.ts';
 import { base64Values, manifest } from '../../workload/manifest.ts';
 import { frameLabels, type TesseraFrame, type TesseraIdentity } from '../frame.ts';
 import type { TesseraKey } from '../keys.ts';
@@ -25,7 +26,7 @@ function keySecretOf(frame: TesseraIdentity, options: KeySecretOptions, texts: R
       name,
       namespace: frame.namespace,
       labels: { ...frameLabels(frame), [KEY_LABEL]: lineage },
-      annotations: request === undefined ? undefined : { [ROTATED_FOR_ANNOTATION]: request },
+      annotations: { ...NO_PRUNE_MARKS, ...(request === undefined ? {} : { [ROTATED_FOR_ANNOTATION]: request }) },
     },
     { type: 'Opaque', immutable: true, data: base64Values(texts) },
   );
@@ -64,6 +65,7 @@ export function databasePasswordSecret(frame: TesseraFrame, password: string): K
       name: databasePasswordName(frame.name),
       namespace: frame.namespace,
       labels: frameLabels(frame),
+      annotations: NO_PRUNE_MARKS,
     },
     { type: 'Opaque', data: base64Values({ password }) },
   );

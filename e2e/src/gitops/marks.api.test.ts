@@ -1,0 +1,187 @@
+import { writeFile } from 'node:fs/promises';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { HSMSIGNERS } from '../../../operator/src/api/resources.ts';
+import { connect, type KubeClient } from '../../../operator/src/kube/client.ts';
+import { NAMESPACES, PERSISTENTVOLUMECLAIMS, SECRETS } from '../../../operator/src/kube/resources.ts';
+import type { KubeObject, ResourceType } from '../../../operator/src/kube/types.ts';
+import { protectionController } from '../../../operator/src/protection/controller.ts';
+import { ARGO_SYNC_OPTIONS, FLUX_PRUNE, NO_PRUNE_MARKS } from '../../../operator/src/protection/marks.ts';
+import {
+  startOperator,
+  type TestOperator,
+  testConsortium,
+  testMember,
+} from '../../../operator/src/workload/operator-testing.ts';
+import { ApiClient, type Manifest } from '../chart/api-client.ts';
+import { findHelm, render } from '../chart/helm.ts';
+import { type ApiServer, startApiServer } from '../cluster/api-server.ts';
+import { run } from '../cluster/process.ts';
+import { ensurePrograms } from '../cluster/tools.ts';
+
+const namespace = 'net-alpha';
+const ours = (instance: string): object => ({
+  'app.kubernetes.io/managed-by': 'quorum-operator',
+  'app.kubernetes.io/instance': instance,
+});
+const secret = (name: string, labels = {}): Manifest => ({
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata: { name, namespace, labels },
+});
+const claim = (name: string, labels = {}): Manifest => ({
+  ...secret(name, labels),
+  kind: 'PersistentVolumeClaim',
+  spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+});
+const organization = (name: string, annotations?: object): Manifest => ({
+  apiVersion: 'v1',
+  kind: 'Namespace',
+  metadata: {
+    name: `net-${name}`,
+    annotations,
+    labels: { 'quorum-operator.io/consortium': 'net', 'quorum-operator.io/organization': name },
+  },
+});
+const inGit = [organization('bravo', { [ARGO_SYNC_OPTIONS]: 'Validate=false' }), organization('charlie')];
+
+/** What an earlier release, a restore or the user left without marks. */
+const unmarked: [ResourceType, Manifest][] = [
+  [SECRETS, secret('retired-nodekey', ours('retired'))],
+  [SECRETS, secret('reader-nodekey')],
+  [SECRETS, { ...secret('my-key'), immutable: true }],
+  [SECRETS, secret('box-database', ours('box'))],
+  [SECRETS, secret('old-g2', { ...ours('gone'), 'quorum-operator.io/tessera-key': 'default' })],
+  [PERSISTENTVOLUMECLAIMS, claim('old-chain')],
+  [PERSISTENTVOLUMECLAIMS, claim('data-hsm-postgres-0')],
+  [PERSISTENTVOLUMECLAIMS, claim('data-box-0', ours('box'))],
+];
+
+let server: ApiServer;
+let api: ApiClient;
+let client: KubeClient;
+let operator: TestOperator;
+
+const live = async (type: ResourceType, name: string): Promise<KubeObject | undefined> =>
+  client.get(type, type.namespaced ? { namespace, name } : { name });
+const annotations = async (type: ResourceType, name: string): Promise<object | undefined> =>
+  (await live(type, name))?.metadata.annotations;
+
+async function create(manifests: Manifest[]): Promise<void> {
+  for (const manifest of manifests) {
+    const reply = await api.create(manifest);
+    expect(reply.status, reply.text).toBe(201);
+  }
+}
+
+async function syncFromGit(): Promise<void> {
+  for (const manifest of inGit) await api.apply(manifest, { query: { fieldManager: 'argocd-controller' } });
+}
+
+/** The operator runs with its own ServiceAccount under all policies of the chart, so this file has its own API server. */
+describe.skipIf(findHelm() === undefined)('no-prune marks, with helm', () => {
+  beforeAll(async () => {
+    const { kubectl } = await ensurePrograms(['kubectl'], () => {});
+    server = await startApiServer({ name: 'marks', auditReads: false });
+    const asAdministrator = (...args: string[]) => run(kubectl, ['--kubeconfig', server.kubeconfig, ...args]);
+    api = new ApiClient(server.kubeconfig);
+    client = connect({ kubeconfig: server.kubeconfig });
+    await asAdministrator('create', 'namespace', 'quorum-system');
+    await create(await render());
+    await asAdministrator('wait', 'crd', '--all', '--for=condition=Established');
+    await syncFromGit();
+    const consortium = testConsortium('net');
+    consortium.spec.organizations.push({ name: 'charlie' });
+    await create([
+      organization('alpha', { [ARGO_SYNC_OPTIONS]: 'PruneLast=true' }),
+      ...unmarked.map(([, manifest]) => manifest),
+      secret('my-pins'),
+      secret('reader-tls', ours('reader')),
+      claim('shop'),
+      consortium,
+      testMember('net', 'QuorumNode', 'reader', { role: 'Member', adopt: { claimName: 'old-chain' } }),
+      testMember('net', 'TesseraNode', 'box', {
+        keys: [{ name: 'default', secretRef: { name: 'my-key' } }],
+        database: { embedded: {} },
+      }),
+      testMember('net', 'HsmSigner', 'hsm', {
+        module: { path: '/usr/lib/softhsm/libsofthsm2.so' },
+        token: { label: 'hsm', pinSecretRef: { name: 'my-pins' } },
+        database: { provision: {} },
+      }),
+    ]);
+    const config = JSON.parse((await asAdministrator('config', 'view', '--raw', '-o', 'json')).stdout);
+    const { stdout: token } = await asAdministrator('create', 'token', 'quorum-operator', '-n', 'quorum-system');
+    config.users[0].user = { token: token.trim() };
+    await writeFile(`${server.kubeconfig}.operator`, JSON.stringify(config));
+    operator = await startOperator(`${server.kubeconfig}.operator`, 'quorum-system', [protectionController]);
+  }, 300_000);
+
+  afterAll(async () => {
+    await operator?.stop();
+    await client?.close();
+    api?.close();
+    await server?.stop();
+  });
+
+  test.each(unmarked.map(([type, { metadata }]) => [type.kind, metadata.name, type] as const))(
+    '%s %s is marked',
+    async (_, name, type) => {
+      await expect.poll(() => annotations(type, name), { timeout: 50_000 }).toEqual(NO_PRUNE_MARKS);
+    },
+  );
+
+  test('new keys and claims are marked, and other objects are not', async () => {
+    await create([claim('data-later-0', ours('later'))]);
+    await expect.poll(() => annotations(PERSISTENTVOLUMECLAIMS, 'data-later-0')).toEqual(NO_PRUNE_MARKS);
+    for (const name of ['organization-ca', 'alpha-validator-nodekey']) {
+      await expect.poll(() => annotations(SECRETS, name)).toMatchObject(NO_PRUNE_MARKS);
+    }
+    expect(await annotations(SECRETS, 'reader-tls')).toBeUndefined();
+    expect(await annotations(PERSISTENTVOLUMECLAIMS, 'shop')).toBeUndefined();
+  });
+
+  test('PINs are not written to until they have opened the token', async () => {
+    expect(await annotations(SECRETS, 'my-pins')).toBeUndefined();
+    const present = {
+      type: 'TokenPresent',
+      status: 'True',
+      reason: 'TokenPresent',
+      message: '',
+      observedGeneration: 1,
+      lastTransitionTime: '2026-01-01T00:00:00Z',
+    };
+    await client.patch(
+      HSMSIGNERS,
+      { namespace, name: 'hsm' },
+      { status: { conditions: [present] } },
+      { subresource: 'status' },
+    );
+    await expect.poll(() => annotations(SECRETS, 'my-pins')).toEqual(NO_PRUNE_MARKS);
+  });
+
+  test("marks merge with the user's sync options; they and a consent survive the operator's next apply", async () => {
+    const marks = { [ARGO_SYNC_OPTIONS]: 'PruneLast=true,Prune=false,Delete=false', [FLUX_PRUNE]: 'disabled' };
+    await expect.poll(() => annotations(NAMESPACES, namespace)).toMatchObject(marks);
+    const consent = { 'quorum-operator.io/confirm-deletion': namespace };
+    await client.patch(
+      NAMESPACES,
+      { name: namespace },
+      { metadata: { annotations: { ...consent, 'quorum-operator.io/applied': null } } },
+      { fieldManager: 'kubectl-annotate' },
+    );
+    await expect.poll(() => annotations(NAMESPACES, namespace)).toHaveProperty(['quorum-operator.io/applied']);
+    expect(await annotations(NAMESPACES, namespace)).toMatchObject({ ...marks, ...consent });
+  });
+
+  test('a Namespace that a GitOps tool applies is marked, and the next sync changes nothing', async () => {
+    await expect.poll(() => annotations(NAMESPACES, 'net-charlie')).toMatchObject(NO_PRUNE_MARKS);
+    await expect
+      .poll(() => annotations(NAMESPACES, 'net-bravo'))
+      .toMatchObject({ [ARGO_SYNC_OPTIONS]: 'Validate=false', [FLUX_PRUNE]: 'disabled' });
+    const versions = () =>
+      Promise.all(inGit.map(async ({ metadata }) => (await live(NAMESPACES, metadata.name))?.metadata.resourceVersion));
+    const before = await versions();
+    await syncFromGit();
+    expect(await versions()).toEqual(before);
+  });
+});
