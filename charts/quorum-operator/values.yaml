@@ -141,8 +141,8 @@ breakGlass:
   group: quorum-operator:break-glass
 
 admissionPolicies:
-  # Refuse remote management of ledger pods, workloads of others beside them, edits of what the operator guards, and deletion that ends a
-  # validator before it is voted out; and hold the operator's own rights to organizations' namespaces.
+  # Refuse remote management of ledger pods, workloads of others beside them, edits of what the operator guards, deletion of keys that are in use, and
+  # deletion that ends a validator before it is voted out; and hold the operator's own rights to organizations' namespaces.
   enabled: true
   workloads:
     # Who besides the operator may create workloads in organizations' namespaces: a system that injects pods of its own, or CloudNativePG for

@@ -13,6 +13,7 @@ import { consoleOutput } from '../src/demo/output.ts';
 import { BREAK_GLASS, declareEmergency, endEmergency } from '../src/scenario/break-glass.ts';
 import { Bucket } from '../src/scenario/bucket.ts';
 import { askGeth } from '../src/scenario/consensus.ts';
+import { confirmDeletion } from '../src/scenario/consent.ts';
 import { killPod } from '../src/scenario/kill-pod.ts';
 import { late, liveReport, unmet, type Wanted } from '../src/scenario/live-checklist.ts';
 import { onlyExample } from '../src/scenario/only-example.ts';
@@ -220,6 +221,8 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
       ])
     ).stdout.split(' ');
     const gone = [`secret/${NODE}-nodekey`, ...claims.map((claim) => `pvc/${claim}`), `pod/${NODE}-0`];
+    for (const object of gone.filter((one) => !/^(pod\/|pvc\/data-)/.test(one)))
+      await confirmDeletion(cluster, object, NAMESPACE);
     await cluster.kubectl(['delete', ...gone, '-n', NAMESPACE, '--wait=false', ...BREAK_GLASS]);
     await expect
       .poll(

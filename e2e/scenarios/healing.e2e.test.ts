@@ -7,6 +7,7 @@ import { consoleOutput } from '../src/demo/output.ts';
 import type { Issuer } from '../src/demo/users.ts';
 import { BREAK_GLASS, declareEmergency, endEmergency } from '../src/scenario/break-glass.ts';
 import { askGeth } from '../src/scenario/consensus.ts';
+import { confirmDeletion } from '../src/scenario/consent.ts';
 import { faultLine } from '../src/scenario/fault-line.ts';
 import { killValidatorUnderLoad } from '../src/scenario/kill-validator.ts';
 import { onlyExample } from '../src/scenario/only-example.ts';
@@ -216,6 +217,7 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
     const [key, pod] = [await get('secret', `${NODE}-nodekey`), await podUid()];
     const { name, labels } = key!.metadata;
     try {
+      await confirmDeletion(cluster, `secret/${name}`, NAMESPACE);
       await cluster.kubectl(['delete', 'secret', name, '-n', NAMESPACE]);
       await becomes(NODE, NAMESPACE, 'KeyLost');
       const conditions = (await get('quorumnode', NODE))!.status.conditions as { type: string; status: string }[];

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { BlockLine } from '@quorum-operator/cli/export/chain.ts';
 import type { Manifest } from '@quorum-operator/cli/export/folder.ts';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { NO_PRUNE_MARKS } from '../../operator/src/protection/marks.ts';
 import type { Cluster } from '../src/cluster/provider.ts';
 import { EXAMPLE, type Images, OPERATOR_NAMESPACE } from '../src/demo/install.ts';
 import { readiness, waitReady } from '../src/demo/network.ts';
@@ -16,7 +17,7 @@ import { childrenOf } from '../src/scenario/children.ts';
 import { Desk } from '../src/scenario/desk.ts';
 import { podFacts } from '../src/scenario/evidence.ts';
 import { applyInReverse, deleteConsortium, deleteNamespaces, survivors } from '../src/scenario/lifecycle.ts';
-import { onlyExample } from '../src/scenario/only-example.ts';
+import { onlyExample, removeNetworks } from '../src/scenario/only-example.ts';
 import { type SentPayload, sendPayloads } from '../src/scenario/private-payloads.ts';
 import { hasCluster, isLocal, openStage } from '../src/scenario/stage.ts';
 import { writesSince } from '../src/scenario/writes.ts';
@@ -259,4 +260,24 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
     };
     await expect.poll(differences, { timeout: 120_000, interval: 1_000 }).toEqual({ missing: [], more: [] });
   }, 900_000);
+
+  test('keys in use are marked and cannot be deleted; with consent their namespaces go completely', async () => {
+    const place = ['-n', 'reversed-alpha'];
+    const kept = [
+      'secret/alpha-validator-nodekey',
+      'secret/alpha-signer-token',
+      'pvc/data-alpha-signer-postgres-0',
+      'pvc/data-alpha-tessera-0',
+      'namespace/reversed-alpha',
+    ];
+    for (const object of kept) {
+      const { stderr } = await cluster.kubectl(['delete', object, ...place, '--wait=false'], { allowFailure: true });
+      expect(stderr).toContain(`quorum-operator.io/confirm-deletion=${object.split('/')[1]}`);
+      const annotations = async () =>
+        JSON.parse((await cluster.kubectl(['get', object, ...place, '-o', 'json'])).stdout).metadata.annotations;
+      await expect.poll(annotations, { timeout: 60_000, interval: 1_000 }).toMatchObject(NO_PRUNE_MARKS);
+    }
+    await removeNetworks(cluster);
+    expect((await cluster.kubectl(['get', 'namespaces', '-o', 'name'])).stdout).not.toContain('reversed-');
+  }, 600_000);
 });

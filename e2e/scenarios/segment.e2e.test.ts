@@ -9,6 +9,7 @@ import type { Parts } from '../src/demo/parts.ts';
 import { organizationCa } from '../src/demo/transact.ts';
 import type { Issuer } from '../src/demo/users.ts';
 import { buildImages } from '../src/images/build.ts';
+import { confirmDeletion } from '../src/scenario/consent.ts';
 import { late, liveReport, unmet, type Wanted } from '../src/scenario/live-checklist.ts';
 import {
   ALPHA,
@@ -221,6 +222,7 @@ describe.skipIf(!hasTime() && !hasTessera())(
       const before = JSON.parse(await kubectl('get', 'secret', key!.secretName!, '-n', ALPHA, '-o', 'json'));
       const { name, namespace, labels, annotations } = before.metadata;
       const replace = async (data: object) => {
+        await confirmDeletion(cluster, `secret/${name}`, ALPHA);
         await kubectl('delete', 'secret', name, '-n', ALPHA);
         await applyManifests(cluster, [{ ...before, metadata: { name, namespace, labels, annotations }, data }]);
       };

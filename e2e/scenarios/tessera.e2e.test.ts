@@ -12,6 +12,7 @@ import type { Issuer } from '../src/demo/users.ts';
 import { buildImages } from '../src/images/build.ts';
 import { BREAK_GLASS, declareEmergency, endEmergency } from '../src/scenario/break-glass.ts';
 import { askGeth } from '../src/scenario/consensus.ts';
+import { confirmDeletion } from '../src/scenario/consent.ts';
 import { findKeys, keysInMemory } from '../src/scenario/key-search.ts';
 import { quorum } from '../src/scenario/kubectl-quorum.ts';
 import { liveReport } from '../src/scenario/live-checklist.ts';
@@ -409,6 +410,7 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
   test('a sealed key that is deleted is told of by name, what runs goes on, and it is never made anew', async () => {
     const [{ secretName }] = (await statusOf(NAME, ALPHA)).keys as [TesseraStatus['keys'][number]];
     const before = JSON.parse(await kubectl('get', 'secret', secretName, '-n', ALPHA, '-o', 'json'));
+    await confirmDeletion(cluster, `secret/${secretName}`, ALPHA);
     await kubectl('delete', 'secret', secretName, '-n', ALPHA);
     const keysAvailable = async () =>
       (await statusOf(NAME, ALPHA)).conditions.find(({ type }) => type === 'KeysAvailable');

@@ -24,7 +24,7 @@ rules:
   - apiGroups: [quorum-operator.io]
     resources: [consortiums/finalizers, quorumnodes/finalizers, tesseranodes/finalizers, hsmsigners/finalizers, quorumbackups/finalizers]
     verbs: [update]
-  # Makes or adopts an organization's namespace and sets its Pod Security labels. Never deletes one. The admission policy
+  # Makes or adopts an organization's namespace and sets its Pod Security labels and no-prune annotations. Never deletes one. The admission policy
   # quorum-operator-namespaces refuses to touch a namespace that does not carry the organization label.
   - apiGroups: [""]
     resources: [namespaces]

@@ -18,7 +18,17 @@ const labels = { 'quorum-operator.io/consortium': 'demo', 'quorum-operator.io/or
 
 /** Tests of other parts on the same API server act as administrators in organizations' namespaces; these policies hold in ours alone. */
 const SCOPE = 'admission-test';
-const scopedPolicies = ['remote-management', 'workloads', 'guarded-objects', 'plugin-policies', 'image-digests'];
+const scopedPolicies = [
+  'remote-management',
+  'workloads',
+  'guarded-objects',
+  'plugin-policies',
+  'image-digests',
+  'consortium-keys',
+  'node-keys',
+  'signer-keys',
+  'tessera-keys',
+];
 
 const admins = `admins-${unique}`;
 /** A cluster administrator by RBAC. */

@@ -6,6 +6,7 @@ import { type Images, imageOf, REPOSITORY } from '../demo/install.ts';
 import { organizationNamespace } from '../demo/network.ts';
 import { organizationCa } from '../demo/transact.ts';
 import { BREAK_GLASS } from './break-glass.ts';
+import { confirmDeletion } from './consent.ts';
 
 const NAMESPACE = organizationNamespace('alpha');
 const LOAD = join(REPOSITORY, 'examples', 'load-database.yaml');
@@ -19,6 +20,7 @@ export async function loseNamespace(cluster: Cluster, namespace: string, validat
     (await cluster.kubectl(['get', 'namespace', namespace, '--ignore-not-found', '-o', 'jsonpath={.metadata.uid}']))
       .stdout;
   const before = await uid();
+  await confirmDeletion(cluster, `namespace/${namespace}`);
   await cluster.kubectl(['delete', 'namespace', namespace, '--wait=false']);
   if (validator !== undefined) {
     // Nobody votes it out: the others wait for its return.

@@ -2,6 +2,7 @@ import type { Cluster } from '../cluster/provider.ts';
 import { applyExample, CONSORTIUM, waitReady } from '../demo/network.ts';
 import { consoleOutput } from '../demo/output.ts';
 import type { Issuer } from '../demo/users.ts';
+import { confirmDeletion } from './consent.ts';
 import { deleteNamespaces } from './lifecycle.ts';
 
 /**
@@ -25,6 +26,10 @@ export async function removeNetworks(cluster: Cluster, butFor?: string): Promise
     await cluster.kubectl(['delete', 'consortium', name, '--ignore-not-found', '--wait=true', '--timeout=120s'], {
       timeoutMs: 150_000,
     });
+    // Its nodes are still there, and go with their namespaces.
+    const selector = `quorum-operator.io/consortium=${name}`;
+    const { stdout } = await cluster.kubectl(['get', 'namespaces', '-l', selector, '-o', 'name']);
+    for (const namespace of stdout.split('\n').filter(Boolean)) await confirmDeletion(cluster, namespace);
     await deleteNamespaces(cluster, name);
   }
 }

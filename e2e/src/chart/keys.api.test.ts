@@ -1,0 +1,203 @@
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { CONFIRM_DELETION } from '../../../operator/src/protection/marks.ts';
+import { testConsortium, testMember } from '../../../operator/src/workload/operator-testing.ts';
+import { type ApiServer, startApiServer } from '../cluster/api-server.ts';
+import { run } from '../cluster/process.ts';
+import { ensurePrograms } from '../cluster/tools.ts';
+import { ApiClient, type Call, collectionPath, type Manifest, objectPath } from './api-client.ts';
+import { findHelm, render } from './helm.ts';
+
+const HOME = 'net-alpha';
+const object = (kind: string, name: string, namespace: string, rest: object): Manifest => ({
+  apiVersion: 'v1',
+  kind,
+  metadata: { name, namespace },
+  ...rest,
+});
+const secret = (name: string, namespace = HOME): Manifest => object('Secret', name, namespace, {});
+const claim = (name: string): Manifest =>
+  object('PersistentVolumeClaim', name, HOME, {
+    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+  });
+const namespace = (name: string, consortium = 'net'): Manifest => ({
+  apiVersion: 'v1',
+  kind: 'Namespace',
+  metadata: {
+    name,
+    labels: { 'quorum-operator.io/consortium': consortium, 'quorum-operator.io/organization': 'alpha' },
+  },
+});
+const node = (consortium: string, name: string): Manifest =>
+  testMember(consortium, 'QuorumNode', name, { role: 'Member' });
+const signer = (name: string, token: object): Manifest =>
+  testMember('net', 'HsmSigner', name, {
+    module: { path: '/usr/lib/softhsm/libsofthsm2.so' },
+    token: { label: name, ...token },
+    database: { provision: {} },
+  });
+
+const consortium: Manifest = testConsortium('net');
+consortium.spec.organizations = [
+  { name: 'alpha', transactionManagers: 'Namespace' },
+  { name: 'bravo', namespace: 'chosen' },
+  { name: 'charlie', namespace: 'taken' },
+];
+const tessera = testMember('net', 'TesseraNode', 'box', {
+  keys: [
+    { name: 'plain', secretRef: { name: 'my.key' } },
+    { name: 'main', hsmSealed: { signerRef: { name: 'hsm' } } },
+    { name: 'other', hsmSealed: { signerRef: { name: 'hsm' }, secretRef: { name: 'my-sealed' } } },
+  ],
+  database: { embedded: {} },
+});
+const users = [
+  consortium,
+  node('net', 'reader'),
+  signer('hsm', {}),
+  signer('own', { pinSecretRef: { name: 'my-pins' } }),
+  tessera,
+];
+
+const used: [string, Manifest, string][] = [
+  ['a namespace', namespace('net-alpha-tessera'), 'Consortium net'],
+  ['a namespace with a chosen name', namespace('chosen'), 'Consortium net'],
+  ['the key of a declared validator', secret('alpha-validator-nodekey'), 'Consortium net'],
+  ['the CA', secret('organization-ca'), 'Consortium net'],
+  ['a node key', secret('reader-nodekey'), 'QuorumNode reader'],
+  ['an embedded signer database', claim('reader-signer-database'), 'QuorumNode reader'],
+  ['a token', secret('hsm-token'), 'HsmSigner hsm'],
+  ['generated PINs', secret('hsm-pin'), 'HsmSigner hsm'],
+  ["the user's PINs", secret('my-pins'), 'HsmSigner own'],
+  ['a signer database', claim('data-hsm-postgres-0'), 'HsmSigner hsm'],
+  ['a plain Tessera key', secret('my.key'), 'TesseraNode box'],
+  ['a sealed key', secret('box-main-sealed'), 'TesseraNode box'],
+  ['a rotated key', secret('box-main-sealed-g12'), 'TesseraNode box'],
+  ['an imported sealed key', secret('my-sealed'), 'TesseraNode box'],
+  ['a key that only the status lists', secret('dropped'), 'TesseraNode box'],
+  ['the payload password', secret('box-database'), 'TesseraNode box'],
+  ['the payloads', claim('data-box-0'), 'TesseraNode box'],
+];
+const unused: [string, Manifest][] = [
+  ['a certificate', secret('reader-tls')],
+  ['chain data', claim('data-reader-0')],
+  ['the key of a deleted node', secret('retired-nodekey')],
+  ['a Secret with a similar name', secret('box-main-sealed-good')],
+  ["a key's namesake in another namespace", secret('reader-nodekey', 'chosen')],
+  ["a validator key's namesake in another organization", secret('alpha-validator-nodekey', 'chosen')],
+  ['a namespace that the Consortium names and does not own', namespace('taken', 'gone')],
+];
+
+let server: ApiServer;
+let api: ApiClient;
+let kubectl: string;
+
+async function create(...manifests: Manifest[]): Promise<void> {
+  for (const manifest of manifests) {
+    const reply = await api.create(manifest);
+    expect(reply.status, reply.text).toBe(201);
+  }
+}
+
+async function patch(manifest: Manifest, body: object, subresource = ''): Promise<void> {
+  const contentType = 'application/merge-patch+json';
+  const reply = await api.request('PATCH', objectPath(manifest) + subresource, { body, contentType });
+  expect(reply.status, reply.text).toBe(200);
+}
+
+/** The message with which a deletion is refused, or `admitted`. Nothing is deleted. */
+async function tryDelete(manifest: Manifest, call: Call = {}): Promise<string> {
+  const reply = await api.request('DELETE', objectPath(manifest), { ...call, query: { dryRun: 'All' } });
+  return reply.status < 300 ? 'admitted' : JSON.parse(reply.text).message;
+}
+
+/** The policies hold for every namespace and the last test deletes the CRDs, so this file has its own API server. No operator runs. */
+describe.skipIf(findHelm() === undefined)('deletion of keys, with helm', () => {
+  beforeAll(async () => {
+    kubectl = (await ensurePrograms(['kubectl'], () => {})).kubectl;
+    server = await startApiServer({ name: 'keys', auditReads: false });
+    api = new ApiClient(server.kubeconfig);
+    const chart = await render();
+    await create(...chart.filter(({ kind }) => kind === 'CustomResourceDefinition'));
+    await run(kubectl, ['--kubeconfig', server.kubeconfig, 'wait', 'crd', '--all', '--for=condition=Established']);
+    const objects = [...used, ...unused].map(([, manifest]) => manifest);
+    const isNamespace = ({ kind }: Manifest): boolean => kind === 'Namespace';
+    await create(
+      namespace(HOME),
+      ...objects.filter(isNamespace),
+      ...objects.filter((one) => !isNamespace(one)),
+      ...users,
+    );
+    const dropped = { name: 'dropped', publicKey: 'x', source: 'secretRef', secretName: 'dropped', current: false };
+    await patch(tessera, { status: { keys: [dropped] } }, '/status');
+    // As in an upgrade, the policies come last, and the objects carry no label or annotation.
+    await create(...chart.filter(({ metadata }) => metadata.name.endsWith('-keys')));
+    for (const name of ['organization-ca', 'reader-nodekey', 'hsm-token', 'dropped']) {
+      await vi.waitFor(async () => expect(await tryDelete(secret(name))).toContain('is in use'), { timeout: 60_000 });
+    }
+  }, 300_000);
+
+  afterAll(async () => {
+    api?.close();
+    await server?.stop();
+  });
+
+  test.each(used)(
+    '%s is refused to an administrator until the command in the message is run',
+    async (_, manifest, user) => {
+      const message = await tryDelete(manifest);
+      expect(message).toContain(`${manifest.kind} ${manifest.metadata.name} is in use by ${user} `);
+      await run(kubectl, ['--kubeconfig', server.kubeconfig, ...message.split('run: kubectl ')[1]!.split(' ')]);
+      expect(await tryDelete(manifest)).toBe('admitted');
+      await patch(manifest, { metadata: { annotations: { [CONFIRM_DELETION]: 'true' } } });
+      expect(await tryDelete(manifest)).toContain('is in use');
+    },
+  );
+
+  test.each(unused)('%s needs no consent', async (_, manifest) => {
+    expect(await tryDelete(manifest)).toBe('admitted');
+  });
+
+  test('deleting all Secrets or claims leaves those in use', async () => {
+    for (const sample of [secret('any'), claim('any')]) {
+      expect((await api.request('DELETE', collectionPath(sample))).status).toBe(403);
+    }
+    const all = ['--kubeconfig', server.kubeconfig, 'delete', 'secret,pvc', '--all', '-n', HOME, '--wait=false'];
+    expect((await run(kubectl, all, { allowFailure: true })).code).toBe(1);
+    for (const [what, manifest] of used) expect(await tryDelete(manifest), what).toContain('is in use');
+  });
+
+  test.each([
+    ['system:serviceaccount:quorum-system:quorum-operator', 'admitted'],
+    ['system:serviceaccount:kube-system:generic-garbage-collector', 'admitted'],
+    ['system:serviceaccount:kube-system:namespace-controller', 'admitted'],
+    ['system:kube-controller-manager', 'admitted'],
+    ['system:serviceaccount:kube-system:argocd', 'is in use'],
+  ])('for %s a token %s', async (user, outcome) => {
+    expect(await tryDelete(secret('hsm-token'), { as: { user, groups: ['system:masters'] } })).toContain(outcome);
+  });
+
+  test('a namespace and a key stay protected until their last user is gone', async () => {
+    const [place, key] = [namespace('old-alpha', 'old'), secret('alpha-validator-nodekey', 'old-alpha')];
+    const [network, validator] = [testConsortium('old'), node('old', 'alpha-validator')];
+    await create(place, key, network, validator);
+    await patch(validator, { metadata: { finalizers: ['quorum-operator.io/vote-out'] } });
+    for (const user of [network, validator]) await api.request('DELETE', objectPath(user));
+    for (const one of [place, key]) await expect.poll(() => tryDelete(one)).toContain('in use by QuorumNode');
+    await patch(validator, { metadata: { finalizers: null } });
+    for (const one of [place, key]) await expect.poll(() => tryDelete(one)).toBe('admitted');
+  });
+
+  test('consent for a namespace covers its contents once it is deleted', async () => {
+    const [place, key] = [namespace('lost-alpha', 'lost'), secret('reader-nodekey', 'lost-alpha')];
+    await create(place, key, testConsortium('lost'), node('lost', 'reader'));
+    await patch(place, { metadata: { annotations: { [CONFIRM_DELETION]: 'lost-alpha' } } });
+    await expect.poll(() => tryDelete(key)).toContain('is in use');
+    expect((await api.request('DELETE', objectPath(place))).status).toBe(200);
+    await expect.poll(async () => (await api.request('DELETE', collectionPath(key))).status).toBe(200);
+  });
+
+  test('policies that outlive the CRDs block nothing', async () => {
+    await run(kubectl, ['--kubeconfig', server.kubeconfig, 'delete', 'crd', '--all']);
+    for (const [, manifest] of used) await expect.poll(() => tryDelete(manifest)).toBe('admitted');
+  });
+});

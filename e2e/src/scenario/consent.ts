@@ -1,0 +1,11 @@
+import { CONFIRM_DELETION } from '../../../operator/src/protection/marks.ts';
+import type { Cluster } from '../cluster/provider.ts';
+
+/**
+ * Consents to the deletion of an object that is in use.
+ * @param object as `<kind>/<name>`
+ */
+export async function confirmDeletion(cluster: Cluster, object: string, namespace?: string): Promise<void> {
+  const consent = `${CONFIRM_DELETION}=${object.split('/')[1]}`;
+  await cluster.kubectl(['annotate', '--overwrite', object, ...(namespace ? ['-n', namespace] : []), consent]);
+}
