@@ -1,0 +1,59 @@
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { parseAllDocuments } from 'yaml';
+import { NO_PRUNE_MARKS } from '../../../operator/src/protection/marks.ts';
+
+const repository = join(import.meta.dirname, '..', '..', '..');
+const read = (file: string): string => readFileSync(join(repository, file), 'utf8');
+const find = (...patterns: string[]): string[] =>
+  globSync(patterns, { cwd: repository }).filter((file) => !file.endsWith('.test.ts'));
+
+/** Whether a kubectl command changes, or waits for, objects of other networks. Listing them is harmless. */
+function reachesOtherNetworks(command: string): boolean {
+  if (!/\s(delete|annotate|label|patch|edit|scale|set|rollout|wait)\s/.test(command)) return false;
+  if (/\s(-A|--all-namespaces)\b/.test(command)) return true;
+  if (/\sdelete (crds?|customresourcedefinitions?)\b|\sdelete -f \S*(install\.yaml|crds)/.test(command)) return true;
+  const clusterScoped = /[\s,](consortiums?|qc|quorum|namespaces?|ns|pv|persistentvolumes?)[\s,]/.test(command);
+  return /\s--all(?![-\w])/.test(command) && (clusterScoped || !/\s(-n|--namespace)[\s=]/.test(command));
+}
+
+test.each([
+  ['kubectl delete quorumnodes,hsmsigners --all -A', true],
+  ['kubectl wait qn --all --all-namespaces --for=condition=Ready', true],
+  ['kubectl delete consortiums --all -n demo-alpha', true],
+  ['kubectl annotate quorumnodes --all key=value', true],
+  ['kubectl delete -f install.yaml', true],
+  ['kubectl delete quorumnodes --all -n demo-alpha', false],
+  ['kubectl get quorum -A', false],
+])('%s reaches other networks: %s', (command, reaches) => {
+  expect(reachesOtherNetworks(command)).toBe(reaches);
+});
+
+test('no command in the docs, examples, chart or messages reaches other networks', () => {
+  const files = find(
+    '*.md',
+    '*/README.md',
+    '{docs,examples,charts}/**/*.{md,yaml,txt,tpl}',
+    '{cli,operator,signer-sidecar}/src/**/*.ts',
+    'e2e/src/{demo,monitoring}/**/*.ts',
+  );
+  expect(files).toContain('docs/quick-start.md');
+  const found = files.flatMap((file) => {
+    const commands =
+      read(file)
+        .replaceAll('\\\n', ' ')
+        .match(/kubectl}? [^`#|;\n]*/g) ?? [];
+    return commands.filter(reachesOtherNetworks).map((command) => `${file}: ${command}`);
+  });
+  expect(found).toEqual([]);
+});
+
+test('every Namespace and claim of the examples has the no-prune marks', () => {
+  const manifests = find('examples/**/*.yaml').flatMap((file) =>
+    parseAllDocuments(read(file)).map((one) => one.toJS()),
+  );
+  const lasting = manifests.filter((one) => ['Namespace', 'PersistentVolumeClaim'].includes(one?.kind));
+  expect(lasting.length).toBeGreaterThan(4);
+  for (const { metadata } of lasting) expect(metadata.annotations, metadata.name).toMatchObject(NO_PRUNE_MARKS);
+});
