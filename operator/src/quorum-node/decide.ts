@@ -3,6 +3,7 @@ import { allNodes } from '../consortium/directory.ts';
 import { isTrue } from '../kube/conditions.ts';
 import type { Condition } from '../kube/types.ts';
 import { labels } from '../names.ts';
+import { servesReads } from '../tessera-node/serves-reads.ts';
 import { membershipFinding, organizationOf, tesseraNamespaceOf } from '../workload/membership.ts';
 import { dataFits, genesisExists, genesisFinal, genesisRunsHere } from './decide-genesis.ts';
 import { externalEndpoint } from './exposure.ts';
@@ -174,7 +175,7 @@ export const tesseraUsable: Policy = ({ node, consortium, tessera, signer, state
     template !== undefined &&
     (signer?.spec.placement === 'Deployment' || template.metadata?.labels?.[labels.signer] === signerName);
   if (opened && !opens) return undefined;
-  if (isTrue(tessera.status?.conditions as Condition[] | undefined, 'Ready')) return undefined;
+  if (servesReads(tessera)) return undefined;
   if (statefulSet) {
     // One that is away for a while must not change the template of a node that has it.
     if (isSame(managerIn(template, { node, consortium }), managerOf(node))) return undefined;

@@ -115,7 +115,29 @@ describe('what the companions say', () => {
     const all = tell({ database: { state: 'readOnly', message: 'it answered 500' } }, {});
     expect(condition(all, 'DatabaseReachable')).toMatchObject({ status: 'False', reason: 'DatabaseUnreachable' });
     expect(condition(all, 'DatabaseReachable')?.message).toMatch(/takes nothing new.*it answered 500.*disk is full/);
-    expect(condition(all, 'Ready')).toMatchObject({ status: 'True' });
+    expect(condition(all, 'Ready')).toMatchObject({ status: 'False', reason: 'DatabaseNotWritable' });
+    expect(condition(all, 'Ready')?.message).toContain('spec.storage.size');
+    expect(all.replicas).toBe(2);
+  });
+
+  it.each<[string, Partial<TesseraStatus> | undefined, string]>([
+    ['ends when the database stores again', {}, 'Serving'],
+    ['stays while the sidecar does not answer', undefined, 'DatabaseNotWritable'],
+    ['stays while the sidecar does not know', { database: { state: 'unknown', message: '' } }, 'DatabaseNotWritable'],
+  ])('DatabaseNotWritable %s', (_, answer, reason) => {
+    const tessera = { ...tesseraNode(), status: tell({ database: { state: 'readOnly', message: 'full' } }) };
+    const companions = [answer ? { at: now, status: says(answer) } : { at: now, error: 'refused' }];
+    expect(condition(told({ tessera, companions }), 'Ready')?.reason).toBe(reason);
+  });
+
+  it('a waiting rollout does not hide a full database', () => {
+    const companions = [{ at: now, status: says({ database: { state: 'readOnly', message: 'full' } }) }];
+    const observation = observe({ database: postgresReading(), pods: [pod()], companions });
+    expect(verdict(observation, [], { kind: 'wait', message: 'for bravo.' })).toMatchObject({
+      kind: 'failing',
+      reason: 'DatabaseNotWritable',
+      message: expect.stringMatching(/db\.data\.svc.*read-only.*for bravo\.$/),
+    });
   });
 
   it('that a key is not loaded names it', () => {

@@ -1,4 +1,3 @@
-import type { KubeObject } from '../kube/types.ts';
 import { surgeSince } from './build/stateful-set.ts';
 import { suspectImage } from './failed-images.ts';
 import type { TesseraObservation } from './observation.ts';

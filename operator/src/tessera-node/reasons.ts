@@ -52,6 +52,8 @@ export const reasons = {
   DatabaseCredentialsNotFound: 'DatabaseCredentialsNotFound',
   DatabaseReachable: 'DatabaseReachable',
   DatabaseUnreachable: 'DatabaseUnreachable',
+  /** Existing payloads are served, but new ones cannot be stored. */
+  DatabaseNotWritable: 'DatabaseNotWritable',
   /** Every other transaction manager answers. */
   PeersReachable: 'PeersReachable',
   PeersUnreachable: 'PeersUnreachable',

@@ -1,6 +1,6 @@
 import type { TesseraStatus } from '../../../signer-sidecar/src/companion/server.ts';
 import type { TesseraNodeStatus } from '../api/tessera-node.ts';
-import { readyFrom, setCondition, type Verdict } from '../kube/conditions.ts';
+import { getCondition, readyFrom, setCondition, type Verdict } from '../kube/conditions.ts';
 import type { Condition } from '../kube/types.ts';
 import { certificatesValid } from '../pki/condition.ts';
 import type { GivenCertificate } from '../pki/given.ts';
@@ -53,7 +53,23 @@ function healthVerdict(observation: TesseraObservation, findings: readonly Findi
       message: first.message + kept,
     };
   }
-  return podVerdict(observation) ?? rolloutVerdict(rollout) ?? serving(observation);
+  const restart = rolloutVerdict(rollout);
+  return podVerdict(observation) ?? notWritable(observation, restart) ?? restart ?? serving(observation);
+}
+
+/** Only a successful write ends it: a sidecar that does not answer is no sign of recovery. */
+function notWritable(observation: TesseraObservation, restart: Verdict | undefined): Verdict | undefined {
+  const { tessera, database } = observation;
+  const states = answers(observation).map(({ status }) => status.database.state);
+  const before = getCondition(tessera.status?.conditions as Condition[] | undefined, 'Ready');
+  const unrefuted = before?.reason === reasons.DatabaseNotWritable && !states.includes('reachable');
+  if (!states.includes('readOnly') && !unrefuted) return undefined;
+  const remedy =
+    database.kind === 'postgres'
+      ? `Check whether the Postgres server ${database.host} is out of disk or read-only.`
+      : 'If the volume is full, increase spec.storage.size.';
+  const message = `The database cannot store new payloads, so private transactions from and to this Tessera fail. Existing payloads stay readable. ${remedy}`;
+  return failing(reasons.DatabaseNotWritable, restart ? `${message} ${restart.message}` : message);
 }
 
 /** What is the matter with the pods: of two, each is to serve. */

@@ -23,6 +23,7 @@ import { type CertificateFacts, type DatabaseState, factsOf, P2p } from './p2p.t
 import { type PeerStatus, TesseraPeers } from './peers.ts';
 import { Tessera } from './tessera.ts';
 import { TesseraWatch } from './watch.ts';
+import { freeBytesIn } from './write-probe.ts';
 
 export interface Companion {
   readonly opsPort: number;
@@ -67,7 +68,16 @@ export async function startCompanion(config: CompanionConfig, log: Logger): Prom
     ask: (url) => otherManager(url, tls, () => members() ?? []),
     log,
   });
-  const watch = new TesseraWatch({ tessera, p2p, introductions, publicKeys: config.tessera.publicKeys, log });
+  const { databaseDirectory } = config;
+  const freeBytes = databaseDirectory === undefined ? undefined : () => freeBytesIn(databaseDirectory);
+  const watch = new TesseraWatch({
+    tessera,
+    p2p,
+    introductions,
+    publicKeys: config.tessera.publicKeys,
+    freeBytes,
+    log,
+  });
   const peers = new TesseraPeers({
     known: async () => config.peers ?? p2p.knownParties(),
     tls,

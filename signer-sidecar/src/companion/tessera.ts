@@ -1,7 +1,8 @@
 import type { Ask } from './ask.ts';
 
 const TIMEOUT_MS = 2_000;
-const STORE_TIMEOUT_MS = 10_000;
+/** Long, because giving up does not free the database connection of a hanging write, and the next attempt takes another. */
+const STORE_TIMEOUT_MS = 600_000;
 
 /** The third-party server of the transaction manager beside us. */
 export class Tessera {
@@ -40,15 +41,15 @@ export class Tessera {
 
   /**
    * Has it keep a payload that is never sent to anybody: the only way to see that its database takes something new.
-   * @returns what it answered where it could not; undefined where it could, or nothing is known
+   * @returns the reason after a server error or no answer; otherwise undefined
    */
   async refusalToStore(): Promise<string | undefined> {
     const body = JSON.stringify({ payload: Buffer.from('looked at by its companion').toString('base64') });
     try {
       const { status, text } = await this.#ask('/storeraw', { body, timeoutMs: STORE_TIMEOUT_MS });
       return status >= 500 ? `it answered ${status}: ${text.slice(0, 300)}` : undefined;
-    } catch {
-      return undefined;
+    } catch (error) {
+      return `a write got no answer: ${(error as Error).message}`;
     }
   }
 

@@ -4,12 +4,10 @@ import { DatabaseLook } from './database.ts';
 import type { Introductions } from './introductions.ts';
 import type { CertificateFacts, DatabaseState, P2p } from './p2p.ts';
 import type { Tessera } from './tessera.ts';
+import { WriteProbe } from './write-probe.ts';
 
 /** One look that finds no database says nothing yet. */
 const LOOKS = 2;
-/** Each look whether the database takes something new leaves a row of some hundred bytes in it. */
-const STORE_MS = 600_000;
-const STORE_AGAIN_MS = 10_000;
 
 export interface Looked {
   readonly up: boolean;
@@ -29,21 +27,23 @@ export interface TesseraWatchParts {
   readonly introductions: Pick<Introductions, 'made'>;
   /** Public keys that it should have, base64. */
   readonly publicKeys: readonly string[];
+  /** Free space on the volume of an embedded database. */
+  readonly freeBytes?: (() => Promise<number | undefined>) | undefined;
   readonly log: Logger;
 }
 
 export class TesseraWatch {
   readonly #parts: TesseraWatchParts;
   readonly #database: DatabaseLook;
+  readonly #writes: WriteProbe;
   #last: { at: number; looked: Promise<Looked> } | undefined;
   #failures = 0;
-  #storeAt = 0;
-  #refusal: string | undefined;
   #told: string | undefined;
 
   constructor(parts: TesseraWatchParts) {
     this.#parts = parts;
     this.#database = new DatabaseLook((publicKey) => parts.p2p.database(publicKey));
+    this.#writes = new WriteProbe(() => parts.tessera.refusalToStore(), parts.freeBytes);
   }
 
   /** At most two seconds old; many who ask at once cost one look. */
@@ -71,23 +71,13 @@ export class TesseraWatch {
       p2p.servedCertificate(),
     ]);
     const settled = this.#settled(found);
-    const database = settled.state === 'reachable' ? this.#taking() : settled;
+    if (!up || found.state === 'unreachable') this.#writes.expire();
+    const refusal = settled.state === 'reachable' ? await this.#writes.refusal() : undefined;
+    const database: DatabaseState = refusal === undefined ? settled : { state: 'readOnly', message: refusal };
     const introduced = introductions.made(up);
     const looked = { up, ...facts, missingKeys, database, introduced, ...(served === undefined ? {} : { served }) };
     this.#tell(looked);
     return looked;
-  }
-
-  /** Of a database that is read: whether it took something new when that was last tried. A look does not wait for it, since it may hang. */
-  #taking(): DatabaseState {
-    if (performance.now() >= this.#storeAt) {
-      this.#storeAt = Number.POSITIVE_INFINITY;
-      void this.#parts.tessera.refusalToStore().then((refusal) => {
-        this.#refusal = refusal;
-        this.#storeAt = performance.now() + (refusal === undefined ? STORE_MS : STORE_AGAIN_MS);
-      });
-    }
-    return this.#refusal === undefined ? { state: 'reachable' } : { state: 'readOnly', message: this.#refusal };
   }
 
   #settled(found: DatabaseState): DatabaseState {
