@@ -13,6 +13,8 @@ export const reasons = {
   BackupUnproved: 'BackupUnproved',
   BackupFailed: 'BackupFailed',
   RestoreFailed: 'RestoreFailed',
+  /** The last backup is good, but old ones could not be listed or deleted. */
+  RetentionFailed: 'RetentionFailed',
   DestinationNotFound: 'DestinationNotFound',
   DestinationUnreachable: 'DestinationUnreachable',
   DestinationRefused: 'DestinationRefused',

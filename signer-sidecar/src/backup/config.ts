@@ -33,6 +33,8 @@ export const backupConfigSchema = z.strictObject({
   restoreTest: z.boolean(),
   retention: z.strictObject({ count: z.int().min(1), days: z.int().min(1).optional() }),
   destination: destinationSchema,
+  /** Names of earlier backups, for credentials that may not list the bucket. */
+  known: z.array(name).optional(),
   /** Mounted Secrets and ConfigMaps, each with what its manifest is besides data. */
   objects: z.array(
     z.strictObject({

@@ -1,8 +1,8 @@
 /** Where backups lie: a folder a backup, which holds the archive and, written last, its manifest. */
 import { ARCHIVE_FILE } from './archive.ts';
 import { CHAIN_FILE } from './chain.ts';
-import { BackupError } from './failure.ts';
-import { MANIFEST_FILE, type Manifest, manifestSchema, type Stored, VERIFIED_FILE } from './manifest.ts';
+import { AccessDeniedError, BackupError, ignoreDenied } from './failure.ts';
+import { MANIFEST_FILE, type Manifest, manifestSchema, newestFirst, type Stored, VERIFIED_FILE } from './manifest.ts';
 
 /** Files by path, with `/`, below the QuorumBackup's own folder. Errors are BackupErrors. */
 export interface Destination {
@@ -32,7 +32,7 @@ export async function store(
   chain?: string,
 ): Promise<void> {
   const { name } = manifest;
-  if ((await destination.getText(`${name}/${MANIFEST_FILE}`)) !== undefined)
+  if ((await destination.getText(`${name}/${MANIFEST_FILE}`).catch(ignoreDenied)) !== undefined)
     throw new BackupError('BackupFailed', `${destination.where} holds a backup ${name}, which is not overwritten`);
   try {
     if (manifest.chain && chain !== undefined) {
@@ -64,35 +64,80 @@ export async function list(destination: Destination): Promise<Stored[]> {
 }
 
 /** Complete backups, newest first, and names of folders without a manifest. */
-async function survey(destination: Destination): Promise<{ stored: Stored[]; incomplete: string[] }> {
+export interface Survey {
+  readonly stored: Stored[];
+  readonly incomplete: string[];
+}
+
+/** Folders that are read at once. A bucket without retention grows to thousands. */
+const AT_ONCE = 16;
+
+export async function survey(destination: Destination): Promise<Survey> {
   const stored: Stored[] = [];
   const incomplete: string[] = [];
-  for (const name of await destination.folders()) {
+  const read = async (name: string): Promise<Stored[]> => {
     const text = await destination.getText(`${name}/${MANIFEST_FILE}`);
     if (text === undefined) incomplete.push(name);
     const parsed = text === undefined ? undefined : manifestSchema.safeParse(parseJson(text));
-    if (!parsed?.success || parsed.data.name !== name) continue;
-    const { time, restoreTest, snapshot, network } = parsed.data;
-    const restored = (await destination.getText(`${name}/${VERIFIED_FILE}`)) !== undefined;
-    const verified = restored && snapshot?.unopened === undefined;
-    stored.push({ name, time, restored, verified, restoreTest, snapshot: snapshot?.name, network });
-  }
-  return { stored: stored.sort((a, b) => Date.parse(b.time) - Date.parse(a.time)), incomplete };
+    if (!parsed?.success || parsed.data.name !== name) return [];
+    return [storedOf(parsed.data, (await destination.getText(`${name}/${VERIFIED_FILE}`)) !== undefined)];
+  };
+  const names = await destination.folders();
+  for (let index = 0; index < names.length; index += AT_ONCE)
+    stored.push(...(await Promise.all(names.slice(index, index + AT_ONCE).map(read))).flat());
+  return { stored: newestFirst(stored, new Date()), incomplete };
+}
+
+/** @param restored its archive passed a restore test */
+export function storedOf({ name, time, restoreTest, snapshot, network }: Manifest, restored: boolean): Stored {
+  const verified = restored && snapshot?.unopened === undefined;
+  return { name, time, restored, verified, restoreTest, snapshot: snapshot?.name, network };
 }
 
 /**
- * Deletes what came to no good end: folders that never got a manifest, as far as this QuorumBackup gave them their names, and archives whose
- * trial failed or was cut off. While nothing at all is proved, the newest of these is the best there is, and stays.
+ * The destination itself, or, if the credentials may not list it, a view in which only the known backups exist.
+ * @returns `denied` when the view is such a substitute
+ */
+export async function listable(
+  destination: Destination,
+  known: readonly string[],
+): Promise<{ view: Destination; denied?: AccessDeniedError }> {
+  try {
+    await destination.folders();
+    return { view: destination };
+  } catch (error) {
+    if (!(error instanceof AccessDeniedError)) throw error;
+    const view: Destination = {
+      where: destination.where,
+      putFile: destination.putFile.bind(destination),
+      putText: destination.putText.bind(destination),
+      read: destination.read.bind(destination),
+      removeFolder: destination.removeFolder.bind(destination),
+      folders: async () => [...new Set(known)],
+      getText: (path) => destination.getText(path).catch(ignoreDenied),
+      size: (path) => destination.size(path).catch(ignoreDenied),
+    };
+    return { view, denied: error };
+  }
+}
+
+/**
+ * Names of what failed backups left: folders of this QuorumBackup without a manifest, and archives whose restore test failed or was
+ * interrupted. While no backup has passed a restore test, the newest such archive stays.
  * @param backup name of the QuorumBackup, none of whose backups is being written
  */
-export async function removeLeftovers(destination: Destination, backup: string): Promise<void> {
-  const { stored, incomplete } = await survey(destination);
+export function leftovers({ stored, incomplete }: Survey, backup: string): string[] {
   const ours = incomplete.filter(
     (name) => name.startsWith(`${backup}-`) && /^\d{14}$/.test(name.slice(backup.length + 1)),
   );
   const failed = stored.filter(({ restored, restoreTest }) => restoreTest && !restored).map(({ name }) => name);
   const proved = stored.some(({ restored }) => restored);
-  for (const name of [...ours, ...(proved ? failed : failed.slice(1))]) await remove(destination, name);
+  return [...ours, ...(proved ? failed : failed.slice(1))];
+}
+
+/** Deletes the `leftovers`. */
+export async function removeLeftovers(destination: Destination, backup: string): Promise<void> {
+  for (const name of leftovers(await survey(destination), backup)) await remove(destination, name);
 }
 
 /** The manifest goes first: a backup that is half deleted is none. */

@@ -18,6 +18,18 @@ export class BackupError extends Error {
   }
 }
 
+/** The credentials are valid but lack a permission. Without permission to list, S3 answers so for a missing key too. */
+export class AccessDeniedError extends BackupError {
+  constructor(message: string) {
+    super('DestinationRefused', message);
+  }
+}
+
+/** For `catch`: undefined if access was denied; any other error is rethrown. */
+export function ignoreDenied(error: unknown): undefined {
+  if (!(error instanceof AccessDeniedError)) throw error;
+}
+
 /** A database is tried in memory, of which there is too little: that is no fault of the backup. */
 export function noRoom(what: string): BackupError {
   return new BackupError(
@@ -43,6 +55,10 @@ export type Outcome =
         readonly contents: readonly string[];
       };
       readonly kept: readonly { readonly name: string; readonly verified: boolean }[];
+      /** How many backups the destination holds, if `kept` names only the newest. */
+      readonly keptCount?: number;
+      /** Why retention was not applied in full. The backup itself is good. */
+      readonly retentionFailure?: string;
       /** VolumeSnapshots of backups that retention has deleted. */
       readonly snapshots?: readonly string[];
     };

@@ -1,7 +1,8 @@
 /** A look at what is at a destination, without a key: what a trial has proved is told by the file that it left there. */
 import { writeFileSync } from 'node:fs';
 import { destinationSchema } from './config.ts';
-import { type Destination, list, readManifest } from './destination.ts';
+import { type Destination, list, listable, readManifest } from './destination.ts';
+import { newestFirst } from './manifest.ts';
 import { openDestination } from './open-destination.ts';
 
 const TERMINATION_LOG = '/dev/termination-log';
@@ -27,25 +28,44 @@ export interface StoreFindings {
 /** What a look says when it ends. */
 export type LastLook = StoreFindings | { readonly error: string };
 
-/** `backup-look`: looks at the destination in BACKUP_DESTINATION (JSON, as in the configuration of a backup), and ends. */
-export async function runLook(text: string, terminationLog = TERMINATION_LOG): Promise<void> {
+/**
+ * `backup-look`: looks at the destination in BACKUP_DESTINATION (JSON, as in the configuration of a backup), and ends.
+ * @param known BACKUP_KNOWN: names of the backups that the operator knows, separated by spaces
+ */
+export async function runLook(
+  text: string,
+  terminationLog = TERMINATION_LOG,
+  known = process.env.BACKUP_KNOWN ?? '',
+): Promise<void> {
   const say = (words: LastLook) => writeFileSync(terminationLog, JSON.stringify(words));
   try {
-    say(await lookAt(openDestination(destinationSchema.parse(JSON.parse(text)))));
+    say(await lookAt(openDestination(destinationSchema.parse(JSON.parse(text))), known.split(' ').filter(Boolean)));
   } catch (error) {
     say({ error: (error as Error).message.slice(0, 1000) });
     throw error;
   }
 }
 
-/** Reads manifests and sizes, and no archive: that is of any size, and paid for where it goes over a network. */
-export async function lookAt(destination: Destination): Promise<StoreFindings> {
+/**
+ * Reads manifests and sizes, and no archive: that is of any size, and paid for where it goes over a network.
+ * @param known names of the backups that the operator knows, the last one first
+ */
+export async function lookAt(destination: Destination, known: readonly string[] = []): Promise<StoreFindings> {
+  const { view, denied } = await listable(destination, known);
+  const stored = await list(view);
+  // Credentials that may read nothing say nothing about the backups.
+  if (denied && stored.length === 0) throw denied;
+  // The last backup is the newest even if this pod's clock is behind.
+  const last = Date.parse(stored.find(({ name }) => name === known[0])?.time ?? '') || 0;
   const damaged: string[] = [];
   let newest: StoredBackup | undefined;
-  for (const { name, time, restored, verified, restoreTest } of await list(destination)) {
-    const { archive, chain, contents } = await readManifest(destination, name);
+  for (const { name, time, restored, verified, restoreTest } of newestFirst(
+    stored,
+    new Date(Math.max(Date.now(), last)),
+  )) {
+    const { archive, chain, contents } = await readManifest(view, name);
     const sizes = [archive, ...(chain ? [chain] : [])].map(
-      async ({ file, size }) => (await destination.size(`${name}/${file}`)) === size,
+      async ({ file, size }) => (await view.size(`${name}/${file}`)) === size,
     );
     if ((await Promise.all(sizes)).includes(false)) {
       damaged.push(name);

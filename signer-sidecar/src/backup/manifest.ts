@@ -59,3 +59,12 @@ export interface Stored {
   /** As in the manifest. */
   readonly network?: string | undefined;
 }
+
+/** Clocks may differ by this much before a backup counts as misdated. */
+const CLOCK_TOLERANCE_MS = 600_000;
+
+/** Sorts by time. Backups dated after `now` were made under a fast clock at an unknown time, so they come last. */
+export function newestFirst(stored: readonly Stored[], now: Date): Stored[] {
+  const misdated = ({ time }: Stored) => Number(Date.parse(time) > now.getTime() + CLOCK_TOLERANCE_MS);
+  return stored.toSorted((a, b) => misdated(a) - misdated(b) || Date.parse(b.time) - Date.parse(a.time));
+}

@@ -1,4 +1,4 @@
-import type { Stored } from './manifest.ts';
+import { newestFirst, type Stored } from './manifest.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -19,19 +19,19 @@ export function expired(
   now: Date,
   restoreTest = true,
 ): Stored[] {
-  const newestFirst = [...stored].sort((a, b) => Date.parse(b.time) - Date.parse(a.time));
-  const lastVerified = newestFirst.find(({ verified }) => verified);
+  const sorted = newestFirst(stored, now);
+  const lastVerified = sorted.find(({ verified }) => verified);
   const isYoung = ({ time }: Stored) => days !== undefined && now.getTime() - Date.parse(time) < days * DAY_MS;
   const mayGo = (each: Stored) => each !== lastVerified && !isYoung(each);
   if (!restoreTest) {
-    const beyond = (restored: boolean) => newestFirst.filter((each) => each.restored === restored).slice(count);
+    const beyond = (restored: boolean) => sorted.filter((each) => each.restored === restored).slice(count);
     return [...beyond(true), ...beyond(false)].filter(mayGo);
   }
   // By place and not by time: two backups can be of the same moment, and then only one of them is the last.
-  const lastRestored = newestFirst.findIndex(({ restored }) => restored);
+  const lastRestored = sorted.findIndex(({ restored }) => restored);
   if (lastRestored === -1) return [];
   let restored = 0;
-  return newestFirst.filter((each, place) => {
+  return sorted.filter((each, place) => {
     if (each.restored) restored += 1;
     if (place <= lastRestored) return false;
     return mayGo(each) && restored > (each.restored ? count : count - 1);

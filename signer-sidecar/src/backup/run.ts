@@ -11,13 +11,13 @@ import { createLogger } from '../ops/log.ts';
 import { ARCHIVE_FILE, writeArchive } from './archive.ts';
 import { CHAIN_FILE, copyChain, judgeTrial, readCopy, unpackChain } from './chain.ts';
 import { type BackupConfig, readBackupConfig } from './config.ts';
-import { type Destination, list, readManifest, remove, removeLeftovers, store } from './destination.ts';
+import { type Destination, readManifest, removeLeftovers, store, storedOf } from './destination.ts';
 import { judgeDatabase, unpackDatabases } from './embedded.ts';
-import { BackupError, type Outcome } from './failure.ts';
-import { type Manifest, VERIFIED_FILE } from './manifest.ts';
+import { AccessDeniedError, BackupError, type Outcome } from './failure.ts';
+import { MANIFEST_FILE, type Manifest, VERIFIED_FILE } from './manifest.ts';
 import { openDestination } from './open-destination.ts';
 import { prove } from './prove.ts';
-import { expired } from './retention.ts';
+import { prune } from './prune.ts';
 import { backupFiles, doorsAnswer } from './sources.ts';
 
 /** Where Kubernetes reads a container's last words. */
@@ -25,8 +25,6 @@ const TERMINATION_LOG = '/dev/termination-log';
 const IDENTITY = 'identity';
 /** Names that the operator is told of: its status holds so many. */
 const MAX_TOLD = 30;
-/** Backups with a VolumeSnapshot that go at once: the operator deletes the snapshots that it is told of. */
-const MAX_SNAPSHOTS = 10;
 /** A node that was stopped for the copy has so long to come back. */
 const DOORS_BACK_MS = 600_000;
 
@@ -148,6 +146,8 @@ async function write(config: BackupConfig, destination: Destination): Promise<un
   };
   const chain = join(config.spoolDirectory, CHAIN_FILE);
   await store(destination, manifest, spool, chain);
+  // for the last container, if the credentials may not read
+  if (!config.restoreTest) writeFileSync(join(config.proofDirectory, MANIFEST_FILE), JSON.stringify(manifest));
   rmSync(spool);
   rmSync(chain, { force: true });
   return undefined;
@@ -161,9 +161,20 @@ function spoolFailure(error: NodeJS.ErrnoException): never {
   );
 }
 
+/** The manifest as stored. Without a restore test, credentials that may only write are enough. */
+async function readBack(config: BackupConfig, destination: Destination): Promise<Manifest> {
+  try {
+    return await readManifest(destination, config.name);
+  } catch (error) {
+    if (!(error instanceof AccessDeniedError)) throw error;
+    if (config.restoreTest) throw new AccessDeniedError(`the restore test needs permission to read: ${error.message}`);
+    return JSON.parse(readFileSync(join(config.proofDirectory, MANIFEST_FILE), 'utf8')) as Manifest;
+  }
+}
+
 /** Reads back what was written, tries it, and only then lets go of what is too old. */
 async function tryRestore(config: BackupConfig, destination: Destination): Promise<Outcome> {
-  const manifest = await readManifest(destination, config.name);
+  const manifest = await readBack(config, destination);
   let restoreTriedAt: string | undefined;
   let { contents } = manifest;
   if (config.restoreTest) {
@@ -179,24 +190,11 @@ async function tryRestore(config: BackupConfig, destination: Destination): Promi
     restoreTriedAt = new Date().toISOString();
     await destination.putText(`${config.name}/${VERIFIED_FILE}`, `${JSON.stringify({ restoreTriedAt })}\n`);
   }
-  await removeLeftovers(destination, config.backup.name);
-  const stored = await list(destination);
-  const { network } = manifest;
-  // keys of a network that was lost do not go for those of another that somebody began under its name
-  const ours = stored.filter((each) => !network || !each.network || each.network === network);
-  const old = expired(ours, config.retention, new Date(), config.restoreTest);
-  const withSnapshot = old.filter(({ snapshot }) => snapshot !== undefined).slice(-MAX_SNAPSHOTS);
-  const without = old.filter(({ snapshot }) => snapshot === undefined);
-  const gone = [...without, ...withSnapshot];
-  for (const { name } of gone) await remove(destination, name);
-  const kept = stored
-    .filter((each) => !gone.includes(each))
-    .slice(0, MAX_TOLD)
-    .map(({ name, verified }) => ({ name, verified }));
+  const { kept, snapshots, failure } = await prune(destination, config, storedOf(manifest, config.restoreTest));
   const { size, sha256 } = manifest.archive;
   const { snapshot } = manifest;
   const untried = snapshot?.unopened && `VolumeSnapshot ${snapshot.name} of ${snapshot.node}: ${snapshot.unopened}`;
-  return {
+  const outcome: Success = {
     ok: true,
     backup: {
       name: manifest.name,
@@ -208,7 +206,28 @@ async function tryRestore(config: BackupConfig, destination: Destination): Promi
       ...(untried ? { untried } : {}),
       contents,
     },
-    kept,
-    ...(withSnapshot.length > 0 ? { snapshots: withSnapshot.map(({ snapshot }) => snapshot!) } : {}),
+    kept: kept.map(({ name, verified }) => ({ name, verified })),
+    ...(snapshots.length > 0 ? { snapshots } : {}),
+    ...(failure === undefined ? {} : { retentionFailure: failure }),
   };
+  return fitted(outcome, messageBytes(config));
+}
+
+type Success = Extract<Outcome, { ok: true }>;
+
+/**
+ * Bytes that the termination message may have: the kubelet divides 12 KiB equally among a pod's containers, and cuts off the rest.
+ * The pod has up to five, and one per embedded database.
+ */
+function messageBytes({ embedded }: BackupConfig): number {
+  return Math.floor(12_288 / (5 + embedded.length));
+}
+
+/** Names only as many of the kept backups as fit: the operator cannot read a message that was cut off. */
+function fitted(outcome: Success, bytes: number): Success {
+  const { kept } = outcome;
+  for (let count = Math.min(kept.length, MAX_TOLD); ; count -= 1) {
+    const shorter = count < kept.length ? { ...outcome, kept: kept.slice(0, count), keptCount: kept.length } : outcome;
+    if (count <= 1 || Buffer.byteLength(JSON.stringify(shorter)) <= bytes) return shorter;
+  }
 }

@@ -1,12 +1,10 @@
 /** A bucket of an S3-compatible server, addressed by path, over TLS alone. */
 import { createHash } from 'node:crypto';
-import { createReadStream } from 'node:fs';
-import { open } from 'node:fs/promises';
-import type { Readable } from 'node:stream';
+import { open, readFile } from 'node:fs/promises';
 import { AwsV4Signer } from 'aws4fetch';
 import { Agent, type Dispatcher, request } from 'undici';
 import type { Destination } from './destination.ts';
-import { BackupError } from './failure.ts';
+import { AccessDeniedError, BackupError } from './failure.ts';
 
 export interface S3Options {
   /** `https://host[:port]`. */
@@ -30,8 +28,7 @@ interface Call {
   readonly method: 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
   readonly key?: string;
   readonly query?: Readonly<Record<string, string>>;
-  readonly body?: Buffer | Readable;
-  readonly length?: number;
+  readonly body?: Buffer;
   /** Of the body, hex. */
   readonly sha256?: string;
 }
@@ -61,7 +58,7 @@ export class S3Destination implements Destination {
     const { partBytes = PART_BYTES } = this.#options;
     if (size > partBytes)
       return this.#multipart(path, file, size, Math.max(partBytes, Math.ceil(size / (MAX_PARTS - 1))));
-    await this.#text({ method: 'PUT', key: path, body: createReadStream(file), length: size, sha256 });
+    await this.#text({ method: 'PUT', key: path, body: await readFile(file), sha256 });
   }
 
   async #multipart(path: string, file: string, size: number, partBytes: number): Promise<void> {
@@ -162,25 +159,23 @@ export class S3Destination implements Destination {
   }
 
   /** @param whole the answer's body is read and thrown away, and an error is thrown */
-  async #send(
-    { method, key, query = {}, body, length, sha256 }: Call,
-    whole = false,
-  ): Promise<Dispatcher.ResponseData> {
+  async #send({ method, key, query = {}, body, sha256 }: Call, whole = false): Promise<Dispatcher.ResponseData> {
     const { endpoint, bucket, folder, region, credentials } = this.#options;
     const url = new URL(`${endpoint.replace(/\/$/, '')}/${bucket}${key === undefined ? '' : `/${folder}/${key}`}`);
     for (const [name, value] of Object.entries(query)) url.searchParams.set(name, value);
-    const digest = sha256 ?? (Buffer.isBuffer(body) ? createHash('sha256').update(body).digest('hex') : EMPTY);
+    const digest = sha256 ?? (body ? createHash('sha256').update(body).digest('hex') : EMPTY);
+    // A bucket with a default Object Lock retention refuses uploads without a checksum header.
+    const md5 = method === 'PUT' && body ? { 'content-md5': createHash('md5').update(body).digest('base64') } : {};
     const signed = await new AwsV4Signer({
       method,
       url: url.href,
-      headers: { 'x-amz-content-sha256': digest },
+      headers: { 'x-amz-content-sha256': digest, ...md5 },
       service: 's3',
       region,
       ...credentials,
     }).sign();
     const headers = Object.fromEntries(signed.headers as unknown as Iterable<[string, string]>);
-    const size = length ?? (Buffer.isBuffer(body) ? body.length : undefined);
-    if (size !== undefined) headers['content-length'] = String(size);
+    if (body) headers['content-length'] = String(body.length);
     let response: Dispatcher.ResponseData;
     try {
       response = await request(signed.url.href, { method, headers, body: body ?? null, dispatcher: this.#agent });
@@ -204,10 +199,10 @@ export class S3Destination implements Destination {
     const code = tags(text, 'Code')[0] ?? `HTTP ${status}`;
     const message = tags(text, 'Message')[0];
     const full = code === 'QuotaExceeded' || code === 'XMinioStorageFull' || status === 507;
-    return new BackupError(
-      full ? 'DestinationFull' : 'DestinationRefused',
-      `${this.where} refused: ${code}${message ? ` (${message.slice(0, 200)})` : ''}${hint(code, status)}`,
-    );
+    const words = `${this.where} refused: ${code}${message ? ` (${message.slice(0, 200)})` : ''}${hint(code, status)}`;
+    // The answer to a HEAD request has no body, and so no code.
+    if (code === 'AccessDenied' || code === 'HTTP 403') return new AccessDeniedError(words);
+    return new BackupError(full ? 'DestinationFull' : 'DestinationRefused', words);
   }
 }
 
