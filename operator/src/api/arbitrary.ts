@@ -9,6 +9,8 @@ export function arbitrary(schema: StructuralSchema): fc.Arbitrary<unknown> {
 function described(schema: StructuralSchema): fc.Arbitrary<unknown> {
   if (schema.enum !== undefined) return fc.constantFrom(...schema.enum);
   switch (schema.type) {
+    case undefined:
+      return fc.oneof(fc.nat(), text(schema));
     case 'boolean':
       return fc.boolean();
     case 'integer':

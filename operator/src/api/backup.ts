@@ -18,6 +18,7 @@ import {
   text,
 } from './common.ts';
 import { type KindDefinition, nameRule } from './definition.ts';
+import { celQuantity } from './quantity.ts';
 import { QUORUMBACKUPS } from './resources.ts';
 
 /** What a backup can hold. Chain data is asked for by `spec.chainData`, logs by `spec.logs`. */
@@ -161,7 +162,7 @@ export const quorumBackupSpec = z.strictObject({
       'Reads each backup back, decrypts it and tries what is in it. Without, no backup is ever called verified.',
     ),
   resources: rules(resources.unwrap(), {
-    rule: "!has(self.limits) || !has(self.limits.memory) || quantity(self.limits.memory).compareTo(quantity('1Gi')) >= 0",
+    rule: `!has(self.limits) || !has(self.limits.memory) || ${celQuantity('self.limits.memory')}.compareTo(quantity('1Gi')) >= 0`,
     message:
       'limits.memory must be at least 1Gi: the trial of a restore takes 768Mi besides the largest database, which it loads into memory',
     check: ({ limits }) => limits?.memory === undefined || parseQuantity(limits.memory)! >= parseQuantity('1Gi')!,

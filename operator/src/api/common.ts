@@ -1,5 +1,9 @@
 import { z } from 'zod';
+import { parseQuantity } from '../kube/quantity.ts';
 import type { ObjectMeta } from '../kube/types.ts';
+import { celQuantity, quantity } from './quantity.ts';
+
+export { quantity };
 
 /**
  * Building blocks of the four kinds. Every string, list and map is bounded: the API server estimates the cost of a CEL
@@ -16,6 +20,8 @@ export interface Rule<T> {
   readonly check?: (self: T) => boolean;
   /** Kubernetes' machine-readable reason; `FieldValueInvalid` unless told. (`FieldValueDuplicate` would swallow the message.) */
   readonly reason?: 'FieldValueForbidden' | 'FieldValueRequired';
+  /** `oldSelf` is an optional, and the rule also runs on create. */
+  readonly optionalOldSelf?: true;
 }
 
 /** Attaches rules to a schema: to the CRD by metadata, to zod by refinement. Attach before `.optional()` or defaults. */
@@ -124,7 +130,6 @@ export const matchLabels = z.record(z.string(), text(63, 0)).meta({ maxPropertie
 
 export const httpsUrl = text(512).regex(/^https:\/\/[^\s@/?#]+(:[0-9]{1,5})?(\/[^\s@]*)?$/);
 export const date = text(10, 10).regex(/^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$/);
-export const quantity = text(24).regex(/^[0-9]+(\.[0-9]+)?(m|k|M|G|T|Ki|Mi|Gi|Ti)?$/);
 
 export const environmentSchema = rules(
   z.enum(['Production', 'Development']),
@@ -188,7 +193,7 @@ export function storage(size: string) {
   return rules(
     z.strictObject({
       size: rules(quantity, {
-        rule: 'quantity(self).compareTo(quantity(oldSelf)) >= 0',
+        rule: `${celQuantity('self')}.compareTo(${celQuantity('oldSelf')}) >= 0`,
         message: 'size must not shrink: volumes only grow; keep the old size or write a larger one',
       })
         .default(size)
@@ -207,15 +212,39 @@ export function storage(size: string) {
 }
 
 const amounts = z.strictObject({
-  cpu: quantity.optional().describe('CPU, for example "500m" or "2".'),
+  cpu: quantity.optional().describe('CPU, for example 2, 500m or "0.5". A fraction must be quoted.'),
   memory: quantity.optional().describe('Memory, for example 2Gi.'),
 });
 
-export const resources = z
-  .strictObject({
+type Amounts = z.output<typeof amounts>;
+
+/**
+ * Kubernetes refuses a pod whose request exceeds its limit. A stored object that already has such values stays writable while they are
+ * unchanged. The rule says so itself, because Kubernetes 1.32 does not ratchet rules on status updates.
+ */
+function requestWithinLimit(
+  name: keyof Amounts,
+): Rule<{ requests?: Amounts | undefined; limits?: Amounts | undefined }> {
+  const [request, limit] = [`self.requests.${name}`, `self.limits.${name}`];
+  const both = `has(self.requests) && has(${request}) && has(self.limits) && has(${limit})`;
+  return {
+    rule: `!(${both}) || ${celQuantity(request)}.compareTo(${celQuantity(limit)}) <= 0 || (oldSelf.hasValue() && oldSelf.value() == self)`,
+    optionalOldSelf: true,
+    message: `requests.${name} must not exceed limits.${name}: lower the request or raise the limit`,
+    check: ({ requests, limits }) => {
+      const [requested, allowed] = [parseQuantity(requests?.[name]), parseQuantity(limits?.[name])];
+      return requested === undefined || allowed === undefined || requested <= allowed;
+    },
+  };
+}
+
+export const resources = rules(
+  z.strictObject({
     requests: amounts.optional().describe('What the scheduler reserves.'),
     limits: amounts.optional().describe('What the container may use at most.'),
-  })
+  }),
+  ...amounts.keyof().options.map(requestWithinLimit),
+)
   .optional()
   .describe('CPU and memory of the main container.');
 
@@ -359,6 +388,11 @@ export const statusBase = {
   conditions: listMap(z.array(conditionSchema).max(32), 'type')
     .optional()
     .describe('Ready, Reconciling, Stalled and what they rest on.'),
+  operatorNamespace: dnsLabel()
+    .optional()
+    .describe(
+      'Namespace of the operator that wrote this status. The status is current while Lease quorum-operator there is renewed.',
+    ),
 };
 
 /** When certificates expire, in the status of each kind. */

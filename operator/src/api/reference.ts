@@ -100,7 +100,7 @@ function typeOf(schema: StructuralSchema): string {
   if (schema.additionalProperties !== undefined) return `map of ${typeOf(schema.additionalProperties)}`;
   if (schema.type === 'integer') return `integer, ${schema.minimum} to ${schema.maximum}`;
   if (schema.type === 'string' && schema.maxLength !== undefined) return `string, at most ${schema.maxLength}`;
-  return schema.type;
+  return schema.type ?? 'integer or string';
 }
 
 /** Text whose angle brackets Markdown would take for HTML, code spans left alone. */

@@ -3,7 +3,10 @@ import { z } from 'zod';
 /** A node of a Kubernetes structural schema. Only these keywords exist; anything else zod might emit is an error. */
 export interface StructuralSchema {
   description?: string;
-  type: 'object' | 'array' | 'string' | 'integer' | 'boolean';
+  /** Absent with `x-kubernetes-int-or-string`. */
+  type?: 'object' | 'array' | 'string' | 'integer' | 'boolean';
+  'x-kubernetes-int-or-string'?: true;
+  allOf?: object[];
   format?: string;
   enum?: unknown[];
   default?: unknown;
@@ -21,13 +24,14 @@ export interface StructuralSchema {
   items?: StructuralSchema;
   'x-kubernetes-list-type'?: 'atomic' | 'set' | 'map';
   'x-kubernetes-list-map-keys'?: string[];
-  'x-kubernetes-validations'?: { rule: string; message: string; reason?: string }[];
+  'x-kubernetes-validations'?: { rule: string; message: string; reason?: string; optionalOldSelf?: true }[];
 }
 
 /** Allowed keywords, in the order in which they are written. */
 const KEYWORDS = [
   'description',
   'type',
+  'x-kubernetes-int-or-string',
   'format',
   'enum',
   'default',
@@ -36,6 +40,7 @@ const KEYWORDS = [
   'minLength',
   'maxLength',
   'pattern',
+  'allOf',
   'minItems',
   'maxItems',
   'maxProperties',
@@ -97,6 +102,7 @@ function convertKeyword(keyword: string, value: unknown, path: string): unknown 
 /** The API server prunes or refuses unknown fields by itself, and keys of a map are always strings. */
 function withoutZodOnlyKeywords(source: Json): Json {
   const { $schema: _schema, ...node } = source;
+  if (node['x-kubernetes-int-or-string'] === true) delete node.anyOf;
   if (node.additionalProperties === false) delete node.additionalProperties;
   if (JSON.stringify(node.propertyNames) === '{"type":"string"}') delete node.propertyNames;
   if (Array.isArray(node.required) && node.required.length === 0) delete node.required;
@@ -109,6 +115,7 @@ function withoutZodOnlyKeywords(source: Json): Json {
 /** Without bounds on every level the API server's cost estimate of CEL rules has no end. */
 function assertBounded(node: Json, path: string): void {
   const missing = (keyword: string) => new Error(`${path}: a ${node.type} must have ${keyword}`);
+  if (node['x-kubernetes-int-or-string'] === true && node.maxLength !== undefined) return;
   if (typeof node.type !== 'string') throw new Error(`${path}: must have one type`);
   if (node.format !== undefined && !FORMATS.has(node.format as string)) {
     throw new Error(`${path}: format ${String(node.format)} is unknown to Kubernetes; use a pattern`);

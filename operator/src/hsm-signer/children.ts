@@ -212,7 +212,7 @@ function postgresPlan({ signer, consortium, operator }: SignerObservation, live:
   if (!image) throw new Error(`HsmSigner ${signer.metadata.name} has no image of Postgres`);
   // The claim template of an existing StatefulSet cannot change; a larger volume is asked for at the claim.
   const size: unknown = live?.spec?.volumeClaimTemplates?.[0]?.spec?.resources?.requests?.storage;
-  const storage = typeof size === 'string' ? { ...provision.storage, size } : provision.storage;
+  const storage = { ...provision.storage, size: typeof size === 'string' ? size : String(provision.storage.size) };
   const regions = regionsOf(consortium, signer.spec.organization);
   return { image, storage, deletionPolicy: signer.spec.deletionPolicy, regions };
 }

@@ -181,7 +181,7 @@ export function podPlanOf(observation: NodeObservation, doorConfigSecret: string
     transactionManagerSecret,
     transactionManagerTls: observation.certificates?.find(({ secretName }) => secretName === transactionManagerSecret),
     signer: signerVolumesOf(observation),
-    storage: node.spec.storage,
+    storage: { ...node.spec.storage, size: String(node.spec.storage.size) },
     adopt: node.spec.adopt,
     deletionPolicy: node.spec.deletionPolicy,
     stopped: observation.stopped,

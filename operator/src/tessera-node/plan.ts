@@ -160,7 +160,7 @@ export function podPlanOf(
     trusts: trustedIn(observation.authorities.members ?? ''),
     resources: tessera.spec.resources as TesseraPodPlan['resources'],
     payloads: payloadsOf(plan),
-    storage: database.embedded ? storage : undefined,
+    storage: database.embedded ? { ...storage, size: String(storage.size) } : undefined,
     deletionPolicy: tessera.spec.deletionPolicy,
     regions: regionsOf(observation.consortium, tessera.spec.organization),
     databasePods: databasePods(database),

@@ -2,9 +2,11 @@ import { parseQuantity } from '../kube/quantity.ts';
 
 export type Environment = 'Production' | 'Development';
 
+type Amounts = Readonly<Record<string, string | number>>;
+
 export interface ResourceRequirements {
-  readonly requests?: Readonly<Record<string, string>> | undefined;
-  readonly limits?: Readonly<Record<string, string>> | undefined;
+  readonly requests?: Amounts | undefined;
+  readonly limits?: Amounts | undefined;
 }
 
 type Workload = 'geth' | 'tessera' | 'sidecar' | 'init' | 'largeGenesis' | 'backup';
@@ -50,11 +52,16 @@ export function containerResources(
   if (!given || (!given.requests && !given.limits)) return standard;
   const memory = given.limits?.memory ?? larger(given.requests?.memory, standard.limits?.memory);
   return {
-    ...(given.requests ? { requests: given.requests } : {}),
-    limits: { ...given.limits, ...(memory === undefined ? {} : { memory }) },
+    ...(given.requests ? { requests: asStrings(given.requests) } : {}),
+    limits: asStrings({ ...given.limits, ...(memory === undefined ? {} : { memory }) }),
   };
 }
 
-function larger(a: string | undefined, b: string | undefined): string | undefined {
+/** `cpu: 2` and `cpu: "2"` give the same manifest. */
+function asStrings(amounts: Amounts): Amounts {
+  return Object.fromEntries(Object.entries(amounts).map(([name, amount]) => [name, String(amount)]));
+}
+
+function larger<T extends string | number | undefined>(a: T, b: T): T {
   return (parseQuantity(a) ?? 0n) > (parseQuantity(b) ?? 0n) ? a : b;
 }
