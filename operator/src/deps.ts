@@ -5,6 +5,7 @@ import type { Informers } from './informers.ts';
 import type { Applier } from './kube/apply.ts';
 import type { KubeClient } from './kube/client.ts';
 import type { EventRecorder } from './kube/events.ts';
+import type { Rejections } from './kube/rejections.ts';
 import type { StatusWriter } from './kube/status.ts';
 
 /** What every controller is given; nothing is reached through a module's global state. */
@@ -17,5 +18,7 @@ export interface ControllerDeps {
   readonly informers: Informers;
   readonly config: OperatorConfig;
   readonly doors: DoorClient;
+  /** Of the reconcile under way, for steps that go on after a rejection. */
+  readonly rejections?: Rejections;
   now(): Date;
 }

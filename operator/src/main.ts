@@ -20,7 +20,8 @@ import { LeaderElector } from './kube/lease.ts';
 import { StatusWriter } from './kube/status.ts';
 import { createLogger } from './log.ts';
 import { resourceMetrics } from './monitoring/resource-metrics.ts';
-import { FIELD_MANAGER, STATUS_FIELD_MANAGER } from './names.ts';
+import { FIELD_MANAGER, LEASE_NAME, STATUS_FIELD_MANAGER } from './names.ts';
+import { protectionController } from './protection/controller.ts';
 import { quorumNodeController } from './quorum-node/controller.ts';
 import { recoveryController } from './recovery/controller.ts';
 import { ConsortiumLock } from './rollout/consortium-lock.ts';
@@ -28,8 +29,6 @@ import { PairedStops } from './rollout/paired-stops.ts';
 import { tesseraNodeController } from './tessera-node/controller.ts';
 import { VotesElsewhere, validatorsController } from './validators/controller.ts';
 import { RemovalLock } from './validators/removal-lock.ts';
-
-const LEASE_NAME = 'quorum-operator';
 
 /** Reconciles under way get this long to end after SIGTERM; the pod's grace period is 30 s. */
 const STOP_MS = 20_000;
@@ -43,7 +42,10 @@ function controllerDeps(client: KubeClient, config: OperatorConfig, log: Logger)
     log,
     now,
     applier: new Applier(client, { fieldManager: FIELD_MANAGER, removeAdditions: true }),
-    status: new StatusWriter(client, { fieldManager: STATUS_FIELD_MANAGER }),
+    status: new StatusWriter(client, {
+      fieldManager: STATUS_FIELD_MANAGER,
+      constant: { operatorNamespace: config.leaderElection ? config.namespace : undefined },
+    }),
     events: new EventRecorder(client, { controller: 'quorum-operator.io/operator', instance: config.podName, log }),
     informers: new Informers(client, { log }),
     doors: new DoorClient({ credentials }),
@@ -108,6 +110,7 @@ async function main(): Promise<void> {
     recoveryController(deps, lock),
     quorumBackupController(deps),
     checklistController(deps),
+    protectionController(deps),
   ];
   const health = await serveHealth({
     healthPort: config.healthPort,

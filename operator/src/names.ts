@@ -83,3 +83,6 @@ export function certificateUri(consortium: string, organization: string, role: C
 }
 
 export const OPERATOR_URI = 'quorum-operator://operator/operator/operator/quorum-operator';
+
+/** The leader Lease, in the operator's namespace. */
+export const LEASE_NAME = 'quorum-operator';

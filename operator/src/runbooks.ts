@@ -4,18 +4,20 @@ import { reasons as quorumBackup } from './backup/reasons.ts';
 import { checklistReasons } from './checklist/reasons.ts';
 import { reasons as consortium } from './consortium/reasons.ts';
 import { reasons as hsmSigner } from './hsm-signer/reasons.ts';
+import { rejectionReasons } from './kube/rejection.ts';
 import { reasons as quorumNode } from './quorum-node/reasons.ts';
 import { reasons as tesseraNode } from './tessera-node/reasons.ts';
 
 const checklist = Object.keys(checklistReasons);
+const rejections = Object.keys(rejectionReasons);
 
 /** The closed lists of reasons, by kind. Each has a page docs/runbooks/<reason>.md. */
 export const reasonsByKind: Readonly<Record<string, readonly string[]>> = {
-  Consortium: [...Object.keys(consortium), ...checklist],
-  QuorumNode: [...Object.keys(quorumNode), ...checklist],
-  TesseraNode: [...Object.keys(tesseraNode), ...checklist],
-  HsmSigner: [...Object.keys(hsmSigner), ...checklist],
-  QuorumBackup: Object.keys(quorumBackup),
+  Consortium: [...Object.keys(consortium), ...checklist, rejectionReasons.WriteRejected],
+  QuorumNode: [...Object.keys(quorumNode), ...checklist, ...rejections],
+  TesseraNode: [...Object.keys(tesseraNode), ...checklist, ...rejections],
+  HsmSigner: [...Object.keys(hsmSigner), ...checklist, ...rejections],
+  QuorumBackup: [...Object.keys(quorumBackup), ...rejections],
 };
 
 export interface Runbook {

@@ -4,6 +4,8 @@ import type { ControllerDeps } from '../deps.ts';
 import { getCondition } from '../kube/conditions.ts';
 import { Controller, type Outcome } from '../kube/controller.ts';
 import { KubeApiError } from '../kube/errors.ts';
+import { rejectionOf } from '../kube/rejection.ts';
+import { Rejections } from '../kube/rejections.ts';
 import { CONFIGMAPS, JOBS, NETWORKPOLICIES, PODS } from '../kube/resources.ts';
 import { type Condition, type Key, type KubeObject, keyOf } from '../kube/types.ts';
 import { certificateUri } from '../names.ts';
@@ -12,7 +14,7 @@ import { followNamespace } from '../workload/follow.ts';
 import { namespaceOf, organizationOf } from '../workload/membership.ts';
 import { backupConfigMap, backupJob, backupNetworkPolicy } from './build/job.ts';
 import { copyGoesOn, endCopy, jobRefused, takeTurn } from './cold-copy.ts';
-import { backupName, decide, type Finding, findings, type Step } from './decide.ts';
+import { decide, type Finding, findings, nextBackupName, type Step } from './decide.ts';
 import { backupLabels, backupSelector, frameOf } from './frame.ts';
 import { gather, instanceOf } from './gather.ts';
 import type { BackupObservation, JobReading } from './observation.ts';
@@ -20,7 +22,7 @@ import { asksDoors, type BackupPlan, backupTlsName, planOf } from './plan.ts';
 import { reasons } from './reasons.ts';
 import { awaitSnapshot, removeSnapshots, unneededSnapshots } from './snapshot.ts';
 import { removeTrials, trySnapshot } from './snapshot-trial.ts';
-import { recorded, status } from './status.ts';
+import { recorded, status, verdict } from './status.ts';
 
 const CONCURRENCY = 2;
 /** Seconds until it is looked at again although nothing was told: what users own is not watched. */
@@ -60,10 +62,15 @@ async function reconcile(deps: ControllerDeps, key: Key): Promise<Outcome> {
   const cached = deps.informers.of<KubeObject>(QUORUMBACKUPS).get(key);
   if (!cached || cached.metadata.deletionTimestamp) return { kind: 'done' };
   const found = deps.status.withLatest(QUORUMBACKUPS, cached) as unknown as QuorumBackup;
+  const rejections = new Rejections(deps, QUORUMBACKUPS, found);
+  return rejections.during(() => reconcileBackup(deps, found, rejections));
+}
+
+async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, rejections: Rejections): Promise<Outcome> {
   const prepared = await followNamespace(deps, found.metadata.namespace!);
   const now = deps.now();
   const seen = await gather(deps, found, prepared);
-  const ended = await endCopy(deps, seen, now);
+  const ended = await rejections.attempt(() => endCopy(deps, seen, now));
   const observation = ended ? { ...seen, jobs: seen.jobs.filter(({ name }) => name !== ended.gone) } : seen;
   // what the last Job said decides when the next is due
   const record = {
@@ -77,7 +84,8 @@ async function reconcile(deps: ControllerDeps, key: Key): Promise<Outcome> {
   let awaited = prepared ? undefined : found.status?.snapshotAwaited;
   let step: Step = problems.length > 0 ? { kind: 'wait' } : decide({ backup, jobs: observation.jobs }, now);
   let handled = record.requestHandled;
-  if (step.kind === 'start') {
+  const begin = async (): Promise<void> => {
+    if (step.kind !== 'start') return;
     // before a node is stopped for it, nothing else may be missing
     const missing = await ensureOwnCertificate(deps, observation);
     const turn = missing ? { finding: missing } : await takeTurn(deps, observation, now);
@@ -105,6 +113,8 @@ async function reconcile(deps: ControllerDeps, key: Key): Promise<Outcome> {
       trial.finding ??
       (await start(deps, ready, now, copy?.name ?? awaited).catch((error: unknown) => {
         if (!turn.ready || (error instanceof KubeApiError && error.isAlreadyExists)) throw error;
+        const rejection = rejectionOf(error);
+        if (rejection) rejections.add(rejection);
         // a node does not stay down for a Job that cannot be made
         record.lastFailure = jobRefused(found, copy!.name, error, now);
         copy = undefined;
@@ -121,7 +131,10 @@ async function reconcile(deps: ControllerDeps, key: Key): Promise<Outcome> {
       });
       step = { kind: 'running', job: begun };
     }
-  }
+  };
+  await rejections.attempt(begin);
+  // a node does not stay down for a backup that cannot begin
+  if (rejections.interrupted && step.kind === 'start') copy = undefined;
   const snapshot =
     step.kind === 'running' && found.spec.chainData?.method === 'VolumeSnapshot' ? { snapshot: step.job.name } : {};
   const { copy: _, snapshotAwaited: __, ...kept } = record;
@@ -134,11 +147,10 @@ async function reconcile(deps: ControllerDeps, key: Key): Promise<Outcome> {
   };
   const next = status(observation, noted, problems, step, now);
   if (prepared) {
-    await removeSnapshots(deps, found, unneededSnapshots(observation, record, awaited));
-    await removeTrials(deps, found, step.kind === 'running' ? undefined : awaited);
+    await rejections.attempt(() => removeSnapshots(deps, found, unneededSnapshots(observation, record, awaited)));
+    await rejections.attempt(() => removeTrials(deps, found, step.kind === 'running' ? undefined : awaited));
   }
-  await deps.status.write(QUORUMBACKUPS, found as unknown as KubeObject, next);
-  tell(deps, found, next);
+  if (await rejections.report(next, verdict(noted, observation, problems, step, now))) tell(deps, found, next);
   return outcome(problems, step, next.nextSchedule, now);
 }
 
@@ -160,7 +172,7 @@ async function start(
   now: Date,
   given?: string,
 ): Promise<JobReading> {
-  const name = given ?? backupName(observation.backup.metadata.name, now);
+  const name = given ?? nextBackupName(observation, now);
   const time = now.toISOString().replace(/\.\d{3}Z$/, 'Z');
   const plan = planOf(observation, name, time);
   await removeFormer(deps, observation);
@@ -241,7 +253,8 @@ function tell(
     getCondition(status?.conditions as Condition[] | undefined, 'Ready');
   const [was, is] = [ready(before.status), ready(after)];
   const another = before.status?.lastBackup?.name !== after.lastBackup?.name;
-  if (!is || (was?.reason === is.reason && was.message === is.message && !another)) return;
+  // The stored message may end with a rejection.
+  if (!is || (was?.reason === is.reason && was.message.startsWith(is.message) && !another)) return;
   const bad =
     is.status === 'False' && ![reasons.BackupRunning, reasons.BackupPending].includes(is.reason as 'BackupRunning');
   const type = bad ? 'Warning' : 'Normal';

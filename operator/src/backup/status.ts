@@ -61,7 +61,7 @@ function safe({ lastVerified }: Record, loss: string | undefined): string {
 }
 
 /** How it stands with the backups, in the terms of kstatus. */
-function verdict(
+export function verdict(
   record: Record,
   observation: BackupObservation,
   found: readonly Finding[],

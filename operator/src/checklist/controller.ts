@@ -12,6 +12,7 @@ import { organizationNamespace } from '../consortium/claims.ts';
 import type { ControllerDeps } from '../deps.ts';
 import type { DoorTarget } from '../door/client.ts';
 import { Controller, type Outcome } from '../kube/controller.ts';
+import { rejectionOf } from '../kube/rejection.ts';
 import { CONFIGMAPS, PODS } from '../kube/resources.ts';
 import { type Key, type KubeObject, keyOf, type ResourceType } from '../kube/types.ts';
 import { GROUP, labels, objectNames, VERSION } from '../names.ts';
@@ -26,6 +27,7 @@ import { Outsider } from './observe/outsider.ts';
 import { podsAgain } from './observe/pods-again.ts';
 import { Reaches } from './observe/reaches.ts';
 import { Readings } from './observe/readings.ts';
+import { ChecklistRejections } from './rejections.ts';
 import { HEARTBEAT_SECONDS, reportOf, saysTheSame, statusOf, storable, turnsOf, whole, withPending } from './report.ts';
 import { withChecklist } from './status.ts';
 
@@ -122,13 +124,14 @@ export class Checklist {
     // Before its namespaces are there nothing can be seen, and nothing is told.
     if ((consortium.status?.observedGeneration ?? -1) < 0) return { kind: 'requeue', afterSeconds: EVERY_SECONDS };
     if (!this.#hasCaches(consortium)) return { kind: 'requeue', afterSeconds: 2 };
-    const seen = await this.#observe(consortium);
+    const rejections = new ChecklistRejections();
+    const seen = await this.#observe(consortium, rejections);
     const live = await this.#deps.client.get<ChecklistReport & KubeObject>(CHECKLISTREPORTS, { name });
     const found = evaluate(seen);
     const before = this.#latest.get(name) ?? (live && whole(live, found));
     const rows = withPending(found, before, seen.now, seen.policyBreach?.at);
-    await this.#tell(consortium, reportOf(rows, seen.now, before), { live, before });
-    await this.#tellObjects(consortium, seen, rows);
+    await this.#tell(consortium, reportOf(rows, seen.now, before), { live, before }).catch(rejections.record);
+    await this.#tellObjects(consortium, seen, rows, rejections);
     this.#readings.endRound();
     return { kind: 'requeue', afterSeconds: this.#outsider.isTrying(name) ? SOON_SECONDS : EVERY_SECONDS };
   }
@@ -148,11 +151,11 @@ export class Checklist {
       .every((one) => informers.isFollowing(organizationNamespace(consortium, one)));
   }
 
-  async #observe(consortium: Consortium): Promise<Seen> {
+  async #observe(consortium: Consortium, rejections: ChecklistRejections): Promise<Seen> {
     const first = await (this.#options.observe ?? observe)(this.#deps, this.#readings, this.#reaches, consortium);
     let egressAt = await this.#probeEgress(first);
     this.#withProbes(first, egressAt);
-    await this.#askOutsider(first);
+    await this.#askOutsider(first, rejections);
     let seen = this.#withProbes(first, egressAt);
     if (seen.policyBreach !== undefined && seen.policyBreach.at > egressAt) {
       // The Job has just outdated this round's egress results.
@@ -185,12 +188,13 @@ export class Checklist {
   }
 
   /** What cannot be tried now is tried in the next round; the rest of the checklist does not wait for it. */
-  async #askOutsider(seen: Seen): Promise<void> {
+  async #askOutsider(seen: Seen, rejections: ChecklistRejections): Promise<void> {
     const of = [...seen.organizations, ...seen.tesseras].map(({ namespace }) => namespace);
     const namespaces = [...new Set(of)].filter((namespace) => namespace !== '');
     try {
       this.#reaches.tellOutsider(await this.#outsider.turn(seen, namespaces, this.#enforcement.changedAt));
     } catch (error) {
+      if (rejectionOf(error)) rejections.record(error);
       this.#deps.log.warn({ err: error, consortium: seen.consortium.name }, 'Connections from outside cannot be tried');
     }
   }
@@ -237,24 +241,31 @@ export class Checklist {
   }
 
   /** `status.checklist` and condition Secure of each object, where they changed. */
-  async #tellObjects(consortium: Consortium & KubeObject, seen: Seen, rows: readonly Row[]): Promise<void> {
+  async #tellObjects(
+    consortium: Consortium & KubeObject,
+    seen: Seen,
+    rows: readonly Row[],
+    rejections: ChecklistRejections,
+  ): Promise<void> {
     const own = Map.groupBy(rows, ({ kind, namespace, name }) => `${kind}/${namespace}/${name}`);
-    await this.#tellObject(CONSORTIUMS, consortium, rows);
     for (const { kind, namespace, name } of [...seen.nodes, ...seen.tesseras, ...seen.signers]) {
       const about = own.get(`${kind}/${namespace}/${name}`) ?? [];
-      await this.#tellObject(TYPES[kind]!, { metadata: { namespace, name } }, about);
+      await this.#tellObject(TYPES[kind]!, { metadata: { namespace, name } }, about).catch(rejections.record);
     }
+    await this.#tellObject(CONSORTIUMS, consortium, rows, rejections);
   }
 
   async #tellObject(
     type: ResourceType,
     of: { metadata: { namespace?: string; name: string } },
     rows: readonly Row[],
+    rejections?: ChecklistRejections,
   ): Promise<void> {
-    const { informers, status, now } = this.#deps;
+    const { informers, status, events, now } = this.#deps;
     // As it is by now, not as it was when the round began: its own controller has written since.
     const object = informers.of<KubeObject>(type).get(keyOf(of));
     const next = object && withChecklist(object, statusOf(rows), now());
-    if (object !== undefined && next !== undefined) await status.write(type, object, next);
+    if (object === undefined || next === undefined) return;
+    await status.write(type, object, rejections?.report(object, next, events, now()) ?? next);
   }
 }

@@ -1,8 +1,11 @@
 import type { Consortium } from '../api/consortium.ts';
 import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES, TESSERANODES } from '../api/resources.ts';
 import type { ControllerDeps } from '../deps.ts';
-import { getCondition } from '../kube/conditions.ts';
+import { getCondition, type Verdict } from '../kube/conditions.ts';
 import { Controller, type Outcome, type Watch } from '../kube/controller.ts';
+import { outranksRejection } from '../kube/rejected-status.ts';
+import { rejectionOf } from '../kube/rejection.ts';
+import { Rejections } from '../kube/rejections.ts';
 import {
   CONFIGMAPS,
   LIMITRANGES,
@@ -23,12 +26,13 @@ import { transitionMetrics } from '../transitions/metrics.ts';
 import { awaitsTransition, TRANSITION_READY, transitionReady } from '../transitions/status.ts';
 import { type Standing, VotesElsewhere } from '../validators/controller.ts';
 import { VALIDATORS_AGREED } from '../validators/words.ts';
+import { followNamespace } from '../workload/follow.ts';
 import { ATTESTATIONS, attestationsCurrent, attestationsDue } from './attestations.ts';
 import { breakGlassDue, type Emergency } from './break-glass.ts';
 import { type Child, children, foundation } from './build/children.ts';
 import type { Claim } from './claims.ts';
 import { type Decision, decide } from './decide.ts';
-import { emergencyCondition, endEmergencies, watchEmergencies } from './emergencies.ts';
+import { emergencyCondition, endEmergencies, openEmergencies, watchEmergencies } from './emergencies.ts';
 import { expiries, expiriesOfOwner } from './expiries.ts';
 import { gather, gatherClaims } from './gather.ts';
 import { GENESIS_SOURCE, genesisSourceMatches } from './genesis-status.ts';
@@ -36,9 +40,14 @@ import { applyProbes } from './managed.ts';
 import { memberDirectory } from './members.ts';
 import type { Observation } from './observation.ts';
 import { perform } from './perform.ts';
-import { type Reason, reasons } from './reasons.ts';
+import { type Reason, reasons, waiting } from './reasons.ts';
 import { rotateAuthorities } from './rotate.ts';
 import { statusOf, statusOfFailure, statusOfSuspended, validatorsAgreed, verdictOf } from './status.ts';
+
+type ConsortiumDeps = ControllerDeps & { readonly rejections: Rejections };
+
+/** Ready of a Consortium reports a rejected write with this reason. Condition Applied supplies the message. */
+const FAILED: Verdict = { kind: 'failing', reason: reasons.ReconcileFailed, message: '' };
 
 /** Keys, then genesis, then what is left: more rounds mean that somebody undoes what is done, and the next reconcile goes on. */
 const MAX_ROUNDS = 4;
@@ -135,13 +144,22 @@ export async function reconcileConsortium(
   consortium: Consortium & KubeObject,
   votes?: VotesElsewhere,
 ): Promise<Outcome> {
+  const rejections = new Rejections(deps, CONSORTIUMS, consortium);
+  return rejections.during(() => reconcile({ ...deps, rejections }, consortium, votes), FAILED);
+}
+
+async function reconcile(
+  deps: ConsortiumDeps,
+  consortium: Consortium & KubeObject,
+  votes: VotesElsewhere | undefined,
+): Promise<Outcome> {
   // Nothing of a deleted Consortium is taken away: keys, data and the policies that guard them outlive it.
   if (consortium.metadata.deletionTimestamp !== undefined)
     return untilEnd(deps, await endEmergencies(deps, consortium));
   if (consortium.spec.suspend === true) {
     const open = await watchEmergencies(deps, consortium);
     const status = statusOfSuspended(consortium, deps.now(), emergencyCondition(deps, open));
-    await deps.status.write(CONSORTIUMS, consortium, status);
+    await deps.rejections.report(status, undefined);
     return untilEnd(deps, open);
   }
   try {
@@ -149,7 +167,7 @@ export async function reconcileConsortium(
   } catch (error) {
     // What fails must not keep an emergency open; the error that counts is the first.
     await endEmergencies(deps, consortium).catch(() => {});
-    const status = statusOfFailure(consortium, error, deps.now());
+    const status = rejectionOf(error) ? undefined : statusOfFailure(consortium, error, deps.now());
     if (status) await deps.status.write(CONSORTIUMS, consortium, status);
     throw error;
   }
@@ -167,33 +185,56 @@ function goneConsortium({ name }: Key): Consortium & KubeObject {
     KubeObject;
 }
 
+/** After a rejection the remaining writes are skipped, and the status is still built from what can be observed. */
 async function bringAbout(
-  deps: ControllerDeps,
+  deps: ConsortiumDeps,
   consortium: Consortium & KubeObject,
   votes: Standing | undefined,
 ): Promise<Outcome> {
   const operatorAuthority = await ensureOperatorAuthority(deps);
-  const claims = await gatherClaims(deps, consortium);
-  await lay(deps, consortium, claims);
-  await applyProbes(deps, consortium, claims);
+  const claims = await lay(deps, consortium, await gatherClaims(deps, consortium));
+  await write(deps, () => applyProbes(deps, consortium, claims));
   const { observation: gathered, decision } = await settle(deps, consortium, claims, operatorAuthority);
   const observation = { ...gathered, votes };
   const wanted = Map.groupBy(
     children(observation, memberDirectory(observation), decision.forks),
     ({ manifest }) => manifest.metadata.namespace,
   );
-  await Promise.all([...wanted.values()].map((ofNamespace) => applyAll(deps, ofNamespace)));
-  await ensureMonitoringAccess(deps);
-  const emergencies = await watchEmergencies(deps, consortium);
+  await Promise.all([...wanted.values()].map((ofNamespace) => write(deps, () => applyAll(deps, ofNamespace))));
+  await write(deps, () => ensureMonitoringAccess(deps));
+  const emergencies =
+    (await deps.rejections.attempt(() => watchEmergencies(deps, consortium))) ?? openEmergencies(deps, consortium);
   const stopped = decision.findings.some(({ kind }) => kind === 'stalled');
-  const due = stopped ? undefined : await rotateAuthorities(deps, consortium, observation);
+  const due = stopped ? undefined : await write(deps, () => rotateAuthorities(deps, consortium, observation));
   return report(deps, observation, decision, due, emergencies);
 }
 
-/** Namespaces and rights first: nothing in a namespace can be read before. Organizations do not wait for each other. */
-async function lay(deps: ControllerDeps, consortium: Consortium & KubeObject, claims: readonly Claim[]): Promise<void> {
+async function write<T>({ rejections }: ConsortiumDeps, step: () => Promise<T>): Promise<T | undefined> {
+  return rejections.interrupted ? undefined : rejections.attempt(step);
+}
+
+/**
+ * Namespaces and rights first: nothing in a namespace can be read before. Organizations do not wait for each other.
+ * @returns the claims; those whose namespace cannot be read after a rejection are blocked
+ */
+async function lay(
+  deps: ConsortiumDeps,
+  consortium: Consortium & KubeObject,
+  claims: readonly Claim[],
+): Promise<Claim[]> {
+  const unusable = new Set<string>();
   const unblocked = claims.filter(({ state }) => state !== 'blocked');
-  await Promise.all(unblocked.map((claim) => layOne(deps, consortium, claim)));
+  await Promise.all(
+    unblocked.map(async (claim) => {
+      const laid = await deps.rejections.attempt(() => layOne(deps, consortium, claim).then(() => true));
+      if (!laid && !(await followNamespace(deps, claim.namespace))) unusable.add(claim.organization.name);
+    }),
+  );
+  return claims.map((claim) => {
+    if (!unusable.has(claim.organization.name)) return claim;
+    const message = `the namespace of organization ${claim.organization.name} cannot be prepared; see condition Applied`;
+    return { ...claim, state: 'blocked', finding: waiting('namespaces', reasons.ReconcileFailed, message) };
+  });
 }
 
 async function layOne(deps: ControllerDeps, consortium: Consortium & KubeObject, claim: Claim): Promise<void> {
@@ -213,7 +254,7 @@ async function layOne(deps: ControllerDeps, consortium: Consortium & KubeObject,
 }
 
 async function settle(
-  deps: ControllerDeps,
+  deps: ConsortiumDeps,
   consortium: Consortium & KubeObject,
   claims: readonly Claim[],
   operatorAuthority: OperatorAuthority,
@@ -221,8 +262,9 @@ async function settle(
   for (let round = 1; ; round += 1) {
     const observation = await gather(deps, consortium, claims, operatorAuthority);
     const decision = decide(observation);
-    if (decision.steps.length === 0 || round === MAX_ROUNDS) return { observation, decision };
-    await perform(deps, consortium, decision);
+    if (decision.steps.length === 0 || round === MAX_ROUNDS || deps.rejections.interrupted)
+      return { observation, decision };
+    await write(deps, () => perform(deps, consortium, decision));
   }
 }
 
@@ -237,7 +279,7 @@ async function applyAll(deps: ControllerDeps, desired: readonly Child[]): Promis
 }
 
 async function report(
-  deps: ControllerDeps,
+  deps: ConsortiumDeps,
   observation: Observation,
   decision: Decision,
   due: Date | undefined,
@@ -247,12 +289,18 @@ async function report(
   const verdict = verdictOf(observation, decision);
   const before = getCondition(consortium.status?.conditions as Condition[] | undefined, 'Stalled');
   const emergency = emergencyCondition(deps, emergencies);
-  await deps.status.write(CONSORTIUMS, consortium, statusOf(observation, decision, emergency));
+  await deps.rejections.report(
+    statusOf(observation, decision, emergency),
+    outranksRejection(verdict) ? verdict : FAILED,
+  );
   warnOfAttestations(deps, consortium, observation.now);
   tellOfTransitions(deps, observation, decision);
   tellOfVotes(deps, observation);
   warnOfSourceChange(deps, observation, decision);
-  if (verdict.kind === 'stalled' && (before?.reason !== verdict.reason || before.message !== verdict.message)) {
+  if (
+    verdict.kind === 'stalled' &&
+    (before?.reason !== verdict.reason || !before.message.startsWith(verdict.message))
+  ) {
     deps.events.event(consortium, { type: 'Warning', reason: verdict.reason, message: verdict.message });
   }
   if (decision.findings.some((finding) => UNWATCHED.has(finding.reason)))

@@ -43,6 +43,11 @@ export async function endEmergencies(deps: EmergencyDeps, consortium: Consortium
   return open;
 }
 
+/** The emergencies that hold, without ending any. */
+export function openEmergencies(deps: EmergencyDeps, consortium: Consortium & KubeObject): Emergency[] {
+  return emergencies(namespacesOf(consortium, deps.informers.of(NAMESPACES).list()), deps.now()).open;
+}
+
 /** The condition of before says what was told already, also by an operator that ran before this one. */
 function tell(
   { informers, events }: Pick<ControllerDeps, 'informers' | 'events'>,

@@ -4,6 +4,7 @@ import { HSMSIGNERS } from '../api/resources.ts';
 import type { ControllerDeps } from '../deps.ts';
 import { getCondition } from '../kube/conditions.ts';
 import type { Outcome } from '../kube/controller.ts';
+import { Rejections } from '../kube/rejections.ts';
 import type { Condition, Key, KubeObject } from '../kube/types.ts';
 import { objectNames } from '../names.ts';
 import { AuthorityMissingError, type EnsuredCertificate } from '../pki/certificate.ts';
@@ -33,7 +34,14 @@ export async function reconcileSigner(deps: ControllerDeps, key: Key, doors: Doo
   const signer = deps.informers.of<KubeObject>(HSMSIGNERS).get(key) as HsmSigner | undefined;
   // Children go with the garbage collector; PINs, token and volume stay unless deletion is to destroy them.
   if (!signer || signer.metadata.deletionTimestamp) return { kind: 'done' };
+  const rejections = new Rejections(deps, HSMSIGNERS, signer);
+  return rejections.during(() => reconcile({ ...deps, rejections }, signer, doors));
+}
 
+type SignerDeps = ControllerDeps & { readonly rejections: Rejections };
+
+async function reconcile(deps: SignerDeps, signer: HsmSigner, doors: DoorPolicyWatch): Promise<Outcome> {
+  const { rejections } = deps;
   const { namespace } = signer.metadata;
   // A process that has just started has empty caches, which must not be taken for an organization that is not prepared.
   await followNamespace(deps, namespace!);
@@ -44,16 +52,17 @@ export async function reconcileSigner(deps: ControllerDeps, key: Key, doors: Doo
   let renewSeconds = Number.POSITIVE_INFINITY;
   if (!blocked(findings, 'children')) {
     const [, database, pods] = await Promise.all([
-      takeTokenStep(deps, observation, step),
-      withCertificates(findings, 'database', () => applyDatabase(deps, observation)),
-      podsOf(deps, observation, findings),
+      rejections.attempt(() => takeTokenStep(deps, observation, step)),
+      rejections.attempt(() => withCertificates(findings, 'database', () => applyDatabase(deps, observation))),
+      rejections.attempt(() => podsOf(deps, observation, findings)),
     ]);
-    const seenTo = bothOf(database, pods);
+    // With half of the certificates, status would drop the others.
+    const seenTo = database && pods ? bothOf(database, pods) : {};
     const hash = policiesHash(signer.spec.policies);
     observation = {
       ...observation,
       ...seenTo,
-      pods: pods.pods ?? observation.pods,
+      pods: pods?.pods ?? observation.pods,
       doors: await doors.read(namespace!, signer.metadata.name, hash),
     };
     renewSeconds = Math.min(
@@ -65,9 +74,9 @@ export async function reconcileSigner(deps: ControllerDeps, key: Key, doors: Doo
       ),
     );
   }
-  await tell(deps, observation, findings, step);
   // Whoever writes Retain may delete it next, most of all where nothing else can be done: its keys would go with it.
-  if (blocked(findings, 'children')) await followDeletionPolicy(deps, frameOf(signer));
+  if (blocked(findings, 'children')) await rejections.attempt(() => followDeletionPolicy(deps, frameOf(signer)));
+  await tell(deps, observation, findings, step);
   return next(findings, observation, step, renewSeconds);
 }
 
@@ -140,7 +149,7 @@ function bothOf(one: SeenTo, other: SeenTo): SeenTo {
 
 /** Status and events, written when they say something new. */
 async function tell(
-  deps: ControllerDeps,
+  deps: SignerDeps,
   observation: SignerObservation,
   findings: readonly Finding[],
   step: TokenStep,
@@ -148,8 +157,8 @@ async function tell(
   const { signer } = observation;
   const before = getCondition(signer.status?.conditions as Condition[] | undefined, 'Ready');
   const next = status(observation, findings, step, deps.now());
-  await deps.status.write(HSMSIGNERS, signer as unknown as KubeObject, next);
   const result = verdict(observation, findings, step);
+  const shown = await deps.rejections.report(next, result);
   const reason = result.reason ?? reasons.Usable;
   const object = signer as unknown as KubeObject;
   if (!signer.status?.token && next.token) {
@@ -157,7 +166,7 @@ async function tell(
     const message = `Token ${next.token.label} (serial ${next.token.serial}) holds ${accounts}. Back up Secrets ${objectNames.token(signer.metadata.name)} and ${objectNames.pin(signer.metadata.name)}.`;
     deps.events.event(object, { type: 'Normal', reason: reasons.TokenMade, message });
   }
-  if (before?.reason !== reason || (before.status === 'True') !== (result.kind === 'ready')) {
+  if (shown && (before?.reason !== reason || (before.status === 'True') !== (result.kind === 'ready'))) {
     const type = result.kind === 'stalled' || result.kind === 'failing' ? 'Warning' : 'Normal';
     deps.events.event(object, { type, reason, message: result.message });
   }

@@ -199,7 +199,8 @@ export class Additions {
   /** What cannot be removed stays, and is no reason to fail: it is gone, immutable, or admission does not let it pass. */
   #giveUp(error: unknown): undefined {
     const stays =
-      error instanceof KubeApiError && (error.isConflict || error.isNotFound || error.isInvalid || error.isForbidden);
+      error instanceof KubeApiError &&
+      (error.isConflict || error.isNotFound || error.isInvalid || error.isForbidden || error.isDenied);
     if (!stays) throw error;
     return undefined;
   }

@@ -166,7 +166,7 @@ export class Applier {
         ]);
         return true;
       } catch (error) {
-        if (error instanceof KubeApiError && error.isForbidden) {
+        if (error instanceof KubeApiError && (error.isForbidden || error.isDenied)) {
           return false;
         }
         // This entry is another's, or there are no more.

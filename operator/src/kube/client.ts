@@ -255,7 +255,7 @@ export class KubeClient {
         }),
       );
       if (response.statusCode >= 300) {
-        throw await apiError(response, name);
+        throw await apiError(response, name, call.body);
       }
       const text = await textOf(response);
       return (text === '' ? undefined : JSON.parse(text)) as T;

@@ -15,8 +15,13 @@ export interface KubeApiErrorFields {
   details?: StatusDetails;
   /** `PATCH /apis/apps/v1/namespaces/a/statefulsets/b`, without query. */
   request: string;
+  /** Name of the object that was sent; the path of a POST does not have it. */
+  objectName?: string | undefined;
   retryAfterSeconds?: number;
 }
+
+const DENIED =
+  /admission webhook ".*" denied the request|failed calling webhook|ValidatingAdmissionPolicy '.*denied request/;
 
 /**
  * The API server refused a request. `code` is the HTTP status, `reason` the machine-readable word of metav1.Status
@@ -28,6 +33,9 @@ export class KubeApiError extends Error {
   readonly reason: string;
   readonly details: StatusDetails | undefined;
   readonly request: string;
+  readonly objectName: string | undefined;
+  /** The message without the request and the code. */
+  readonly serverMessage: string;
   readonly retryAfterSeconds: number | undefined;
 
   constructor(fields: KubeApiErrorFields, options?: ErrorOptions) {
@@ -36,20 +44,27 @@ export class KubeApiError extends Error {
     this.reason = fields.reason;
     this.details = fields.details;
     this.request = fields.request;
+    this.objectName = fields.objectName;
+    this.serverMessage = fields.message;
     this.retryAfterSeconds = fields.retryAfterSeconds;
   }
 
+  /** An admission webhook or policy stopped the request. A webhook chooses its own code, so only the message shows this. */
+  get isDenied(): boolean {
+    return DENIED.test(this.serverMessage);
+  }
+
   get isNotFound(): boolean {
-    return this.code === 404;
+    return this.code === 404 && !this.isDenied;
   }
 
   get isAlreadyExists(): boolean {
-    return this.code === 409 && this.reason === 'AlreadyExists';
+    return this.code === 409 && this.reason === 'AlreadyExists' && !this.isDenied;
   }
 
   /** Somebody else changed the object first; read again and decide again. */
   get isConflict(): boolean {
-    return this.code === 409 && this.reason !== 'AlreadyExists';
+    return this.code === 409 && this.reason !== 'AlreadyExists' && !this.isDenied;
   }
 
   get isForbidden(): boolean {

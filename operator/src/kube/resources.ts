@@ -28,6 +28,8 @@ export const ROLEBINDINGS = resource('rbac.authorization.k8s.io', 'v1', 'rolebin
 export const CLUSTERROLES = resource('rbac.authorization.k8s.io', 'v1', 'clusterroles', 'ClusterRole', false);
 export const STORAGECLASSES = resource('storage.k8s.io', 'v1', 'storageclasses', 'StorageClass', false);
 export const LEASES = resource('coordination.k8s.io', 'v1', 'leases', 'Lease');
+/** The same events in the form in which the workload controllers write them. */
+export const CORE_EVENTS = resource('', 'v1', 'events', 'Event');
 export const EVENTS = resource('events.k8s.io', 'v1', 'events', 'Event');
 export const CUSTOMRESOURCEDEFINITIONS = resource(
   'apiextensions.k8s.io',

@@ -7,32 +7,37 @@ import { type KubeObject, keyOf, type ResourceType, typeName } from './types.ts'
 export interface StatusWriterOptions {
   /** Owner of the status; never rename it. */
   fieldManager: string;
+  /** Fields that every status gets. */
+  constant?: object;
 }
 
 /** Writes the status subresource by one server-side apply, only when it differs from what is live. */
 export class StatusWriter {
   readonly #client: KubeClient;
   readonly #fieldManager: string;
+  readonly #constant: object | undefined;
   readonly #writes = new OwnWrites<object>();
 
   constructor(client: KubeClient, options: StatusWriterOptions) {
     this.#client = client;
     this.#fieldManager = options.fieldManager;
+    this.#constant = options.constant;
   }
 
   /**
    * A resource that is gone by now, or was replaced by another of its name, is no error: nobody waits for its status.
    * @param object the resource as read; its status is what is compared against. One read a moment too early is fine.
-   * @param status the whole status that this field manager owns
+   * @param own the whole status that this field manager owns
    * @param equal tells whether two statuses are the same to readers (times aside, say). Default: deep equality,
    * in which the order of conditions does not matter.
    */
   async write<T extends KubeObject = KubeObject>(
     type: ResourceType,
     object: KubeObject,
-    status: object,
+    own: object,
     equal: (live: unknown, next: unknown) => boolean = sameStatus,
   ): Promise<{ object: T; changed: boolean }> {
+    const status = { ...own, ...this.#constant };
     const key = `${typeName(type)}/${object.metadata.uid}`;
     const last = this.#writes.since(key, object.metadata.resourceVersion)?.value ?? object.status;
     if (last !== undefined && equal(last, status)) {

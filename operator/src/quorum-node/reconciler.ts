@@ -7,6 +7,7 @@ import type { DoorTarget } from '../door/client.ts';
 import type { Verdict } from '../kube/conditions.ts';
 import { getCondition, isTrue } from '../kube/conditions.ts';
 import type { Outcome, ReconcileContext } from '../kube/controller.ts';
+import { Rejections } from '../kube/rejections.ts';
 import { CONFIGMAPS, PODS, STATEFULSETS } from '../kube/resources.ts';
 import { type Condition, type Key, type KubeObject, keyOf, keyString } from '../kube/types.ts';
 import { objectNames } from '../names.ts';
@@ -41,7 +42,7 @@ import { PeerReminder } from './peer-reminder.ts';
 import { reasons } from './reasons.ts';
 import type { Rollout } from './rollout.ts';
 import { nextLookAtSeat, Seat } from './seat.ts';
-import { status, suspendedStatus, verdict } from './status.ts';
+import { SUSPENDED, status, suspendedStatus, verdict } from './status.ts';
 
 /** Seconds until a node is looked at again although nothing was told about it. */
 const LOOK_AGAIN = { ready: 30, notReady: 10, starting: 2, stopping: 1, turn: 5, missingKeys: 2 } as const;
@@ -94,20 +95,27 @@ export class QuorumNodeReconciler {
       this.#deletion.forget(id);
       return { kind: 'done' };
     }
+    const rejections = new Rejections(this.#deps, QUORUMNODES, node);
+    return rejections.during(() => this.#reconcile(node, rejections, log));
+  }
+
+  async #reconcile(node: QuorumNode, rejections: Rejections, log: Logger): Promise<Outcome> {
+    const key = keyOf(node);
+    const id = keyString(key);
     // Children go with the garbage collector once the node is voted out; keys and volumes stay.
     if (node.metadata.deletionTimestamp) return this.#remove(node, log);
     if (node.spec.suspend) {
       await this.#wake(this.#deps.informers.of<KubeObject>(STATEFULSETS).get(key));
-      await this.#deps.status.write(QUORUMNODES, node, suspendedStatus(node, this.#deps.now()));
+      await rejections.report(suspendedStatus(node, this.#deps.now()), SUSPENDED);
       return { kind: 'done' };
     }
 
-    await this.#deletion.guard(node);
+    await rejections.attempt(() => this.#deletion.guard(node));
     const prepared = await followNamespace(this.#deps, node.metadata.namespace!);
     let observation = await gather(this.#deps, node, { door: await this.#readDoor(node), prepared });
     observation = {
       ...observation,
-      adoption: prepared ? await lookAtData(this.#deps, observation) : undefined,
+      adoption: prepared ? await rejections.attempt(() => lookAtData(this.#deps, observation)) : undefined,
       lastStop: await this.#stops.look(observation),
       integrity: await this.#integrity.look(observation),
     };
@@ -120,22 +128,32 @@ export class QuorumNodeReconciler {
     let findings = decide(observation);
     let renewSeconds = Number.POSITIVE_INFINITY;
     if (!findings.some((finding) => finding.blocks === 'children')) {
-      ({ observation, findings, renewSeconds } = await this.#apply(observation, log));
+      ({ observation, findings, renewSeconds } = await this.#apply(observation, rejections, log));
     }
-    if (!observation.stopped) await this.#wake(observation.statefulSet);
+    if (!observation.stopped) await rejections.attempt(() => this.#wake(observation.statefulSet));
     observation = await this.#lookAgainBeforeRestart(observation);
-    const decision = await this.#rollouts.step(observation, findings.length > 0);
+    const decision = await this.#step(observation, findings.length > 0, rejections);
     const serves = verdict(observation, findings, decision);
     const seat = serves.kind === 'ready' ? await this.#seat.claim(observation, log) : undefined;
     const result = seat ?? serves;
-    const untold = untilTold(node, result, this.#deps.now());
+    const untold = rejections.first ? 0 : untilTold(node, result, this.#deps.now());
     if (untold > 0) return { kind: 'requeue', afterSeconds: untold };
-    await this.#tell(observation, { result, serves }, decision);
-    await this.#afterwards(observation, serves, decision, log);
+    if (serves.kind === 'ready' && decision.kind === 'none' && !rejections.interrupted)
+      await rejections.attempt(() => this.#removeUnused(observation));
+    await this.#tell(observation, { result, serves }, decision, rejections);
+    const target = this.#target(node, observation.pod);
+    if (target) await this.#peers.remind(id, observation, target, log);
     if (seat) return { kind: 'requeue', afterSeconds: nextLookAtSeat(seat) };
     if (decision.kind === 'restart' && decision.copy) return { kind: 'requeue', afterSeconds: LOOK_AGAIN.stopping };
     if (['wait', 'drain', 'failed'].includes(decision.kind)) return { kind: 'requeue', afterSeconds: LOOK_AGAIN.turn };
     return this.#next(observation, findings, result, renewSeconds);
+  }
+
+  /** No pod is stopped after a rejection, and a node whose restart is rejected releases the consortium's lock. */
+  async #step(observation: NodeObservation, blocked: boolean, rejections: Rejections): Promise<Rollout> {
+    const step = (isBlocked: boolean) => rejections.attempt(() => this.#rollouts.step(observation, isBlocked));
+    const decision = (await step(blocked || rejections.interrupted)) ?? (await step(true));
+    return decision ?? { kind: 'wait', message: 'a step of its rollout was rejected.' };
   }
 
   /** A validator may wait long for its votes. Until then the chain counts on it, also when it was stopped for a copy, and nobody waits for its restart. */
@@ -158,25 +176,29 @@ export class QuorumNodeReconciler {
 
   async #apply(
     before: NodeObservation,
+    rejections: Rejections,
     log: Logger,
   ): Promise<{ observation: NodeObservation; findings: Finding[]; renewSeconds: number }> {
-    const deps = this.#deps;
+    const deps = { ...this.#deps, rejections };
     let observation = before;
     let renewSeconds = Number.POSITIVE_INFINITY;
-    const identity = await createNodeKey(deps, observation);
+    const identity = await rejections.attempt(() => createNodeKey(deps, observation));
     if (identity) observation = { ...observation, identity };
-    await applyGround(deps, observation);
+    await rejections.attempt(() => applyGround(deps, observation));
     const findings = decide(observation);
     const isBlocked = () =>
+      rejections.interrupted ||
       this.#rollouts.keepsTemplate(observation) ||
       findings.some(
         (finding) => finding.blocks === 'template' || (finding.blocks === 'start' && !observation.statefulSet),
       );
     try {
       const keepsTemplate = isBlocked() || observation.kept !== undefined;
-      const certificates = await ensureCertificates(deps, observation, keepsTemplate);
-      observation = { ...observation, certificates };
-      renewSeconds = Math.min(...certificates.map((certificate) => secondsUntil(certificate.renewAt, deps.now())));
+      const certificates = await rejections.attempt(() => ensureCertificates(deps, observation, keepsTemplate));
+      if (certificates) observation = { ...observation, certificates };
+      renewSeconds = Math.min(
+        ...(certificates ?? []).map((certificate) => secondsUntil(certificate.renewAt, deps.now())),
+      );
     } catch (error) {
       if (!(error instanceof AuthorityMissingError)) throw error;
       observation = { ...observation, certificateProblem: error.message };
@@ -187,8 +209,9 @@ export class QuorumNodeReconciler {
         blocks: 'template',
       });
     }
-    if (await applyPeers(deps, observation)) await this.#showPeers(observation, log);
-    if (!isBlocked()) observation = { ...observation, statefulSet: await applyWorkload(deps, observation) };
+    if (await rejections.attempt(() => applyPeers(deps, observation))) await this.#showPeers(observation, log);
+    const statefulSet = isBlocked() ? undefined : await rejections.attempt(() => applyWorkload(deps, observation));
+    if (statefulSet) observation = { ...observation, statefulSet };
     return { observation, findings, renewSeconds };
   }
 
@@ -243,15 +266,18 @@ export class QuorumNodeReconciler {
     observation: NodeObservation,
     { result, serves }: { readonly result: Verdict; readonly serves: Verdict },
     decision: Rollout,
+    rejections: Rejections,
   ): Promise<void> {
     const { node } = observation;
     const before = getCondition(node.status?.conditions as Condition[] | undefined, 'Ready');
-    const next = status(observation, result, this.#deps.now(), decision, serves);
-    await this.#deps.status.write(QUORUMNODES, node, next);
+    const next = status(observation, result, this.#deps.now(), decision, serves, rejections.first !== undefined);
+    // The next reconcile reads the state of a vote from the reason of Ready, so a rejection must not replace that reason.
+    const isVoting = result !== serves && result.kind === 'progressing';
+    const shown = await rejections.report(next, isVoting ? { ...result, kind: 'failing' } : result);
     const reason = result.reason ?? reasons.Serving;
     const news = before?.reason !== reason || (before.status === 'True') !== (result.kind === 'ready');
     // That a first pod is made, Kubernetes tells in events of its own.
-    if (news && !(before === undefined && reason === reasons.PodStarting)) {
+    if (shown && news && !(before === undefined && reason === reasons.PodStarting)) {
       const type = result.kind === 'stalled' || result.kind === 'failing' ? 'Warning' : 'Normal';
       this.#deps.events.event(node, { type, reason, message: result.message });
     }
@@ -265,21 +291,16 @@ export class QuorumNodeReconciler {
     }
   }
 
-  /** What is worth doing once the node runs: old configurations and certificates, peers that are not connected. */
-  async #afterwards(observation: NodeObservation, serves: Verdict, decision: Rollout, log: Logger): Promise<void> {
-    const { node, pod } = observation;
-    const { name, namespace } = node.metadata;
-    if (serves.kind === 'ready' && decision.kind === 'none') {
-      await removeOldConfigurations(this.#deps, {
-        namespace: namespace!,
-        name,
-        label: DOOR_CONFIG_LABEL,
-        value: 'door',
-      });
-      await removeOldCertificates(this.#deps, observation);
-    }
-    const target = this.#target(node, pod);
-    if (target) await this.#peers.remind(`${namespace}/${name}`, observation, target, log);
+  /** Deletes the configurations and certificates that a serving node no longer uses. */
+  async #removeUnused(observation: NodeObservation): Promise<void> {
+    const { name, namespace } = observation.node.metadata;
+    await removeOldConfigurations(this.#deps, {
+      namespace: namespace!,
+      name,
+      label: DOOR_CONFIG_LABEL,
+      value: 'door',
+    });
+    await removeOldCertificates(this.#deps, observation);
   }
 
   #next(observation: NodeObservation, findings: readonly Finding[], result: Verdict, renewSeconds: number): Outcome {

@@ -21,12 +21,16 @@ export const LAST_BLOCK_SECONDS = 60;
 /** Exit code of geth when its transaction manager is away. */
 const TRANSACTION_MANAGER_LOST = 112;
 
+export const SUSPENDED: Verdict = {
+  kind: 'suspended',
+  reason: reasons.Suspended,
+  message: 'spec.suspend is true: nothing is looked at or changed until it is removed; the node keeps running.',
+};
+
 /** The status of a node that nobody looks at: all that was recorded, and Ready=False with the word of why. */
 export function suspendedStatus(node: QuorumNode, now: Date): QuorumNodeStatus {
-  const message = 'spec.suspend is true: nothing is looked at or changed until it is removed; the node keeps running.';
   const previous = { ...node.status, conditions: (node.status?.conditions ?? []) as Condition[] };
-  const result: Verdict = { kind: 'suspended', reason: reasons.Suspended, message };
-  return { ...node.status, ...readyFrom(previous, result, node.metadata.generation ?? 0, now) };
+  return { ...node.status, ...readyFrom(previous, SUSPENDED, node.metadata.generation ?? 0, now) };
 }
 
 /** How it stands with the node, in the terms of kstatus. */
@@ -148,6 +152,7 @@ function serving({ node, door }: NodeObservation): Verdict {
 /**
  * The whole status of the node.
  * @param serves how it stands but for its seat among the validators: one that waits for that, maybe for long, has its roll-out behind it all the same
+ * @param rejected the API server rejected a write for the node
  */
 export function status(
   observation: NodeObservation,
@@ -155,6 +160,7 @@ export function status(
   now: Date,
   decision: Rollout = { kind: 'none' },
   serves: Verdict = result,
+  rejected = false,
 ): QuorumNodeStatus {
   const { node, identity, peerService, door, pod } = observation;
   const generation = node.metadata.generation ?? 0;
@@ -186,7 +192,7 @@ export function status(
         identity && external.kind === 'known' ? enodeUrl(identity.publicKey, external.host, external.port) : undefined,
       peers: seen?.peers ?? previous?.peers,
       validator: seen?.isValidator ?? previous?.validator,
-      lastBlock: lastBlock(observation, result.kind === 'ready'),
+      lastBlock: lastBlock(observation, result.kind === 'ready' && !rejected),
       image: running.image ?? previous?.image,
       digest: running.digest ?? previous?.digest,
       clientVersion: seen?.clientVersion ?? previous?.clientVersion,
@@ -196,7 +202,7 @@ export function status(
       adoption: adoptionRecord(observation),
       startedAt: (observation.pod && startedAt(observation.pod)) ?? previous?.startedAt,
       lastStop: observation.lastStop ?? previous?.lastStop,
-      rollout: rolloutRecord(observation, decision, serves.kind === 'ready', now),
+      rollout: rolloutRecord(observation, decision, serves.kind === 'ready', now, rejected),
     }),
   };
 }

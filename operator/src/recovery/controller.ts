@@ -6,6 +6,7 @@ import { allNodes, MEMBERS_KEY, type MemberDirectory, parseDirectory } from '../
 import type { ControllerDeps } from '../deps.ts';
 import { getCondition, setCondition } from '../kube/conditions.ts';
 import { Controller, type Outcome } from '../kube/controller.ts';
+import { rejectionOf } from '../kube/rejection.ts';
 import { CONFIGMAPS, PODS, STATEFULSETS } from '../kube/resources.ts';
 import { type Condition, type Key, type KubeObject, keyOf, keyString, parseKey } from '../kube/types.ts';
 import { objectNames } from '../names.ts';
@@ -140,7 +141,11 @@ export class Recovery {
       return { kind: 'done' };
     }
     const isAway = watched.watched.some(({ name: node, up }) => !up && halt.restarted.includes(node));
-    await this.#act(consortium, halt, diagnosis, isAway, log);
+    await this.#act(consortium, halt, diagnosis, isAway, log).catch((error: unknown) => {
+      const rejection = rejectionOf(error);
+      if (!rejection) throw error;
+      this.#hinder(consortium, halt, `the restart that may end the halt was rejected. ${rejection.message}`);
+    });
     return { kind: 'requeue', afterSeconds: LOOK_AGAIN };
   }
 

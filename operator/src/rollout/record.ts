@@ -3,17 +3,21 @@ import type { NodeObservation } from '../quorum-node/observation.ts';
 import type { Rollout } from '../quorum-node/rollout.ts';
 import { imagesOf, isRolledBack, templateKey } from './roll-back.ts';
 
+const REJECTED = 'A write was rejected; see condition Applied.';
+
 type Record = NonNullable<QuorumNodeStatus['rollout']>;
 
 /**
  * How far the roll-out is, for the status. A node that starts for the first time has none: there is nothing that it was before.
  * @param ready the node serves with what it runs
+ * @param rejected a write was rejected, so the rollout is not complete
  */
 export function rolloutRecord(
   observation: NodeObservation,
   decision: Rollout,
   ready: boolean,
   now: Date,
+  rejected = false,
 ): Record | undefined {
   const { node, pod } = observation;
   const before = node.status?.rollout;
@@ -21,12 +25,14 @@ export function rolloutRecord(
   // Until something else is asked for, what failed is what there is to say, and by it the template of before is kept.
   if (before && isRolledBack(observation)) return before;
   // A pod that has to start again by itself is no roll-out.
-  if (before && !ready && decision.kind === 'none') return before;
-  const { phase, message } = phaseOf(decision);
+  const isHeld = rejected && decision.kind === 'none';
+  const wasHeld = before?.message === REJECTED;
+  if (before && !ready && decision.kind === 'none' && !isHeld && !wasHeld) return before;
+  const { phase, message } = isHeld ? ({ phase: 'Waiting', message: REJECTED } as const) : phaseOf(decision);
   const revision = pod?.metadata.labels?.['controller-revision-hash'];
   const goodRevision = ready && decision.kind === 'none' && revision ? revision : before?.goodRevision;
   const same = before?.phase === phase;
-  const failed = failure(observation, decision, before);
+  const failed = !ready && decision.kind === 'none' ? before?.failed : failure(observation, decision, before);
   return {
     phase,
     since: same ? before.since : now.toISOString().replace(/\.\d{3}Z$/, 'Z'),

@@ -4,6 +4,7 @@ import type { ControllerDeps } from '../deps.ts';
 import { getCondition, type Verdict } from '../kube/conditions.ts';
 import type { Outcome } from '../kube/controller.ts';
 import { OwnWrites } from '../kube/own-writes.ts';
+import { Rejections } from '../kube/rejections.ts';
 import { NETWORKPOLICIES, PODDISRUPTIONBUDGETS, PODS, SECRETS, SERVICES, STATEFULSETS } from '../kube/resources.ts';
 import { type Condition, type Key, type KubeObject, keyOf, keyString, type ResourceType } from '../kube/types.ts';
 import { certificateUri, objectNames } from '../names.ts';
@@ -95,24 +96,28 @@ export class TesseraNodeReconciler {
     }
     // Children go with the garbage collector; keys and volumes stay.
     if (tessera.metadata.deletionTimestamp) return { kind: 'done' };
+    const rejections = new Rejections(this.#deps, TESSERANODES, tessera);
+    return rejections.during(() => this.#reconcile(id, tessera, rejections));
+  }
 
+  async #reconcile(id: string, tessera: TesseraNode, rejections: Rejections): Promise<Outcome> {
     const namespace = tessera.metadata.namespace!;
     const prepared = await followNamespace(this.#deps, namespace);
     const seen = await this.#gather(tessera, prepared);
     const found = decide(seen);
-    const applied: Applied = found.some((finding) => finding.blocks === 'children')
-      ? { observation: seen, findings: found }
-      : await this.#apply(seen, found);
+    const blocked = found.some((finding) => finding.blocks === 'children');
+    const written = blocked ? undefined : await rejections.attempt(() => this.#apply(seen, found, rejections));
+    const applied: Applied = written ?? { observation: seen, findings: found };
     const { findings, renewSeconds } = applied;
-    const decision = await this.#rollOut(id, applied);
+    const decision = (await rejections.attempt(() => this.#rollOut(id, applied))) ?? this.#giveUpTurn(id);
     this.#companions.keepOnly(applied.observation.pods, id);
     const observation = { ...applied.observation, companions: await this.#companions.read(applied.observation) };
     const result = verdict(observation, findings, decision);
-    await this.#tell(observation, result, decision);
-    if (result.kind === 'ready') {
+    if (result.kind === 'ready' && !rejections.interrupted) {
       const of = { namespace, name: tessera.metadata.name, label: CONFIG_LABEL, value: 'tessera' };
-      await removeOldConfigurations(this.#deps, of);
+      await rejections.attempt(() => removeOldConfigurations(this.#deps, of));
     }
+    await this.#tell(observation, result, decision, rejections);
     if (this.#evictions.involves(id)) return { kind: 'requeue', afterSeconds: TURN_POLL_SECONDS };
     if (findings.some((finding) => USER_SECRETS.has(finding.reason)))
       return { kind: 'requeue', afterSeconds: LOOK_AGAIN.userSecrets };
@@ -130,14 +135,16 @@ export class TesseraNodeReconciler {
     return statefulSet && written ? { ...observation, statefulSet: written.value } : observation;
   }
 
-  async #apply(before: TesseraObservation, foundBefore: Finding[]): Promise<Applied> {
+  async #apply(before: TesseraObservation, foundBefore: Finding[], rejections: Rejections): Promise<Applied> {
     const frame = frameOf(before);
-    await Promise.all([
+    const ground = Promise.all([
       this.#applyChild(SERVICES, tesseraService(frame)),
       applyExternalService(this.#deps, before),
       this.#applyChild(NETWORKPOLICIES, tesseraNetworkPolicy(frame, accessOf(before))),
       this.#applyChild(PODDISRUPTIONBUDGETS, this.#evictions.budget(before)),
     ]);
+    // Certificates are renewed even when one of these is rejected.
+    await rejections.attempt(() => ground);
     let certificates: EnsuredCertificate[];
     try {
       certificates = await this.#ensureCertificates(before);
@@ -160,14 +167,19 @@ export class TesseraNodeReconciler {
     await rotateNodesAuthority(this.#deps, observation);
     const findings = decide(observation);
     const blocked = findings.some((finding) => finding.blocks === 'template' || !observation.statefulSet);
-    if (blocked) return { observation, findings, renewSeconds };
+    if (blocked || rejections.interrupted) return { observation, findings, renewSeconds };
     const declared = await this.#declareWorkload(observation, certificates[0]!.fingerprint);
     const surge = observation.tessera.spec.replicas === 1 ? surgeSince(observation.statefulSet) : undefined;
     const statefulSet = await this.#applyStatefulSet(withSurge(declared, surge), observation.statefulSet);
     const { metadata, spec } = observation.tessera;
     const claimed: unknown = declared.spec?.volumeClaimTemplates?.[0]?.spec.resources.requests.storage;
     if (claimed !== undefined && claimed !== spec.storage.size)
-      await growVolume(this.#deps, observation.tessera, `data-${podName(metadata.name)}`, spec.storage.size);
+      await growVolume(
+        { ...this.#deps, rejections },
+        observation.tessera,
+        `data-${podName(metadata.name)}`,
+        spec.storage.size,
+      );
     return { observation: { ...observation, statefulSet }, findings, renewSeconds, declared };
   }
 
@@ -285,12 +297,24 @@ export class TesseraNodeReconciler {
     return decision;
   }
 
-  async #tell(observation: TesseraObservation, result: Verdict, decision: Rollout): Promise<void> {
+  /** A Tessera whose restart is rejected does not hold back the others. */
+  #giveUpTurn(id: string): Rollout {
+    this.#lock.forget(id);
+    this.#restarted.delete(id);
+    return { kind: 'wait', message: 'a step of its rollout was rejected.' };
+  }
+
+  async #tell(
+    observation: TesseraObservation,
+    result: Verdict,
+    decision: Rollout,
+    rejections: Rejections,
+  ): Promise<void> {
     const { tessera } = observation;
     const before = getCondition(tessera.status?.conditions as Condition[] | undefined, 'Ready');
-    await this.#deps.status.write(TESSERANODES, tessera, status(observation, result, this.#deps.now()));
+    const shown = await rejections.report(status(observation, result, this.#deps.now()), result);
     const reason = result.reason ?? reasons.Serving;
-    if (before?.reason !== reason || (before.status === 'True') !== (result.kind === 'ready')) {
+    if (shown && (before?.reason !== reason || (before.status === 'True') !== (result.kind === 'ready'))) {
       const type = result.kind === 'stalled' || result.kind === 'failing' ? 'Warning' : 'Normal';
       this.#deps.events.event(tessera, { type, reason, message: result.message });
     }
