@@ -7,12 +7,13 @@ import { QUORUMBACKUPS } from '@quorum-operator/operator/api/resources.ts';
 import { REQUEST_ANNOTATION } from '@quorum-operator/operator/backup/decide.ts';
 import type { KubeClient } from '@quorum-operator/operator/kube/client.ts';
 import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
+import { readFreshness, renderFreshness, warnIfStale } from './freshness.ts';
 import { cluster, clusterOptions, clusterUsage, oneOf } from './options.ts';
 import { table } from './table.ts';
 
 const usage = `kubectl quorum backup [create] NAME -n NAMESPACE [options]   has the QuorumBackup make a backup now, besides its schedule
 kubectl quorum backup list [-n NAMESPACE]                    what was backed up, when, and whether a restore has proved it;
-                                                             exit code 1 if one of them is not current
+                                                             exit code 1 if one of them is not current, or the status is stale
 
 Options
   -n, --namespace NS   where the QuorumBackup is; list without it: all that there are
@@ -66,7 +67,8 @@ function size(bytes: number): string {
 async function request(client: KubeClient, namespace: string, name: string): Promise<string> {
   const asked = new Date().toISOString();
   const change = { metadata: { annotations: { [REQUEST_ANNOTATION]: asked } } };
-  await client.patch(QUORUMBACKUPS, { namespace, name }, change, { fieldManager: 'kubectl-quorum' });
+  const patched = await client.patch(QUORUMBACKUPS, { namespace, name }, change, { fieldManager: 'kubectl-quorum' });
+  await warnIfStale(client, [patched]);
   return asked;
 }
 
@@ -117,8 +119,10 @@ export async function backup(args: string[]): Promise<number> {
     if (first === 'list') {
       const { items } = await client.list<KubeObject>(QUORUMBACKUPS, namespace === undefined ? {} : { namespace });
       const backups = items as unknown as QuorumBackup[];
+      const freshness = await readFreshness(client, backups);
+      (output === 'json' ? process.stderr : process.stdout).write(renderFreshness(freshness));
       process.stdout.write(output === 'json' ? `${JSON.stringify(backups, null, 2)}\n` : renderBackups(backups));
-      return backups.every(isCurrent) ? 0 : 1;
+      return backups.every(isCurrent) && !freshness.stale ? 0 : 1;
     }
     if (name === undefined || namespace === undefined || more.length > 0)
       throw new Error('write kubectl quorum backup NAME -n NAMESPACE');

@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
 import type { ChecklistReport } from '@quorum-operator/operator/api/checklist-report.ts';
-import { CHECKLISTREPORTS } from '@quorum-operator/operator/api/resources.ts';
+import { CHECKLISTREPORTS, CONSORTIUMS } from '@quorum-operator/operator/api/resources.ts';
 import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
 import type { SignedReport } from '@quorum-operator/signer-sidecar/audit/report.ts';
 import { keysOfSigner } from './audit.ts';
@@ -9,7 +9,9 @@ import { renderHtml } from './checklist/html.ts';
 import { renderVerified, sha256, signed, unsigned, verifyPage } from './checklist/signature.ts';
 import { renderMarkdown, renderText } from './checklist/text.ts';
 import { type ChecklistView, holds, viewOf } from './checklist/view.ts';
+import { readFreshness } from './freshness.ts';
 import { cluster, clusterOptions, clusterUsage, oneOf } from './options.ts';
+import { listReadable } from './read.ts';
 import { DoorError, SignerDoor } from './signer-door.ts';
 import { type DoorValues, doorOf, tokenOf } from './signer-options.ts';
 
@@ -75,7 +77,10 @@ export async function checklist(args: string[]): Promise<number> {
   if (values.sign && output !== 'html') throw new Error('--sign is for pages: add --output html');
   const selection = { controls: values.control, failing: values.failing };
   const now = new Date();
-  const views = (await read(values, name)).map((report) => viewOf(report, now, selection));
+  const { reports, stopped } = await read(values, name);
+  const views = reports
+    .map((report) => viewOf(report, now, selection))
+    .map((view) => ({ ...view, stale: view.stale ?? stopped }));
   if (output === 'html' && views.length > 1) {
     throw new Error(`a page is about one network; name one of ${views.map(({ consortium }) => consortium).join(', ')}`);
   }
@@ -85,12 +90,21 @@ export async function checklist(args: string[]): Promise<number> {
   return values['exit-code'] && !views.every(holds) ? 1 : 0;
 }
 
-async function read(values: Values, name: string | undefined): Promise<ChecklistReport[]> {
+/** @returns the reports, and a sentence when no operator updates them */
+async function read(
+  values: Values,
+  name: string | undefined,
+): Promise<{ reports: ChecklistReport[]; stopped: string | undefined }> {
   const client = cluster(values);
   try {
     const { items } = await client.listAll<ChecklistReport & KubeObject>(CHECKLISTREPORTS);
     const found = items.filter(({ metadata }) => name === undefined || metadata.name === name);
-    if (found.length > 0) return found;
+    if (found.length > 0) {
+      const { operator } = await readFreshness(client, (await listReadable(client, CONSORTIUMS)).items);
+      if (operator.state === 'unknown') console.error(`The report may be stale: ${operator.message}`);
+      const stopped = operator.state === 'stopped' ? `The report is stale: ${operator.message}` : undefined;
+      return { reports: found, stopped };
+    }
     const which = name === undefined ? 'no ChecklistReport' : `no ChecklistReport ${name}`;
     throw new Error(`there is ${which}: the operator writes one for each Consortium a minute or so after it is made`);
   } finally {

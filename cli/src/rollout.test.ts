@@ -51,3 +51,20 @@ test.each([
 ])('phase %s is broken: %s', (phase, broken) => {
   expect(isBroken(state([node('one', 'Validator', { phase, message: '' })]))).toBe(broken);
 });
+
+test.each([
+  ['Applied', 'False', 'WriteRejected'],
+  ['Applied', 'False', 'PodRejected'],
+  ['Stalled', 'True', 'KeyLost'],
+])('a node with %s=%s for %s is blocked, whatever its stored phase', (type, status, reason) => {
+  const blocked = node('one', 'Member', { phase: 'Complete', message: '' });
+  Object.assign(blocked.status!, { conditions: [{ type, status, reason, message: 'the cause' }] });
+  expect(renderRollout(state([blocked]))).toMatch(new RegExp(`0 of 1 nodes.*Blocked.*${reason}: the cause`, 's'));
+  expect(isBroken(state([blocked]))).toBe(true);
+});
+
+test('a node whose latest spec the operator has not seen is not counted', () => {
+  const changed = node('one', 'Member', { phase: 'Complete', message: '' });
+  changed.metadata.generation = 2;
+  expect(renderRollout(state([changed]))).toMatch(/0 of 1 nodes.*Unknown/s);
+});

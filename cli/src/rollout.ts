@@ -5,6 +5,7 @@ import type { QuorumNode } from '@quorum-operator/operator/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/operator/api/resources.ts';
 import type { KubeClient } from '@quorum-operator/operator/kube/client.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/operator/kube/types.ts';
+import { type Freshness, isOutdated, readFreshness, renderFreshness } from './freshness.ts';
 import { cluster, clusterOptions, clusterUsage, oneOf } from './options.ts';
 import { listReadable } from './read.ts';
 import { tellRight } from './rights.ts';
@@ -13,7 +14,8 @@ import { table } from './table.ts';
 const usage = `kubectl quorum rollout COMMAND [options]
 
   status [CONSORTIUM]    how far the newest configuration is on each node, in the order in which nodes get it, and whether the
-                         chain makes progress; exit code 1 if a roll-out has failed or the chain stands still
+                         chain makes progress; exit code 1 if a roll-out has failed or is blocked (a rejected write, a stalled
+                         node), the chain stands still, or the status is stale
   pause TARGET           no restart for a change until resume: of a whole CONSORTIUM, or of one node, NAMESPACE/NODE
   resume TARGET          goes on
 
@@ -30,43 +32,83 @@ Rights: list on consortiums and quorumnodes (group quorum-operator.io) for statu
 export interface RolloutState {
   readonly consortiums: readonly Consortium[];
   readonly nodes: readonly QuorumNode[];
+  readonly freshness?: Freshness;
 }
 
 /** One line a node, members first, as they get a change; then what failed, and how the chain is. */
 export function renderRollout(state: RolloutState): string {
   if (state.consortiums.length === 0) return 'No Consortium.\n';
-  return state.consortiums
-    .map((consortium) => {
-      const nodes = nodesOf(state, consortium);
-      const paused = consortium.spec.rollout?.paused === true ? ', paused' : '';
-      const rows = nodes.map((node) => [
-        `${node.metadata.namespace}/${node.metadata.name}`,
-        node.spec.role,
-        node.status?.rollout?.phase ?? 'Starting',
-        node.status?.image?.split('@')[0] ?? '-',
-        node.status?.rollout?.message || '-',
-      ]);
-      const done = nodes.filter((node) => node.status?.rollout?.phase === 'Complete').length;
-      return [
-        `Consortium ${consortium.metadata.name}${paused}: ${done} of ${nodes.length} nodes run what they should.`,
-        ...(chain(consortium) ? [chain(consortium)!] : []),
-        '',
-        table([['NODE', 'ROLE', 'PHASE', 'IMAGE', 'WHAT'], ...rows]),
-      ].join('\n');
-    })
-    .join('\n');
-}
-
-/** A roll-out has failed, or a chain stands still. */
-export function isBroken(state: RolloutState): boolean {
+  const warning = state.freshness ? renderFreshness(state.freshness) : '';
+  const isStopped = state.freshness?.operator.state === 'stopped';
   return (
-    state.nodes.some(({ status }) => ['Failed', 'RolledBack'].includes(status?.rollout?.phase ?? '')) ||
-    state.consortiums.some((consortium) => chain(consortium) !== undefined)
+    warning +
+    state.consortiums
+      .map((consortium) => {
+        const nodes = nodesOf(state, consortium);
+        const paused = consortium.spec.rollout?.paused === true ? ', paused' : '';
+        const rows = nodes.map((node) => [
+          `${node.metadata.namespace}/${node.metadata.name}`,
+          node.spec.role,
+          phaseOf(node),
+          node.status?.image?.split('@')[0] ?? '-',
+          obstacle(node) ?? (node.status?.rollout?.message || '-'),
+        ]);
+        const done = nodes.filter((node) => phaseOf(node) === 'Complete').length;
+        const count = isStopped
+          ? `progress is unknown; ${done} of ${nodes.length} nodes were up to date when the operator stopped`
+          : `${done} of ${nodes.length} nodes run what they should`;
+        return [
+          `Consortium ${consortium.metadata.name}${paused}: ${count}.`,
+          ...[chain(consortium), rejection(consortium)].flatMap((line) => line ?? []),
+          '',
+          table([['NODE', 'ROLE', 'PHASE', 'IMAGE', 'WHAT'], ...rows]),
+        ].join('\n');
+      })
+      .join('\n')
   );
 }
 
-function chain({ status }: Consortium): string | undefined {
-  const progress = (status?.conditions as Condition[] | undefined)?.find(({ type }) => type === 'ChainProgressing');
+/** A roll-out has failed or is blocked, a chain stands still, or the status is stale. */
+export function isBroken(state: RolloutState): boolean {
+  return (
+    state.nodes.some(({ status }) => ['Failed', 'RolledBack'].includes(status?.rollout?.phase ?? '')) ||
+    state.nodes.some((node) => obstacle(node) !== undefined) ||
+    state.consortiums.some((consortium) => (chain(consortium) ?? rejection(consortium)) !== undefined) ||
+    state.freshness?.stale === true
+  );
+}
+
+/** The stored phase is `Complete` as long as the pod matches its StatefulSet, even when that lacks the latest spec. */
+function phaseOf(node: QuorumNode): string {
+  const phase = node.status?.rollout?.phase;
+  if (phase === 'Failed' || phase === 'RolledBack') return phase;
+  if (obstacle(node) !== undefined) return 'Blocked';
+  if (phase !== 'Complete') return phase ?? 'Starting';
+  if (isOutdated(node)) return 'Unknown';
+  return conditionOf(node, 'Reconciling')?.status === 'True' ? 'Waiting' : phase;
+}
+
+/** What keeps the latest spec from a node until somebody acts. A failed roll-out has its own phase and message. */
+function obstacle(node: QuorumNode): string | undefined {
+  const stalled = conditionOf(node, 'Stalled');
+  const hasFailed = ['Failed', 'RolledBack'].includes(node.status?.rollout?.phase ?? '');
+  return (
+    rejection(node) ?? (stalled?.status === 'True' && !hasFailed ? `${stalled.reason}: ${stalled.message}` : undefined)
+  );
+}
+
+function rejection(object: Consortium | QuorumNode): string | undefined {
+  const applied = conditionOf(object, 'Applied');
+  const blocks = applied?.status === 'False' && conditionOf(object, 'Ready')?.status !== 'True';
+  return blocks ? `${applied.reason}: ${applied.message}` : undefined;
+}
+
+function conditionOf({ status }: Consortium | QuorumNode, wanted: string): Condition | undefined {
+  return status?.conditions?.find(({ type }) => type === wanted);
+}
+
+function chain(consortium: Consortium): string | undefined {
+  const progress = conditionOf(consortium, 'ChainProgressing');
   return progress?.status === 'False' ? `${progress.reason}: ${progress.message}` : undefined;
 }
 
@@ -89,7 +131,8 @@ async function read(client: KubeClient, name: string | undefined): Promise<Rollo
   const chosen = consortiums.items.filter(({ metadata }) => name === undefined || metadata.name === name);
   if (name !== undefined && chosen.length === 0) throw new Error(`Consortium ${name} does not exist`);
   const names = new Set(chosen.map(({ metadata }) => metadata.name));
-  return { consortiums: chosen, nodes: nodes.items.filter(({ spec }) => names.has(spec.consortiumRef.name)) };
+  const own = nodes.items.filter(({ spec }) => names.has(spec.consortiumRef.name));
+  return { consortiums: chosen, nodes: own, freshness: await readFreshness(client, [...chosen, ...own]) };
 }
 
 async function setPaused(client: KubeClient, target: string, paused: boolean): Promise<string> {

@@ -4,6 +4,7 @@ import { HSMSIGNERS } from '@quorum-operator/operator/api/resources.ts';
 import type { KubeClient } from '@quorum-operator/operator/kube/client.ts';
 import { KubeApiError } from '@quorum-operator/operator/kube/errors.ts';
 import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
+import { warnIfStale } from './freshness.ts';
 import { cluster, clusterOptions, clusterUsage, oneOf } from './options.ts';
 import { type Holdings, isComplete, type Rotation, rotationSteps, type Step } from './rotate-account-steps.ts';
 import { SignerDoor } from './signer-door.ts';
@@ -65,6 +66,7 @@ export async function rotateAccount(args: string[]): Promise<number> {
   const output = oneOf('output', values.output, ['text', 'json']);
   const client = cluster(values);
   const found = await read(client, namespace, name);
+  await warnIfStale(client, [found]);
   const address = found.status?.accounts?.find((account) => account.name === from)?.address;
   const seen = values['token-file'] && address ? await askDoor(values, address) : undefined;
   const rotation: Rotation = { from, to, moved, ...seen };

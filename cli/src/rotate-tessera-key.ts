@@ -4,6 +4,7 @@ import type { TesseraNode } from '@quorum-operator/operator/api/tessera-node.ts'
 import type { KubeClient } from '@quorum-operator/operator/kube/client.ts';
 import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
 import { generationOf, isRotatable, ROTATE_KEY_ANNOTATION } from '@quorum-operator/operator/tessera-node/lineage.ts';
+import { warnIfStale } from './freshness.ts';
 import { cluster, clusterOptions, clusterUsage, oneOf } from './options.ts';
 import { table } from './table.ts';
 
@@ -118,6 +119,7 @@ export async function rotateTesseraKey(args: string[]): Promise<number> {
     process.stdout.write(output === 'json' ? `${JSON.stringify(keys, null, 2)}\n` : renderKeys(keys, new Date()));
   try {
     const manager = await read(client, key);
+    await warnIfStale(client, [manager]);
     const before = manager.status?.keys ?? [];
     if (values.list) {
       tell(before);

@@ -1,15 +1,16 @@
 import { parseArgs } from 'node:util';
+import { readFreshness } from './freshness.ts';
 import { cluster, clusterOptions, clusterUsage, oneOf } from './options.ts';
 import { readChecklistTimes, readNetwork } from './read.ts';
-import { isHealthy, renderStatus } from './status.ts';
+import { isHealthy, renderStatus, unattended } from './status.ts';
 
 const usage = `kubectl quorum status [CONSORTIUM] [options]
 
 The networks of this cluster at a glance: organizations, nodes and who of them seals, transaction managers, signers; and what is
-wrong and why.
+wrong and why. The first lines say when the status is stale: no operator is running, or it has not seen the latest spec.
 
   -n, --namespace NS   only resources in this namespace; can be given again. For those who may read some namespaces only
-  --exit-code          exit code 1 if anything is wrong
+  --exit-code          exit code 1 if anything is wrong, or the status is stale
   -o, --output FORMAT  text (default) or json
 ${clusterUsage}
 
@@ -44,10 +45,22 @@ export async function status(args: string[]): Promise<number> {
     }
     const state = { ...read, consortiums };
     const now = new Date();
+    const belongs = ({ spec }: { spec: { consortiumRef: { name: string } } }): boolean =>
+      name === undefined || spec.consortiumRef.name === name;
+    const own = {
+      ...state,
+      quorumNodes: read.quorumNodes.filter(belongs),
+      tesseraNodes: read.tesseraNodes.filter(belongs),
+      hsmSigners: read.hsmSigners.filter(belongs),
+    };
+    const members = [...own.quorumNodes, ...own.tesseraNodes, ...own.hsmSigners];
+    const freshness = await readFreshness(client, [...consortiums, ...members], unattended(state, now, checklists));
     process.stdout.write(
-      output === 'json' ? `${JSON.stringify(state, null, 2)}\n` : renderStatus(state, now, checklists),
+      output === 'json'
+        ? `${JSON.stringify({ ...state, freshness }, null, 2)}\n`
+        : renderStatus(state, now, checklists, freshness),
     );
-    return values['exit-code'] && !isHealthy(state, now, checklists) ? 1 : 0;
+    return values['exit-code'] && (freshness.stale || !isHealthy(own, now, checklists)) ? 1 : 0;
   } finally {
     await client.close();
   }

@@ -5,6 +5,7 @@ import type { QuorumNode } from '@quorum-operator/operator/api/quorum-node.ts';
 import type { TesseraNode } from '@quorum-operator/operator/api/tessera-node.ts';
 import { RELAXED } from './checklist/text.ts';
 import { staleness } from './checklist/view.ts';
+import { type Freshness, renderFreshness } from './freshness.ts';
 import type { Kept, NetworkState } from './read.ts';
 import { tellRight } from './rights.ts';
 import { age, table } from './table.ts';
@@ -28,19 +29,31 @@ export function renderStatus(
   state: NetworkState,
   now: Date,
   checklists: ReadonlyMap<string, Kept> = new Map(),
+  freshness?: Freshness,
+): string {
+  return `${freshness ? renderFreshness(freshness) : ''}${renderNetworks(state, now, checklists, freshness)}`;
+}
+
+function renderNetworks(
+  state: NetworkState,
+  now: Date,
+  checklists: ReadonlyMap<string, Kept>,
+  freshness: Freshness | undefined,
 ): string {
   const missing = state.missing.map((right) => `Not shown: ${tellRight(right)}\n`).join('');
   if (state.consortiums.length > 0) {
     return (
       state.consortiums
-        .map((consortium) => renderConsortium(consortium, state, now, checklists.get(consortium.metadata.name)))
+        .map((consortium) =>
+          renderConsortium(consortium, state, now, checklists.get(consortium.metadata.name), freshness),
+        )
         .join('\n') + missing
     );
   }
   // the resources can be read where the Consortium cannot: shown as they are
   const rest = [...state.quorumNodes, ...state.tesseraNodes, ...state.hsmSigners];
   if (rest.length === 0) return missing === '' ? 'No Consortium in this cluster.\n' : missing;
-  return `${parts(state.quorumNodes, state.tesseraNodes, state.hsmSigners, now)}\n${troubles(rest, now)}${missing}`;
+  return `${parts(state.quorumNodes, state.tesseraNodes, state.hsmSigners, now)}\n${troubles(rest, now, freshness)}${missing}`;
 }
 
 /** Whether nothing is wrong, as far as it could be read. */
@@ -48,6 +61,13 @@ export function isHealthy(state: NetworkState, now: Date, checklists: ReadonlyMa
   const all: Reported[] = [...state.consortiums, ...state.quorumNodes, ...state.tesseraNodes, ...state.hsmSigners];
   const isLeft = state.consortiums.some((one) => leftAlone(one, checklists.get(one.metadata.name), now).length > 0);
   return state.missing.length === 0 && !isLeft && all.every((object) => faults(object).length === 0);
+}
+
+/** Consortiums whose checklist has missed its heartbeat. That also shows an operator that holds its Lease and does no work. */
+export function unattended(state: NetworkState, now: Date, checklists: ReadonlyMap<string, Kept>): string[] {
+  return state.consortiums
+    .filter((one) => leftAlone(one, checklists.get(one.metadata.name), now).length > 0)
+    .map(({ metadata }) => `the checklist of Consortium ${metadata.name} is overdue.`);
 }
 
 /** What to say where no operator looks any more: conditions stay as they were then, however the network is. */
@@ -60,7 +80,13 @@ function leftAlone({ metadata, spec }: Consortium, kept: Kept | undefined, now: 
   ];
 }
 
-function renderConsortium(consortium: Consortium, state: NetworkState, now: Date, kept: Kept | undefined): string {
+function renderConsortium(
+  consortium: Consortium,
+  state: NetworkState,
+  now: Date,
+  kept: Kept | undefined,
+  freshness: Freshness | undefined,
+): string {
   const belongs = (object: { spec: { consortiumRef: { name: string } } }) =>
     object.spec.consortiumRef.name === consortium.metadata.name;
   const nodes = state.quorumNodes.filter(belongs);
@@ -71,7 +97,7 @@ function renderConsortium(consortium: Consortium, state: NetworkState, now: Date
     `Consortium ${consortium.metadata.name}`,
     `chain ${consortium.spec.chainId ?? genesis?.chainId ?? '?'}`,
     consortium.spec.environment,
-    readyWord(consortium),
+    freshness?.stale ? `status is stale (last reported: ${readyWord(consortium)})` : readyWord(consortium),
   ].join(', ');
   return [
     title,
@@ -93,7 +119,7 @@ function renderConsortium(consortium: Consortium, state: NetworkState, now: Date
       }),
     ]),
     parts(nodes, tesseras, signers, now),
-    troubles([consortium, ...nodes, ...tesseras, ...signers], now, leftAlone(consortium, kept, now)),
+    troubles([consortium, ...nodes, ...tesseras, ...signers], now, freshness, leftAlone(consortium, kept, now)),
   ].join('\n');
 }
 
@@ -213,7 +239,10 @@ function faults(object: Reported): { condition?: Condition; text: string }[] {
       type !== 'Ready' &&
       !NOT_A_FAULT.has(type) &&
       status === 'False' &&
-      !(ready.status !== 'True' && reason === ready.reason && message === ready.message),
+      !(
+        ready.status !== 'True' &&
+        (type === 'Applied' ? ready.message.includes(message) : reason === ready.reason && message === ready.message)
+      ),
   );
   return [...(ready.status === 'True' ? [] : [ready]), ...others].map((entry) => ({
     condition: entry,
@@ -221,7 +250,12 @@ function faults(object: Reported): { condition?: Condition; text: string }[] {
   }));
 }
 
-function troubles(objects: readonly Reported[], now: Date, first: readonly string[] = []): string {
+function troubles(
+  objects: readonly Reported[],
+  now: Date,
+  freshness: Freshness | undefined,
+  first: readonly string[] = [],
+): string {
   const found = objects.flatMap((object) =>
     faults(object).map(({ condition: entry, text }) => {
       const since = entry === undefined ? '' : ` (${age(new Date(entry.lastTransitionTime), now)})`;
@@ -229,5 +263,7 @@ function troubles(objects: readonly Reported[], now: Date, first: readonly strin
     }),
   );
   const lines = [...first, ...found];
+  if (lines.length === 0 && freshness && renderFreshness(freshness) !== '')
+    return 'The stored status reports no fault, but is not known to be current.\n';
   return lines.length === 0 ? 'Nothing is wrong.\n' : `What is wrong, and why:\n${lines.join('\n')}\n`;
 }

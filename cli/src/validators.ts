@@ -1,6 +1,7 @@
 import { parseArgs } from 'node:util';
 import type { Consortium } from '@quorum-operator/operator/api/consortium.ts';
 import type { QuorumNode } from '@quorum-operator/operator/api/quorum-node.ts';
+import { readFreshness, renderFreshness } from './freshness.ts';
 import { cluster, clusterOptions, clusterUsage, oneOf } from './options.ts';
 import { type NetworkState, readNetwork } from './read.ts';
 import { tellRight } from './rights.ts';
@@ -128,12 +129,17 @@ export async function validators(args: string[]): Promise<number> {
       throw new Error(`Consortium ${name} does not exist`);
     }
     const missing = state.missing.filter(({ resource }) => ['consortiums', 'quorumnodes'].includes(resource));
+    const nodes = state.quorumNodes.filter(({ spec }) => name === undefined || spec.consortiumRef.name === name);
+    const freshness = await readFreshness(client, [...consortiums, ...nodes]);
     if (output === 'json') {
-      const rows = consortiums.flatMap((consortium) => validatorRows(consortium, state.quorumNodes));
+      const rows = consortiums
+        .flatMap((consortium) => validatorRows(consortium, state.quorumNodes))
+        .map((row) => ({ ...row, stale: freshness.stale }));
+      process.stderr.write(renderFreshness(freshness));
       process.stdout.write(`${JSON.stringify(rows, null, 2)}\n`);
       // a list has no place for it, and an empty one would say that there are none
       for (const right of missing) console.error(`Not shown: ${tellRight(right)}`);
-    } else process.stdout.write(renderValidators({ ...state, consortiums, missing }));
+    } else process.stdout.write(renderFreshness(freshness) + renderValidators({ ...state, consortiums, missing }));
     return 0;
   } finally {
     await client.close();

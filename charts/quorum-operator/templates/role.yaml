@@ -134,3 +134,38 @@ subjects:
     name: quorum-operator
     namespace: {{ $.Release.Namespace }}
 {{- end }}
+{{- with (.Values.statusReaders | default (dict "groups" (list "system:authenticated"))).groups }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: quorum-operator-status-readers
+  namespace: {{ $.Release.Namespace }}
+  labels:
+    {{- include "quorum-operator.labels" $ | nindent 4 }}
+rules:
+  # For users (the Helm value statusReaders.groups), not for the operator: kubectl quorum reads the leader Lease to report stale status.
+  # The Lease holds the name of the leader's pod and the time of its last renewal.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [quorum-operator]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: quorum-operator-status-readers
+  namespace: {{ $.Release.Namespace }}
+  labels:
+    {{- include "quorum-operator.labels" $ | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: quorum-operator-status-readers
+subjects:
+  {{- range . }}
+  - apiGroup: rbac.authorization.k8s.io
+    kind: Group
+    name: {{ . | quote }}
+  {{- end }}
+{{- end }}
