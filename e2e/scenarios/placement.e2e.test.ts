@@ -7,6 +7,7 @@ import { CLIENT_NAMESPACE, organizationNamespace } from '../src/demo/network.ts'
 import { sendTransactions } from '../src/demo/transact.ts';
 import type { Issuer } from '../src/demo/users.ts';
 import { searchPods } from '../src/scenario/canary.ts';
+import { startDoorLoad } from '../src/scenario/door-load.ts';
 import { onlyExample } from '../src/scenario/only-example.ts';
 import { OWN_SIGNER, ownSigner } from '../src/scenario/own-signer.ts';
 import { hasCluster, isLocal, openStage } from '../src/scenario/stage.ts';
@@ -58,6 +59,39 @@ describe.skipIf(!hasCluster())('a signer with pods of its own', () => {
     await kubectl('wait', `hsmsigner/${NAME}`, '--for=condition=Ready', '--timeout=180s');
     expect(await pods()).toHaveLength(2);
   });
+
+  test.each([
+    ['its own pods', NAME, pods],
+    ['the pod of a node', 'alpha-signer', async () => ['pod/alpha-member-0']],
+  ])(
+    'no request through the Service of a signer fails during a restart of %s',
+    async (_, signer, restarted) => {
+      const readyEndpoints = async () => {
+        const path = 'jsonpath={.items[*].endpoints[*].conditions.ready}';
+        const ready = await kubectl('get', 'endpointslices', '-l', `kubernetes.io/service-name=${signer}`, '-o', path);
+        return ready.split(' ').filter((each) => each === 'true').length;
+      };
+      const load = await startDoorLoad(cluster, images, issuers.get('alpha') as Issuer, signer);
+      const served = async () => {
+        await expect.poll(readyEndpoints, patience).toBe(2);
+        const requests = async () => (await load.report())?.kept.requests ?? 0;
+        const before = await requests();
+        await expect.poll(requests, patience).toBeGreaterThan(before + 10);
+      };
+      try {
+        await served();
+        for (const pod of await restarted()) {
+          await kubectl('delete', pod, '--timeout=120s');
+          await served();
+        }
+        const { kept, fresh, errors } = (await load.report())!;
+        expect([kept.failures, fresh.failures], errors.join('\n')).toEqual([0, 0]);
+      } finally {
+        await load.stop();
+      }
+    },
+    600_000,
+  );
 
   test('an account is rotated: doors take the policies without a restart, then the new key signs and the old one no more', async () => {
     const uids = async () =>
