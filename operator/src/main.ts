@@ -34,7 +34,11 @@ import { RemovalLock } from './validators/removal-lock.ts';
 const STOP_MS = 20_000;
 
 function controllerDeps(client: KubeClient, config: OperatorConfig, log: Logger): ControllerDeps {
-  const now = () => new Date();
+  const now = () => client.clock.now();
+  client.clock.onChange = (aheadSeconds) => {
+    if (aheadSeconds === undefined) log.info("The clock agrees with the API server's again");
+    else log.warn({ aheadSeconds }, "The clock differs from the API server's; using the API server's time");
+  };
   const credentials = operatorCredentials(client, config.namespace, now);
   return {
     client,

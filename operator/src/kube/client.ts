@@ -17,6 +17,7 @@ import { KubeMetrics } from './metrics.ts';
 import { collectionPath, needNamespace, objectPath, withQuery } from './paths.ts';
 import { apiError } from './refusal.ts';
 import { retryDelay } from './retry.ts';
+import type { ServerClock } from './server-clock.ts';
 import { type Answer, type Method, Transport, textOf } from './transport.ts';
 import { apiVersionOf, type Key, type KubeList, type KubeObject, keyOf, type ResourceType } from './types.ts';
 import { readWatch } from './watch-stream.ts';
@@ -36,11 +37,14 @@ const PAGE_SIZE = 500;
  */
 export class KubeClient {
   readonly metrics: KubeMetrics;
+  /** The time, corrected by the API server's responses. */
+  readonly clock: ServerClock;
   readonly #transport: Transport;
 
   constructor(access: AccessSource, options: ClientOptions = {}) {
     this.metrics = options.metrics ?? new KubeMetrics();
     this.#transport = new Transport(access, options.connections ?? 16, options.userAgent ?? 'kube-client');
+    this.clock = this.#transport.clock;
   }
 
   /** The object, or undefined when there is none. */
