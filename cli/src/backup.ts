@@ -35,7 +35,7 @@ export function renderBackups(backups: readonly QuorumBackup[]): string {
     status?.lastBackup?.name ?? '-',
     status?.lastBackup ? size(status.lastBackup.size) : '-',
     status?.lastBackup ? (status.lastBackup.verified ? 'yes' : 'no') : '-',
-    String(status?.kept?.length ?? 0),
+    String(status?.keptCount ?? status?.kept?.length ?? 0),
     ready({ status })?.message ?? '-',
   ]);
   return table([['BACKUP', 'SCHEDULE', 'LAST', 'SIZE', 'VERIFIED', 'KEPT', 'WHAT'], ...rows]);

@@ -222,7 +222,13 @@ export const quorumBackupStatus = z.object({
     'name',
   )
     .optional()
-    .describe('What is at the destination, newest first.'),
+    .describe('What is at the destination, newest first; at most 30 are named.'),
+  keptCount: integer(0, Number.MAX_SAFE_INTEGER)
+    .optional()
+    .describe('Number of backups at the destination, when `kept` does not name them all.'),
+  retentionFailure: text(1024)
+    .optional()
+    .describe('Why old backups could not be listed or deleted after the last backup.'),
   snapshot: text(253).optional().describe('VolumeSnapshot of the last backup.'),
   snapshotAwaited: text(253)
     .optional()

@@ -20,6 +20,7 @@ import { gather, instanceOf } from './gather.ts';
 import type { BackupObservation, JobReading } from './observation.ts';
 import { asksDoors, type BackupPlan, backupTlsName, planOf } from './plan.ts';
 import { reasons } from './reasons.ts';
+import { retentionEvent } from './retention.ts';
 import { awaitSnapshot, removeSnapshots, unneededSnapshots } from './snapshot.ts';
 import { removeTrials, trySnapshot } from './snapshot-trial.ts';
 import { recorded, status, verdict } from './status.ts';
@@ -150,7 +151,11 @@ async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, reject
     await rejections.attempt(() => removeSnapshots(deps, found, unneededSnapshots(observation, record, awaited)));
     await rejections.attempt(() => removeTrials(deps, found, step.kind === 'running' ? undefined : awaited));
   }
-  if (await rejections.report(next, verdict(noted, observation, problems, step, now))) tell(deps, found, next);
+  if (await rejections.report(next, verdict(noted, observation, problems, step, now))) {
+    tell(deps, found, next);
+    const warning = retentionEvent(found.status, next);
+    if (warning) deps.events.event(found as unknown as KubeObject, warning);
+  }
   return outcome(problems, step, next.nextSchedule, now);
 }
 

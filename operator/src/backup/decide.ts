@@ -1,4 +1,5 @@
 import type { QuorumBackup, QuorumBackupStatus } from '../api/backup.ts';
+import { isInFuture } from '../kube/server-clock.ts';
 import { GROUP } from '../names.ts';
 import { type MembershipFinding, membershipFinding } from '../workload/membership.ts';
 import { lastUntil, nextAfter, parseSchedule, type Schedule } from './cron.ts';
@@ -65,7 +66,7 @@ export function decide({ backup, jobs }: Pick<BackupObservation, 'backup' | 'job
   const request = metadata.annotations?.[REQUEST_ANNOTATION];
   if (request !== undefined && request !== status?.requestHandled) return { kind: 'start', why: 'requested', request };
   if (spec.suspend) return { kind: 'wait' };
-  const last = lastAttempt(backup);
+  const last = lastAttempt(backup, now);
   const schedule = scheduleOf(backup);
   const due = schedule && lastUntil(schedule, now);
   // a missed time counts once; one before the resource was there does not
@@ -73,7 +74,7 @@ export function decide({ backup, jobs }: Pick<BackupObservation, 'backup' | 'job
     return { kind: 'start', why: 'scheduled' };
   if (status?.lastFailure) {
     const retry = retryAt(status.lastFailure);
-    if (retry <= now) return { kind: 'start', why: 'retry' };
+    if (retry <= now || isInFuture(status.lastFailure.time, now)) return { kind: 'start', why: 'retry' };
     return { kind: 'wait', until: earliest(retry, schedule && nextAfter(schedule, now)) };
   }
   if (!schedule && !status?.lastBackup) return { kind: 'start', why: 'first' };
@@ -86,13 +87,30 @@ function retryAt({ time, times = 1 }: NonNullable<QuorumBackupStatus['lastFailur
   return new Date(Date.parse(time) + seconds * 1000);
 }
 
-function lastAttempt({ status }: QuorumBackup): number {
+/** A time in the future was written by a fast clock and must not hold back the schedule. */
+function lastAttempt({ status }: QuorumBackup, now: Date): number {
   const times = [status?.lastBackup?.time, status?.lastFailure?.time, status?.running?.since];
-  return Math.max(0, ...times.flatMap((time) => (time === undefined ? [] : [Date.parse(time)])));
+  return Math.max(
+    0,
+    ...times.flatMap((time) => (time === undefined || isInFuture(time, now) ? [] : [Date.parse(time)])),
+  );
 }
 
 function earliest(...times: readonly (Date | undefined)[]): Date {
   return new Date(Math.min(...times.flatMap((time) => (time ? [time.getTime()] : []))));
+}
+
+/**
+ * The name for the backup that begins now. Names count seconds, so one that follows another within a second takes the next free one:
+ * it would otherwise be mistaken for that backup, and lose its snapshot when that one failed.
+ */
+export function nextBackupName({ backup, jobs }: Pick<BackupObservation, 'backup' | 'jobs'>, now: Date): string {
+  const { lastBackup, lastFailure, snapshotAwaited } = backup.status ?? {};
+  const taken = new Set([lastBackup?.name, lastFailure?.name, snapshotAwaited, ...jobs.map(({ name }) => name)]);
+  for (let time = now.getTime(); ; time += 1000) {
+    const name = backupName(backup.metadata.name, new Date(time));
+    if (!taken.has(name)) return name;
+  }
 }
 
 /** Name of a backup, its Job and its folder: that of the resource and the time, UTC. */

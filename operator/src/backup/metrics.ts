@@ -56,5 +56,14 @@ export function backupMetrics(registry: Registry, backups: () => readonly Quorum
   define('quorum_backup_next_timestamp_seconds', 'When the next backup is due.', ({ status }) =>
     seconds(status?.nextSchedule),
   );
-  define('quorum_backup_kept', 'Backups at the destination.', ({ status }) => status?.kept?.length);
+  define(
+    'quorum_backup_kept',
+    'Backups at the destination.',
+    ({ status }) => status?.keptCount ?? status?.kept?.length,
+  );
+  define(
+    'quorum_backup_retention_failing',
+    '1 when old backups could not be listed or deleted after the last backup.',
+    ({ status }) => Number(status?.retentionFailure !== undefined),
+  );
 }

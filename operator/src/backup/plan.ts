@@ -8,6 +8,7 @@ import { type PolicyRule, peersOfHost, podsHere } from '../workload/network-poli
 import type { ResourceRequirements } from '../workload/resources.ts';
 import { expectedOf } from './expected.ts';
 import type { BackupObservation, ChainCopy } from './observation.ts';
+import { knownBackups } from './retention.ts';
 import { hasDoor, wants } from './sources.ts';
 
 /** A volume of the Job's pod and where it is mounted. */
@@ -88,6 +89,7 @@ export function planOf(observation: BackupObservation, name: string, time: strin
     restoreTest: spec.restoreTest,
     retention: spec.retention,
     destination: destination.config,
+    ...(spec.destination.s3 ? { known: knownBackups(backup) } : {}),
     objects: observation.sources.map(({ content, manifest }, index) => ({
       content,
       directory: `${backupPaths.objects}/${index}`,

@@ -1,10 +1,12 @@
 import type { QuorumBackup, QuorumBackupStatus } from '../api/backup.ts';
 import { readyFrom, setCondition, type Verdict } from '../kube/conditions.ts';
+import { isInFuture } from '../kube/server-clock.ts';
 import type { Condition } from '../kube/types.ts';
 import { lastUntil, nextAfter } from './cron.ts';
 import { type Finding, type Step, scheduleOf } from './decide.ts';
 import type { BackupObservation, JobReading } from './observation.ts';
 import { type Reason, reasons } from './reasons.ts';
+import { withRetention } from './retention.ts';
 
 type Record = Omit<QuorumBackupStatus, 'conditions' | 'observedGeneration'>;
 export type Failure = NonNullable<QuorumBackupStatus['lastFailure']>;
@@ -28,18 +30,21 @@ export function recorded(backup: QuorumBackup, jobs: readonly JobReading[], now:
   if (!done || done.name === before.lastFailure?.name || done.name === before.lastBackup?.name) return before;
   // a failure of which no Job is left may be newer than what the last one says; a Job's own time is by the second
   const known = before.lastFailure ?? before.lastBackup;
-  if (known && Date.parse(done.createdAt) < Date.parse(seconds(new Date(known.time)))) return before;
+  if (known && !isInFuture(known.time, now) && Date.parse(done.createdAt) < Date.parse(seconds(new Date(known.time))))
+    return before;
   const { running: ___, ...rest } = before;
   const { outcome } = done;
   if (outcome?.ok && done.state === 'succeeded') {
-    const { lastFailure: ____, ...cleared } = rest;
-    const { backup: made, kept } = outcome;
+    const { lastFailure: ____, keptCount: _count, retentionFailure: _failure, ...cleared } = rest;
+    const { backup: made, kept, keptCount, retentionFailure } = outcome;
     const last = { ...made, contents: [...made.contents] };
     return {
       ...cleared,
       lastBackup: last,
       ...(made.verified ? { lastVerified: last } : {}),
       kept: kept.map((each) => ({ ...each })),
+      ...(keptCount === undefined ? {} : { keptCount }),
+      ...(retentionFailure === undefined ? {} : { retentionFailure }),
     };
   }
   const said =
@@ -191,7 +196,12 @@ export function status(
     ...rest,
     ...(step.kind === 'running' ? { running: { name: step.job.name, since: step.job.createdAt } } : {}),
     ...(next ? { nextSchedule: seconds(next) } : {}),
-    ...readyFrom({ ...backup.status, conditions }, result, generation, now),
+    ...readyFrom(
+      { ...backup.status, conditions: withRetention(conditions, record, generation, now) },
+      result,
+      generation,
+      now,
+    ),
   };
 }
 

@@ -7,6 +7,7 @@ import { policySpec } from '../../workload/network-policy.ts';
 import { containerSecurityContext, podDefaults } from '../../workload/security.ts';
 import { backupLabels, backupSelector, frameOf } from '../frame.ts';
 import { destinationOf } from '../plan.ts';
+import { knownBackups } from '../retention.ts';
 
 /** Not that of backups: their Jobs are counted by it. */
 export const LOOK_COMPONENT = 'backup-look';
@@ -90,7 +91,10 @@ export function lookJob(backup: QuorumBackup, name: string, image: string, lookF
                 imagePullPolicy: 'IfNotPresent',
                 command: hardenedCommand('/usr/local/bin/node'),
                 args: ['/app/main.mjs', 'backup-look'],
-                env: [{ name: 'BACKUP_DESTINATION', value: JSON.stringify(config) }],
+                env: [
+                  { name: 'BACKUP_DESTINATION', value: JSON.stringify(config) },
+                  { name: 'BACKUP_KNOWN', value: knownBackups(backup).join(' ') },
+                ],
                 securityContext: containerSecurityContext(uids.sidecar),
                 resources: { requests: { cpu: '10m', memory: '64Mi' }, limits: { cpu: '1', memory: '256Mi' } },
                 volumeMounts: volumes.map(({ name: volume, mountPath }) => ({
