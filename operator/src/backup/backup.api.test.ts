@@ -9,6 +9,7 @@ import { getCondition } from '../kube/conditions.ts';
 import { KubeApiError } from '../kube/errors.ts';
 import {
   CONFIGMAPS,
+  EVENTS,
   JOBS,
   NAMESPACES,
   NETWORKPOLICIES,
@@ -266,6 +267,24 @@ describe('a QuorumBackup', () => {
       lastFailure: { name: job.metadata.name },
     });
     expect((await becomes('BackupCurrent', 'BackupsCurrent')).status).toBe('True');
+  });
+
+  it('is Ready after a good backup whose retention failed, and reports that separately', async () => {
+    const before = (await state())?.lastFailure?.name;
+    const annotations = { 'quorum-operator.io/backup-requested': 'retention' };
+    await client.patch(QUORUMBACKUPS, { namespace, name: 'nightly' }, { metadata: { annotations } });
+    const job = await eventually(
+      async () => (await jobsOf()).find(({ metadata }) => metadata.name !== before),
+      'a Job',
+      30_000,
+    );
+    const retention = { retentionFailure: '1 old backup could not be deleted', keptCount: 40 };
+    await end(job, { ...succeeded(job.metadata.name), ...retention }, 'prove');
+    await becomes('BackupCurrent');
+    expect(await state()).toMatchObject(retention);
+    expect((await state())?.conditions).toContainEqual(expect.objectContaining({ type: 'RetentionFailed' }));
+    const events = async () => (await client.list(EVENTS, { namespace })).items;
+    await eventually(async () => JSON.stringify(await events()).includes('RetentionFailed'), 'the event');
   });
 
   it('with a time that has not come is Ready and makes none; one that never comes is named', async () => {
