@@ -244,6 +244,15 @@ describe('the listeners', () => {
     },
     60_000,
   );
+
+  it('answer a request that is in flight when the sidecar stops', async () => {
+    let stopped: Promise<void> | undefined;
+    tessera.prependListener('request', ({ url }) => {
+      if (url === '/metrics') stopped = companion.stop();
+    });
+    expect((await get('/metrics', await leaf(operator, OPERATOR))).status).toBe(200);
+    await stopped;
+  });
 });
 
 it('a configuration that is wrong names its fields', () => {

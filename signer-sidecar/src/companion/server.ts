@@ -52,6 +52,8 @@ export interface TesseraStatus {
 
 /** Where Tessera takes calls of nodes. */
 const Q2T_PORT = 9101;
+/** How long requests in flight may take once the sidecar stops. Idle connections close at once. */
+const STOP_MS = 5_000;
 /** Largest list of connections to try. */
 const MAX_BODY_BYTES = 16 * 1024;
 
@@ -269,7 +271,10 @@ function listen(server: Server | HttpsServer, at: { host: string; port: number }
 
 function close(server: Server | HttpsServer): Promise<void> {
   return new Promise((resolve) => {
-    server.close(() => resolve());
-    server.closeAllConnections();
+    const deadline = setTimeout(() => server.closeAllConnections(), STOP_MS);
+    server.close(() => {
+      clearTimeout(deadline);
+      resolve();
+    });
   });
 }
