@@ -273,6 +273,7 @@ describe.skipIf(!hasTime() && !hasTessera())(
         // one that starts tries it at once, the others every ten minutes
         await kubectl('delete', 'pod', `${ALPHA_NAME}-1`, '-n', ALPHA, '--wait=false');
         await told(alpha, 'DatabaseReachable', /^False DatabaseUnreachable: .*look whether its disk is full/);
+        await told(alpha, 'Ready', /^False DatabaseNotWritable: /);
         const refusal = await refusedPayload(alice(), `${RUN} no room`, await bravoKeys());
         expect(refusal).toMatchObject({ reason: 'privacy_unavailable', retryable: true });
         await nothingIsLost(alice());
