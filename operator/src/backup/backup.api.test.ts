@@ -206,6 +206,15 @@ describe('a QuorumBackup', () => {
     await client.patch(QUORUMNODES, { namespace, name: 'leaving' }, { metadata: { finalizers: [] } });
   });
 
+  it('copies the annotations of a key, except for the consent to delete it', async () => {
+    const annotations = { 'quorum-operator.io/confirm-deletion': 'member-nodekey', 'example.com/note': 'kept' };
+    await client.patch(SECRETS, { namespace, name: 'member-nodekey' }, { metadata: { annotations } });
+    const backup = (await get(QUORUMBACKUPS, 'nightly')) as unknown as QuorumBackup;
+    const sources = async () => JSON.stringify((await gather(operator.deps, backup, true)).sources);
+    await expect.poll(sources).toContain('example.com/note');
+    expect(await sources()).not.toContain('confirm-deletion');
+  });
+
   it('is Ready and current when the restore was tried', async () => {
     const [job] = await jobsOf();
     await end(job!, succeeded(job!.metadata.name), 'prove');

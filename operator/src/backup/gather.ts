@@ -9,6 +9,7 @@ import type { ControllerDeps } from '../deps.ts';
 import { CONFIGMAPS, JOBS, PERSISTENTVOLUMECLAIMS, PODS, SECRETS } from '../kube/resources.ts';
 import type { KubeObject, ResourceType } from '../kube/types.ts';
 import { labels } from '../names.ts';
+import { CONFIRM_DELETION } from '../protection/marks.ts';
 import { VOTE_OUT_FINALIZER } from '../quorum-node/removal.ts';
 import { KEY_LABEL } from '../tessera-node/lineage.ts';
 import { podTrouble } from '../workload/pod.ts';
@@ -103,7 +104,10 @@ async function readObjects(
 /** What the object is besides its data, so that it can be made again as it was. */
 function headOf({ metadata, type, immutable }: KubeObject, kind: 'Secret' | 'ConfigMap'): KubeObject {
   const { name, namespace, labels: own, annotations } = metadata;
-  const kept = Object.entries(annotations ?? {}).filter(([key]) => !key.startsWith('kubectl.kubernetes.io/'));
+  // Consent to delete this object must not apply to its restored copy.
+  const kept = Object.entries(annotations ?? {}).filter(
+    ([key]) => !key.startsWith('kubectl.kubernetes.io/') && key !== CONFIRM_DELETION,
+  );
   return {
     apiVersion: 'v1',
     kind,
