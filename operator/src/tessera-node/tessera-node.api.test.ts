@@ -176,6 +176,10 @@ describe('a TesseraNode', () => {
     const key = { namespace, name: 'data-box-0' };
     await client.delete(PERSISTENTVOLUMECLAIMS, key);
     await client.patch(PERSISTENTVOLUMECLAIMS, key, { metadata: { finalizers: null } });
+    await eventually(async () => {
+      const conditions = (await get(TESSERANODES, 'box'))!.status.conditions as Condition[];
+      return conditions.every(({ reason }) => reason !== 'VolumeNotGrown');
+    }, 'the status no longer reports the claim');
   });
 
   it('is not touched by a second run', async () => {
