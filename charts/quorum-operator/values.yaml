@@ -50,6 +50,10 @@ crds:
   # Keep them on uninstall. With a CRD all resources of its kind are deleted, so think twice before you change this.
   keep: true
 
+statusReaders:
+  # Groups that may get the operator's leader Lease, so that kubectl quorum can report stale status. Empty: no Role is created.
+  groups: ["system:authenticated"]
+
 podDisruptionBudget:
   # Takes effect with two replicas or more.
   enabled: true

@@ -24,13 +24,17 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [list, watch, patch, delete]
+  # Reads why a StatefulSet or Job has no pod. Kubernetes reports a pod that a quota or policy rejects only in a FailedCreate event.
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [list]
   # Asks for an exec that must be refused, to see that it is. No pod has this name, and nobody but the operator makes pods here, so
   # that it leads nowhere where it is not.
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames: [checklist-probe.quorum-operator.io]
     verbs: [get]
-  # Volumes of embedded databases; grows volumes. It deletes none: with deletionPolicy Delete they go
+  # Volumes of embedded databases; grows volumes and annotates them against pruning. It deletes none: with deletionPolicy Delete they go
   # with their StatefulSet.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]

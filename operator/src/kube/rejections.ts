@@ -32,7 +32,7 @@ export class Rejections {
   readonly #deps: RejectionDeps;
   readonly #type: ResourceType;
   readonly #object: KubeObject;
-  readonly #found: (Rejection & { readonly staysReady?: boolean })[] = [];
+  readonly #found: (Rejection & { readonly leavesReady?: boolean })[] = [];
   #interrupted = false;
   #lacksPod = false;
   #reported = false;
@@ -50,7 +50,7 @@ export class Rejections {
 
   /** The rejection that makes the resource not Ready. */
   get first(): Rejection | undefined {
-    return this.#found.find(({ staysReady }) => !staysReady);
+    return this.#found.find(({ leavesReady }) => !leavesReady);
   }
 
   /** Runs a reconcile. A rejection that no `attempt` caught is reported on top of the stored status. */
@@ -75,9 +75,9 @@ export class Rejections {
     }
   }
 
-  /** Records a rejection on which no other step depends. @param staysReady only condition Applied reports it */
-  add(rejection: Rejection, staysReady = false): void {
-    this.#found.push({ ...rejection, staysReady });
+  /** Records a rejection on which no other step depends. @param leavesReady only condition Applied reports it, and Ready is left as it is */
+  add(rejection: Rejection, leavesReady = false): void {
+    this.#found.push({ ...rejection, leavesReady });
   }
 
   /**

@@ -7,6 +7,8 @@ import type { DoorTarget } from '../door/client.ts';
 import type { Verdict } from '../kube/conditions.ts';
 import { getCondition, isTrue } from '../kube/conditions.ts';
 import type { Outcome, ReconcileContext } from '../kube/controller.ts';
+import { APPLIED } from '../kube/rejected-status.ts';
+import { type Rejection, rejectionOf } from '../kube/rejection.ts';
 import { Rejections } from '../kube/rejections.ts';
 import { CONFIGMAPS, PODS, STATEFULSETS } from '../kube/resources.ts';
 import { type Condition, type Key, type KubeObject, keyOf, keyString } from '../kube/types.ts';
@@ -103,7 +105,7 @@ export class QuorumNodeReconciler {
     const key = keyOf(node);
     const id = keyString(key);
     // Children go with the garbage collector once the node is voted out; keys and volumes stay.
-    if (node.metadata.deletionTimestamp) return this.#remove(node, log);
+    if (node.metadata.deletionTimestamp) return this.#remove(node, rejections, log);
     if (node.spec.suspend) {
       await this.#wake(this.#deps.informers.of<KubeObject>(STATEFULSETS).get(key));
       await rejections.report(suspendedStatus(node, this.#deps.now()), SUSPENDED);
@@ -157,13 +159,22 @@ export class QuorumNodeReconciler {
   }
 
   /** A validator may wait long for its votes. Until then the chain counts on it, also when it was stopped for a copy, and nobody waits for its restart. */
-  async #remove(node: QuorumNode, log: Logger): Promise<Outcome> {
+  async #remove(node: QuorumNode, rejections: Rejections, log: Logger): Promise<Outcome> {
     const outcome = await this.#deletion.reconcile(node, log);
-    if (outcome.kind === 'requeue') {
+    if (outcome.kind !== 'requeue') return outcome;
+    let rejection: Rejection | undefined;
+    try {
       const statefulSet = this.#deps.informers.of<KubeObject>(STATEFULSETS).get(keyOf(node));
       if (copyWish(this.#deps, node) === undefined) await this.#wake(statefulSet);
       await this.#rollouts.leave(node);
+    } catch (error) {
+      rejection = rejectionOf(error);
+      if (!rejection) throw error;
+      // Ready is already False, and reports the vote.
+      rejections.add(rejection, true);
     }
+    if (rejection || getCondition(node.status?.conditions as Condition[] | undefined, APPLIED))
+      await rejections.report(this.#deps.status.withLatest(QUORUMNODES, node).status ?? {}, undefined);
     return outcome;
   }
 

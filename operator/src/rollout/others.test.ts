@@ -10,7 +10,11 @@ const { operator } = observe();
 const present = 'quorum:1 quorum-operator.local/signer-sidecar:1';
 
 /** A member that runs what its StatefulSet has, quorum:1, as a validator of the consortium sees it. */
-function isDue(spec: object, ready: { status: string; reason: string }, others: readonly QuorumNode[] = []): boolean {
+function isDue(
+  spec: object,
+  ready: { type?: string; status: string; reason: string },
+  others: readonly QuorumNode[] = [],
+): boolean {
   const member = quorumNode({ role: 'Member', ...spec }, { name: 'member', uid: 'uid-member' });
   const condition = { type: 'Ready', message: '', lastTransitionTime: '', ...ready } as const;
   const node = { ...member, status: { conditions: [condition] } } as unknown as QuorumNode;
@@ -35,6 +39,11 @@ it.each<[string, boolean, Parameters<typeof isDue>]>([
   ['is to run another image', true, [{ image: 'quorum:2' }, serving]],
   ['waits for it', true, [{ image: 'quorum:2' }, { status: 'False', reason: 'RolloutWaiting' }]],
   ['waited for it while all were paused', true, [{ image: 'quorum:2' }, { status: 'False', reason: 'RolloutPaused' }]],
+  [
+    'has a rejected write',
+    true,
+    [{ image: 'quorum:2' }, { type: 'Applied', status: 'False', reason: 'WriteRejected' }],
+  ],
   ['is paused itself', false, [{ image: 'quorum:2', rollout: { paused: true } }, serving]],
   ['lacks something for it', false, [{ image: 'quorum:2' }, { status: 'False', reason: 'SignerNotFound' }]],
   ['is to run an image with which another did not come up', false, [{ image: 'quorum:2' }, serving, [failed]]],

@@ -2,6 +2,7 @@ import type { QuorumNode } from '../api/quorum-node.ts';
 import { QUORUMNODES } from '../api/resources.ts';
 import type { ControllerDeps } from '../deps.ts';
 import { getCondition, isTrue } from '../kube/conditions.ts';
+import { APPLIED } from '../kube/rejected-status.ts';
 import { PODS, STATEFULSETS } from '../kube/resources.ts';
 import type { StoreReader } from '../kube/store.ts';
 import type { Condition, KubeObject } from '../kube/types.ts';
@@ -54,7 +55,10 @@ function otherNode(
   // Its StatefulSet gets new images in its turn, which comes while it serves, or says that it waits.
   const changes = pod !== undefined && images !== undefined && imagesGiven(statefulSet) !== images;
   const { status, reason } = getCondition(conditions, 'Ready') ?? {};
-  const hasTurn = status === 'True' || reason === reasons.RolloutWaiting || reason === reasons.RolloutPaused;
+  // A rejected write makes a serving node not Ready. It keeps its place, so that new images still reach a member before any validator.
+  const isRejected = ready && getCondition(conditions, APPLIED)?.status === 'False';
+  const hasTurn =
+    isRejected || status === 'True' || reason === reasons.RolloutWaiting || reason === reasons.RolloutPaused;
   const sound = ready && node.status?.lastStop?.headVerified !== false;
   return {
     name: node.metadata.name,

@@ -6,6 +6,7 @@ import {
   CONFIGMAPS,
   NETWORKPOLICIES,
   NODES,
+  PERSISTENTVOLUMECLAIMS,
   PODDISRUPTIONBUDGETS,
   PODS,
   SECRETS,
@@ -29,7 +30,15 @@ export function tesseraNodeController(deps: ControllerDeps, paired = new PairedS
   const tesseras = deps.informers.of<KubeObject>(TESSERANODES);
   tesseras.addIndexer(BY_CONSORTIUM, (tessera) => [tessera.spec.consortiumRef.name]);
   const reconciler = new TesseraNodeReconciler(deps, paired);
-  const children = [STATEFULSETS, PODS, SERVICES, SECRETS, NETWORKPOLICIES, PODDISRUPTIONBUDGETS];
+  const children = [
+    STATEFULSETS,
+    PODS,
+    SERVICES,
+    SECRETS,
+    NETWORKPOLICIES,
+    PODDISRUPTIONBUDGETS,
+    PERSISTENTVOLUMECLAIMS,
+  ];
   return new Controller({
     name: 'tesseranode',
     primary: tesseras,
