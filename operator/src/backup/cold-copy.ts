@@ -8,7 +8,7 @@ import type { Condition } from '../kube/types.ts';
 import { PROGRESS_CONDITION } from '../recovery/controller.ts';
 import { haltReasons } from '../recovery/words.ts';
 import { podName } from '../workload/pod.ts';
-import { backupName, type Finding } from './decide.ts';
+import { type Finding, nextBackupName } from './decide.ts';
 import type { BackupObservation, ChainCopy, JobReading } from './observation.ts';
 import { reasons } from './reasons.ts';
 import { type Failure, failureOf } from './status.ts';
@@ -48,7 +48,7 @@ export async function takeTurn(deps: Deps, observation: BackupObservation, now: 
       ? before
       : {
           node: node.metadata.name,
-          name: backupName(backup.metadata.name, now),
+          name: nextBackupName(observation, now),
           since: seconds(now),
           block: node.status!.lastBlock!.number,
         };

@@ -5,7 +5,7 @@ import { type QuorumBackup, type QuorumBackupStatus, quorumBackupSpec } from '..
 import type { QuorumNode } from '../api/quorum-node.ts';
 import type { KubeObject } from '../kube/types.ts';
 import { backupJob } from './build/job.ts';
-import { decide, REQUEST_ANNOTATION } from './decide.ts';
+import { backupName, decide, nextBackupName, REQUEST_ANNOTATION } from './decide.ts';
 import { expectedOf } from './expected.ts';
 import { frameOf } from './frame.ts';
 import { backupMetrics } from './metrics.ts';
@@ -382,5 +382,18 @@ describe('the Job', () => {
   it('reaches the bucket and nothing else', () => {
     expect(of({ destination: S3 }).plan.egress.map(({ port }) => port)).toEqual([7070]);
     expect(of({}).plan.egress).toEqual([]);
+  });
+});
+
+describe('the name of a backup', () => {
+  const name = backupName('nightly', now);
+
+  it('is the time', () => {
+    expect(nextBackupName({ backup: backup(), jobs: [] }, now)).toBe('nightly-20260310120000');
+  });
+
+  it('is not that of a backup that failed within the same second', () => {
+    const lastFailure = { name, time: now.toISOString(), reason: 'RestoreFailed', message: '' };
+    expect(nextBackupName({ backup: backup({}, { lastFailure }), jobs: [] }, now)).toBe('nightly-20260310120001');
   });
 });

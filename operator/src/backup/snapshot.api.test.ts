@@ -215,8 +215,6 @@ describe('a snapshot of chain data (its controller is a stand-in)', { timeout: 1
     const failure = await eventually(async () => (await state()).lastFailure, 'it failed', 30_000);
     expect(failure).toMatchObject({ reason: 'RestoreFailed', message: expect.stringContaining('Fatal: corrupted') });
     await eventually(async () => !(await client.get(JOBS, { namespace, name })), 'the trial is removed', 30_000);
-    // in the place of the garbage collector: the next trial may have the same name, as names tell the second
-    await client.delete(PODS, { namespace, name }, { gracePeriodSeconds: 0 });
     expect(await client.get(JOBS, { namespace, name: snapshot.metadata.name })).toBeUndefined();
     expect(await names()).toEqual(before);
   });

@@ -5,7 +5,7 @@ import { KubeApiError } from '../kube/errors.ts';
 import type { KubeObject, ResourceType } from '../kube/types.ts';
 import { GROUP } from '../names.ts';
 import { chainClaim } from './cold-copy.ts';
-import { backupName, type Finding } from './decide.ts';
+import { type Finding, nextBackupName } from './decide.ts';
 import { backupLabels, backupSelector, frameOf } from './frame.ts';
 import type { BackupObservation } from './observation.ts';
 import { reasons } from './reasons.ts';
@@ -70,7 +70,7 @@ export async function awaitSnapshot(deps: Deps, observation: BackupObservation, 
   const awaited = unusedSnapshot(observation);
   const found = all.find(({ metadata }) => metadata.name === awaited);
   if (awaited === undefined || (found && found.metadata.annotations?.[MADE_FOR_ANNOTATION] !== madeFor(backup))) {
-    const name = backupName(backup.metadata.name, now);
+    const name = nextBackupName(observation, now);
     return { awaited: name, finding: waiting(`VolumeSnapshot ${name} is to be made.`) };
   }
   if (!found) {
