@@ -230,11 +230,14 @@ async function readKeys(
   return typeof text === 'string' ? readJwks(text, source) : { kind: 'missing', source };
 }
 
-/** Doors of an organization's nodes, by which its doors stand in for each other. */
+/**
+ * Gateways of an organization's nodes, which stand in for each other. A suspended node with Tessera stays listed: without it, the others
+ * would conclude that the organization has no private state and answer from the public one.
+ */
 export function doorsOf(nodes: readonly QuorumNode[], organization: string, namespace: string): OtherDoor[] {
   return nodes
     .filter(({ metadata, spec }) => spec.organization === organization && metadata.namespace === namespace)
-    .filter(({ metadata, spec }) => !metadata.deletionTimestamp && !spec.suspend)
+    .filter(({ metadata, spec }) => !metadata.deletionTimestamp && (!spec.suspend || spec.tesseraRef))
     .map(({ metadata, spec }) => ({
       name: metadata.name,
       url: `https://${metadata.name}.${namespace}.svc:${ports.door}`,

@@ -13,6 +13,33 @@ export const upstreamUnavailable = (cause: unknown) =>
     { httpStatus: 502, cause },
   );
 
+/** The answer depends on private state, and no node that holds it is available. @param tessera name of the TesseraNode */
+export const privateStateUnavailable = (tessera: string, cause: unknown) =>
+  new RpcError(
+    codes.internal,
+    `this request depends on private state, and no up-to-date node that uses TesseraNode ${tessera} answers`,
+    {
+      reason: 'private_state_unavailable',
+      retryable: true,
+      action: `Retry. If it lasts, check the QuorumNodes whose spec.tesseraRef is ${tessera} (kubectl describe quorumnode).`,
+    },
+    { httpStatus: 503, cause },
+  );
+
+/** A gateway without a Tessera of its own, in an organization with several, serves only what they agree on. */
+export const privateStatesDiffer = (tesseras: readonly string[]) =>
+  new RpcError(
+    codes.internal,
+    `this request depends on private state, and the organization has several (TesseraNodes ${tesseras.join(', ')})`,
+    {
+      reason: 'private_state_ambiguous',
+      retryable: true,
+      action:
+        'Send it to the gateway of a node whose Tessera is a party. If all are parties, retry: they may be at different blocks.',
+    },
+    { httpStatus: 503 },
+  );
+
 /** The node is there, and takes no request of this size. In geth's words, which other doors understand, too. */
 export const tooLargeForNode = () =>
   new RpcError(

@@ -41,7 +41,7 @@ export class KnownNode implements NodeView {
   readonly own: boolean;
   readonly upstream: Upstream;
   readonly webSocketUrl: string;
-  /** Name of its transaction manager, as the list of doors has it. */
+  /** Name of its TesseraNode. */
   readonly tessera: string | undefined;
   up = true;
   head: Head | undefined;
@@ -119,7 +119,7 @@ export class Nodes implements ChainClient, CallPasser {
   constructor(options: NodesOptions) {
     this.#options = options;
     const { own } = options;
-    if (own !== undefined) this.own = new KnownNode('own', true, new Upstream(own.http), own.ws);
+    if (own !== undefined) this.own = new KnownNode('own', true, new Upstream(own.http), own.ws, options.tessera);
   }
 
   /** Looks at all nodes now and again and again. */
@@ -158,6 +158,11 @@ export class Nodes implements ChainClient, CallPasser {
 
   #inOrder(): KnownNode[] {
     return inOrder(this.all(), this.#options.tessera);
+  }
+
+  /** The node that is asked first. */
+  first(): KnownNode | undefined {
+    return this.#inOrder()[0];
   }
 
   /** True while a node answers that has seen a block. */
@@ -234,8 +239,12 @@ export class Nodes implements ChainClient, CallPasser {
 
   /** A WebSocket to the first node in order. @throws Error when there is none */
   openWebSocket(ownOnly: boolean): WebSocket {
-    const node = ownOnly ? this.own : this.#inOrder()[0];
+    const node = ownOnly ? this.own : this.first();
     if (node === undefined) throw new Error('there is no node to ask');
+    return this.connect(node);
+  }
+
+  connect(node: KnownNode): WebSocket {
     const { organizationCa: ca, cert, key } = this.#options.tls();
     const options = { perMessageDeflate: false, handshakeTimeout: 5_000, maxPayload: MAX_ANSWER_BYTES };
     return new WebSocket(node.webSocketUrl, node.own ? options : { ...options, ca, cert, key });

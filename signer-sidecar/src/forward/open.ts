@@ -8,10 +8,12 @@ import { TesseraClient } from '../tessera/client.ts';
 import { DoorsFile } from './doors-file.ts';
 import { Nodes } from './nodes.ts';
 import { PrivateRoute } from './private-route.ts';
+import { PrivateState } from './private-state.ts';
 
 export interface Forwarding {
   nodes: Nodes;
   privates: PrivateRoute;
+  state: PrivateState;
   /** The pod's own node where it has one: what is said about it must not come from another. */
   own: ChainClient;
   close(): Promise<void>;
@@ -49,5 +51,6 @@ export function openForwarding(
     await nodes.close();
     await tessera?.close();
   };
-  return { nodes, privates: new PrivateRoute(nodes, tessera), own: nodes.own?.upstream ?? nodes, close };
+  const state = new PrivateState(nodes, config.tessera?.name);
+  return { nodes, privates: new PrivateRoute(nodes, tessera), state, own: nodes.own?.upstream ?? nodes, close };
 }

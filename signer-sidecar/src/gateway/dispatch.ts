@@ -1,22 +1,27 @@
 /** From parsed calls to answers: which are refused, answered here, or passed to geth. HTTP and WebSocket share it. */
 import type { Logger } from 'pino';
-import { accessDenied, methodNotExposed, type RpcError, ticketReads, toRpcError } from '../errors.ts';
+import type { WebSocket } from 'ws';
+import { accessDenied, databaseError, methodNotExposed, type RpcError, ticketReads, toRpcError } from '../errors.ts';
 import type { Nodes } from '../forward/nodes.ts';
+import { isPrivateV } from '../forward/private-reads.ts';
 import type { PrivateRoute } from '../forward/private-route.ts';
+import type { PrivateState } from '../forward/private-state.ts';
 import type { CallResult, Metrics } from '../ops/metrics.ts';
+import { tesseraOfOwn } from '../store/private-outcomes.ts';
 import type { Signer } from '../transactions/signer.ts';
 import type { Caller } from './caller.ts';
 import { failure, type ParsedBody, type RpcCall, type RpcResponse, success } from './jsonrpc.ts';
 import { isReading, type LocalMethod, methodKind, needsWebSocket, refuseOverHttp } from './methods.ts';
 import { advised, advisedText } from './node-advice.ts';
-import { refusePrivate, refusePrivateRaw } from './private-guard.ts';
+import { publicCallOf, refusePrivate, refusePrivateRaw } from './private-guard.ts';
 import { scopeFor } from './scopes.ts';
+import { Turns } from './turns.ts';
 import { type CallPasser, UpstreamRpcError } from './upstream.ts';
 
 /** Who calls, and how. */
 export interface RpcCaller extends Omit<Caller, 'rules'> {
-  /** Of a WebSocket: answers subscriptions and filters through a WebSocket to one node. */
-  subscriptions?: { call(call: RpcCall): Promise<RpcResponse> } | undefined;
+  /** Of a WebSocket: answers subscriptions and filters. `toParty` is given for those that need a node with the private state. */
+  subscriptions?: { call(call: RpcCall, toParty?: () => WebSocket): Promise<RpcResponse> } | undefined;
 }
 
 export interface Answer {
@@ -27,9 +32,35 @@ export interface Answer {
   headers?: Record<string, string> | undefined;
 }
 
+/** A call of a batch that was admitted. */
+interface Admitted {
+  index: number;
+  call: RpcCall;
+  where: 'passed' | 'here';
+}
+
+const SENDS = new Set(['eth_sendTransaction', 'eth_sendRawTransaction', 'eth_sendRawPrivateTransaction']);
+
+/**
+ * geth runs a batch in array order, so a call sees the transactions before it. Neighbours that are answered in the same place run together.
+ * A batch that sends nothing is one step.
+ */
+function stepsOf(calls: Admitted[]): Admitted[][] {
+  if (!calls.some(({ call }) => SENDS.has(call.method))) return [calls];
+  const steps: Admitted[][] = [];
+  for (const [at, one] of calls.entries()) {
+    if (calls[at - 1]?.where === one.where) steps.at(-1)!.push(one);
+    else steps.push([one]);
+  }
+  return steps;
+}
+
 export class Dispatcher {
   readonly #nodes: Nodes;
   readonly #privates: PrivateRoute;
+  readonly #state: PrivateState;
+  /** By WebSocket: its messages are in order like the calls of a batch. */
+  readonly #turns = new WeakMap<object, Turns>();
   readonly #signer: Signer | undefined;
   readonly #metrics: Metrics;
   readonly #log: Logger;
@@ -37,12 +68,14 @@ export class Dispatcher {
   constructor(parts: {
     nodes: Nodes;
     privates: PrivateRoute;
+    state: PrivateState;
     signer: Signer | undefined;
     metrics: Metrics;
     log: Logger;
   }) {
     this.#nodes = parts.nodes;
     this.#privates = parts.privates;
+    this.#state = parts.state;
     this.#signer = parts.signer;
     this.#metrics = parts.metrics;
     this.#log = parts.log;
@@ -57,11 +90,12 @@ export class Dispatcher {
     try {
       if ('error' in call) throw call.error;
       if (this.#admit(call, caller) === 'passed') {
+        await this.#checkRaw(call, caller);
         const body = await this.#passer(caller).pass(call);
         this.#metrics.call(call.method, 'ok');
         return { status: 200, body: advisedText(call.method, body) };
       }
-      const response = await this.#local(call, caller, caller.idempotencyKey);
+      const response = await this.#local(call, caller, this.#turnsOf(caller));
       return { status: 200, body: JSON.stringify(response) };
     } catch (thrown) {
       const { response, error } = this.#failed(call, thrown);
@@ -69,44 +103,50 @@ export class Dispatcher {
     }
   }
 
-  /** Calls of a batch that geth answers go to it in one request; the rest is answered here, side by side. */
+  /** In each step, the calls that geth answers go to it in one request, and the others are answered here concurrently. */
   async #batch(calls: ParsedBody['calls'], caller: RpcCaller): Promise<Answer> {
     const answers: (RpcResponse | undefined)[] = calls.map(() => undefined);
-    const passed: { index: number; call: RpcCall }[] = [];
-    const local: Promise<void>[] = [];
+    const admitted: Admitted[] = [];
     for (const [index, call] of calls.entries()) {
       try {
         if ('error' in call) throw call.error;
-        if (this.#admit(call, caller) === 'passed') {
-          passed.push({ index, call });
-          continue;
-        }
-        const key = caller.idempotencyKey === undefined ? undefined : `${caller.idempotencyKey}#${index}`;
-        local.push(
-          this.#local(call, caller, key)
-            .catch((error) => this.#failed(call, error).response)
-            .then((response) => {
-              answers[index] = response;
-            }),
-        );
+        admitted.push({ index, call, where: this.#admit(call, caller) });
       } catch (error) {
         answers[index] = this.#failed(call, error).response;
       }
     }
-    await Promise.all([...local, this.#passBatch(caller, passed, answers)]);
+    const turns = this.#turnsOf(caller);
+    const answerHere = async ({ index, call }: Admitted) => {
+      const idempotencyKey = caller.idempotencyKey === undefined ? undefined : `${caller.idempotencyKey}#${index}`;
+      answers[index] = await this.#local(call, { ...caller, idempotencyKey }, turns).catch(
+        (error) => this.#failed(call, error).response,
+      );
+    };
+    for (const step of stepsOf(admitted)) {
+      const passed = step.filter(({ where }) => where === 'passed');
+      const local = step.filter(({ where }) => where === 'here');
+      await Promise.all([...local.map(answerHere), this.#passBatch(caller, passed, answers)]);
+    }
     return { status: 200, body: JSON.stringify(answers) };
+  }
+
+  #turnsOf({ subscriptions }: RpcCaller): Turns {
+    const turns = (subscriptions && this.#turns.get(subscriptions)) ?? new Turns();
+    if (subscriptions !== undefined) this.#turns.set(subscriptions, turns);
+    return turns;
   }
 
   /** Another door is answered by this pod's node alone: two doors must not ask each other in circles. */
   #passer({ identity }: RpcCaller): CallPasser {
-    return identity.isNode ? this.#nodes.ownOnly() : this.#nodes;
+    return identity.isNode ? this.#nodes.ownOnly() : this.#state;
   }
 
-  async #passBatch(
-    caller: RpcCaller,
-    passed: { index: number; call: RpcCall }[],
-    answers: (RpcResponse | undefined)[],
-  ): Promise<void> {
+  async #passBatch(caller: RpcCaller, calls: Admitted[], answers: (RpcResponse | undefined)[]): Promise<void> {
+    const refuse = ({ index, call }: Admitted, error: unknown) => {
+      answers[index] = this.#failed(call, error).response;
+    };
+    await Promise.all(calls.map((one) => this.#checkRaw(one.call, caller).catch((error) => refuse(one, error))));
+    const passed = calls.filter(({ index }) => answers[index] === undefined);
     if (passed.length === 0) return;
     try {
       const responses = await this.#passer(caller).passBatch(passed.map(({ call }) => call));
@@ -115,8 +155,15 @@ export class Dispatcher {
         this.#metrics.call(call.method, 'ok');
       }
     } catch (error) {
-      for (const { index, call } of passed) answers[index] = this.#failed(call, error).response;
+      for (const one of passed) refuse(one, error);
     }
+  }
+
+  /** Another gateway has checked what it forwards. @throws RpcError for a public transaction to a private contract */
+  async #checkRaw({ method, params }: RpcCall, { identity }: RpcCaller): Promise<void> {
+    if (method !== 'eth_sendRawTransaction' || identity.isNode || this.#state.tesseras().length === 0) return;
+    const call = publicCallOf(params);
+    if (call !== undefined) await this.#state.refusePublicTo(call.to, call.data);
   }
 
   /** @throws RpcError when the call may not go on */
@@ -128,32 +175,54 @@ export class Dispatcher {
     if (kind.kind === 'local' || kind.kind === 'private') return 'here';
     if (call.method === 'eth_sendRawTransaction') refusePrivateRaw(call.params);
     refusePrivate(call.params);
+    if (call.method === 'eth_getTransactionReceipt' && this.#signer && !identity.isNode) {
+      if (this.#state.tesseras().length > 1) return 'here';
+    }
     if (!needsWebSocket(call.method)) return 'passed';
     if (subscriptions !== undefined) return 'here';
     throw refuseOverHttp(call.method);
   }
 
-  async #local(call: RpcCall, caller: RpcCaller, idempotencyKey: string | undefined): Promise<RpcResponse> {
+  async #local(call: RpcCall, caller: RpcCaller, turns: Turns): Promise<RpcResponse> {
     if (needsWebSocket(call.method)) {
-      const response = advised(call.method, await caller.subscriptions!.call(call));
+      const toParty = caller.identity.isNode ? undefined : await this.#state.webSocketFor(call);
+      const response = advised(call.method, await caller.subscriptions!.call(call, toParty));
       this.#metrics.call(call.method, 'error' in response ? 'error' : 'ok');
       return response;
     }
     const kind = methodKind(call.method);
-    const result =
-      kind.kind === 'private'
-        ? await this.#privates.handle(kind.method, call.params, caller.identity)
-        : await this.#sign(call, { ...caller, idempotencyKey });
+    let result: unknown;
+    if (kind.kind === 'private') result = await this.#privates.handle(kind.method, call.params, caller.identity);
+    else if (kind.kind === 'passed') result = await this.#receipt(call, caller);
+    else result = await this.#sign(call, caller, turns);
     this.#metrics.call(call.method, 'ok');
     return success(call.id, result);
   }
 
-  async #sign(call: RpcCall, { identity, access, idempotencyKey, remoteAddress }: RpcCaller): Promise<unknown> {
+  /** With several Tesseras, the sender of a private transaction gets its receipt from the one that sent it, at every gateway of the signer. */
+  async #receipt({ method, params }: RpcCall, { identity }: RpcCaller): Promise<unknown> {
+    const given = Array.isArray(params) ? params : [];
+    const hash = /^0x[0-9a-f]{64}$/i.exec(String(given[0]))?.[0];
+    try {
+      const tessera = hash && (await tesseraOfOwn(this.#signer!.context.store, hash, identity));
+      const isUsed = tessera !== undefined && this.#state.tesseras().includes(tessera);
+      return (isUsed ? this.#state.of(tessera) : this.#state).call(method, given);
+    } catch (error) {
+      // A public receipt does not need the database.
+      const transaction = (await this.#nodes.call('eth_getTransactionByHash', [hash])) as { v: string } | null;
+      if (isPrivateV(transaction?.v)) throw databaseError(error);
+      return transaction && this.#state.call(method, given);
+    }
+  }
+
+  async #sign(call: RpcCall, given: RpcCaller, turns: Turns): Promise<unknown> {
     if (this.#signer !== undefined) {
+      const { identity, access, idempotencyKey, remoteAddress } = given;
       const granting = identity.scopes.granting(call.method);
       const rules = granting === undefined ? [] : [`scope ${granting}`];
-      const caller: Caller = { identity, rules, idempotencyKey, access, remoteAddress };
-      return this.#signer.handle(call.method as LocalMethod, call.params, caller);
+      const turn = call.method === 'eth_sendTransaction' ? turns.next() : undefined;
+      const caller: Caller = { identity, rules, idempotencyKey, access, remoteAddress, turn };
+      return this.#signer.handle(call.method as LocalMethod, call.params, caller).finally(turn?.pass);
     }
     if (call.method === 'eth_accounts') return [];
     throw methodNotExposed(call.method, 'this node has no signer', 'Use a door of a node whose spec.signerRef is set.');

@@ -3,6 +3,7 @@
  * Tessera's hash), so it would be on the chain for all to read. Nothing that is private passes the door to a node but a
  * signed transaction whose data is a digest that the transaction manager knows; plain payloads end here.
  */
+import { Transaction } from 'ethers';
 import { invalidParams, privateRefused } from '../errors.ts';
 
 const DIGEST_BYTES = 64;
@@ -40,6 +41,16 @@ export function refusePrivateRaw(params: unknown): void {
       'a transaction with v 37 or 38 is a private one to GoQuorum',
       'Use eth_sendTransaction with privateFor, or sign for the chain id of this network.',
     );
+  }
+}
+
+/** Receiver and calldata of a raw transaction; undefined when it cannot be parsed, which the node will report. */
+export function publicCallOf(params: unknown): { to: string | null; data: string } | undefined {
+  try {
+    const { to, data } = Transaction.from((params as string[])[0]!);
+    return { to, data };
+  } catch {
+    return undefined;
   }
 }
 

@@ -1,9 +1,10 @@
 /** REST about transfers, transactions and accounts. */
 import { z } from 'zod';
 import { ADMIN_SCOPE } from '../credentials/routes.ts';
-import { databaseError, noSuchTransaction } from '../errors.ts';
+import { databaseError, noSuchTransaction, privateStateUnavailable } from '../errors.ts';
 import { type Owner, type TransactionView, transactionById, transactionsOf } from '../store/transaction-views.ts';
 import type { SignerContext } from '../transactions/context.ts';
+import { checkNow } from '../transactions/private-outcomes.ts';
 import { receiptOf, whyReverted } from '../transfers/receipt.ts';
 import { revertText } from '../transfers/revert.ts';
 import { type TransferBody, transfer, transferAnswer, transferBody } from '../transfers/transfer.ts';
@@ -29,7 +30,8 @@ const transactionAnswer = z
     private: z.boolean(),
     receipt: z
       .strictObject({ blockNumber: z.int(), status: z.enum(['success', 'reverted']), gasUsed: z.int() })
-      .optional(),
+      .optional()
+      .meta({ description: 'Of a mined transaction. Absent for a private one whose outcome no party has reported.' }),
     revert: z.strictObject({ text: z.string() }).loose().optional().meta({
       description:
         'Why it reverted, where that can be found out: `kind` is error, panic, custom, silent or out-of-gas.',
@@ -123,7 +125,14 @@ async function oneTransaction(context: SignerContext, { params, caller }: RestRe
   if (found === undefined || !(isAdministrator(caller.identity) || owns(caller.identity, found.owner))) {
     throw noSuchTransaction();
   }
-  return { status: 200, body: await withRevert(context, found.transaction) };
+  const { store, state } = context;
+  let { transaction } = found;
+  if (transaction.private && transaction.state === 'mined') {
+    const { unchecked, cause } = await asked(() => checkNow(store, state, [transaction]));
+    if (unchecked.length > 0) throw privateStateUnavailable(unchecked[0]!.tessera, cause);
+    transaction = (await asked(() => transactionById(store, transaction.id)))!.transaction;
+  }
+  return { status: 200, body: await withRevert(context, transaction) };
 }
 
 function owns({ issuer, subject }: Identity, owner: Owner): boolean {
@@ -147,7 +156,15 @@ async function withRevert({ chain }: SignerContext, transaction: TransactionView
 async function listOfTransactions(context: SignerContext, { query, caller }: RestRequest): Promise<RestAnswer> {
   const { state, limit, before, all } = parseQuery(listQuery, query);
   const owner = all === 'true' && isAdministrator(caller.identity) ? undefined : caller.identity;
-  const transactions = await asked(() => transactionsOf(context.store, owner, { limit, before, state }));
+  const read = () => asked(() => transactionsOf(context.store, owner, { limit, before, state }));
+  let transactions = await read();
+  if (transactions.some((one) => one.private && one.state === 'mined')) {
+    const { unchecked } = await asked(() => checkNow(context.store, context.state, transactions));
+    const isUnchecked = new Set(unchecked.map(({ id }) => id));
+    transactions = (await read()).map(({ receipt, ...rest }) =>
+      receipt === undefined || isUnchecked.has(rest.id) ? rest : { ...rest, receipt },
+    );
+  }
   const next = transactions.length === limit ? transactions.at(-1)!.id : undefined;
   return { status: 200, body: { transactions, ...(next === undefined ? {} : { next }) } };
 }

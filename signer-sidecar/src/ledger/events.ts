@@ -1,4 +1,5 @@
 /** Blocks and receipts of JSON-RPC made into events: one line of JSON each, for the log and for the database alike. */
+import { isPrivateV } from '../forward/private-reads.ts';
 import { type RpcHeader, readSealing, type Sealing } from './header.ts';
 import { missedTurns } from './turns.ts';
 
@@ -26,6 +27,8 @@ export interface RpcBlock extends RpcHeader {
 export interface FullBlock {
   block: RpcBlock;
   receipts: RpcReceipt[];
+  /** Hashes of private transactions whose receipt here is not that of the organization's private state. */
+  unknown?: ReadonlySet<string> | undefined;
 }
 
 /** `private`: v is 37 or 38. `marker`: a privacy marker, which carries a private one. */
@@ -85,7 +88,7 @@ export function timeOf(timestamp: number): string {
  * @throws MalformedBlockError when hashes, addresses or receipts are not what they must be: nothing of it reaches a line
  */
 export function blockEvents(
-  { block, receipts }: FullBlock,
+  { block, receipts, unknown }: FullBlock,
   previous: Previous | undefined,
   context: LineContext,
 ): BlockEvents {
@@ -107,7 +110,7 @@ export function blockEvents(
   const transactionLines: string[] = [];
   const start = `${head}"event":"transaction","block":${number},"index":`;
   for (let index = 0; index < receipts.length; index += 1) {
-    const { line, summary } = transaction(block, block.transactions[index]!, receipts[index]!);
+    const { line, summary } = transaction(block, block.transactions[index]!, receipts[index]!, unknown);
     transactions.push(summary);
     transactionLines.push(`${start}${index},${line}`);
   }
@@ -156,23 +159,36 @@ export function lineHead({ consortium, organization, node }: LineContext, time: 
   return `${JSON.stringify(fixed).slice(0, -1)},`;
 }
 
-function transaction(block: RpcBlock, { hash, from, to, v }: RpcTransaction, receipt: RpcReceipt) {
+function transaction(
+  block: RpcBlock,
+  { hash, from, to, v }: RpcTransaction,
+  receipt: RpcReceipt,
+  unknown: FullBlock['unknown'],
+) {
   const contract = receipt.contractAddress;
   if (!HASH.test(hash) || receipt.transactionHash !== hash || receipt.blockHash !== block.hash || !ADDRESS.test(from))
     throw malformed(hash);
   if ((to !== null && !ADDRESS.test(to)) || (contract !== null && !ADDRESS.test(contract))) throw malformed(hash);
-  const kind: TransactionKind =
-    v === '0x25' || v === '0x26'
-      ? 'private'
-      : receipt.isPrivacyMarkerTransaction === true || to === PRIVACY_PRECOMPILE
-        ? 'marker'
-        : 'public';
-  const failed = receipt.status === '0x0';
-  const created = to === null && contract !== null && !failed;
+  const kind: TransactionKind = isPrivateV(v)
+    ? 'private'
+    : receipt.isPrivacyMarkerTransaction === true || to === PRIVACY_PRECOMPILE
+      ? 'marker'
+      : 'public';
+  const outcome = outcomeOf(to, unknown?.has(hash) ? undefined : receipt);
   const line =
     `"hash":"${hash}","from":"${from}","to":${to === null ? 'null' : `"${to}"`},"kind":"${kind}",` +
-    `"contract":${created ? `"${contract}"` : 'null'},"status":${failed ? 0 : 1},"gas":${Number(receipt.gasUsed)}}`;
-  return { line, summary: { from, kind, contract: created, failed } };
+    `"contract":${JSON.stringify(outcome.contract)},"status":${outcome.status},"gas":${Number(receipt.gasUsed)}}`;
+  return { line, summary: { from, kind, contract: outcome.contract !== null, failed: outcome.status === 0 } };
+}
+
+/** Status and created contract as the ledger records them. @param receipt undefined: the outcome is not known */
+export function outcomeOf(
+  to: string | null,
+  receipt: RpcReceipt | undefined,
+): { status: 0 | 1 | null; contract: string | null } {
+  if (receipt === undefined) return { status: null, contract: null };
+  if (receipt.status === '0x0') return { status: 0, contract: null };
+  return { status: 1, contract: to === null ? receipt.contractAddress : null };
 }
 
 function malformed(hash: string): MalformedBlockError {

@@ -4,6 +4,7 @@ import type { ChainClient } from '../gateway/upstream.ts';
 import type { Members } from './members.ts';
 import type { LedgerMetrics } from './metrics.ts';
 import type { LineOutput } from './output.ts';
+import type { PrivateOutcomes } from './private-outcomes.ts';
 import type { LedgerStore } from './store.ts';
 
 export interface ObserverOptions {
@@ -34,6 +35,8 @@ export const defaultObserver: ObserverOptions = {
 export interface ObserverParts {
   chain: ChainClient;
   store: LedgerStore;
+  /** Absent: the receipts of `chain` are taken as they are. */
+  outcomes?: PrivateOutcomes | undefined;
   output: LineOutput;
   metrics: LedgerMetrics;
   members: Members;

@@ -33,6 +33,9 @@ const RETAIN_EVERY_MS = 3_600_000;
 /** New requests for a rescan, and members, are looked for so often. */
 const REFRESH_MS = 5_000;
 
+/** The lowest block that has still to be written. */
+const lowest = (scans: readonly Scan[]): number => Math.min(...scans.map(({ next }) => next));
+
 export class Observer {
   readonly #parts: ObserverParts;
   readonly #options: ObserverOptions;
@@ -41,6 +44,7 @@ export class Observer {
   readonly #now: () => number;
   #scans: Scan[] | undefined;
   #scansAt = 0;
+  #checking = false;
   #leasedUntil = 0;
   #leads = false;
   #term: number | undefined;
@@ -110,9 +114,13 @@ export class Observer {
     const now = performance.now();
     if (this.#scans === undefined || now - this.#scansAt > REFRESH_MS) {
       await this.#parts.store.members(this.#parts.members.all());
-      this.#scans = await this.#parts.store.scans();
+      const scans = await this.#parts.store.scans();
+      await this.#parts.outcomes?.reopen(lowest(scans));
+      this.#scans = scans;
       this.#scansAt = now;
+      this.#checking = true;
     }
+    if (this.#checking) this.#checking = await this.#checkOutcomes(lowest(this.#scans));
     await this.#retain();
     const [head, ...others] = this.#scans as [Scan, ...Scan[]];
     const top = await this.#reader.head();
@@ -129,7 +137,17 @@ export class Observer {
     const other = others.find((scan) => scan.next <= end(scan));
     const filled = other !== undefined && (await this.#advance(other, end(other)));
     standing();
-    return (moved && head.next <= top) || filled;
+    return (moved && head.next <= top) || filled || this.#checking;
+  }
+
+  /** A party that is down must not stop the observer. @returns whether there is more to check at once */
+  async #checkOutcomes(before: number): Promise<boolean> {
+    try {
+      return (await this.#parts.outcomes?.step(before)) ?? false;
+    } catch (error) {
+      if (!(error instanceof RpcError)) throw error;
+      return false;
+    }
   }
 
   async #skip(head: Scan, top: number): Promise<boolean> {
@@ -181,7 +199,7 @@ export class Observer {
       else throw new RefusedError('unlinked', `block ${scan.next} does not continue the one before`);
       return true;
     }
-    const batch = this.#events(scan, full);
+    const batch = this.#events(scan, (await this.#parts.outcomes?.apply(full)) ?? full);
     const isHead = scan.kind === 'head';
     if (scan.kind !== 'rescan') await this.#print(batch);
     const replaced = await this.#store(scan, batch);

@@ -1,6 +1,7 @@
 /** Puts the ledger's parts together for a door: observer and questions where there is a database, peers and metrics everywhere. */
 import type { Logger } from 'pino';
 import type { DoorConfig } from '../config.ts';
+import type { PrivateState } from '../forward/private-state.ts';
 import type { RestRoute } from '../gateway/rest.ts';
 import type { ChainClient } from '../gateway/upstream.ts';
 import type { Metrics } from '../ops/metrics.ts';
@@ -14,6 +15,7 @@ import { nodeMetrics } from './node-metrics.ts';
 import { Observer } from './observer.ts';
 import type { LineOutput } from './output.ts';
 import { PeerWatcher } from './peers.ts';
+import { PrivateOutcomes } from './private-outcomes.ts';
 import { ledgerRoutes } from './routes.ts';
 import { LedgerStore } from './store.ts';
 import { ManagerWatcher } from './transaction-manager.ts';
@@ -22,6 +24,7 @@ export interface LedgerParts {
   config: DoorConfig;
   /** The pod's own node; for a door without one, the organization's nodes. */
   chain: ChainClient;
+  state?: PrivateState | undefined;
   /** Absent: the door has no database, so others observe. */
   store: Store | undefined;
   status: StatusPoller;
@@ -39,7 +42,7 @@ export function routesOfLedger(config: DoorConfig, store: Store | undefined): Re
   return store === undefined ? [] : ledgerRoutes(store, config.node.organization);
 }
 
-export function startLedger({ config, chain, store, status, metrics, output, log }: LedgerParts): Ledger {
+export function startLedger({ config, chain, state, store, status, metrics, output, log }: LedgerParts): Ledger {
   const { registry } = metrics;
   const { node } = config;
   const members = new Members(config.ledger.membersFile, log);
@@ -66,6 +69,7 @@ export function startLedger({ config, chain, store, status, metrics, output, log
       : new Observer({
           chain,
           store: tables,
+          outcomes: store && state && new PrivateOutcomes(store, state, output, context),
           output,
           metrics: new LedgerMetrics(registry, members),
           members,

@@ -11,6 +11,7 @@ import { sql as webSocketTickets } from './migrations/0013-websocket-tickets.ts'
 import { sql as policies } from './migrations/0014-policy-history.ts';
 import { sql as followed } from './migrations/0015-followed-transactions.ts';
 import { sql as ended } from './migrations/0016-ended-transactions.ts';
+import { sql as privateOutcomes } from './migrations/0017-private-outcomes.ts';
 import type { Queries } from './store.ts';
 
 type Exec = (sql: string) => Promise<unknown>;
@@ -30,6 +31,7 @@ const migrations: { version: number; name: string; sql: string }[] = [
   { version: 14, name: 'policy-history', sql: policies },
   { version: 15, name: 'followed-transactions', sql: followed },
   { version: 16, name: 'ended-transactions', sql: ended },
+  { version: 17, name: 'private-outcomes', sql: privateOutcomes },
 ];
 
 /**
@@ -40,6 +42,8 @@ const indexes: Record<string, string> = {
   // some of them are in a block after all
   transactions_failed: "transactions (address, ended_at) WHERE status = 'failed'",
   transactions_ended: "transactions (address, nonce) WHERE status IN ('failed', 'replaced')",
+  transactions_unchecked:
+    "transactions (address, nonce) WHERE status = 'mined' AND private_args IS NOT NULL AND private_status IS NULL",
   transactions_ended_keys:
     "transactions (issuer, subject, idempotency_key) WHERE status IN ('failed', 'replaced') AND idempotency_key IS NOT NULL",
 };

@@ -21,7 +21,7 @@ export interface TransactionView {
   /** The node whose sidecar signed. */
   node: string;
   private: boolean;
-  /** Of `mined`. */
+  /** Of `mined`. Absent for a private transaction until a node with its private state has reported the outcome. */
   receipt?: { blockNumber: number; status: 'success' | 'reverted'; gasUsed: number };
   /** Of `replaced` and `failed`. */
   reason?: string;
@@ -43,7 +43,7 @@ export interface Page {
 }
 
 const COLUMNS = `id, hash, address, nonce, status, node, issuer, subject, accepted_at, created_at, sent_at, ended_at,
-  block_number, receipt_status, gas_used, private_args, error`;
+  block_number, coalesce(private_status, receipt_status) AS receipt_status, gas_used, private_args, error`;
 
 const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 
@@ -99,7 +99,7 @@ function viewOf(row: Record<string, unknown>): TransactionView {
     node: String(row.node),
     private: readPrivateSend(row.private_args) !== undefined,
   };
-  if (state === 'mined' && row.block_number !== null) {
+  if (state === 'mined' && row.block_number !== null && !(view.private && row.receipt_status === null)) {
     view.receipt = {
       blockNumber: Number(row.block_number),
       // rows of former versions have no status

@@ -125,13 +125,15 @@ export interface MinedTransaction {
 
 /**
  * What is in a block was sent, also when its sender has not marked it yet. Of two that were given up and are the same, byte for byte, one
- * is. One that was given up has its idempotency key back, if that was not used again.
+ * is. One that was given up has its idempotency key back, if that was not used again. The status of a private one is left to
+ * private-outcomes.ts: the node that was asked may not be a party.
  */
 export async function markMined(queries: Queries, mined: MinedTransaction[]): Promise<void> {
   if (mined.length === 0) return;
   await queries.query(
     `WITH mined AS (
-     UPDATE transactions SET status = 'mined', block_number = found.block_number, receipt_status = found.receipt_status,
+     UPDATE transactions SET status = 'mined', block_number = found.block_number,
+       receipt_status = CASE WHEN private_args IS NULL THEN found.receipt_status ELSE private_status END,
        gas_used = found.gas_used, error = NULL, sent_at = coalesce(transactions.sent_at, now()), ended_at = now()
      FROM unnest($1::uuid[], $2::bigint[], $3::smallint[], $4::bigint[]) AS found (id, block_number, receipt_status, gas_used)
      WHERE transactions.id = found.id AND (transactions.status IN ('signed', 'sent', 'mined') OR NOT EXISTS (
@@ -171,7 +173,8 @@ export async function minedBeyond(
 /** Their blocks are gone: they are sent again as if a pool had dropped them. */
 export async function reopen(queries: Queries, ids: string[]): Promise<void> {
   await queries.query(
-    `UPDATE transactions SET status = 'sent', block_number = NULL, receipt_status = NULL, gas_used = NULL, ended_at = NULL
+    `UPDATE transactions SET status = 'sent', block_number = NULL, receipt_status = NULL, private_status = NULL,
+       gas_used = NULL, ended_at = NULL
      WHERE id = ANY($1::uuid[]) AND status = 'mined'`,
     [ids],
   );

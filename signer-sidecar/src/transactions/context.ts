@@ -7,6 +7,7 @@ import type { AuditLog } from '../audit/log.ts';
 import type { RefusalLog } from '../audit/refusals.ts';
 import type { DoorConfig } from '../config.ts';
 import { RpcError } from '../errors.ts';
+import type { PrivateState } from '../forward/private-state.ts';
 import type { Caller } from '../gateway/caller.ts';
 import type { ChainClient } from '../gateway/upstream.ts';
 import type { HsmClient } from '../hsm/types.ts';
@@ -64,6 +65,8 @@ export interface SignerContext {
   readonly refusals: RefusalLog;
   /** Where payloads of private transactions go; absent where nobody in the organization has a transaction manager. */
   readonly privates: PayloadKeeper | undefined;
+  /** The chain with the organization's private state; absent: there is none. */
+  readonly state?: PrivateState | undefined;
   /** Asked in this order; policies, where there are any, first. */
   readonly authorizers: readonly Authorizer[];
   /** For sums of the day, which are looked at while the account is locked; see admission.ts. */

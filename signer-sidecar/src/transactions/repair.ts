@@ -17,6 +17,7 @@ import {
 } from '../store/transactions.ts';
 import { type FillerTools, fillGaps, giveBack } from './give-back.ts';
 import type { Outcome } from './outcome.ts';
+import type { OutcomeSweep } from './private-outcomes.ts';
 import { receiptsOf } from './receipts.ts';
 import { sendPrivate, sendRaw } from './sender.ts';
 import { reopenLost } from './set-back.ts';
@@ -73,6 +74,7 @@ export class Repair {
   readonly #chain: ChainClient;
   readonly #log: Logger;
   readonly #options: RepairOptions;
+  readonly #outcomes: OutcomeSweep | undefined;
   readonly #onReport: (account: Account, report: RepairReport) => void;
   /** By account: seen without a receipt though their nonce is used; believed at the second look. */
   readonly #suspects = new Map<string, ReadonlySet<string>>();
@@ -91,7 +93,9 @@ export class Repair {
     log: Logger,
     onReport: (account: Account, report: RepairReport) => void = () => undefined,
     options: RepairOptions = defaultRepair,
+    outcomes?: OutcomeSweep,
   ) {
+    this.#outcomes = outcomes;
     this.#tools = tools;
     this.#accounts = accounts;
     this.#chain = chain;
@@ -132,6 +136,7 @@ export class Repair {
       await this.#attempt(account, 'looking after transactions', async () =>
         this.#onReport(account, await this.look(account)),
       );
+      await this.#attempt(account, 'checking private outcomes', async () => this.#outcomes?.turn(account.address));
     }
   }
 

@@ -64,9 +64,11 @@ export async function sendRequest(
   const origin = await authorize(context, caller, account, intent);
   const earlier = await sentEarlier(context, caller, requestHash);
   if (earlier !== undefined) return repeated(context, request, earlier);
+  await refuseLeak(context, request);
   await before?.();
   const { body, privateSend } = await prepareFor(context, request);
   const { issuer, subject } = caller.identity;
+  if (caller.turn !== undefined) await caller.turn.reached;
   for (let attempt = 1; ; attempt += 1) {
     const allocate = () =>
       context.allocator.allocate(account.address, {
@@ -79,10 +81,17 @@ export async function sendRequest(
         admit: admission(context, caller, account, intent, body, checkFunds),
         prepare: (nonce, rules) => prepared(context, withRules(origin, rules), account, body, nonce),
       });
-    const stored = await (context.policies?.recorded(caller, account, intent, allocate) ?? allocate());
+    const queued = context.policies?.recorded(caller, account, intent, allocate) ?? allocate();
+    caller.turn?.pass();
+    const stored = await queued;
     if (!stored.fresh) return repeated(context, request, stored);
     if ((await deliver(context, account, stored, attempt)) === 'done') return stored;
   }
+}
+
+/** @throws RpcError for a public transaction to a contract that exists only in private state */
+export async function refuseLeak({ state }: SignerContext, request: TransactionRequest): Promise<void> {
+  if (request.private === undefined) await state?.refusePublicTo(request.to, request.data);
 }
 
 /**

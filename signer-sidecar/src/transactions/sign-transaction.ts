@@ -5,7 +5,7 @@ import type { Caller } from '../gateway/caller.ts';
 import { authorize, type SignerContext } from './context.ts';
 import { costOf } from './prepare.ts';
 import { intentOf, requested } from './request.ts';
-import { prepareFor } from './send.ts';
+import { prepareFor, refuseLeak } from './send.ts';
 import { signRaw, unsignedTransaction } from './sign.ts';
 
 /**
@@ -24,6 +24,7 @@ export async function signTransactionOnly(context: SignerContext, params: unknow
   }
   const intent = intentOf('eth_signTransaction', request);
   const origin = await authorize(context, caller, account, intent);
+  await refuseLeak(context, request);
   const { body } = await prepareFor(context, request);
   const unsigned = unsignedTransaction(body, nonce);
   // whoever has the signed bytes can send them, so what they take counts for the day like that of what is sent here

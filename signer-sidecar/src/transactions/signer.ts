@@ -15,6 +15,7 @@ import { AuditLog } from '../audit/log.ts';
 import { RefusalLog } from '../audit/refusals.ts';
 import type { DoorConfig, SignerConfig } from '../config.ts';
 import { databaseUnavailable, hsmUnavailable, internalError, RpcError } from '../errors.ts';
+import type { PrivateState } from '../forward/private-state.ts';
 import type { Caller } from '../gateway/caller.ts';
 import type { LocalMethod } from '../gateway/methods.ts';
 import type { ChainClient } from '../gateway/upstream.ts';
@@ -26,6 +27,7 @@ import { type Store, StoreUnavailableError } from '../store/store.ts';
 import type { PayloadKeeper } from '../tessera/client.ts';
 import { ChainFactsCache } from './chain-facts.ts';
 import type { Authorizer, SignaturePurpose, SignerContext } from './context.ts';
+import { OutcomeSweep } from './private-outcomes.ts';
 import { defaultRepair, Repair, type RepairOptions, type RepairReport } from './repair.ts';
 import { sendTransaction } from './send.ts';
 import { type PrivateSender, Sender } from './sender.ts';
@@ -56,6 +58,8 @@ export interface SignerParts {
   chain: ChainClient;
   /** The way to transaction managers; absent: there are no private transactions. */
   privates?: (PayloadKeeper & PrivateSender) | undefined;
+  /** The chain with the organization's private state; absent: there is none. */
+  state?: PrivateState | undefined;
   log: Logger;
   /** Absent: every user may have everything signed. */
   policies?: PolicyEngine | undefined;
@@ -110,7 +114,9 @@ export class Signer {
     this.context = this.#newContext();
     this.#anchors = this.#anchorer();
     const onReport = parts.onReport ?? (() => undefined);
-    this.#repair = new Repair(this.#fillerTools(), this.accounts, chain, log, onReport, parts.repair ?? defaultRepair);
+    const outcomes = parts.state && new OutcomeSweep(store, parts.state);
+    const { repair = defaultRepair } = parts;
+    this.#repair = new Repair(this.#fillerTools(), this.accounts, chain, log, onReport, repair, outcomes);
   }
 
   #newContext(): SignerContext {
@@ -142,6 +148,7 @@ export class Signer {
       allocator: new NonceAllocator(store, chain, this.#audit, log, onForeign),
       sender: this.#sender,
       privates: this.#parts.privates,
+      state: this.#parts.state,
       authorizers: policies === undefined ? authorizers : [policies, ...authorizers],
       policies,
       onForeign: onForeign ?? (() => undefined),

@@ -1,0 +1,150 @@
+/** One organization on loopback: a validator, two members with a Tessera each, and gateways that share one signer. */
+import { writeFileSync } from 'node:fs';
+import { MemoryHsm } from '@quorum-operator/signer-sidecar/accounts/memory-hsm-fixture.ts';
+import { freePort } from '@quorum-operator/signer-sidecar/free-port-fixture.ts';
+import { makeIssuer, TestPki, testConfig } from '@quorum-operator/signer-sidecar/gateway/door-fixture.ts';
+import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/gateway/run.ts';
+import { EmbeddedStore } from '@quorum-operator/signer-sidecar/store/embedded.ts';
+import { pino } from 'pino';
+import { TestNetwork } from '../../fixtures/quorum/test-network.ts';
+import { LocalNetwork } from '../goquorum/local-network.ts';
+import { LocalTessera } from '../goquorum/local-tessera.ts';
+
+/** In the order of the nodes; `deployment` has none. */
+const NODES = ['validator', 'member', 'second'] as const;
+export type NodeName = (typeof NODES)[number];
+export type GatewayName = NodeName | 'deployment';
+
+interface Network {
+  ports(index: number): { http: number; ws: number };
+  stop(index: number): Promise<unknown>;
+  start(index: number): Promise<unknown>;
+  remove(): Promise<void>;
+}
+
+async function realNetwork(binary: string, memberTesseras: LocalTessera[]): Promise<Network> {
+  const network = await LocalNetwork.start(binary, { validators: 1, members: 2, memberTesseras });
+  for (const node of network.nodes)
+    await network.until('block 1', 90, async () => (await network.blockNumber(node)) >= 1);
+  const node = (index: number) => network.nodes[index]!;
+  return {
+    ports: (index) => ({ http: node(index).httpPort, ws: node(index).wsPort }),
+    stop: (index) => network.stop(node(index), 'SIGTERM'),
+    start: (index) => network.run(node(index)),
+    remove: () => network.remove(),
+  };
+}
+
+async function standInNetwork(tesseras: LocalTessera[]): Promise<Network> {
+  const network = await TestNetwork.create(1, 2);
+  const ports: { http: number; ws: number }[] = [];
+  const start = (index: number) => {
+    const tessera = tesseras[index - 1];
+    const { http, ws } = ports[index]!;
+    return network.start(network.nodes[index]!, [
+      ...['--http.port', String(http), '--ws.port', String(ws)],
+      ...(tessera === undefined
+        ? []
+        : [
+            ...['--ptm.url', tessera.url, '--ptm.tls.mode', 'strict', '--ptm.tls.rootca', tessera.tls.caFile],
+            ...['--ptm.tls.clientcert', tessera.tls.certFile, '--ptm.tls.clientkey', tessera.tls.keyFile],
+          ]),
+    ]);
+  };
+  for (const [index, node] of network.nodes.entries()) {
+    ports.push({ http: await freePort(), ws: await freePort() });
+    await network.init(node);
+    await start(index);
+  }
+  return {
+    ports: (index) => ports[index]!,
+    stop: (index) => network.stop(network.nodes[index]!),
+    start,
+    remove: () => network.destroy(),
+  };
+}
+
+const log = pino({ level: 'silent' });
+
+export class PrivateOrganization {
+  readonly hsm = new MemoryHsm(4_321);
+  readonly store = new EmbeddedStore('memory://', log);
+  readonly ports = { validator: 0, member: 0, second: 0, deployment: 0 };
+  /** What the ledger's observer has logged. */
+  readonly ledgerLines: string[] = [];
+  pki!: TestPki;
+  issuer!: Awaited<ReturnType<typeof makeIssuer>>;
+  tesseras!: [LocalTessera, LocalTessera];
+  #network!: Network;
+  readonly #gateways = new Map<GatewayName, RunningDoor>();
+
+  /** @param binary of real GoQuorum; absent: the stand-in */
+  static async start(binary: string | undefined): Promise<PrivateOrganization> {
+    const made = new PrivateOrganization();
+    made.tesseras = await LocalTessera.pair(['alpha-tessera', 'second-tessera']);
+    made.#network = await (binary === undefined ? standInNetwork(made.tesseras) : realNetwork(binary, made.tesseras));
+    [made.pki, made.issuer] = await Promise.all([TestPki.create(), makeIssuer(), made.store.whenReady()]);
+    for (const name of [...NODES, 'deployment'] as const) made.ports[name] = await freePort();
+    return made;
+  }
+
+  /** JSON-RPC URL of a node itself. */
+  nodeUrl(name: NodeName): string {
+    return `http://127.0.0.1:${this.#network.ports(NODES.indexOf(name)).http}`;
+  }
+
+  stopNode(name: NodeName): Promise<unknown> {
+    return this.#network.stop(NODES.indexOf(name));
+  }
+
+  startNode(name: NodeName): Promise<unknown> {
+    return this.#network.start(NODES.indexOf(name));
+  }
+
+  /** Says which nodes belong to the organization, as the operator does. */
+  listNodes(nodes: readonly NodeName[]): void {
+    for (const reader of [...NODES, 'deployment']) {
+      const doors = nodes
+        .filter((name) => name !== reader)
+        .map((name) => ({ name, url: `https://localhost:${this.ports[name]}`, tessera: this.#tesseraOf(name)?.name }));
+      writeFileSync(this.pki.file(`${reader}.json`), JSON.stringify({ doors }));
+    }
+  }
+
+  #tesseraOf(name: GatewayName): LocalTessera | undefined {
+    return this.tesseras[NODES.indexOf(name as NodeName) - 1];
+  }
+
+  /** Only the validator's gateway observes the ledger, since its node has no private state. */
+  async startGateway(name: GatewayName): Promise<void> {
+    const ports = name === 'deployment' ? undefined : this.#network.ports(NODES.indexOf(name));
+    const tessera = this.#tesseraOf(name);
+    const role = ports === undefined ? 'Signer' : tessera === undefined ? 'Validator' : 'Member';
+    const config = testConfig(this.pki, {
+      node: { name, namespace: 'demo-alpha', organization: 'alpha', consortium: 'demo', role },
+      issuers: this.issuer.config,
+      upstream: ports ? { http: `http://127.0.0.1:${ports.http}`, ws: `ws://127.0.0.1:${ports.ws}` } : null,
+      doorsFile: this.pki.file(`${name}.json`),
+      ...(tessera && { tessera: { name: tessera.name, url: tessera.url, tls: tessera.tls } }),
+      signer: {
+        name: 'alpha-signer',
+        accounts: [{ name: 'default', address: this.hsm.account.address, keyId: this.hsm.account.keyId }],
+        hsm: { modulePath: 'x', tokenLabel: 'x', tokenSerial: 'x' },
+        database: { kind: 'embedded', directory: 'memory://' },
+      },
+    });
+    config.listen.door.port = this.ports[name];
+    const ledgerOutput = { write: async (lines: readonly string[]) => void this.ledgerLines.push(...lines) };
+    const ledger = name === 'validator' ? { ledgerOutput } : { ledger: false as const };
+    const gateway = await startDoor(config, log, { hsm: this.hsm, store: this.store, lookMs: 200, ...ledger });
+    this.#gateways.set(name, gateway);
+  }
+
+  async remove(): Promise<void> {
+    await Promise.all([...this.#gateways.values()].map((gateway) => gateway.stop()));
+    await this.store.close();
+    await this.#network.remove();
+    for (const tessera of this.tesseras) tessera.remove();
+    this.pki.remove();
+  }
+}
