@@ -37,6 +37,43 @@ test('a server process that hangs is given up, whatever it was asked, and the ne
   }
 });
 
+/** Whether `ready()` was ever true while the store checked the server this many times. */
+async function wasReadyDuring(checks: number, checked: () => Promise<number>): Promise<boolean> {
+  const first = await checked();
+  let wasReady = false;
+  await until(async () => {
+    wasReady ||= store.ready();
+    return (await checked()) >= first + checks;
+  });
+  return wasReady;
+}
+
+test('a read-only database is not ready until it accepts writes again', async () => {
+  const setReadOnly = async (value: string) => {
+    await store.query(`ALTER SYSTEM SET default_transaction_read_only = ${value}`);
+    await store.query('SELECT pg_reload_conf()');
+  };
+  await setReadOnly('on');
+  await until(() => store.lastError()?.includes('read-only') === true);
+  expect(store.ready()).toBe(false);
+  await setReadOnly('off');
+  await until(() => store.ready());
+});
+
+test('after a write failed on a full disk, the database is not ready until a write succeeds', async () => {
+  // A real full disk would stop the shared test server, so a trigger fails as one does. Sequences are not rolled back.
+  await store.query(`CREATE SEQUENCE refusals;
+    CREATE FUNCTION refuse() RETURNS event_trigger LANGUAGE plpgsql AS $$
+      BEGIN PERFORM nextval('refusals'); RAISE EXCEPTION 'No space left on device' USING ERRCODE = 'disk_full'; END $$;
+    CREATE EVENT TRIGGER full_disk ON ddl_command_start WHEN TAG IN ('CREATE TABLE AS') EXECUTE FUNCTION refuse()`);
+  await expect(store.query('CREATE TABLE one AS SELECT 1')).rejects.toThrow(StoreUnavailableError);
+  const refusals = async () => Number((await store.query<{ n: string }>('SELECT last_value AS n FROM refusals'))[0]!.n);
+  expect(await wasReadyDuring(3, refusals)).toBe(false);
+  expect(store.lastError()).toContain('No space left');
+  await store.query('DROP EVENT TRIGGER full_disk');
+  await until(() => store.ready());
+});
+
 test('a connection that waits for its next query, not for an answer, is kept', async () => {
   const answer = await store.transaction(async ({ query }) => {
     await query('SELECT 1');

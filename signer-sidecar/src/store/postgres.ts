@@ -4,6 +4,7 @@ import type { Logger } from 'pino';
 import { buildIndexes, mayBuildIndexes, migrate, missingIndexes } from './migrate.ts';
 import { LOOKS, type PostgresConfig, serverOf, type WatchedClient, watchedClient } from './postgres-client.ts';
 import { CommitUnknownError, type Queries, type Store, StoreUnavailableError, type Transaction } from './store.ts';
+import { assertWritable, DISK_FULL } from './writable.ts';
 
 /** Connections for what transactions commit apart. */
 const APART = 2;
@@ -28,6 +29,7 @@ export class PostgresStore implements Store {
   readonly #waiting: { resolve: () => void; reject: (error: Error) => void }[] = [];
   #migrated = false;
   #ready = false;
+  #full = false;
   #lastError: string | undefined;
   #closed = false;
   /** Until the server shows that it does not keep them. */
@@ -156,9 +158,10 @@ export class PostgresStore implements Store {
   async #check(): Promise<void> {
     if (this.#closed) return;
     try {
-      if (this.#migrated) await this.#pool.query('SELECT 1');
+      const wasFull = this.#full;
+      if (this.#migrated) await assertWritable(this.#pool, wasFull);
       else await this.#migrate();
-      this.#up();
+      if (this.#full === wasFull) this.#up();
     } catch (error) {
       this.#lost(error as Error);
     }
@@ -206,6 +209,7 @@ export class PostgresStore implements Store {
   #up(): void {
     if (!this.#ready) this.#log.info('database connected');
     this.#ready = true;
+    this.#full = false;
     this.#lastError = undefined;
     for (const { resolve } of this.#waiting.splice(0)) resolve();
   }
@@ -214,6 +218,7 @@ export class PostgresStore implements Store {
     const message = describe(error);
     if (this.#ready || this.#lastError !== message) this.#log.warn({ reason: message }, 'database not available');
     this.#ready = false;
+    this.#full ||= (error as { code?: unknown }).code === DISK_FULL;
     this.#lastError = message;
   }
 
@@ -229,7 +234,7 @@ export class PostgresStore implements Store {
       );
       return new StoreUnavailableError('a prepared statement was lost', { cause: error });
     }
-    if (!isConnectionLoss(error)) return error;
+    if (!isConnectionLoss(error) && (error as { code?: unknown }).code !== DISK_FULL) return error;
     this.#lost(error as Error);
     return new StoreUnavailableError(describe(error as Error), { cause: error });
   }

@@ -26,7 +26,7 @@ export interface Store extends Queries {
    * known: that is a CommitUnknownError.
    */
   transaction<T>(work: (queries: Transaction) => Promise<T>): Promise<T>;
-  /** Connected and migrated at the last look. */
+  /** Connected, migrated and writable at the last look. */
   ready(): boolean;
   lastError(): string | undefined;
   /** Resolves once ready() was true; rejects when the store is closed first. */

@@ -1,0 +1,23 @@
+/** Whether Postgres accepts writes. A standby and a server with a full disk answer reads as usual. */
+import type pg from 'pg';
+
+/** SQLSTATE disk_full. */
+export const DISK_FULL = '53100';
+
+/** About 1 MiB, in a transaction that is rolled back. A single row would fit into a page that is allocated already. */
+const FILL = `BEGIN;
+  CREATE TABLE write_probe AS SELECT repeat('x', 1000) AS filler FROM generate_series(1, 1000);
+  ROLLBACK`;
+
+/**
+ * @param wasFull the disk was full at the last write, so free space is tested as well
+ * @throws Error when it does not. The connection is closed then: after a failover, a new one reaches the new primary.
+ */
+export async function assertWritable(pool: pg.Pool, wasFull: boolean): Promise<void> {
+  await pool.query(`DO $$ BEGIN
+    IF current_setting('transaction_read_only') = 'on' THEN
+      RAISE EXCEPTION 'the database is read-only' USING ERRCODE = 'read_only_sql_transaction';
+    END IF;
+  END $$`);
+  if (wasFull) await pool.query(FILL);
+}
