@@ -993,6 +993,12 @@ spec:
                         type: string
                         minLength: 0
                         maxLength: 32768
+                operatorNamespace:
+                  description: Namespace of the operator that wrote this status. The status is current while Lease quorum-operator there is renewed.
+                  type: string
+                  minLength: 1
+                  maxLength: 63
+                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                 checklist:
                   description: The security checklist, as far as it is about this object; see the ChecklistReport of the Consortium.
                   type: object

@@ -317,35 +317,69 @@ spec:
                       type: object
                       properties:
                         cpu:
-                          description: CPU, for example "500m" or "2".
-                          type: string
+                          description: CPU, for example 2, 500m or "0.5". A fraction must be quoted.
+                          x-kubernetes-int-or-string: true
+                          minimum: 0
+                          maximum: 9007199254740991
                           minLength: 1
                           maxLength: 24
                           pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|Ki|Mi|Gi|Ti)?$
+                          allOf:
+                            - anyOf:
+                                - enum:
+                                    - 'a fraction must be quoted or have a unit: write "0.5" or 500m'
+                                - multipleOf: 1
                         memory:
                           description: Memory, for example 2Gi.
-                          type: string
+                          x-kubernetes-int-or-string: true
+                          minimum: 0
+                          maximum: 9007199254740991
                           minLength: 1
                           maxLength: 24
                           pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|Ki|Mi|Gi|Ti)?$
+                          allOf:
+                            - anyOf:
+                                - enum:
+                                    - 'a fraction must be quoted or have a unit: write "0.5" or 500m'
+                                - multipleOf: 1
                     limits:
                       description: What the container may use at most.
                       type: object
                       properties:
                         cpu:
-                          description: CPU, for example "500m" or "2".
-                          type: string
+                          description: CPU, for example 2, 500m or "0.5". A fraction must be quoted.
+                          x-kubernetes-int-or-string: true
+                          minimum: 0
+                          maximum: 9007199254740991
                           minLength: 1
                           maxLength: 24
                           pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|Ki|Mi|Gi|Ti)?$
+                          allOf:
+                            - anyOf:
+                                - enum:
+                                    - 'a fraction must be quoted or have a unit: write "0.5" or 500m'
+                                - multipleOf: 1
                         memory:
                           description: Memory, for example 2Gi.
-                          type: string
+                          x-kubernetes-int-or-string: true
+                          minimum: 0
+                          maximum: 9007199254740991
                           minLength: 1
                           maxLength: 24
                           pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|Ki|Mi|Gi|Ti)?$
+                          allOf:
+                            - anyOf:
+                                - enum:
+                                    - 'a fraction must be quoted or have a unit: write "0.5" or 500m'
+                                - multipleOf: 1
                   x-kubernetes-validations:
-                    - rule: "!has(self.limits) || !has(self.limits.memory) || quantity(self.limits.memory).compareTo(quantity('1Gi')) >= 0"
+                    - rule: "!(has(self.requests) && has(self.requests.cpu) && has(self.limits) && has(self.limits.cpu)) || (type(self.requests.cpu) == string ? quantity(self.requests.cpu) : quantity('0').add(int(self.requests.cpu))).compareTo((type(self.limits.cpu) == string ? quantity(self.limits.cpu) : quantity('0').add(int(self.limits.cpu)))) <= 0 || (oldSelf.hasValue() && oldSelf.value() == self)"
+                      optionalOldSelf: true
+                      message: "requests.cpu must not exceed limits.cpu: lower the request or raise the limit"
+                    - rule: "!(has(self.requests) && has(self.requests.memory) && has(self.limits) && has(self.limits.memory)) || (type(self.requests.memory) == string ? quantity(self.requests.memory) : quantity('0').add(int(self.requests.memory))).compareTo((type(self.limits.memory) == string ? quantity(self.limits.memory) : quantity('0').add(int(self.limits.memory)))) <= 0 || (oldSelf.hasValue() && oldSelf.value() == self)"
+                      optionalOldSelf: true
+                      message: "requests.memory must not exceed limits.memory: lower the request or raise the limit"
+                    - rule: "!has(self.limits) || !has(self.limits.memory) || (type(self.limits.memory) == string ? quantity(self.limits.memory) : quantity('0').add(int(self.limits.memory))).compareTo(quantity('1Gi')) >= 0"
                       message: "limits.memory must be at least 1Gi: the trial of a restore takes 768Mi besides the largest database, which it loads into memory"
                 suspend:
                   description: No further backups are made; those that there are stay.
@@ -413,6 +447,12 @@ spec:
                         type: string
                         minLength: 0
                         maxLength: 32768
+                operatorNamespace:
+                  description: Namespace of the operator that wrote this status. The status is current while Lease quorum-operator there is renewed.
+                  type: string
+                  minLength: 1
+                  maxLength: 63
+                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                 lastBackup:
                   description: The last backup that was written.
                   type: object
@@ -593,7 +633,7 @@ spec:
                   minLength: 1
                   maxLength: 128
                 kept:
-                  description: What is at the destination, newest first.
+                  description: What is at the destination, newest first; at most 30 are named.
                   type: array
                   maxItems: 256
                   x-kubernetes-list-type: map
@@ -613,6 +653,17 @@ spec:
                       verified:
                         description: A restore has proved it.
                         type: boolean
+                keptCount:
+                  description: Number of backups at the destination, when `kept` does not name them all.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                retentionFailure:
+                  description: Why old backups could not be listed or deleted after the last backup.
+                  type: string
+                  minLength: 1
+                  maxLength: 1024
                 snapshot:
                   description: VolumeSnapshot of the last backup.
                   type: string

@@ -674,13 +674,20 @@ spec:
                   properties:
                     size:
                       description: Size of the volume, a Kubernetes quantity such as 10Gi. It may grow and never shrinks.
-                      type: string
+                      x-kubernetes-int-or-string: true
                       default: 5Gi
+                      minimum: 0
+                      maximum: 9007199254740991
                       minLength: 1
                       maxLength: 24
                       pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|Ki|Mi|Gi|Ti)?$
+                      allOf:
+                        - anyOf:
+                            - enum:
+                                - 'a fraction must be quoted or have a unit: write "0.5" or 500m'
+                            - multipleOf: 1
                       x-kubernetes-validations:
-                        - rule: quantity(self).compareTo(quantity(oldSelf)) >= 0
+                        - rule: "(type(self) == string ? quantity(self) : quantity('0').add(int(self))).compareTo((type(oldSelf) == string ? quantity(oldSelf) : quantity('0').add(int(oldSelf)))) >= 0"
                           message: "size must not shrink: volumes only grow; keep the old size or write a larger one"
                     storageClassName:
                       description: StorageClass of the volume; the cluster's default when absent.
@@ -712,33 +719,68 @@ spec:
                       type: object
                       properties:
                         cpu:
-                          description: CPU, for example "500m" or "2".
-                          type: string
+                          description: CPU, for example 2, 500m or "0.5". A fraction must be quoted.
+                          x-kubernetes-int-or-string: true
+                          minimum: 0
+                          maximum: 9007199254740991
                           minLength: 1
                           maxLength: 24
                           pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|Ki|Mi|Gi|Ti)?$
+                          allOf:
+                            - anyOf:
+                                - enum:
+                                    - 'a fraction must be quoted or have a unit: write "0.5" or 500m'
+                                - multipleOf: 1
                         memory:
                           description: Memory, for example 2Gi.
-                          type: string
+                          x-kubernetes-int-or-string: true
+                          minimum: 0
+                          maximum: 9007199254740991
                           minLength: 1
                           maxLength: 24
                           pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|Ki|Mi|Gi|Ti)?$
+                          allOf:
+                            - anyOf:
+                                - enum:
+                                    - 'a fraction must be quoted or have a unit: write "0.5" or 500m'
+                                - multipleOf: 1
                     limits:
                       description: What the container may use at most.
                       type: object
                       properties:
                         cpu:
-                          description: CPU, for example "500m" or "2".
-                          type: string
+                          description: CPU, for example 2, 500m or "0.5". A fraction must be quoted.
+                          x-kubernetes-int-or-string: true
+                          minimum: 0
+                          maximum: 9007199254740991
                           minLength: 1
                           maxLength: 24
                           pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|Ki|Mi|Gi|Ti)?$
+                          allOf:
+                            - anyOf:
+                                - enum:
+                                    - 'a fraction must be quoted or have a unit: write "0.5" or 500m'
+                                - multipleOf: 1
                         memory:
                           description: Memory, for example 2Gi.
-                          type: string
+                          x-kubernetes-int-or-string: true
+                          minimum: 0
+                          maximum: 9007199254740991
                           minLength: 1
                           maxLength: 24
                           pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|Ki|Mi|Gi|Ti)?$
+                          allOf:
+                            - anyOf:
+                                - enum:
+                                    - 'a fraction must be quoted or have a unit: write "0.5" or 500m'
+                                - multipleOf: 1
+                  x-kubernetes-validations:
+                    - rule: "!(has(self.requests) && has(self.requests.cpu) && has(self.limits) && has(self.limits.cpu)) || (type(self.requests.cpu) == string ? quantity(self.requests.cpu) : quantity('0').add(int(self.requests.cpu))).compareTo((type(self.limits.cpu) == string ? quantity(self.limits.cpu) : quantity('0').add(int(self.limits.cpu)))) <= 0 || (oldSelf.hasValue() && oldSelf.value() == self)"
+                      optionalOldSelf: true
+                      message: "requests.cpu must not exceed limits.cpu: lower the request or raise the limit"
+                    - rule: "!(has(self.requests) && has(self.requests.memory) && has(self.limits) && has(self.limits.memory)) || (type(self.requests.memory) == string ? quantity(self.requests.memory) : quantity('0').add(int(self.requests.memory))).compareTo((type(self.limits.memory) == string ? quantity(self.limits.memory) : quantity('0').add(int(self.limits.memory)))) <= 0 || (oldSelf.hasValue() && oldSelf.value() == self)"
+                      optionalOldSelf: true
+                      message: "requests.memory must not exceed limits.memory: lower the request or raise the limit"
                 deletionPolicy:
                   description: "What happens to keys and volumes when this resource is deleted: Retain (default) keeps them, Delete destroys them for good."
                   type: string
@@ -830,6 +872,12 @@ spec:
                         type: string
                         minLength: 0
                         maxLength: 32768
+                operatorNamespace:
+                  description: Namespace of the operator that wrote this status. The status is current while Lease quorum-operator there is renewed.
+                  type: string
+                  minLength: 1
+                  maxLength: 63
+                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                 checklist:
                   description: The security checklist, as far as it is about this object; see the ChecklistReport of the Consortium.
                   type: object
@@ -1111,6 +1159,25 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 128
+                baseline:
+                  description: The state before the latest image change. It shows whether a failure came with the new images.
+                  type: object
+                  required:
+                    - images
+                    - healthy
+                  properties:
+                    images:
+                      description: Images of the pods.
+                      type: array
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 1024
+                    healthy:
+                      description: Whether the pods were Ready when they last ran these images.
+                      type: boolean
               default:
                 observedGeneration: -1
           x-kubernetes-validations:

@@ -144,7 +144,7 @@ metadata:
   labels:
     {{- include "quorum-operator.labels" $ | nindent 4 }}
 rules:
-  # For users (the Helm value statusReaders.groups), not for the operator: kubectl quorum reads the leader Lease to report stale status.
+  # For users (the Helm value statusReaders.groups), not for the operator: the kubectl plugin reads the leader Lease to report stale status.
   # The Lease holds the name of the leader's pod and the time of its last renewal.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]

@@ -651,13 +651,20 @@ spec:
                           properties:
                             size:
                               description: Size of the volume, a Kubernetes quantity such as 10Gi. It may grow and never shrinks.
-                              type: string
+                              x-kubernetes-int-or-string: true
                               default: 5Gi
+                              minimum: 0
+                              maximum: 9007199254740991
                               minLength: 1
                               maxLength: 24
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|Ki|Mi|Gi|Ti)?$
+                              allOf:
+                                - anyOf:
+                                    - enum:
+                                        - 'a fraction must be quoted or have a unit: write "0.5" or 500m'
+                                    - multipleOf: 1
                               x-kubernetes-validations:
-                                - rule: quantity(self).compareTo(quantity(oldSelf)) >= 0
+                                - rule: "(type(self) == string ? quantity(self) : quantity('0').add(int(self))).compareTo((type(oldSelf) == string ? quantity(oldSelf) : quantity('0').add(int(oldSelf)))) >= 0"
                                   message: "size must not shrink: volumes only grow; keep the old size or write a larger one"
                             storageClassName:
                               description: StorageClass of the volume; the cluster's default when absent.
@@ -1010,6 +1017,12 @@ spec:
                         type: string
                         minLength: 0
                         maxLength: 32768
+                operatorNamespace:
+                  description: Namespace of the operator that wrote this status. The status is current while Lease quorum-operator there is renewed.
+                  type: string
+                  minLength: 1
+                  maxLength: 63
+                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                 checklist:
                   description: The security checklist, as far as it is about this object; see the ChecklistReport of the Consortium.
                   type: object

@@ -103,7 +103,7 @@ rules:
   - apiGroups: [quorum-operator.io]
     resources: [consortiums/finalizers, quorumnodes/finalizers, tesseranodes/finalizers, hsmsigners/finalizers, quorumbackups/finalizers]
     verbs: [update]
-  # Makes or adopts an organization's namespace and sets its Pod Security labels. Never deletes one. The admission policy
+  # Makes or adopts an organization's namespace and sets its Pod Security labels and no-prune annotations. Never deletes one. The admission policy
   # quorum-operator-namespaces refuses to touch a namespace that does not carry the organization label.
   - apiGroups: [""]
     resources: [namespaces]
@@ -175,13 +175,17 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [list, watch, patch, delete]
+  # Reads why a StatefulSet or Job has no pod. Kubernetes reports a pod that a quota or policy rejects only in a FailedCreate event.
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [list]
   # Asks for an exec that must be refused, to see that it is. No pod has this name, and nobody but the operator makes pods here, so
   # that it leads nowhere where it is not.
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames: [checklist-probe.quorum-operator.io]
     verbs: [get]
-  # Volumes of embedded databases; grows volumes. It deletes none: with deletionPolicy Delete they go
+  # Volumes of embedded databases; grows volumes and annotates them against pruning. It deletes none: with deletionPolicy Delete they go
   # with their StatefulSet.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
@@ -325,6 +329,25 @@ rules:
 ---
 # Source: quorum-operator/templates/role.yaml
 apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: quorum-operator-status-readers
+  namespace: quorum-system
+  labels:
+    app.kubernetes.io/name: quorum-operator
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: "quorum-operator-0.2.0"
+rules:
+  # For users (the Helm value statusReaders.groups), not for the operator: the kubectl plugin reads the leader Lease to report stale status.
+  # The Lease holds the name of the leader's pod and the time of its last renewal.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [quorum-operator]
+    verbs: [get]
+---
+# Source: quorum-operator/templates/role.yaml
+apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: quorum-operator
@@ -362,6 +385,26 @@ subjects:
   - kind: ServiceAccount
     name: quorum-operator
     namespace: quorum-system
+---
+# Source: quorum-operator/templates/role.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: quorum-operator-status-readers
+  namespace: quorum-system
+  labels:
+    app.kubernetes.io/name: quorum-operator
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: "quorum-operator-0.2.0"
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: quorum-operator-status-readers
+subjects:
+  - apiGroup: rbac.authorization.k8s.io
+    kind: Group
+    name: "system:authenticated"
 ---
 # Source: quorum-operator/templates/service.yaml
 apiVersion: v1
@@ -502,6 +545,253 @@ spec:
                   matchLabels:
                     app.kubernetes.io/name: quorum-operator
                     app.kubernetes.io/component: operator
+---
+# Source: quorum-operator/templates/policy-keys.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: quorum-operator-consortium-keys
+  labels:
+    app.kubernetes.io/name: quorum-operator
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: "quorum-operator-0.2.0"
+spec:
+  # With Fail, a missing CRD would block every deletion, including those of the namespace controller. Without the CRD nothing uses the keys.
+  failurePolicy: Ignore
+  paramKind:
+    apiVersion: quorum-operator.io/v1alpha1
+    kind: Consortium
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - {key: quorum-operator.io/organization, operator: Exists}
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [DELETE]
+        resources: [namespaces, secrets, persistentvolumeclaims]
+  matchConditions:
+    # These carry out a deletion that was already admitted: of an owner, of a namespace, or of a resource with deletionPolicy Delete.
+    - name: not-a-controller
+      expression: >-
+        !(request.userInfo.username in ["system:serviceaccount:quorum-system:quorum-operator", "system:kube-controller-manager",
+        "system:serviceaccount:kube-system:generic-garbage-collector", "system:serviceaccount:kube-system:namespace-controller"])
+    - name: not-already-deleted
+      expression: "!has(oldObject.metadata.deletionTimestamp)"
+  validations:
+    - expression: >-
+        !variables.used || oldObject.metadata.?annotations[?"quorum-operator.io/confirm-deletion"].orValue("") == variables.name ||
+        variables.kind != "Namespace" && has(namespaceObject.metadata.deletionTimestamp)
+      reason: Forbidden
+      messageExpression: >-
+        variables.kind + " " + variables.name + " is in use by Consortium " + params.metadata.name + " and holds keys or data that cannot be recreated. " +
+        "To delete it anyway, check your backup, then run: kubectl annotate --overwrite " + variables.kind.lowerAscii() + " " + variables.name +
+        (variables.kind == "Namespace" ? "" : " -n " + variables.namespaceName) + " quorum-operator.io/confirm-deletion=" + variables.name
+  variables:
+    - name: kind
+      expression: request.kind.kind
+    # request.name is empty when a collection is deleted.
+    - name: name
+      expression: oldObject.metadata.name
+    - name: namespaceName
+      expression: 'variables.kind == "Namespace" ? variables.name : request.namespace'
+    - name: own
+      expression: >-
+        params.spec.organizations.filter(o, o.hosted && variables.namespaceName == o.?namespace.orValue(params.metadata.name + "-" + o.name)).map(o, o.name)
+    - name: tessera
+      expression: >-
+        params.spec.organizations.filter(o, o.hosted && o.?transactionManagers.orValue("") == "Namespace" &&
+        variables.namespaceName == o.?namespace.orValue(params.metadata.name + "-" + o.name) + "-tessera").map(o, o.name)
+    # A Consortium that names the namespace of another one does not use it.
+    - name: owner
+      expression: >-
+        (variables.kind == "Namespace" ? oldObject.metadata.labels : namespaceObject.metadata.labels)[?"quorum-operator.io/consortium"].orValue("")
+    - name: used
+      expression: >-
+        variables.owner == params.metadata.name && (
+        variables.kind == "Namespace" && size(variables.own) + size(variables.tessera) > 0 ||
+        variables.kind == "Secret" && size(variables.own) > 0 && (variables.name == "organization-ca" ||
+        params.spec.?validators.orValue([]).exists(v, has(v.node) && v.organization in variables.own && variables.name == v.node + "-nodekey")))
+---
+# Source: quorum-operator/templates/policy-keys.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: quorum-operator-node-keys
+  labels:
+    app.kubernetes.io/name: quorum-operator
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: "quorum-operator-0.2.0"
+spec:
+  # With Fail, a missing CRD would block every deletion, including those of the namespace controller. Without the CRD nothing uses the keys.
+  failurePolicy: Ignore
+  paramKind:
+    apiVersion: quorum-operator.io/v1alpha1
+    kind: QuorumNode
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - {key: quorum-operator.io/organization, operator: Exists}
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [DELETE]
+        resources: [namespaces, secrets, persistentvolumeclaims]
+  matchConditions:
+    # These carry out a deletion that was already admitted: of an owner, of a namespace, or of a resource with deletionPolicy Delete.
+    - name: not-a-controller
+      expression: >-
+        !(request.userInfo.username in ["system:serviceaccount:quorum-system:quorum-operator", "system:kube-controller-manager",
+        "system:serviceaccount:kube-system:generic-garbage-collector", "system:serviceaccount:kube-system:namespace-controller"])
+    - name: not-already-deleted
+      expression: "!has(oldObject.metadata.deletionTimestamp)"
+  validations:
+    - expression: >-
+        !variables.used || oldObject.metadata.?annotations[?"quorum-operator.io/confirm-deletion"].orValue("") == variables.name ||
+        variables.kind != "Namespace" && has(namespaceObject.metadata.deletionTimestamp)
+      reason: Forbidden
+      messageExpression: >-
+        variables.kind + " " + variables.name + " is in use by QuorumNode " + params.metadata.name + " and holds keys or data that cannot be recreated. " +
+        "To delete it anyway, check your backup, then run: kubectl annotate --overwrite " + variables.kind.lowerAscii() + " " + variables.name +
+        (variables.kind == "Namespace" ? "" : " -n " + variables.namespaceName) + " quorum-operator.io/confirm-deletion=" + variables.name
+  variables:
+    - name: kind
+      expression: request.kind.kind
+    # request.name is empty when a collection is deleted.
+    - name: name
+      expression: oldObject.metadata.name
+    - name: namespaceName
+      expression: 'variables.kind == "Namespace" ? variables.name : request.namespace'
+    # Chain data is not listed: a node fetches it again from its peers.
+    - name: used
+      expression: >-
+        variables.kind == "Namespace" ||
+        variables.kind == "Secret" && variables.name == params.metadata.name + "-nodekey" ||
+        variables.kind == "PersistentVolumeClaim" && variables.name == params.metadata.name + "-signer-database"
+---
+# Source: quorum-operator/templates/policy-keys.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: quorum-operator-signer-keys
+  labels:
+    app.kubernetes.io/name: quorum-operator
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: "quorum-operator-0.2.0"
+spec:
+  # With Fail, a missing CRD would block every deletion, including those of the namespace controller. Without the CRD nothing uses the keys.
+  failurePolicy: Ignore
+  paramKind:
+    apiVersion: quorum-operator.io/v1alpha1
+    kind: HsmSigner
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - {key: quorum-operator.io/organization, operator: Exists}
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [DELETE]
+        resources: [namespaces, secrets, persistentvolumeclaims]
+  matchConditions:
+    # These carry out a deletion that was already admitted: of an owner, of a namespace, or of a resource with deletionPolicy Delete.
+    - name: not-a-controller
+      expression: >-
+        !(request.userInfo.username in ["system:serviceaccount:quorum-system:quorum-operator", "system:kube-controller-manager",
+        "system:serviceaccount:kube-system:generic-garbage-collector", "system:serviceaccount:kube-system:namespace-controller"])
+    - name: not-already-deleted
+      expression: "!has(oldObject.metadata.deletionTimestamp)"
+  validations:
+    - expression: >-
+        !variables.used || oldObject.metadata.?annotations[?"quorum-operator.io/confirm-deletion"].orValue("") == variables.name ||
+        variables.kind != "Namespace" && has(namespaceObject.metadata.deletionTimestamp)
+      reason: Forbidden
+      messageExpression: >-
+        variables.kind + " " + variables.name + " is in use by HsmSigner " + params.metadata.name + " and holds keys or data that cannot be recreated. " +
+        "To delete it anyway, check your backup, then run: kubectl annotate --overwrite " + variables.kind.lowerAscii() + " " + variables.name +
+        (variables.kind == "Namespace" ? "" : " -n " + variables.namespaceName) + " quorum-operator.io/confirm-deletion=" + variables.name
+  variables:
+    - name: kind
+      expression: request.kind.kind
+    # request.name is empty when a collection is deleted.
+    - name: name
+      expression: oldObject.metadata.name
+    - name: namespaceName
+      expression: 'variables.kind == "Namespace" ? variables.name : request.namespace'
+    - name: used
+      expression: >-
+        variables.kind == "Namespace" ||
+        variables.kind == "Secret" && (variables.name == params.metadata.name + "-token" ||
+        variables.name == params.spec.?token.?pinSecretRef.?name.orValue(params.metadata.name + "-pin")) ||
+        variables.kind == "PersistentVolumeClaim" && has(params.spec.database.provision) && variables.name == "data-" + params.metadata.name + "-postgres-0"
+---
+# Source: quorum-operator/templates/policy-keys.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: quorum-operator-tessera-keys
+  labels:
+    app.kubernetes.io/name: quorum-operator
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: "quorum-operator-0.2.0"
+spec:
+  # With Fail, a missing CRD would block every deletion, including those of the namespace controller. Without the CRD nothing uses the keys.
+  failurePolicy: Ignore
+  paramKind:
+    apiVersion: quorum-operator.io/v1alpha1
+    kind: TesseraNode
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - {key: quorum-operator.io/organization, operator: Exists}
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [DELETE]
+        resources: [namespaces, secrets, persistentvolumeclaims]
+  matchConditions:
+    # These carry out a deletion that was already admitted: of an owner, of a namespace, or of a resource with deletionPolicy Delete.
+    - name: not-a-controller
+      expression: >-
+        !(request.userInfo.username in ["system:serviceaccount:quorum-system:quorum-operator", "system:kube-controller-manager",
+        "system:serviceaccount:kube-system:generic-garbage-collector", "system:serviceaccount:kube-system:namespace-controller"])
+    - name: not-already-deleted
+      expression: "!has(oldObject.metadata.deletionTimestamp)"
+  validations:
+    - expression: >-
+        !variables.used || oldObject.metadata.?annotations[?"quorum-operator.io/confirm-deletion"].orValue("") == variables.name ||
+        variables.kind != "Namespace" && has(namespaceObject.metadata.deletionTimestamp)
+      reason: Forbidden
+      messageExpression: >-
+        variables.kind + " " + variables.name + " is in use by TesseraNode " + params.metadata.name + " and holds keys or data that cannot be recreated. " +
+        "To delete it anyway, check your backup, then run: kubectl annotate --overwrite " + variables.kind.lowerAscii() + " " + variables.name +
+        (variables.kind == "Namespace" ? "" : " -n " + variables.namespaceName) + " quorum-operator.io/confirm-deletion=" + variables.name
+  variables:
+    - name: kind
+      expression: request.kind.kind
+    # request.name is empty when a collection is deleted.
+    - name: name
+      expression: oldObject.metadata.name
+    - name: namespaceName
+      expression: 'variables.kind == "Namespace" ? variables.name : request.namespace'
+    - name: declared
+      expression: >-
+        params.spec.keys.filter(k, !has(k.vault)).map(k,
+        has(k.secretRef) ? k.secretRef.name : k.hsmSealed.?secretRef.?name.orValue(params.metadata.name + "-" + k.name + "-sealed"))
+    # Rotation appends -g<number>. The status also lists keys that left the spec and were not given up with forget-key.
+    - name: key
+      expression: >-
+        variables.declared.exists(base, variables.name == base || variables.name.startsWith(base) && variables.name.substring(size(base)).matches("^-g[0-9]+$")) ||
+        params.?status.?keys.orValue([]).exists(k, k.?secretName.orValue("") == variables.name)
+    - name: used
+      expression: >-
+        variables.kind == "Namespace" ||
+        variables.kind == "Secret" && (variables.key || has(params.spec.database.embedded) && variables.name == params.metadata.name + "-database") ||
+        variables.kind == "PersistentVolumeClaim" && has(params.spec.database.embedded) && variables.name == "data-" + params.metadata.name + "-0"
 ---
 # Source: quorum-operator/templates/policy-operator.yaml
 # RBAC lets the operator bind one named role in any namespace, because it cannot say "in namespaces of organizations". These
@@ -1196,6 +1486,74 @@ spec:
     - key: nodes-proxy
       valueExpression: >-
         variables.excepted ? request.userInfo.username + " used nodes/proxy on " + request.name + " by an exception of the chart" : ""
+---
+# Source: quorum-operator/templates/policy-keys.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: quorum-operator-consortium-keys
+  labels:
+    app.kubernetes.io/name: quorum-operator
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: "quorum-operator-0.2.0"
+spec:
+  policyName: quorum-operator-consortium-keys
+  paramRef:
+    selector: {}
+    parameterNotFoundAction: Allow
+  validationActions: [Deny]
+---
+# Source: quorum-operator/templates/policy-keys.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: quorum-operator-node-keys
+  labels:
+    app.kubernetes.io/name: quorum-operator
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: "quorum-operator-0.2.0"
+spec:
+  policyName: quorum-operator-node-keys
+  paramRef:
+    selector: {}
+    parameterNotFoundAction: Allow
+  validationActions: [Deny]
+---
+# Source: quorum-operator/templates/policy-keys.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: quorum-operator-signer-keys
+  labels:
+    app.kubernetes.io/name: quorum-operator
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: "quorum-operator-0.2.0"
+spec:
+  policyName: quorum-operator-signer-keys
+  paramRef:
+    selector: {}
+    parameterNotFoundAction: Allow
+  validationActions: [Deny]
+---
+# Source: quorum-operator/templates/policy-keys.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: quorum-operator-tessera-keys
+  labels:
+    app.kubernetes.io/name: quorum-operator
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: "quorum-operator-0.2.0"
+spec:
+  policyName: quorum-operator-tessera-keys
+  paramRef:
+    selector: {}
+    parameterNotFoundAction: Allow
+  validationActions: [Deny]
 ---
 # Source: quorum-operator/templates/policy-operator.yaml
 apiVersion: admissionregistration.k8s.io/v1

@@ -10,6 +10,9 @@ metadata:
     quorum-operator.io/consortium: demo
     quorum-operator.io/organization: alpha
     quorum-operator.io/component: node
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
   nodekey: MDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMQ==
@@ -28,6 +31,9 @@ metadata:
     quorum-operator.io/consortium: demo
     quorum-operator.io/organization: alpha
     quorum-operator.io/component: consortium
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
 type: kubernetes.io/tls
 data:
   tls.crt: LS0tLS1CRUdJTiBDRVJUSUZJQ0FURS0tLS0tCllXeHdhR0U9Ci0tLS0tRU5EIENFUlRJRklDQVRFLS0tLS0K

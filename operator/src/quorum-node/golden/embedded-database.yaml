@@ -370,6 +370,9 @@ metadata:
     quorum-operator.io/consortium: demo
     quorum-operator.io/organization: alpha
     quorum-operator.io/component: node
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   accessModes:
     - ReadWriteOnce
@@ -688,6 +691,11 @@ spec:
             - name: p2p
               containerPort: 30303
               protocol: TCP
+          lifecycle:
+            preStop:
+              httpGet:
+                path: /prestop
+                port: 8080
           livenessProbe:
             httpGet:
               path: /livez/geth

@@ -638,6 +638,11 @@ spec:
             - name: p2p
               containerPort: 30303
               protocol: TCP
+          lifecycle:
+            preStop:
+              httpGet:
+                path: /prestop
+                port: 8080
           livenessProbe:
             httpGet:
               path: /livez/geth

@@ -150,6 +150,7 @@ metadata:
       blockOwnerDeletion: true
 spec:
   maxUnavailable: 0
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
       app.kubernetes.io/instance: alpha-tessera
