@@ -19,7 +19,8 @@ import { quorum, quorumInside } from '../src/scenario/kubectl-quorum.ts';
 import { failingOf, failingRows, late, liveReport, unmet, type Wanted } from '../src/scenario/live-checklist.ts';
 import { onlyExample } from '../src/scenario/only-example.ts';
 import { RULES_KIND } from '../src/scenario/rules-kind.ts';
-import { hasCluster, hasGoQuorum, isLocal, openStage } from '../src/scenario/stage.ts';
+import { hasCluster, hasGoQuorum, hasTime, isLocal, openStage } from '../src/scenario/stage.ts';
+import { stopEnforcingPolicies } from '../src/scenario/unenforced-policies.ts';
 
 const ALPHA = organizationNamespace('alpha');
 const BRAVO = organizationNamespace('bravo');
@@ -227,6 +228,32 @@ describe.skipIf(!hasCluster())('the checklist of the example on a real cluster',
     await endEmergency(cluster, emergency);
     await becomes(REPAIRED);
   }, 900_000);
+
+  test.skipIf(!isLocal() || !hasTime())(
+    'when one control shows that policies are not enforced, the others follow at once (QUORUM_NIGHTLY=1, or its file is named)',
+    async () => {
+      const rows = (verdict: 'Pass' | 'Fail'): Wanted[] => [
+        { id: 'tessera.firewall', name: 'alpha-tessera', verdict },
+        { id: 'host.rpc-firewall', name: 'alpha-member', verdict },
+        { id: 'host.rpc-firewall', name: 'delta-validator', verdict },
+      ];
+      // Without the annotation that asks for a probe.
+      const shows = (wanted: Wanted[]) =>
+        expect.poll(async () => unmet(await report(), wanted), { timeout: 180_000, interval: 1_000 }).toEqual([]);
+      await becomes(rows('Pass'));
+      const enforce = await stopEnforcingPolicies(cluster);
+      try {
+        await shows(rows('Fail').slice(0, 1));
+        const noticed = Date.now();
+        await shows(rows('Fail'));
+        expect(late(await report(), rows('Fail'), noticed)).toEqual([]);
+      } finally {
+        enforce();
+      }
+      await shows(rows('Pass'));
+    },
+    900_000,
+  );
 
   test('kubectl quorum checklist: the report in all its forms, and by exit code', async () => {
     const text = await quorum(cluster, 'checklist', CONSORTIUM, '--exit-code');

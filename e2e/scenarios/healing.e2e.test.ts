@@ -10,7 +10,9 @@ import { askGeth } from '../src/scenario/consensus.ts';
 import { confirmDeletion } from '../src/scenario/consent.ts';
 import { faultLine } from '../src/scenario/fault-line.ts';
 import { killValidatorUnderLoad } from '../src/scenario/kill-validator.ts';
+import { quorum } from '../src/scenario/kubectl-quorum.ts';
 import { onlyExample } from '../src/scenario/only-example.ts';
+import { stopOperator } from '../src/scenario/operator-faults.ts';
 import { hasCluster, hasGoQuorum, isLocal, openStage } from '../src/scenario/stage.ts';
 
 /** What stands in an object, as far as these tests look. */
@@ -211,6 +213,40 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
     await expect.poll(async () => (await podUid()) ?? pod, { timeout: 240_000, interval: 1_000 }).not.toBe(pod);
     await ready();
     expect((await get('persistentvolumeclaim', `data-${NODE}-0`))?.metadata.uid).toBe(volume!.metadata.uid);
+  }, 600_000);
+
+  test('a pod that a quota rejects is reported, and the report ends with the quota', async () => {
+    const [member, namespace] = ['bravo-member', 'demo-bravo'];
+    const kubectl = (...args: string[]) => cluster.kubectl([...args, '-n', namespace, ...BREAK_GLASS]);
+    const applied = async () =>
+      (await get('quorumnode', member, namespace))?.status.conditions.find(({ type }: Live) => type === 'Applied');
+    await kubectl('create', 'quota', 'no-pods', '--hard=pods=0');
+    try {
+      await expect.poll(async () => (await get('quota', 'no-pods', namespace))?.status?.hard).toBeDefined();
+      await kubectl('delete', 'pod', `${member}-0`);
+      await expect
+        .poll(applied, { timeout: 120_000, interval: 1_000 })
+        .toMatchObject({ status: 'False', reason: 'PodRejected', message: expect.stringContaining('no-pods') });
+      expect(await quorum(cluster, 'rollout', 'status')).toMatchObject({
+        code: 1,
+        stdout: expect.stringContaining('Blocked'),
+      });
+    } finally {
+      await kubectl('delete', 'quota', 'no-pods');
+    }
+    await ready();
+    expect(await applied()).toBeUndefined();
+  }, 600_000);
+
+  test('kubectl quorum status says that status is stale while no operator runs', async () => {
+    const start = await stopOperator(cluster);
+    try {
+      expect((await quorum(cluster, 'status')).stdout).toMatch(/^Status is stale: no operator is running/);
+    } finally {
+      await start();
+    }
+    await ready();
+    expect((await quorum(cluster, 'status')).stdout).not.toContain('no operator is running');
   }, 600_000);
 
   test('a node key deleted is never made anew: the node says how to restore it, and the copy brings it back', async () => {

@@ -164,6 +164,8 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
     for (const { digest } of sent) expect(digest).toMatch(/^0x[0-9a-f]{128}$/);
     expect(await readPayloads(alice(), digests())).toEqual(payloads());
     expect(await readPayloads(bob(), digests())).toEqual(payloads());
+    // The validator has no Tessera: its gateway asks the member's.
+    expect(await readPayloads(who('alpha', 'alice', 'alpha-validator'), digests())).toEqual(payloads());
     const kept = await dumpPayloads(cluster);
     expect(kept).toContain((digests()[0] as string).slice(2));
     for (const form of ['utf8', 'hex', 'base64'] as const) {

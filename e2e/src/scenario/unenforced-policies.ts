@@ -1,0 +1,20 @@
+import { execFileSync } from 'node:child_process';
+import { localStatus } from '../cluster/local/cluster.ts';
+import { inside } from '../cluster/local/namespaces.ts';
+import type { Cluster } from '../cluster/provider.ts';
+
+/**
+ * Makes the single node of a local cluster ignore NetworkPolicies, as a CNI does without its policy agent. No API object changes.
+ * @returns enforces them again
+ */
+export async function stopEnforcingPolicies(cluster: Cluster): Promise<() => void> {
+  const status = await localStatus(cluster.name);
+  if (status.kind !== 'running') throw new Error(`${cluster.name} is not running`);
+  const [program, ...enter] = inside(status.state.anchor);
+  const change = (verb: '-I' | '-D'): void => {
+    const input = `*mangle\n${verb} POSTROUTING -j RETURN\n${verb} INPUT -j RETURN\nCOMMIT\n`;
+    execFileSync(program!, [...enter, 'iptables-nft-restore', '--noflush'], { input });
+  };
+  change('-I');
+  return () => change('-D');
+}
