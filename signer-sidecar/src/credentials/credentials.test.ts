@@ -567,7 +567,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
       forgiveSeconds: 36,
     };
     const [one, two] = [await another('alpha-t1', { throttle }), await another('alpha-t2', { throttle })];
-    const tryAt = (at: TestSidecar, password = 'not the password') =>
+    const tryAt = (at: TestSidecar, password = `guess ${randomUUID()}`) =>
       at.sessions.open(asker('jan'), password).catch((error) => error);
     const [first, second, third] = [await tryAt(one), await tryAt(two), await tryAt(one)];
     for (const error of [first, second, third]) expect(error).toMatchObject({ httpStatus: 401 });

@@ -11,6 +11,7 @@ import { Access } from './access.ts';
 import { Organization } from './organization.ts';
 import { credentialRoutes } from './routes.ts';
 import { Sessions } from './sessions.ts';
+import { pinMemoryKey } from './shared-pin-memory.ts';
 import { Users } from './users.ts';
 
 export interface Credentials {
@@ -43,6 +44,7 @@ export function openCredentials({ node, signer, store, hsm, audit, metrics, log 
     hsm,
     audit,
     log,
+    fingerprintKey: pinMemoryKey(signer.database),
     onWrongPassword: () => wrong.inc(),
   });
   const access = new Access(organization);

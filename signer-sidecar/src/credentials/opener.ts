@@ -1,4 +1,5 @@
 /** Opens credentials: what a session or a password unlocks, and the token with it. In the HSM process only. */
+import { hash } from 'node:crypto';
 import type { LoginCredential } from '../hsm/login-types.ts';
 import { type Kdf, newSalt } from './kdf.ts';
 import {
@@ -12,6 +13,7 @@ import {
   secretKey,
   wipe,
   wipeCredential,
+  wrongKeyFingerprint,
 } from './sealing.ts';
 import { CredentialError, type CredentialRow, type Hold, type OpenProof, type UserRef, type WrapRow } from './types.ts';
 
@@ -84,7 +86,7 @@ export class Opener {
     rows: readonly CredentialRow[],
   ): Promise<Opened> {
     // the same work for everybody: who is unknown or disabled does not show by time either
-    const salt = Buffer.from(wrap?.salt ?? newSalt(), 'base64');
+    const salt = wrap === undefined ? standInSalt(user) : Buffer.from(wrap.salt, 'base64');
     const iterations = wrap?.iterations ?? this.#iterations;
     const derived = await this.#kdf.derive(password, salt, iterations);
     let organizationKey: Buffer;
@@ -148,8 +150,14 @@ export class Opener {
   }
 }
 
+/** For a user without a wrapped key. It is constant, so that their repeated passwords are treated like an enrolled user's. */
+function standInSalt({ organization, issuer, subject }: UserRef): Buffer {
+  return hash('sha256', JSON.stringify([organization, issuer, subject]), 'buffer').subarray(0, 16);
+}
+
 /** @throws CredentialError WRONG_PASSWORD, whatever the reason */
 function unwrapped(derived: Buffer, user: UserRef, wrap: WrapRow | undefined): Buffer {
+  const fingerprint = wrongKeyFingerprint(derived);
   try {
     if (wrap !== undefined) return open(derived, context.wrap(user, wrap), wrap.sealed);
   } catch {
@@ -157,5 +165,7 @@ function unwrapped(derived: Buffer, user: UserRef, wrap: WrapRow | undefined): B
   } finally {
     wipe(derived);
   }
-  throw new CredentialError('WRONG_PASSWORD', 'The password is wrong, or the user may not use this signer.');
+  throw new CredentialError('WRONG_PASSWORD', 'The password is wrong, or the user may not use this signer.', {
+    fingerprint,
+  });
 }

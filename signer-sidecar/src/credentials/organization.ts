@@ -1,5 +1,5 @@
 /** What the services of one organization work with: its database, its HSM process, its counters and its audit log. */
-import { hash } from 'node:crypto';
+import { createHmac, hash } from 'node:crypto';
 import type { Logger } from 'pino';
 import { canonicalJson } from '../audit/canonical.ts';
 import {
@@ -15,6 +15,7 @@ import type { Caller } from '../gateway/caller.ts';
 import type { Identity } from '../gateway/identity.ts';
 import type { AccountHsm } from '../hsm/types.ts';
 import type { Queries, Store } from '../store/store.ts';
+import { KnownWrong } from './known-wrong.ts';
 import { sessionInvalid, sessionRequired, tooManyPasswords, toRefusal, wrongPassword, wrongPin } from './refusals.ts';
 import { credentialRows, findUser, findWrap, lockOrganization, putCredential, replaceWrap } from './rows.ts';
 import { secretHash } from './sealing.ts';
@@ -46,6 +47,8 @@ export interface OrganizationParts {
   log: Logger;
   throttle?: ThrottleOptions;
   onWrongPassword?: () => void;
+  /** The same at every gateway, and not in the database. */
+  fingerprintKey?: () => string | Buffer;
   /** Milliseconds since 1970. */
   now?: () => number;
 }
@@ -68,6 +71,7 @@ export class Organization {
   readonly #parts: OrganizationParts;
   readonly #throttle: Throttle;
   readonly #pins: Throttle;
+  readonly #knownWrong: KnownWrong;
 
   constructor(parts: OrganizationParts) {
     this.#parts = parts;
@@ -78,6 +82,7 @@ export class Organization {
     this.log = parts.log;
     this.now = parts.now ?? Date.now;
     this.#throttle = new Throttle(parts.store, parts.organization, parts.throttle);
+    this.#knownWrong = new KnownWrong(this.now);
     this.#pins = new Throttle(parts.store, parts.organization, parts.throttle ?? pinThrottle);
   }
 
@@ -116,23 +121,38 @@ export class Organization {
 
   /**
    * Works with a password: counted before it is tried, and the same to all appearances for a wrong password, an unknown user
-   * and a disabled one.
+   * and a disabled one. A repeated wrong password counts once.
    * @throws RpcError wrong_password, too_many_passwords, or whatever the work throws
    */
-  async withPassword<T>(
-    { identity, method, remoteAddress: address }: Asker,
-    password: string,
-    work: (proof: OpenProof) => Promise<T>,
-  ): Promise<T> {
+  async withPassword<T>(asker: Asker, password: string, work: (proof: OpenProof) => Promise<T>): Promise<T> {
+    const { identity } = asker;
     const { issuer, subject } = identity;
-    const attempt: Attempt = { issuer, subject, address };
-    await this.spend(attempt);
     const found = identity.kind === 'token' ? await findUser(this.store, this.name, identity) : undefined;
     // asked for also where there is none: nobody shows by time who is enrolled
     const wrap = await findWrap(this.store, found?.state === 'active' ? found.user.id : NOBODY);
     const user: UserRef = found?.user ?? { organization: this.name, id: NOBODY, issuer, subject, role: 'user' };
+    const proof: OpenProof = { kind: 'password', user, wrap, password };
+    const name = this.#knownWrong.nameOf(proof);
+    return this.#knownWrong.afterFirst(name, () => this.#tryPassword(asker, name, () => work(proof)));
+  }
+
+  async #tryPassword<T>(
+    { identity, method, remoteAddress: address }: Asker,
+    name: string,
+    work: () => Promise<T>,
+  ): Promise<T> {
+    const { issuer, subject } = identity;
+    const attempt: Attempt = { issuer, subject, address };
+    if (this.#knownWrong.has(name)) {
+      // While blocked, all passwords get the same answer. Otherwise an old password could be guessed without limit.
+      const wait = await this.#throttle.blocked(attempt);
+      if (wait > 0) throw tooManyPasswords(wait);
+      this.#parts.onWrongPassword?.();
+      throw wrongPassword();
+    }
+    await this.spend(attempt);
     try {
-      const result = await work({ kind: 'password', user, wrap, password });
+      const result = await work();
       await this.#throttle.succeeded(attempt);
       return result;
     } catch (error) {
@@ -141,14 +161,19 @@ export class Organization {
         throw error;
       }
       this.#parts.onWrongPassword?.();
-      this.log.warn({ issuer, subject, address }, 'a password opened nothing');
-      await this.record(
-        this.store,
-        { who: identity, method, rules: ['password'], result: 'refused' },
-        'wrong-password',
-      );
+      const repeated = (await this.failed(attempt, error.fingerprint() ?? name)) === 'repeated';
+      this.log.warn({ issuer, subject, address, repeated }, 'a password opened nothing');
+      const rules = repeated ? ['password', 'repeated'] : ['password'];
+      await this.record(this.store, { who: identity, method, rules, result: 'refused' }, 'wrong-password');
+      this.#knownWrong.add(name);
       throw wrongPassword();
     }
+  }
+
+  /** The secret of a counted attempt was wrong. Its fingerprint is stored under a key that is not in the database. */
+  failed(attempt: Attempt, fingerprint: string): Promise<'new' | 'repeated'> {
+    const keyed = createHmac('sha256', this.#parts.fingerprintKey?.() ?? '').update(`wrong secret ${fingerprint}`);
+    return this.#throttle.failed(attempt, keyed.digest('hex'));
   }
 
   /** Counts an attempt. @throws RpcError too_many_passwords */

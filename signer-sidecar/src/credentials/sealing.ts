@@ -193,6 +193,11 @@ export function secretKey(use: 'session' | 'invitation', secret: string): Buffer
   return Buffer.from(hkdfSync('sha256', secret, '', `quorum-operator ${use} key 1`, KEY_BYTES));
 }
 
+/** Identifies a wrong password by the key derived from it. Testing a candidate against it costs a full derivation. */
+export function wrongKeyFingerprint(derived: Buffer): string {
+  return Buffer.from(hkdfSync('sha256', derived, '', 'quorum-operator wrong password 1', KEY_BYTES)).toString('hex');
+}
+
 /** By which the row of a session, an invitation or a ticket is found. 64 hex digits. */
 export function secretHash(use: 'session' | 'invitation' | 'websocket-ticket', secret: string): string {
   return hash('sha256', `quorum-operator ${use} id 1\0${secret}`, 'hex');

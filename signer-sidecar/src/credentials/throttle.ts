@@ -47,6 +47,9 @@ export interface Attempt {
 /** Seconds. */
 const NEVER = 1e9;
 
+/** How many distinct wrong secrets of a user are remembered. */
+const REMEMBERED = 5;
+
 export class Throttle {
   readonly #queries: Queries;
   readonly #organization: string;
@@ -115,6 +118,39 @@ export class Throttle {
     // none: another attempt of his was right at the same time, and gave back this one, too
     const his = Number(row?.failures ?? 0);
     await this.#giveBack(addressKey(this.#organization, attempt), this.#options.free.address, his);
+  }
+
+  /** @returns the seconds that `take` would ask to wait, or 0. Counts nothing. */
+  async blocked(attempt: Attempt): Promise<number> {
+    const [row] = await this.#queries.query<{ wait: string | number | null }>(
+      `SELECT extract(epoch FROM blocked_until - clock_timestamp()) AS wait FROM credential_failures
+       WHERE key IN ($1, $2) AND blocked_until > clock_timestamp() ORDER BY key = $1 DESC`,
+      [addressKey(this.#organization, attempt), userKey(this.#organization, attempt)],
+    );
+    return row === undefined ? 0 : Math.max(1, Math.ceil(Number(row.wait)));
+  }
+
+  /**
+   * The secret was wrong. One of the user's latest wrong secrets is no new guess, so its attempt is taken back.
+   * @param fingerprint of the secret; it is stored
+   */
+  async failed(attempt: Attempt, fingerprint: string): Promise<'new' | 'repeated'> {
+    const parameters = [userKey(this.#organization, attempt), fingerprint];
+    const added = await this.#queries.query(
+      `UPDATE credential_failures SET fingerprints = (array_prepend($2::text, fingerprints))[1:${REMEMBERED}]
+       WHERE key = $1 AND array_position(fingerprints, $2::text) IS NULL RETURNING key`,
+      parameters,
+    );
+    if (added.length > 0) return 'new';
+    // The user was not blocked when this attempt was admitted, so any block is due to counting it.
+    const repeated = await this.#queries.query(
+      `UPDATE credential_failures SET failures = greatest(0, failures - 1), blocked_until = NULL
+       WHERE key = $1 AND $2::text = ANY (fingerprints) RETURNING key`,
+      parameters,
+    );
+    if (repeated.length === 0) return 'new';
+    await this.#giveBack(addressKey(this.#organization, attempt), this.#options.free.address);
+    return 'repeated';
   }
 
   /** The attempt came to no answer about the password. */

@@ -153,9 +153,20 @@ export type CredentialErrorCode =
 export class CredentialError extends Error {
   override name = 'CredentialError';
   readonly code: CredentialErrorCode;
+  readonly #fingerprint: string | undefined;
 
-  constructor(code: CredentialErrorCode, message: string, options?: { cause?: unknown }) {
+  constructor(
+    code: CredentialErrorCode,
+    message: string,
+    options?: { cause?: unknown; fingerprint?: string | undefined },
+  ) {
     super(message, options?.cause === undefined ? undefined : { cause: options.cause });
     this.code = code;
+    this.#fingerprint = options?.fingerprint;
+  }
+
+  /** Of WRONG_PASSWORD: the same for the same user and password. A method, so that logging the error does not print it. */
+  fingerprint(): string | undefined {
+    return this.#fingerprint;
   }
 }

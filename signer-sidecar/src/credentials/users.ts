@@ -146,7 +146,8 @@ export class Users {
       const his = found?.user.issuer === issuer && found.user.subject === subject && found.state !== 'disabled';
       if (found === undefined || !his) {
         const origin = { who: identity, method, rules, result: 'refused' as const };
-        await organization.record(organization.store, origin, 'enrol');
+        const isNew = (await organization.failed(attempt, codeHash)) === 'new';
+        if (isNew) await organization.record(organization.store, origin, 'enrol');
         throw invitationInvalid();
       }
       const { user, invitation } = found;

@@ -42,7 +42,7 @@ export class CredentialCalls {
   reject(id: number, error: Failure): void {
     this.#take(id)?.reject(
       error.of === 'credential'
-        ? new CredentialError(error.code as CredentialErrorCode, error.message)
+        ? new CredentialError(error.code as CredentialErrorCode, error.message, { fingerprint: error.fingerprint })
         : new HsmError(error.code as HsmErrorCode, error.message, { retryable: error.retryable }),
     );
   }

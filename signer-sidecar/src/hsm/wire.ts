@@ -59,7 +59,12 @@ export type ControlToParent =
       readonly type: 'credential-failed';
       readonly id: number;
       readonly error:
-        | { readonly of: 'credential'; readonly code: string; readonly message: string }
+        | {
+            readonly of: 'credential';
+            readonly code: string;
+            readonly message: string;
+            readonly fingerprint?: string | undefined;
+          }
         | { readonly of: 'hsm'; readonly code: string; readonly message: string; readonly retryable: boolean };
     }
   | { readonly type: 'pong' }

@@ -180,7 +180,7 @@ class Worker {
     } catch (thrown) {
       const error =
         thrown instanceof CredentialError
-          ? { of: 'credential' as const, code: thrown.code, message: thrown.message }
+          ? { of: 'credential' as const, code: thrown.code, message: thrown.message, fingerprint: thrown.fingerprint() }
           : hsmFailure(fromPkcs11(thrown, request.op));
       this.#send({ type: 'credential-failed', id, error });
     }

@@ -12,6 +12,7 @@ import { sql as policies } from './migrations/0014-policy-history.ts';
 import { sql as followed } from './migrations/0015-followed-transactions.ts';
 import { sql as ended } from './migrations/0016-ended-transactions.ts';
 import { sql as privateOutcomes } from './migrations/0017-private-outcomes.ts';
+import { sql as wrongPasswords } from './migrations/0018-wrong-passwords.ts';
 import type { Queries } from './store.ts';
 
 type Exec = (sql: string) => Promise<unknown>;
@@ -32,6 +33,7 @@ const migrations: { version: number; name: string; sql: string }[] = [
   { version: 15, name: 'followed-transactions', sql: followed },
   { version: 16, name: 'ended-transactions', sql: ended },
   { version: 17, name: 'private-outcomes', sql: privateOutcomes },
+  { version: 18, name: 'wrong-passwords', sql: wrongPasswords },
 ];
 
 /**
