@@ -63,3 +63,15 @@ test('one that comes over a WebSocket, as of a filter, ends that and not the doo
     sockets.close();
   }
 });
+
+test('the empty answer of a geth that is stopping counts as no answer, so another node is asked', async () => {
+  const stopping = createServer((_, response) => response.end()).listen(0, '127.0.0.1');
+  await once(stopping, 'listening');
+  const upstream = new Upstream(`http://127.0.0.1:${(stopping.address() as AddressInfo).port}`);
+  try {
+    await expect(upstream.pass(call)).rejects.toMatchObject({ data: { reason: 'node_unavailable' } });
+  } finally {
+    await upstream.close();
+    stopping.close();
+  }
+});

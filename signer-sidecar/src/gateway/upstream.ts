@@ -153,6 +153,8 @@ export class Upstream implements ChainClient, CallPasser {
       if (response.statusCode !== 200 && !this.#isAnswer(response.statusCode)) {
         throw new Error(`HTTP ${response.statusCode}`);
       }
+      // A stopping geth answers 200 without a body (serveSingleRequest in rpc/server.go).
+      if (text === '') throw new Error('empty answer');
       return text;
     } catch (error) {
       throw error instanceof RpcError ? error : upstreamUnavailable(error);
