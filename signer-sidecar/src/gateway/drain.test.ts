@@ -237,6 +237,7 @@ describe.skipIf(postgresBinaries() === undefined)('a gateway that shuts down', (
     await once(socket, 'open');
     await call('subscribe', 'eth_subscribe', ['newHeads']);
     const held = Promise.withResolvers<void>();
+    cleanUps.push(held.resolve);
     const signing = vi.fn(() => held.promise);
     pod.hsm.before = signing;
     const signature = call('sign', 'eth_sign', [ACCOUNT.address, '0x1234']);
