@@ -3,11 +3,11 @@ import type { Upstream } from '../gateway/upstream.ts';
 import { KnownNode, type Nodes } from './nodes.ts';
 import { Parties } from './parties.ts';
 
-/** A node that reports these heads, one per question, and then the last one. */
+/** A node of a chain with one block per minute. It reports these heads, one per question, and then the last one. */
 async function node(name: string, heads: number[], tessera?: string): Promise<KnownNode> {
   const call = async (method: string) => {
     const number = `0x${(heads.length > 1 ? heads.shift() : heads[0])!.toString(16)}`;
-    return method === 'eth_blockNumber' ? number : { number, timestamp: number };
+    return method === 'eth_blockNumber' ? number : { number, timestamp: Number(number) * 60 };
   };
   const made = new KnownNode(name, name === 'own', { call } as unknown as Upstream, '', tessera);
   await made.look();

@@ -48,15 +48,17 @@ export class Parties {
 
   /** A node that is far behind reports a contract that it has not reached yet as empty. */
   async #isCurrent(node: KnownNode): Promise<boolean> {
-    if (!node.up || node.head === undefined || this.#isBehind(node)) await this.#look(node);
-    if (!node.up || this.#isBehind(node)) return false;
+    if (!node.up || node.head === undefined || this.#blocksBehind(node) > 0) await this.#look(node);
+    // Where empty blocks are rare, a single block counts as behind, and it may be on its way.
+    if (!node.up || this.#blocksBehind(node) > 1) return false;
     await this.#catchUp(node);
-    return node.up;
+    return node.up && this.#blocksBehind(node) === 0;
   }
 
-  #isBehind({ head }: KnownNode): boolean {
+  /** @returns 0 for a node within the tolerance of `isBehind` */
+  #blocksBehind({ head }: KnownNode): number {
     const best = bestHead(this.#nodes.all());
-    return head !== undefined && best !== undefined && isBehind(head, best);
+    return head !== undefined && best !== undefined && isBehind(head, best) ? best.number - head.number : 0;
   }
 
   /** A client learns the block number from the first node. `eth_getLogs` at a node without that block would silently omit its logs. */
