@@ -1,6 +1,6 @@
 /** Private state is the same at every gateway of an organization. Runs on the GoQuorum stand-in, and on GoQuorum with GOQUORUM_BIN. */
 import { once } from 'node:events';
-import { CHAIN_ID, post, rpc, until } from '@quorum-operator/signer-sidecar/gateway/door-fixture.ts';
+import { CHAIN_ID, post, type Reply, rpc, until } from '@quorum-operator/signer-sidecar/gateway/door-fixture.ts';
 import { Upstream } from '@quorum-operator/signer-sidecar/gateway/upstream.ts';
 import { Interface, Wallet } from 'ethers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -43,7 +43,7 @@ for (const [name, program] of [
     const balanceCall = (to: string, owner = from) => ({ to, data: erc20.encodeFunctionData('balanceOf', [owner]) });
     const signed = async () => (await organization.store.query('SELECT 1 FROM transactions')).length;
 
-    async function atNode(node: NodeName, method: string, ...params: unknown[]) {
+    async function atNode(node: NodeName, method: string, ...params: unknown[]): Promise<Reply['body']> {
       const upstream = new Upstream(organization.nodeUrl(node));
       return upstream.call(method, params).finally(() => upstream.close());
     }
@@ -61,7 +61,7 @@ for (const [name, program] of [
         headers: { authorization: `Bearer ${alice}` },
       });
       await once(socket, 'open');
-      const messages = [];
+      const messages: Reply['body'][] = [];
       socket.on('message', (text) => messages.push(JSON.parse(String(text))));
       let id = 0;
       const call = async (method: string, ...params: unknown[]) => {
@@ -141,7 +141,7 @@ for (const [name, program] of [
     test('an outcome that was stored wrongly is corrected, also when nobody asks', async () => {
       await storeWrongOutcome();
       const { transactions } = (await get('validator', '/v1/transactions')).body;
-      expect(transactions.find(({ hash }) => hash === failed).receipt.status).toBe('reverted');
+      expect(transactions.find(({ hash }: { hash: string }) => hash === failed).receipt.status).toBe('reverted');
       await storeWrongOutcome();
       const stored = () =>
         organization.store.query('SELECT receipt_status FROM transactions WHERE hash = $1', [failed]);
@@ -240,7 +240,7 @@ for (const [name, program] of [
         expect(refused.map(({ error }) => error?.data)).toMatchObject(refused.map(() => UNAVAILABLE));
         expect(await get(gateway, `/v1/transactions/${failed}`)).toMatchObject({ status: 503, body: UNAVAILABLE });
         const { transactions } = (await get(gateway, '/v1/transactions')).body;
-        expect(transactions.find(({ hash }) => hash === failed)).not.toHaveProperty('receipt');
+        expect(transactions.find(({ hash }: { hash: string }) => hash === failed)).not.toHaveProperty('receipt');
 
         const calls = [
           rpc('eth_getTransactionReceipt', [publicDeployment]),
@@ -269,8 +269,8 @@ for (const [name, program] of [
 
     test('the ledger goes on without the party, and fills in the outcome when it is back', async () => {
       const { block_number: block } = (
-        await organization.store.query('SELECT * FROM transactions WHERE hash = $1', [failed])
-      )[0];
+        await organization.store.query<{ block_number: number }>('SELECT * FROM transactions WHERE hash = $1', [failed])
+      )[0]!;
       await organization.store.query(
         `INSERT INTO ledger_scans (kind, next_block, last_block) VALUES ('rescan', $1, $1)`,
         [block],
