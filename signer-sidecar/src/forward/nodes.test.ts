@@ -19,8 +19,11 @@ import {
   until,
 } from '../gateway/door-fixture.ts';
 import { type RunningDoor, startDoor } from '../gateway/run.ts';
+import { readTlsFiles } from '../gateway/tls-files.ts';
+import { UpstreamRpcError } from '../gateway/upstream.ts';
 import { EmbeddedStore } from '../store/embedded.ts';
 import { TestNode } from './node-fixture.ts';
+import { Nodes } from './nodes.ts';
 
 const log = pino({ level: 'silent' });
 const receiver = `0x${'44'.repeat(20)}`;
@@ -129,6 +132,14 @@ describe('two doors of an organization', () => {
     const response = await (await user.getSigner()).sendTransaction({ to: receiver });
     expect((await response.wait())?.status).toBe(1);
     user.destroy();
+  });
+
+  test('a gateway that denies one method does not count as down', async () => {
+    const nodes = new Nodes({ tls: () => readTlsFiles(pki.tls), log });
+    nodes.setOthers([{ name: 'alpha-other', url: `https://localhost:${plain.ports.door}` }]);
+    await expect(nodes.call('eth_accounts', [])).rejects.toThrow(UpstreamRpcError);
+    expect(nodes.first()?.up).toBe(true);
+    await nodes.close();
   });
 
   test('a node that hangs: what waits for it goes on elsewhere', async () => {

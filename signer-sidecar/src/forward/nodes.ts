@@ -45,6 +45,8 @@ export class KnownNode implements NodeView {
   readonly tessera: string | undefined;
   up = true;
   head: Head | undefined;
+  /** Why it was last found to be down. */
+  lastFailure: string | undefined;
   #misses = 0;
   /**
    * Called when the node is found to be down: what waits for it goes on elsewhere. One a question, and gone with it: a
@@ -102,6 +104,7 @@ export class KnownNode implements NodeView {
     this.#misses += weight;
     if (this.#misses < MISSES || !this.up) return;
     this.up = false;
+    this.lastFailure = innermost(cause);
     const error = upstreamUnavailable(cause);
     for (const giveUp of this.#waiting) giveUp?.(error);
   }
@@ -257,7 +260,7 @@ export class Nodes implements ChainClient, CallPasser {
     const fields = {
       from: this.#first,
       to: first?.name,
-      nodes: this.all().map(({ name, up, head }) => ({ name, up, head })),
+      nodes: this.all().map(({ name, up, head, lastFailure }) => ({ name, up, head, lastFailure })),
     };
     if (this.#first !== undefined) log.warn(fields, 'another node is asked first now');
     this.#first = first?.name;
@@ -292,6 +295,11 @@ export async function hashIfKnown(upstream: ChainClient, raw: unknown): Promise<
 /** The node did not answer; what it answered itself, an error included, is not this. */
 export function isUnavailable(error: unknown): boolean {
   return error instanceof RpcError && error.data.reason === 'node_unavailable';
+}
+
+function innermost(error: unknown): string {
+  const { cause, message } = error as Error;
+  return cause === undefined ? message : innermost(cause);
 }
 
 function webSocketUrl(url: string): string {

@@ -150,7 +150,7 @@ export class Upstream implements ChainClient, CallPasser {
           ? await response.body.text()
           : (await collect(response.body, maxBytes, answerTooLarge)).toString();
       if (response.statusCode === 413) throw tooLargeForNode();
-      if (response.statusCode !== 200 && !this.#isAnswer(response.statusCode)) {
+      if (response.statusCode !== 200 && !this.#isAnswer(response.statusCode, text)) {
         throw new Error(`HTTP ${response.statusCode}`);
       }
       // A stopping geth answers 200 without a body (serveSingleRequest in rpc/server.go).
@@ -161,9 +161,13 @@ export class Upstream implements ChainClient, CallPasser {
     }
   }
 
-  /** A door says with the status, too, that a single call failed; one that does not let us in has not answered. */
-  #isAnswer(status: number): boolean {
-    return this.#isDoor && (status === 500 || status === 502 || status === 503);
+  /**
+   * A gateway also reports the failure of a single call by status. One that rejects our certificate has not answered. One that denies
+   * a single method has: counting it as down would abort every other request that waits for it.
+   */
+  #isAnswer(status: number, text: string): boolean {
+    if (!this.#isDoor) return false;
+    return status === 403 ? text.includes('"reason":"missing_scope"') : [500, 502, 503].includes(status);
   }
 
   close(): Promise<void> {
