@@ -1,13 +1,12 @@
 /** From parsed calls to answers: which are refused, answered here, or passed to geth. HTTP and WebSocket share it. */
 import type { Logger } from 'pino';
 import type { WebSocket } from 'ws';
-import { accessDenied, databaseError, methodNotExposed, type RpcError, ticketReads, toRpcError } from '../errors.ts';
+import { accessDenied, methodNotExposed, type RpcError, ticketReads, toRpcError } from '../errors.ts';
 import type { Nodes } from '../forward/nodes.ts';
-import { isPrivateV } from '../forward/private-reads.ts';
 import type { PrivateRoute } from '../forward/private-route.ts';
 import type { PrivateState } from '../forward/private-state.ts';
 import type { CallResult, Metrics } from '../ops/metrics.ts';
-import { tesseraOfOwn } from '../store/private-outcomes.ts';
+import { receiptFor } from '../transactions/private-outcomes.ts';
 import type { Signer } from '../transactions/signer.ts';
 import type { Caller } from './caller.ts';
 import { failure, type ParsedBody, type RpcCall, type RpcResponse, success } from './jsonrpc.ts';
@@ -175,9 +174,8 @@ export class Dispatcher {
     if (kind.kind === 'local' || kind.kind === 'private') return 'here';
     if (call.method === 'eth_sendRawTransaction') refusePrivateRaw(call.params);
     refusePrivate(call.params);
-    if (call.method === 'eth_getTransactionReceipt' && this.#signer && !identity.isNode) {
-      if (this.#state.tesseras().length > 1) return 'here';
-    }
+    const needsOwner = call.method === 'eth_getTransactionReceipt' && this.#state.tesseras().length > 1;
+    if (needsOwner && this.#signer !== undefined && !identity.isNode) return 'here';
     if (!needsWebSocket(call.method)) return 'passed';
     if (subscriptions !== undefined) return 'here';
     throw refuseOverHttp(call.method);
@@ -193,26 +191,11 @@ export class Dispatcher {
     const kind = methodKind(call.method);
     let result: unknown;
     if (kind.kind === 'private') result = await this.#privates.handle(kind.method, call.params, caller.identity);
-    else if (kind.kind === 'passed') result = await this.#receipt(call, caller);
+    else if (kind.kind === 'passed')
+      result = await receiptFor(this.#signer!.context.store, this.#state, call.params, caller.identity);
     else result = await this.#sign(call, caller, turns);
     this.#metrics.call(call.method, 'ok');
     return success(call.id, result);
-  }
-
-  /** With several Tesseras, the sender of a private transaction gets its receipt from the one that sent it, at every gateway of the signer. */
-  async #receipt({ method, params }: RpcCall, { identity }: RpcCaller): Promise<unknown> {
-    const given = Array.isArray(params) ? params : [];
-    const hash = /^0x[0-9a-f]{64}$/i.exec(String(given[0]))?.[0];
-    try {
-      const tessera = hash && (await tesseraOfOwn(this.#signer!.context.store, hash, identity));
-      const isUsed = tessera !== undefined && this.#state.tesseras().includes(tessera);
-      return (isUsed ? this.#state.of(tessera) : this.#state).call(method, given);
-    } catch (error) {
-      // A public receipt does not need the database.
-      const transaction = (await this.#nodes.call('eth_getTransactionByHash', [hash])) as { v: string } | null;
-      if (isPrivateV(transaction?.v)) throw databaseError(error);
-      return transaction && this.#state.call(method, given);
-    }
   }
 
   async #sign(call: RpcCall, given: RpcCaller, turns: Turns): Promise<unknown> {

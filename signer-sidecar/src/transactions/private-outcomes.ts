@@ -1,14 +1,17 @@
 /** Outcomes of the signer's private transactions. Only a node with the Tessera that sent one knows whether it succeeded. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { databaseError } from '../errors.ts';
+import { isPrivateV } from '../forward/private-reads.ts';
 import type { PrivateState } from '../forward/private-state.ts';
 import {
   storePrivateOutcomes,
+  tesseraOfOwn,
   type UncheckedTransaction,
   uncheckedAmong,
   uncheckedPrivate,
 } from '../store/private-outcomes.ts';
 import type { Queries } from '../store/store.ts';
-import type { TransactionView } from '../store/transaction-views.ts';
+import type { Owner, TransactionView } from '../store/transaction-views.ts';
 import { receiptsOf } from './receipts.ts';
 
 const AT_ONCE = 200;
@@ -82,4 +85,24 @@ export async function checkNow(
     unchecked = await open();
   }
   return { unchecked };
+}
+
+/**
+ * eth_getTransactionReceipt in an organization with several Tesseras. The user who sent a private transaction gets its receipt from the
+ * Tessera that sent it, at every gateway of the signer. Others get what this gateway's private state has.
+ * @throws RpcError
+ */
+export async function receiptFor(store: Queries, state: PrivateState, params: unknown, user: Owner): Promise<unknown> {
+  const given = Array.isArray(params) ? params : [];
+  let tessera: string | undefined;
+  try {
+    if (/^0x[0-9a-f]{64}$/i.test(String(given[0]))) tessera = await tesseraOfOwn(store, String(given[0]), user);
+  } catch (error) {
+    // A public receipt does not need the database.
+    const transaction = (await state.call('eth_getTransactionByHash', given)) as { v: string } | null;
+    if (transaction === null) return null;
+    if (isPrivateV(transaction.v)) throw databaseError(error);
+  }
+  const source = tessera !== undefined && state.tesseras().includes(tessera) ? state.of(tessera) : state;
+  return source.call('eth_getTransactionReceipt', given);
 }
