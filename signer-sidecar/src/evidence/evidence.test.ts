@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
@@ -139,10 +139,12 @@ describe('reading', () => {
 
   it.runIf(process.getuid!() === 0)(
     'is refused memory, environment and root of a neighbour with another user id',
-    () => {
+    async () => {
       // Runs the reader as the sidecar's user and the neighbour as geth's, as in a pod.
       const neighbour = spawn('sleep', ['27.18'], { uid: 10001, gid: 10001 });
       try {
+        // spawn() returns during exec, when the kernel may still report an empty command line.
+        await expect.poll(() => readFileSync(`/proc/${neighbour.pid}/cmdline`, 'utf8')).toContain('27.18');
         process.seteuid!(10003);
         const evidence = readEvidence([{ container: 'geth', uid: 10001, command: 'sleep 27.18' }]);
         expect(evidence.processes[0]).toMatchObject({
