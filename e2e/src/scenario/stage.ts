@@ -4,13 +4,9 @@ import type { Images } from '../demo/install.ts';
 import type { Parts } from '../demo/parts.ts';
 import type { Stage } from './setup.ts';
 
-/** When this file began: `npm test` says until when one may, in ms since 1970, and the rest of a run that is late is skipped. */
-const isLate = Date.now() > Number(process.env.QUORUM_SCENARIOS_BEGIN_UNTIL ?? Number.POSITIVE_INFINITY);
-if (isLate) console.log('skipped: the machine is slow, and the time that npm test gives to scenarios is over');
-
 function available(): Extract<Stage, { available: true }> | undefined {
   const stage = inject('stage');
-  return stage.available && !isLate ? stage : undefined;
+  return stage.available ? stage : undefined;
 }
 
 /** True where scenarios can run; for `describe.skipIf(!hasCluster())`. */
