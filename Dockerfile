@@ -25,8 +25,7 @@ COPY e2e/package.json e2e/
 RUN --mount=type=secret,id=npmrc,target=/root/.npmrc --mount=type=secret,id=ca,target=/run/ca.crt \
     --mount=type=cache,target=/root/.npm \
     export NODE_EXTRA_CA_CERTS=/run/ca.crt && npm ci --no-audit --no-fund
-COPY scripts/bundle.mjs scripts/native.mjs scripts/
-COPY signer-sidecar/native/check.c signer-sidecar/native/
+COPY scripts/bundle.mjs scripts/
 COPY operator/src operator/src
 COPY signer-sidecar/src signer-sidecar/src
 COPY cli/src cli/src

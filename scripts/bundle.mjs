@@ -18,16 +18,14 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { build } from 'esbuild';
-import { checkFile, ensureNative } from './native.mjs';
 
 const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '..');
 const platform = `linux-${process.arch}`;
 
 /** Program (also the target in the Dockerfile) → its entry, and files of packages that it runs as they are. */
 const programs = {
-  // In a cluster the API server is reached without this library, which is loaded for kubeconfigs only and is large.
-  operator: { entry: 'operator/src/main.ts', without: ['@kubernetes/client-node'] },
-  'signer-sidecar': { entry: 'signer-sidecar/src/main.ts', native: true },
+  operator: { entry: 'operator/src/main.ts' },
+  'signer-sidecar': { entry: 'signer-sidecar/src/main.ts' },
   cli: { entry: 'cli/src/main.ts' },
   // One file to be put on the PATH: kubectl finds it by its name.
   'kubectl-quorum': { entry: 'cli/src/main.ts', single: true },
@@ -57,6 +55,15 @@ const external = {
       /^dist\/(index\.js|chunk-[^/]*\.js|initdb\.js|fs\/[^/]*\.js)$/.test(file) ||
       /^dist\/[^/]*\.(wasm|data)$/.test(file),
   },
+};
+
+/** KubeConfig imports two names through the index of all generated API clients, which would cost 9 MiB of memory. */
+const withoutGeneratedClients = {
+  name: 'without-generated-clients',
+  setup: ({ onLoad }) =>
+    onLoad({ filter: /client-node.dist.gen.index\.js$/ }, () => ({
+      contents: "export * from './configuration.js'; export * from './servers.js';",
+    })),
 };
 
 // A property of globalThis, because a constant called `require` would clash with one that bundled code declares.
@@ -101,7 +108,7 @@ for (const name of positionals.length > 0 ? positionals : Object.keys(programs))
 }
 console.log(JSON.stringify(result));
 
-async function bundle(name, { entry, binaries = [], without = [], native = false, single = false }) {
+async function bundle(name, { entry, binaries = [], single = false }) {
   const folder = path.join(out, name);
   rmSync(folder, { recursive: true, force: true });
   const { metafile } = await build({
@@ -118,13 +125,14 @@ async function bundle(name, { entry, binaries = [], without = [], native = false
     lineLimit: 200,
     legalComments: 'none',
     metafile: true,
+    plugins: [withoutGeneratedClients],
     logLevel: 'silent',
     logOverride: { 'empty-import-meta': 'silent' },
     banner: {
       js: `${single ? `#!/usr/bin/env node\n${nodeCheck}` : ''}${requireBanner}`,
     },
     define: { QUORUM_VERSION: JSON.stringify(version) },
-    external: [...Object.keys(external), ...without, 'pg-native', 'bufferutil', 'utf-8-validate', 'pino-pretty'],
+    external: [...Object.keys(external), 'pg-native', 'bufferutil', 'utf-8-validate', 'pino-pretty'],
   });
   const imported = Object.values(metafile.outputs).flatMap(({ imports }) => imports.filter((i) => i.external));
   for (const name of Object.keys(external)) {
@@ -138,7 +146,6 @@ async function bundle(name, { entry, binaries = [], without = [], native = false
     describePackage(name, folder, metafile);
   }
   for (const binary of binaries) copyBinary(binary(), folder);
-  if (native) copyNative(folder);
 }
 
 /** Makes an npm package of the folder with the one file: without dependencies, and without anything that runs when it is installed. */
@@ -171,14 +178,6 @@ function licencesOf({ outputs }) {
     return [`${name} ${version}: ${license}`, ...said].join('\n\n');
   });
   return `${texts.join(`\n\n${'-'.repeat(80)}\n\n`)}\n`;
-}
-
-function copyNative(folder) {
-  const problem = ensureNative();
-  if (problem !== undefined) fail(`signer-sidecar/native: ${problem}`);
-  const target = path.join(folder, path.basename(checkFile));
-  cpSync(checkFile, target);
-  result.native.push(path.relative(out, target));
 }
 
 function copyPackage(name, modules) {

@@ -6,7 +6,6 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { ensureNative } from './native.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const modules = join(root, 'node_modules');
@@ -144,6 +143,4 @@ if (major < 20) fail(`Node ${process.versions.node} is too old to begin with; No
 const [program, ...args] = process.argv.slice(2);
 if (program === undefined) fail('usage: node scripts/run.mjs <program.ts> [arguments]');
 if (!isInstalled()) await withLock(install);
-const problem = ensureNative();
-if (problem !== undefined) say(`the signer's native code was not compiled, so it signs more slowly: ${problem}`);
 execute(join(root, program), args);

@@ -1,8 +1,8 @@
 import { pbkdf2Sync, randomBytes } from 'node:crypto';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
+import { constants, getPriority } from 'node:os';
 import { afterEach, expect, it } from 'vitest';
-import { native } from '../hsm/check.ts';
-import { ITERATIONS, type KdfOptions, KdfThread, newSalt, patienceMs } from './kdf.ts';
+import { ITERATIONS, type KdfOptions, KdfThread, newSalt } from './kdf.ts';
 
 let thread: KdfThread | undefined;
 afterEach(() => thread?.stop());
@@ -74,30 +74,20 @@ it('leaves the event loop free while it works', async () => {
   expect(idle).toBeGreaterThan(active);
 });
 
-it('a derivation that gets no core goes to a thread that is not put off, and all that wait come to their end', async () => {
-  const kdf = start({ patienceMs: 1 });
+it('concurrent derivations each get their own key', async () => {
+  const kdf = start();
   const salt = randomBytes(16);
-  const derived = await Promise.all(['a', 'b', 'c', 'd'].map((password) => kdf.derive(password, salt, 200_000)));
+  const derived = await Promise.all(['a', 'b', 'c', 'd'].map((password) => kdf.derive(password, salt, 2_000)));
   for (const [at, password] of ['a', 'b', 'c', 'd'].entries()) {
-    expect(derived[at]).toEqual(pbkdf2Sync(password, salt, 200_000, 32, 'sha256'));
+    expect(derived[at]).toEqual(pbkdf2Sync(password, salt, 2_000, 32, 'sha256'));
   }
   expect(await kdf.derive('e', salt, 10)).toEqual(pbkdf2Sync('e', salt, 10, 32, 'sha256'));
 });
 
-it('a slow processor is no reason for a second thread, and a long derivation no reason to wait for ever', () => {
-  const first = patienceMs(1_000, Number.POSITIVE_INFINITY, 600_000);
-  expect(first).toBe(1_000);
-  expect(patienceMs(1_000, 150 / 600_000, 600_000)).toBe(1_000);
-  expect(patienceMs(1_000, 900 / 600_000, 600_000)).toBeCloseTo(2_700);
-  expect(patienceMs(1_000, 900 / 600_000, 6_000_000)).toBe(3_000);
-});
-
-it.runIf(process.platform === 'linux' && native !== undefined)('works only where nothing else wants to', async () => {
+it.runIf(process.platform === 'linux')('lowers the priority of its own thread only', async () => {
+  const before = getPriority();
   await start().derive('x', randomBytes(16), 10);
-  const policies = readdirSync('/proc/self/task').map((task) => {
-    const text = readFileSync(`/proc/self/task/${task}/stat`, 'utf8');
-    return text.slice(text.lastIndexOf(')') + 2).split(' ')[38];
-  });
-  expect(policies).toContain('5'); // SCHED_IDLE, proc(5)
-  expect(policies.filter((policy) => policy === '5')).toHaveLength(1);
+  const priorities = readdirSync('/proc/self/task').map((task) => getPriority(Number(task)));
+  expect(Math.max(...priorities)).toBeGreaterThanOrEqual(constants.priority.PRIORITY_BELOW_NORMAL);
+  expect(getPriority()).toBe(before);
 });

@@ -11,7 +11,7 @@ const SPARE_THREADS = 2;
 /** The most that libuv takes. */
 const MAX_THREADS = 1024;
 
-/** It keeps nothing but tables of its keys, and shares its pod's memory and cores with the door. MiB, and threads that help V8 (see the Dockerfile). */
+/** The HSM process holds little, and shares the pod's memory and cores with the gateway. MiB, and threads that help V8 (see the Dockerfile). */
 const LIMITS = ['--max-semi-space-size=4', '--max-old-space-size=96', '--v8-pool-size=1'];
 
 export interface HsmChild {

@@ -13,7 +13,6 @@ import { findSlot, login, openModule, openSession } from './module.ts';
 import { pinFingerprint } from './pin.ts';
 import { SigningPool } from './pool.ts';
 import { unwrap } from './sealing-key.ts';
-import { checkedBy } from './signature.ts';
 import { unpackSoftHsm, writeSoftHsmConfig } from './softhsm.ts';
 import { packDirectory, unpackTo } from './tar.ts';
 import type { HsmKey, HsmOptions } from './types.ts';
@@ -152,7 +151,6 @@ export class TokenLogin {
       const keys = listKeys(session);
       const computes = softhsm !== undefined;
       this.#pool = new SigningPool(this.#slot!, keys, sessions, (error) => this.#events.broken(error), computes);
-      this.#events.log('info', `signatures are checked by ${checkedBy}`);
       this.#events.ready(keys);
     } catch (error) {
       const broken = fromPkcs11(error, 'starting');

@@ -4,7 +4,7 @@ import { fromPkcs11, HsmError } from './errors.ts';
 import { findPrivateKey } from './keys.ts';
 import { closeQuietly, openSession } from './module.ts';
 import { SLOW_MS, SLOW_TIMES, spareSessions } from './sessions.ts';
-import { type Finish, finisher } from './signature.ts';
+import { finishSignature } from './signature.ts';
 import type { HsmKey } from './types.ts';
 
 export interface SignJob {
@@ -54,7 +54,7 @@ export class SigningPool {
   readonly #lib: PKCS11;
   readonly #slot: Slot;
   readonly #keys: readonly HsmKey[];
-  readonly #finish: readonly Finish[];
+  readonly #publicKeys: readonly Buffer[];
   readonly #onBroken: (error: HsmError) => void;
   readonly #size: number;
   readonly #idle: SigningSession[] = [];
@@ -91,7 +91,7 @@ export class SigningPool {
     this.#lib = slot.module.lib;
     this.#slot = slot;
     this.#keys = keys;
-    this.#finish = keys.map((key) => finisher(Buffer.from(key.publicKey.slice(2), 'hex')));
+    this.#publicKeys = keys.map((key) => Buffer.from(key.publicKey.slice(2), 'hex'));
     this.#onBroken = onBroken;
     this.#size = sessions;
     for (let i = 0; i < sessions; i++) this.#idle.push(this.#open());
@@ -233,7 +233,7 @@ export class SigningPool {
   #signed(signing: SigningSession, job: SignJob, signature: Buffer): void {
     let parity: 0 | 1;
     try {
-      parity = this.#finish[job.keyIndex]!(signature, job.digest);
+      parity = finishSignature(signature, job.digest, this.#publicKeys[job.keyIndex]!);
     } catch (error) {
       this.#failed(signing, job, fromPkcs11(error, 'checking the signature'));
       return;

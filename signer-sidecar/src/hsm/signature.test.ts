@@ -1,9 +1,7 @@
 import { createHash, randomBytes } from 'node:crypto';
 import secp256k1 from 'secp256k1/bindings.js';
-import { beforeAll, describe, expect, it } from 'vitest';
-import { ensureNative } from '../../../scripts/native.mjs';
-import { native } from './check.ts';
-import { type Finish, finisher, finishSignature } from './signature.ts';
+import { expect, it } from 'vitest';
+import { finishSignature } from './signature.ts';
 
 const ORDER = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
 const bytesOf = (value: bigint) => Buffer.from(value.toString(16).padStart(64, '0'), 'hex');
@@ -20,83 +18,48 @@ function signed(digest: Uint8Array, key = secret): { raw: Buffer; low: Buffer; p
   return { raw: randomBytes(1)[0]! % 2 === 0 ? Buffer.from(low) : high, low, parity: recid };
 }
 
-it('the native code is compiled here, and is of the present source', () => {
-  expect(ensureNative()).toBeUndefined();
-  expect(native, 'start again: it was compiled just now').toBeDefined();
+const finish = (signature: Buffer, digest: Uint8Array) => finishSignature(signature, digest, publicKey);
+
+it('signatures are made low-s, with the parity that recovers the key', () => {
+  for (let index = 0; index < 1_000; index++) {
+    const digest = createHash('sha256').update(`${index}`).digest();
+    const { raw, low, parity } = signed(digest);
+    expect(finish(raw, digest)).toBe(parity);
+    expect(raw.equals(low)).toBe(true);
+  }
 });
 
-describe.each<[string, () => Finish]>([
-  ['tables', () => finisher(publicKey)],
-  ['recovery', () => (signature, digest) => finishSignature(signature, digest, publicKey)],
-])('by %s', (name, make) => {
-  let finish: Finish;
-  beforeAll(() => {
-    finish = make();
-  });
+it('digests at the edges are no exception', () => {
+  for (const value of [0n, 1n, ORDER - 1n, ORDER, ORDER + 1n, (1n << 256n) - 1n]) {
+    const digest = bytesOf(value);
+    const { raw, parity } = signed(digest);
+    expect(finish(raw, digest)).toBe(parity);
+  }
+});
 
-  it('signatures are made low-s, with the parity that recovers the key', () => {
-    for (let index = 0; index < (name === 'tables' ? 10_000 : 1_000); index++) {
-      const digest = createHash('sha256').update(`${index}`).digest();
-      const { raw, low, parity } = signed(digest);
-      expect(finish(raw, digest)).toBe(parity);
-      expect(raw.equals(low)).toBe(true);
-    }
-  });
-
-  it('digests at the edges are no exception', () => {
-    for (const value of [0n, 1n, ORDER - 1n, ORDER, ORDER + 1n, (1n << 256n) - 1n]) {
-      const digest = bytesOf(value);
-      const { raw, parity } = signed(digest);
-      expect(finish(raw, digest)).toBe(parity);
-    }
-  });
-
-  it('one of another digest, another key or another r or s is none', () => {
-    for (let index = 0; index < 200; index++) {
-      const digest = randomBytes(32);
-      const other = Buffer.from(digest);
-      other[index % 32]! ^= 1 << (index % 8);
-      expect(() => finish(signed(digest).raw, other)).toThrow(/does not belong/);
-      expect(() => finish(signed(digest, randomBytes(32)).raw, digest)).toThrow(/does not belong/);
-      const { raw } = signed(digest);
-      raw[index % 64]! ^= 1 << (index % 8);
-      expect(() => finish(raw, digest)).toThrow(expect.objectContaining({ code: 'SIGNATURE_WRONG' }));
-    }
-  });
-
-  it('values that no signature has are refused', () => {
+it('one of another digest, another key or another r or s is none', () => {
+  for (let index = 0; index < 200; index++) {
     const digest = randomBytes(32);
-    const { low } = signed(digest);
-    const with_ = (at: number, value: bigint) => {
-      const changed = Buffer.from(low);
-      bytesOf(value).copy(changed, at);
-      return changed;
-    };
-    const wrong = [0, 32].flatMap((at) => [0n, ORDER, ORDER + 1n, (1n << 256n) - 1n].map((value) => with_(at, value)));
-    for (const signature of [...wrong, Buffer.alloc(64), Buffer.alloc(63), Buffer.alloc(65)]) {
-      expect(() => finish(signature, digest)).toThrow(expect.objectContaining({ code: 'SIGNATURE_WRONG' }));
-    }
-  });
+    const other = Buffer.from(digest);
+    other[index % 32]! ^= 1 << (index % 8);
+    expect(() => finish(signed(digest).raw, other)).toThrow(/does not belong/);
+    expect(() => finish(signed(digest, randomBytes(32)).raw, digest)).toThrow(/does not belong/);
+    const { raw } = signed(digest);
+    raw[index % 64]! ^= 1 << (index % 8);
+    expect(() => finish(raw, digest)).toThrow(expect.objectContaining({ code: 'SIGNATURE_WRONG' }));
+  }
 });
 
-it('the native code takes only what it is made for', () => {
-  const key = native!.prepare(publicKey);
-  const [digest, signature] = [randomBytes(32), randomBytes(64)];
-  const call = native!.finish as (...values: unknown[]) => unknown;
-  for (const values of [
-    [],
-    [key],
-    [{}, digest, signature],
-    [undefined, digest, signature],
-    [key, digest.subarray(1), signature],
-    [key, 'a text of thirty-two characters..', signature],
-    [key, digest, signature.subarray(1)],
-  ]) {
-    expect(() => call(...values)).toThrow();
+it('values that no signature has are refused', () => {
+  const digest = randomBytes(32);
+  const { low } = signed(digest);
+  const with_ = (at: number, value: bigint) => {
+    const changed = Buffer.from(low);
+    bytesOf(value).copy(changed, at);
+    return changed;
+  };
+  const wrong = [0, 32].flatMap((at) => [0n, ORDER, ORDER + 1n, (1n << 256n) - 1n].map((value) => with_(at, value)));
+  for (const signature of [...wrong, Buffer.alloc(64), Buffer.alloc(63), Buffer.alloc(65)]) {
+    expect(() => finish(signature, digest)).toThrow(expect.objectContaining({ code: 'SIGNATURE_WRONG' }));
   }
-  for (const bad of [publicKey.subarray(1), Buffer.alloc(65), Buffer.alloc(65, 4), undefined]) {
-    expect(() => native!.prepare(bad as Buffer)).toThrow(/public key/);
-  }
-  const keys = Array.from({ length: 3 }, () => Buffer.from(secp256k1.publicKeyCreate(randomBytes(32), false)));
-  for (const each of keys) expect(() => finisher(each)(signed(digest).raw, digest)).toThrow(/does not belong/);
 });

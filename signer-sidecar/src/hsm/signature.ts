@@ -1,29 +1,7 @@
 import secp256k1 from 'secp256k1/bindings.js';
-import { native } from './check.ts';
 import { HsmError } from './errors.ts';
 
 const scratch = Buffer.allocUnsafeSlow(65);
-
-/** Finishes signatures of one key: see finishSignature. */
-export type Finish = (signature: Buffer, digest: Uint8Array) => 0 | 1;
-
-/**
- * The check for a key that many signatures are made with: by tables of its multiples, where our native code is there. What
- * that finds wrong is looked at once more by recovery, which says why.
- * @param publicKey 65 bytes, uncompressed
- */
-export function finisher(publicKey: Buffer): Finish {
-  if (native === undefined) return (signature, digest) => finishSignature(signature, digest, publicKey);
-  const { finish } = native;
-  const key = native.prepare(publicKey);
-  return (signature, digest) => {
-    const parity = signature.length === 64 ? finish(key, digest, signature) : -1;
-    return parity === -1 ? finishSignature(signature, digest, publicKey) : parity;
-  };
-}
-
-/** How `finisher` does it, for the log. */
-export const checkedBy = native === undefined ? 'recovery (native/check.c is not compiled)' : 'tables';
 
 /**
  * Makes a raw PKCS#11 ECDSA signature (r‖s, 64 bytes) into what Ethereum takes: low-s, with its recovery id found by

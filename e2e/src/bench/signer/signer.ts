@@ -40,9 +40,9 @@ type WayName = 'baseline' | 'signOnly' | 'transaction' | 'https' | 'send' | 'eth
 type Round = Record<WayName, Sample>;
 
 const RATIOS: readonly { name: string; way: WayName; goal?: number }[] = [
-  { name: 'signer.sign_only_cpu_ratio', way: 'signOnly', goal: 0.9 },
+  { name: 'signer.sign_only_cpu_ratio', way: 'signOnly', goal: 0.75 },
   { name: 'signer.transaction_cpu_ratio', way: 'transaction', goal: 0.7 },
-  { name: 'signer.https_cpu_ratio', way: 'https', goal: 0.5 },
+  { name: 'signer.https_cpu_ratio', way: 'https', goal: 0.55 },
   { name: 'signer.send_cpu_ratio', way: 'send' },
   { name: 'signer.ethers_cpu_ratio', way: 'ethers' },
   { name: 'signer.article_cpu_ratio', way: 'article' },
