@@ -1,54 +1,43 @@
 import { defineConfig } from 'vitest/config';
-import ByNameSequencer from './e2e/src/scenario/sequencer.ts';
+import { PROJECTS } from './e2e/src/test-run/projects.ts';
+import LongestFirstSequencer from './e2e/src/test-run/sequencer.ts';
 
-/** What is waited for by a condition comes late on a busy machine: vitest's own patience is one second. */
-const expectations = { poll: { timeout: 20_000 } };
+/** vitest polls for one second by default, which is too short on a busy machine. */
+const expect = { poll: { timeout: 20_000 } };
 
-/** Needs a cluster of its own, and the cores that the one of the other scenarios would take. */
-const PRODUCTION = 'e2e/scenarios/production.e2e.test.ts';
+/** Files in one worker share their imports, which is most of a small file's time. The timeouts allow for a busy machine. */
+const shared = { isolate: false, testTimeout: 180_000, hookTimeout: 180_000, expect };
 
-/** Projects by what a test needs: nothing, a real API server, the cluster that scenarios share, or one of its own. */
+/** Projects by what a test needs; see docs/testing.md. */
 export default defineConfig({
   test: {
-    sequence: { sequencer: ByNameSequencer },
+    sequence: { sequencer: LongestFirstSequencer },
     projects: [
-      {
-        test: {
-          name: 'unit',
-          include: ['{operator,signer-sidecar,cli,e2e}/**/*.test.ts'],
-          exclude: ['**/node_modules/**', '**/*.api.test.ts', '**/*.e2e.test.ts'],
-          // Files of one worker share what they import, which is most of what a small one takes.
-          isolate: false,
-          // Far above what any takes: chains, databases and tokens start slowly where other files compute.
-          testTimeout: 180_000,
-          hookTimeout: 180_000,
-          expect: expectations,
-        },
-      },
+      { test: { name: 'unit', ...PROJECTS.unit, ...shared } },
+      { test: { name: 'integration', ...PROJECTS.integration, ...shared } },
       {
         test: {
           name: 'api',
-          include: ['{operator,signer-sidecar,cli,e2e}/**/*.api.test.ts'],
+          ...PROJECTS.api,
           globalSetup: ['e2e/src/cluster/vitest-api-server.ts'],
           testTimeout: 60_000,
-          expect: expectations,
           hookTimeout: 120_000,
+          expect,
         },
       },
       {
         test: {
           name: 'e2e',
-          include: ['e2e/scenarios/**/*.e2e.test.ts'],
-          exclude: ['**/node_modules/**', PRODUCTION],
+          ...PROJECTS.e2e,
           globalSetup: ['e2e/src/scenario/setup.ts'],
           testTimeout: 300_000,
-          expect: expectations,
           hookTimeout: 900_000,
+          expect,
           fileParallelism: false,
           sequence: { concurrent: false },
         },
       },
-      { test: { name: 'production', include: [PRODUCTION], hookTimeout: 120_000, expect: expectations } },
+      { test: { name: 'production', ...PROJECTS.production, hookTimeout: 120_000, expect } },
     ],
   },
 });

@@ -5,7 +5,7 @@ import { clusterCommands } from './commands.ts';
 import { withLock } from './lock.ts';
 import { findProgram, run } from './process.ts';
 import type { Cluster } from './provider.ts';
-import { ensurePrograms, type Log, programPath } from './tools.ts';
+import { ensurePrograms, findTool, type Log } from './tools.ts';
 
 // Clusters in Docker by kind, whose defaults are all that is needed: kindnet enforces network policies, class `standard`
 // provisions volumes. Not covered by the tests that run without Docker; kept small for that reason.
@@ -59,10 +59,10 @@ export async function openKind(name: string, log: Log): Promise<Cluster> {
   });
 }
 
-/** The cluster of this name if there is one. Asks nothing where kind was never used. */
+/** The cluster of this name if there is one. Does not ask Docker where kind is not installed. */
 export async function findKind(name: string, log: Log): Promise<Cluster | undefined> {
-  const kind = programPath('kind');
-  if (!(await isThere(kind)) || (await kindObstacle()) || !(await exists(name, kind))) return undefined;
+  const kind = await findTool('kind');
+  if (kind === undefined || (await kindObstacle()) || !(await exists(name, kind))) return undefined;
   return present(name, kind, log);
 }
 

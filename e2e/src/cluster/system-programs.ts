@@ -39,10 +39,8 @@ export async function ensureSystemPrograms<P extends SystemProgram>(
   let found = await findAll(programs);
   const missing = programs.filter((program) => !found[program]);
   if (missing.length > 0) {
-    const packages = packagesOf(missing);
-    if (process.getuid?.() === 0 && (await findProgram('apt-get'))) {
-      log(`installing ${packages.join(' ')}`);
-      await install(packages);
+    if (await canInstall()) {
+      await installPackages(packagesOf(missing), log);
       found = await findAll(programs);
     }
     const still = programs.filter((program) => !found[program]);
@@ -80,8 +78,13 @@ async function findPlugin(name: string): Promise<string | undefined> {
   return undefined;
 }
 
+export async function canInstall(): Promise<boolean> {
+  return process.getuid?.() === 0 && (await findProgram('apt-get')) !== undefined;
+}
+
 /** Installs packages without letting their services start: an etcd or containerd of the machine's own is not wanted. */
-async function install(packages: string[]): Promise<void> {
+export async function installPackages(packages: string[], log: Log): Promise<void> {
+  log(`installing ${packages.join(' ')}`);
   const policy = '/usr/sbin/policy-rc.d';
   const ours = await writeFile(policy, '#!/bin/sh\nexit 101\n', { mode: 0o755, flag: 'wx' }).then(
     () => true,

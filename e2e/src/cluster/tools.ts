@@ -195,16 +195,39 @@ export function programPath(program: Program): string {
   return join(cacheDirectory(), 'bin', RECIPES[program].directory, program);
 }
 
+/** Root always gets the pinned versions, which the local cluster is tested with. */
+const FROM_PATH_WITHOUT_ROOT: readonly Program[] = ['kind', 'kubectl', 'helm'];
+
+/** A program that needs no download or build: from the cache, else (kind, kubectl and helm without root) from PATH. */
+export async function findTool(program: Program): Promise<string | undefined> {
+  if (await isExecutable(programPath(program))) return programPath(program);
+  return process.getuid?.() !== 0 && FROM_PATH_WITHOUT_ROOT.includes(program) ? findProgram(program) : undefined;
+}
+
+/** Whether `ensurePrograms` has a source for all of these. Downloads and builds nothing. */
+export async function canProvide(...programs: Program[]): Promise<boolean> {
+  for (const program of programs) {
+    const recipe: Recipe = RECIPES[program];
+    const isPackaged = recipe.packaged !== undefined && (await findProgram('micromamba')) !== undefined;
+    if (!isPackaged && !(await findTool(program)) && !(await hasGo())) return false;
+  }
+  return true;
+}
+
+export function hasGo(): Promise<boolean> {
+  return findGo().then(Boolean, () => false);
+}
+
 /**
- * Full paths of pinned programs. The first time they are installed from conda-forge, where micromamba is at hand and has them, else built from their Go modules. Two
+ * Full paths of programs; see `findTool`. The first time they are installed from conda-forge, where micromamba is at hand and has them, else built from their Go modules. Two
  * processes that want the same program do it once: the second waits. A program appears under its final name only when it is complete.
  */
 export async function ensurePrograms<P extends Program>(programs: readonly P[], log: Log): Promise<Record<P, string>> {
   const found = {} as Record<P, string>;
   for (const program of programs) {
-    const path = programPath(program);
-    if (!(await isExecutable(path))) await build(program, path, log);
-    found[program] = path;
+    const path = await findTool(program);
+    if (path === undefined) await build(program, programPath(program), log);
+    found[program] = path ?? programPath(program);
   }
   return found;
 }

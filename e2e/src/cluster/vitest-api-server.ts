@@ -1,5 +1,6 @@
 import type { TestProject } from 'vitest/node';
 import { startApiServer } from './api-server.ts';
+import { ensureSystemPrograms } from './system-programs.ts';
 import { ensurePrograms, type Log } from './tools.ts';
 import type { WorkerApiServer } from './worker-api-server.ts';
 
@@ -15,11 +16,9 @@ export default async function setup(project: TestProject): Promise<() => Promise
   const log: Log = (line) => process.stderr.write(`${line}\n`);
   // What is not there yet is built now: no test has the minutes for it.
   await ensurePrograms(['kube-apiserver', 'kubectl'], log);
+  await ensureSystemPrograms(['etcd'], log);
   const start = () => startApiServer({ name: 'vitest', log });
-  // The first one installs etcd where it is not there yet.
-  const first = await start();
-  const others = Array.from({ length: project.vitest.config.maxWorkers - 1 }, start);
-  const servers = [first, ...(await Promise.all(others))];
+  const servers = await Promise.all(Array.from({ length: project.vitest.config.maxWorkers || 1 }, start));
   project.provide(
     'apiServers',
     servers.map(({ kubeconfig, auditLog }) => ({ kubeconfig, auditLog })),

@@ -1,47 +1,45 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { findCertManager } from '../cert-manager/controller.ts';
 import { findHelm } from '../chart/helm.ts';
-import { findProgram, run } from '../cluster/process.ts';
-import { ensurePrograms } from '../cluster/tools.ts';
-import { findLua } from '../gitops/lua.ts';
+import { canInstall, installPackages } from '../cluster/system-programs.ts';
+import { canProvide, ensurePrograms, hasGo, type Log } from '../cluster/tools.ts';
+import { ensureKstatus } from '../gitops/kstatus.ts';
+import { needsOf, type Selection } from './needs.ts';
+import type { Need } from './skips.ts';
 
-/** What the unit tests take from the distribution: a PKCS#11 module, a Postgres server, a Lua interpreter, a Prometheus, all real. */
-const needs = [
-  { package: 'softhsm2', present: () => existsSync('/usr/lib/softhsm/libsofthsm2.so') },
-  { package: 'opensc', present: async () => (await findProgram('pkcs11-tool')) !== undefined },
-  { package: 'postgresql', present: () => postgresVersions().length > 0 },
-  { package: 'lua5.1', present: () => findLua() !== undefined },
-  { package: 'openssl', present: async () => (await findProgram('openssl')) !== undefined },
-  { package: 'prometheus', present: async () => (await findProgram('promtool')) !== undefined },
-];
-
-function postgresVersions(): string[] {
-  const root = '/usr/lib/postgresql';
-  return existsSync(root) ? readdirSync(root).filter((version) => existsSync(`${root}/${version}/bin/initdb`)) : [];
+async function absentOf(needs: readonly Need[]): Promise<Need[]> {
+  const present = await Promise.all(needs.map((need) => need.present()));
+  return needs.filter((_, index) => !present[index]);
 }
 
-/**
- * Installs what is missing with apt-get as root on Debian; elsewhere says in one line what to install, and the tests that
- * need it are skipped by name.
- */
-export async function ensureTestPrerequisites(log: (line: string) => void): Promise<void> {
-  const missing: string[] = [];
-  for (const need of needs) if (!(await need.present())) missing.push(need.package);
-  if (missing.length === 0) return;
-  if (process.getuid?.() !== 0 || (await findProgram('apt-get')) === undefined) {
-    log(
-      `missing: ${missing.join(', ')}; tests that need them are skipped. Debian: apt-get install ${missing.join(' ')}`,
-    );
-    return;
+/** The needs that this run lacks. As root on Debian, missing packages are installed first. */
+export async function findAbsentNeeds(selection: Selection, log: Log): Promise<Need[]> {
+  const absent = await absentOf(needsOf(selection));
+  const packages = absent.flatMap(({ apt }) => apt ?? []);
+  const usesPackages = selection.projects.some((project) => project !== 'unit');
+  if (packages.length === 0 || !usesPackages || !(await canInstall())) return absent;
+  await installPackages(packages, log);
+  return absentOf(absent);
+}
+
+/** One line that says what is missing and what is skipped because of it. */
+export function absenceNotice({ name, apt, titles, files = [], blocks = [] }: Need): string {
+  const skipped = [
+    ...blocks,
+    ...(titles === undefined ? [] : [`tests that match ${titles}`]),
+    ...(files.length === 0 ? [] : [`tests in ${files.join(', ')}`]),
+  ];
+  return `missing: ${name}${apt === undefined ? '' : ` (apt-get install ${apt})`}; skips ${skipped.join(', ')}`;
+}
+
+/** Builds programs before the tests start: a build during the run would starve the tests beside it. */
+export async function buildPrograms({ projects, named }: Selection, log: Log): Promise<void> {
+  const usesHelm = projects.includes('integration') || projects.includes('api');
+  if (usesHelm && findHelm() === undefined && (await canProvide('helm'))) await ensurePrograms(['helm'], log);
+  // A named file builds what it uses.
+  if (named || !(await hasGo())) return;
+  if (projects.includes('api')) await findCertManager(log);
+  if (projects.includes('integration')) {
+    await ensurePrograms(['age', 'versitygw'], log);
+    await ensureKstatus();
   }
-  log(`installing ${missing.join(', ')} with apt-get`);
-  await run('apt-get', ['update', '-qq'], { allowFailure: true });
-  await run('apt-get', ['install', '-y', '-qq', '--no-install-recommends', ...missing]);
-}
-
-/** The tests of the chart skip themselves where there is no Helm, and in a clean clone none is there before a cluster was made. */
-export async function ensureHelm(log: (line: string) => void): Promise<void> {
-  if (findHelm() !== undefined) return;
-  if ((await findProgram('go')) === undefined && (await findProgram('micromamba')) === undefined)
-    log('missing: helm, and Go to build it with or micromamba to install it; the tests of the chart are skipped');
-  else await ensurePrograms(['helm'], log);
 }

@@ -1,0 +1,54 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { REPOSITORY } from '../demo/install.ts';
+import { needsOf } from './needs.ts';
+import { PROJECTS } from './projects.ts';
+import { blockerOf, type Need } from './skips.ts';
+import { type Tally, tallyOf } from './tally.ts';
+
+const present = (): boolean => false;
+const geth: Need = { name: 'geth', present, titles: /GOQUORUM_BIN/ };
+const root: Need = { name: 'root', present, files: ['a/mount.test.ts', 'b/'] };
+const etcd: Need = { name: 'etcd', present, blocks: ['api', 'a/store.test.ts'] };
+
+function skip(file: string, fullName: string, absent: Need[], status = 'passed'): Tally {
+  const assertionResults = [{ fullName, status: 'skipped', failureMessages: [] }];
+  return tallyOf(
+    { testResults: [{ name: `/r/${file}`, status, message: 'no token', assertionResults }] },
+    absent,
+    '/r',
+  );
+}
+
+test.each([
+  ['a/chain.test.ts', 'seals (GOQUORUM_BIN)', 'missing geth'],
+  ['a/mount.test.ts', 'mounts', 'missing root'],
+  ['b/any.test.ts', 'mounts', 'missing root'],
+])('an absent need excuses a skip in %s', (file, title, reason) => {
+  const skipped = [{ name: `${file}: ${title}`, reason }];
+  expect(skip(file, title, [etcd, geth, root])).toEqual({ passed: 0, failed: [], skipped });
+});
+
+test.each([
+  ['its need is present', 'seals (GOQUORUM_BIN)', [root]],
+  ['the absent needs belong to other tests', 'stores', [etcd, geth, root]],
+])('a skip fails the run by name when %s', (_, title, absent) => {
+  const failed = [expect.stringContaining(`a/chain.test.ts: ${title}: skipped`)];
+  expect(skip('a/chain.test.ts', title, absent)).toEqual({ passed: 0, failed, skipped: [] });
+});
+
+test('a failed hook is one failure, whatever it skips', () => {
+  expect(skip('a/chain.test.ts', 'signs', [], 'failed').failed).toEqual(['a/chain.test.ts: no token']);
+});
+
+test('an absent need blocks its projects and files, and no others', () => {
+  expect(blockerOf('api', 'a/any.test.ts', [geth, etcd])).toBe(etcd);
+  expect(blockerOf('unit', 'a/store.test.ts', [etcd])).toBe(etcd);
+  expect(blockerOf('unit', 'a/mount.test.ts', [etcd, root])).toBeUndefined();
+});
+
+test('the declared needs name projects and paths that exist', () => {
+  const paths = needsOf({ projects: [], named: false }).flatMap(({ files = [], blocks = [] }) => [...files, ...blocks]);
+  expect(paths.filter((path) => !(path in PROJECTS) && !existsSync(join(REPOSITORY, path)))).toEqual([]);
+});

@@ -1,0 +1,32 @@
+import type { Project } from './projects.ts';
+
+/** Something that tests need and that a run may lack. Its absence is the only accepted reason for a skip. */
+export interface Need {
+  /** What it is and, where that is not obvious, how to get it. */
+  readonly name: string;
+  readonly present: () => boolean | Promise<boolean>;
+  /** The Debian package that provides it. It is installed when the run is root's. */
+  readonly apt?: string;
+  /** Tests whose full name matches may skip themselves. */
+  readonly titles?: RegExp;
+  /** Tests in these files or folders may skip themselves. */
+  readonly files?: readonly string[];
+  /** Projects and files that are not started, so nothing is built for them. */
+  readonly blocks?: readonly string[];
+}
+
+export interface Skip {
+  /** Relative to the repository. */
+  readonly file: string;
+  readonly title: string;
+}
+
+/** The first absent need that excuses a skipped test. A skip without one fails the run. */
+export function excuseFor({ file, title }: Skip, absent: readonly Need[]): Need | undefined {
+  return absent.find(({ titles, files }) => titles?.test(title) || files?.some((path) => file.startsWith(path)));
+}
+
+/** The first absent need that keeps a file from being started. */
+export function blockerOf(project: Project, file: string, absent: readonly Need[]): Need | undefined {
+  return absent.find(({ blocks }) => blocks?.includes(project) || blocks?.includes(file));
+}
