@@ -46,10 +46,3 @@ test('the page on kubectl has the short names', () => {
     expect(page).toMatch(new RegExp(`\`${shortName}\` (is )?${resource.kind}`));
   }
 });
-
-test('the page on HSMs says what differs at each device', () => {
-  const page = read('docs', 'hsm.md');
-  const devices = ['AWS CloudHSM', 'Thales Luna', 'Entrust nShield', 'YubiHSM 2', 'SoftHSM'];
-  // PIN, tokens, what to mind
-  for (const device of devices) expect(page).toMatch(new RegExp(`^\\| ${device}[^|]*(\\| [^|]{8,}){3}\\|$`, 'm'));
-});

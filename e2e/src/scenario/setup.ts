@@ -4,7 +4,6 @@ import { installOperator, loadNetworkImages } from '../demo/install.ts';
 import { consoleOutput } from '../demo/output.ts';
 import { findParts, type Parts, partsNotice } from '../demo/parts.ts';
 import type { BuiltImage, ImageTarget } from '../images/build.ts';
-import { waitingForTessera } from './official-proofs.ts';
 
 /** What scenarios find when they start: a cluster with the operator installed, or why there is none. */
 export type Stage =
@@ -35,7 +34,7 @@ export default async function setup(project: TestProject): Promise<() => Promise
     return async () => undefined;
   }
   const parts = await findParts(output.line);
-  for (const notice of [...partsNotice(parts), ...waitingForTessera(parts)]) output.line(notice);
+  for (const notice of partsNotice(parts)) output.line(notice);
   const keep = process.env.QUORUM_E2E_KEEP === '1';
   if (!keep) await (await findCluster(CLUSTER_NAME))?.down();
   const cluster: Cluster = await openCluster({ name: CLUSTER_NAME, prefer, log: output.line });
