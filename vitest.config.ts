@@ -5,8 +5,12 @@ import LongestFirstSequencer from './e2e/src/test-run/sequencer.ts';
 /** vitest polls for one second by default, which is too short on a busy machine. */
 const expect = { poll: { timeout: 20_000 } };
 
+/** Node.js processes that tests start reuse type-stripped and compiled modules. Node.js keys the cache by content. */
+const env = { NODE_COMPILE_CACHE: `${import.meta.dirname}/node_modules/.cache/compile` };
+const setupFiles = ['signer-sidecar/src/store/memory-template-fixture.ts'];
+
 /** Files in one worker share their imports, which is most of a small file's time. The timeouts allow for a busy machine. */
-const shared = { isolate: false, testTimeout: 180_000, hookTimeout: 180_000, expect };
+const shared = { isolate: false, testTimeout: 180_000, hookTimeout: 180_000, expect, env, setupFiles };
 
 /** Projects by what a test needs; see docs/testing.md. */
 export default defineConfig({
@@ -23,6 +27,7 @@ export default defineConfig({
           testTimeout: 60_000,
           hookTimeout: 120_000,
           expect,
+          env,
         },
       },
       {
