@@ -1,4 +1,6 @@
-import { connect, type KubeClient } from '@quorum-operator/operator/kube/client.ts';
+import { KubeClient } from '@quorum-operator/operator/kube/client.ts';
+import { type AccessSource, clusterAccess } from '@quorum-operator/operator/kube/credentials.ts';
+import { environmentProxy } from './proxy.ts';
 
 /** Options of every command that asks the cluster. */
 export const clusterOptions = {
@@ -10,13 +12,20 @@ export const clusterOptions = {
 export const clusterUsage = `  --kubeconfig FILE    default: KUBECONFIG or ~/.kube/config
   --context NAME       context of the kubeconfig`;
 
+/** Access as kubectl has it. Unlike the operator, the CLI honours proxy variables. */
+export function accessOf(kubeconfig: string | undefined, context: string | undefined): AccessSource {
+  const source = clusterAccess(kubeconfig, context);
+  return {
+    async current(fresh) {
+      const access = await source.current(fresh);
+      return { ...access, proxyUrl: access.proxyUrl ?? environmentProxy(access.server, process.env) };
+    },
+  };
+}
+
 /** The cluster that the options name. */
 export function cluster({ kubeconfig, context }: { kubeconfig?: string; context?: string }): KubeClient {
-  return connect({
-    userAgent: 'kubectl-quorum',
-    ...(kubeconfig === undefined ? {} : { kubeconfig }),
-    ...(context === undefined ? {} : { context }),
-  });
+  return new KubeClient(accessOf(kubeconfig, context), { userAgent: 'kubectl-quorum' });
 }
 
 /** @throws Error naming what may be written */

@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline';
-import { kubeconfigAccess } from '@quorum-operator/operator/kube/credentials.ts';
 import { apiError } from '@quorum-operator/operator/kube/refusal.ts';
 import { Transport } from '@quorum-operator/operator/kube/transport.ts';
+import { accessOf } from '../options.ts';
 import type { Source } from './pods.ts';
 
 export interface StreamOptions {
@@ -19,7 +19,7 @@ export class LogStreams {
   readonly #stop = new AbortController();
 
   constructor(kubeconfig: string | undefined, context: string | undefined) {
-    this.#transport = new Transport(kubeconfigAccess(kubeconfig, context), 8, 'kubectl-quorum');
+    this.#transport = new Transport(accessOf(kubeconfig, context), 8, 'kubectl-quorum');
   }
 
   /** The lines of one container, each beginning with the time at which it was seen. @throws KubeApiError */

@@ -10,7 +10,7 @@ import type {
   WatchEvent,
   WatchOptions,
 } from './client-options.ts';
-import { type AccessSource, inClusterAccess, kubeconfigAccess } from './credentials.ts';
+import { type AccessSource, clusterAccess } from './credentials.ts';
 import { deadline, sleep } from './deadline.ts';
 import { KubeApiError, KubeConnectionError } from './errors.ts';
 import { KubeMetrics } from './metrics.ts';
@@ -254,6 +254,7 @@ export class KubeClient {
           method: call.method,
           path,
           signal: limit.signal,
+          untimed: limit.suspend,
           ...(call.body === undefined ? {} : { body: JSON.stringify(call.body) }),
           ...(call.contentType === undefined ? {} : { contentType: call.contentType }),
         }),
@@ -303,10 +304,5 @@ function unlessNotFound<T>(answer: Promise<T>): Promise<T | undefined> {
  */
 export function connect(options: ClientOptions & { kubeconfig?: string; context?: string } = {}): KubeClient {
   const { kubeconfig, context, ...rest } = options;
-  const inCluster =
-    kubeconfig === undefined &&
-    context === undefined &&
-    process.env.KUBECONFIG === undefined &&
-    process.env.KUBERNETES_SERVICE_HOST !== undefined;
-  return new KubeClient(inCluster ? inClusterAccess() : kubeconfigAccess(kubeconfig, context), rest);
+  return new KubeClient(clusterAccess(kubeconfig, context), rest);
 }

@@ -5,13 +5,17 @@ export interface Deadline {
   readonly expired: boolean;
   /** Starts the time anew. */
   touch(): void;
+  /** Does not expire while `work` is pending, and starts the time anew after it. */
+  suspend<T>(work: Promise<T>): Promise<T>;
   clear(): void;
 }
 
 export function deadline(milliseconds: number, parent?: AbortSignal): Deadline {
   const controller = new AbortController();
   let expired = false;
+  let suspended = false;
   const expire = () => {
+    if (suspended) return;
     expired = true;
     controller.abort(new DOMException(`no answer within ${milliseconds / 1000} s`, 'TimeoutError'));
   };
@@ -27,6 +31,13 @@ export function deadline(milliseconds: number, parent?: AbortSignal): Deadline {
       return expired;
     },
     touch: () => void timer.refresh(),
+    suspend(work) {
+      suspended = true;
+      return work.finally(() => {
+        suspended = false;
+        timer.refresh();
+      });
+    },
     clear: () => {
       clearTimeout(timer);
       parent?.removeEventListener('abort', follow);

@@ -16,6 +16,8 @@ export interface SendOptions {
   /** A response that never ends: apart from the bounded pool. */
   streaming?: boolean;
   signal: AbortSignal;
+  /** Exempts the wait for credentials from the caller's deadline: a plugin may be prompting the user. */
+  untimed?<T>(work: Promise<T>): Promise<T>;
 }
 
 /** What came back: all that is needed of undici's answers and of HTTP/2 streams alike. */
@@ -63,13 +65,17 @@ export class Transport {
   }
 
   async send(options: SendOptions): Promise<Answer> {
-    const response = await this.#sendOnce(options, false);
-    if (response.statusCode !== 401) {
-      return response;
+    for (let fresh = false; ; fresh = true) {
+      const pending = this.#access.current(fresh);
+      const access = await (options.untimed?.(pending) ?? pending);
+      const response = await this.#sendOnce(options, access);
+      if (response.statusCode !== 401 || fresh) {
+        return response;
+      }
+      // The token may have been rotated since it was read.
+      access.rejected?.();
+      response.body.on('error', () => {}).resume();
     }
-    // The token may have been rotated since it was read.
-    response.body.on('error', () => {}).resume();
-    return this.#sendOnce(options, true);
   }
 
   async close(): Promise<void> {
@@ -79,8 +85,7 @@ export class Transport {
     await Promise.all([pool?.requests.destroy(), pool?.singles.destroy()]);
   }
 
-  async #sendOnce(options: SendOptions, fresh: boolean): Promise<Answer> {
-    const access = await this.#access.current(fresh);
+  async #sendOnce(options: SendOptions, access: ApiServerAccess): Promise<Answer> {
     options.signal.throwIfAborted();
     const pool = this.#poolFor(access);
     const headers: Record<string, string> = {

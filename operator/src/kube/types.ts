@@ -105,3 +105,21 @@ export function controllerReference(owner: KubeObject): OwnerReference {
     blockOwnerDeletion: true,
   };
 }
+
+/** Address, credentials and TLS settings of one API server at this moment. */
+export interface ApiServerAccess {
+  /** `https://host:port`, perhaps with a path. */
+  server: string;
+  headers: Record<string, string>;
+  tls: {
+    ca?: string | Buffer;
+    cert?: string | Buffer;
+    key?: string | Buffer;
+    passphrase?: string;
+    servername?: string;
+    rejectUnauthorized?: boolean;
+  };
+  proxyUrl?: string;
+  /** Reports that the API server answered these credentials with 401. */
+  rejected?(): void;
+}
