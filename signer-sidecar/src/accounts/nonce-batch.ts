@@ -20,7 +20,7 @@ export interface NonceRequest {
   /** Asked under the account's lock, before `prepare`; a refusal fails this request alone. */
   admit?: Admission | undefined;
   /** @param rules that `admit` named */
-  prepare(nonce: number, rules: readonly string[]): PreparedTransaction;
+  prepare(nonce: number, rules: readonly string[]): PreparedTransaction | Promise<PreparedTransaction>;
 }
 
 /** A transaction whose nonce is known: its audit entry is written before `sign` is called. */
@@ -74,7 +74,7 @@ export async function prepareInOrder(
     }
     try {
       const rules = (await waiting.request.admit?.(account, waiting.id)) ?? [];
-      prepared.push({ waiting, nonce, transaction: waiting.request.prepare(nonce, rules) });
+      prepared.push({ waiting, nonce, transaction: await waiting.request.prepare(nonce, rules) });
     } catch (error) {
       if (!(error instanceof RpcError)) throw error; // the database transaction is broken: nobody's request can go on
       decisions.set(waiting, { error });

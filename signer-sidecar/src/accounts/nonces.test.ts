@@ -14,6 +14,7 @@ import { failCommits } from '../store/failing-commit-fixture.ts';
 import { PostgresStore } from '../store/postgres.ts';
 import { postgresBinaries, TestPostgres } from '../store/postgres-fixture.ts';
 import { CommitUnknownError, type Store } from '../store/store.ts';
+import { Allocation } from '../transactions/allocation.ts';
 import { signUnsigned, unsignedTransaction } from '../transactions/sign.ts';
 import { Accounts, bindAccounts } from './accounts.ts';
 import { MemoryHsm } from './memory-hsm-fixture.ts';
@@ -126,6 +127,21 @@ function behaviour(open: () => Store): void {
     }
     await expectAuditHolds(store, 'n1');
   });
+
+  test.each(['nonce', 'audit'])(
+    'a request that ends after the %s step releases the lock and the nonce',
+    async (step) => {
+      const hsm = newHsm();
+      await bound(store, hsm);
+      const nonceAllocator = allocator();
+      {
+        using allocation = new Allocation(nonceAllocator, hsm.account.address, request(hsm));
+        expect(await allocation.nonce()).toEqual({ nonce: 0, rules: [] });
+        if (step === 'audit') await allocation.audit((await request(hsm).prepare(0, [])).entry);
+      }
+      expect((await nonceAllocator.allocate(hsm.account.address, request(hsm))).nonce).toBe(0);
+    },
+  );
 
   test('a failed signature uses no nonce and leaves no gap', async () => {
     const hsm = newHsm();

@@ -8,7 +8,7 @@ import type { StoredTransaction } from '../accounts/nonces.ts';
 import type { Store } from '../store/store.ts';
 import type { SignerContext } from '../transactions/context.ts';
 import type { TransactionRequest } from '../transactions/fields.ts';
-import { prepareFor } from '../transactions/send.ts';
+import { prepareFor } from '../transactions/request.ts';
 import { signUnsigned, unsignedTransaction } from '../transactions/sign.ts';
 import { type Anchor, anchorData } from './anchor-data.ts';
 import { sha256 } from './chain.ts';

@@ -1,9 +1,12 @@
-/** What eth_sendTransaction and eth_signTransaction have in common: the request, its account, its intent. */
+/** What eth_sendTransaction and eth_signTransaction have in common: the request, its account, its intent, its body. */
 import { hash as digestOf } from 'node:crypto';
 import type { Account } from '../accounts/accounts.ts';
 import { privateNotAvailable } from '../errors.ts';
+import type { PrivateSend } from '../forward/private-route.ts';
 import type { SignerContext, TransactionIntent } from './context.ts';
+import type { TransactionBody } from './encode.ts';
 import { parseTransaction, type TransactionRequest } from './fields.ts';
+import { prepare, privateBody } from './prepare.ts';
 
 /** @throws RpcError when it is malformed, its account is not ours, or database or HSM cannot be used now */
 export function requested(context: SignerContext, params: unknown): { request: TransactionRequest; account: Account } {
@@ -30,3 +33,26 @@ export function hashOf(request: TransactionRequest): string {
   const text = JSON.stringify(sorted, (_, value) => (typeof value === 'bigint' ? value.toString() : value));
   return digestOf('sha256', text, 'hex');
 }
+
+/** @throws RpcError for a public transaction to a contract that exists only in private state */
+export async function refuseLeak({ state }: SignerContext, request: TransactionRequest): Promise<void> {
+  if (request.private === undefined) await state?.refusePublicTo(request.to, request.data);
+}
+
+/**
+ * All that is known of a transaction before its nonce. The payload of a private one is with the transaction manager then;
+ * what is left here is its digest.
+ * @throws RpcError with nothing signed
+ */
+export async function prepareFor(
+  { chain, chainConfig, facts, privates }: SignerContext,
+  request: TransactionRequest,
+): Promise<{ body: TransactionBody; privateSend?: PrivateSend }> {
+  const body = await prepare(request, await facts.get(), chain, chainConfig.chainId);
+  if (request.private === undefined) return { body };
+  if (privates === undefined) throw privateNotAvailable();
+  const { digest, manager } = await privates.store(payloadOf(request), request.private.privateFrom);
+  return { body: privateBody(body, digest), privateSend: { args: request.private, manager } };
+}
+
+export const payloadOf = ({ data }: TransactionRequest): Buffer => Buffer.from(data.slice(2), 'hex');

@@ -4,8 +4,7 @@ import { invalidParams } from '../errors.ts';
 import type { Caller } from '../gateway/caller.ts';
 import { authorize, type SignerContext } from './context.ts';
 import { costOf } from './prepare.ts';
-import { intentOf, requested } from './request.ts';
-import { prepareFor, refuseLeak } from './send.ts';
+import { intentOf, prepareFor, refuseLeak, requested } from './request.ts';
 import { signRaw, unsignedTransaction } from './sign.ts';
 
 /**
