@@ -1,6 +1,8 @@
 import { createHash } from 'node:crypto';
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { pack } from 'tar-stream';
 
 /** One entry of an image's file system; parents are made as needed. */
 export type ImageEntry =
@@ -24,7 +26,7 @@ export interface ImageArchive {
  * For a few files that is all an image is, so no builder is needed. Same input, same bytes.
  */
 export async function writeImageArchive(file: string, image: ImageArchive): Promise<void> {
-  const layer = tar(await readEntries(image.entries));
+  const layer = await tar(await readEntries(image.entries));
   const config = JSON.stringify({
     architecture: image.architecture ?? { x64: 'amd64' }[process.arch as string] ?? process.arch,
     os: 'linux',
@@ -35,7 +37,7 @@ export async function writeImageArchive(file: string, image: ImageArchive): Prom
     rootfs: { type: 'layers', diff_ids: [`sha256:${createHash('sha256').update(layer).digest('hex')}`] },
   });
   const manifest = JSON.stringify([{ Config: 'config.json', RepoTags: [image.name], Layers: ['layer.tar'] }]);
-  const archive = tar([
+  const archive = await tar([
     { path: 'config.json', mode: 0o644, content: Buffer.from(config) },
     { path: 'layer.tar', mode: 0o644, content: layer },
     { path: 'manifest.json', mode: 0o644, content: Buffer.from(manifest) },
@@ -74,37 +76,13 @@ function parents(path: string): string[] {
   return names.map((_, index) => `${names.slice(0, index + 1).join('/')}/`);
 }
 
-const BLOCK = 512;
-
-/** A POSIX ustar archive; owners are root, times are 0. Paths are at most 100 bytes. */
-function tar(entries: TarEntry[]): Buffer {
-  const parts: Buffer[] = [];
-  for (const entry of entries) {
-    parts.push(header(entry));
-    if (!entry.content) continue;
-    parts.push(entry.content, Buffer.alloc((BLOCK - (entry.content.length % BLOCK)) % BLOCK));
+/** Owners are root, times are 0. */
+function tar(entries: TarEntry[]): Promise<Buffer> {
+  const archive = pack();
+  for (const { path, mode, content, link } of entries) {
+    const type = link ? 'symlink' : content ? 'file' : 'directory';
+    archive.entry({ name: path, mode, type, linkname: link ?? '', mtime: new Date(0) }, content ?? '');
   }
-  parts.push(Buffer.alloc(2 * BLOCK));
-  return Buffer.concat(parts);
-}
-
-function header(entry: TarEntry): Buffer {
-  if (Buffer.byteLength(entry.path) > 100) throw new Error(`path too long for an image archive: ${entry.path}`);
-  const block = Buffer.alloc(BLOCK);
-  const octal = (value: number, offset: number, size: number) =>
-    block.write(`${value.toString(8).padStart(size - 1, '0')}\0`, offset);
-  block.write(entry.path, 0);
-  octal(entry.mode, 100, 8);
-  octal(0, 108, 8);
-  octal(0, 116, 8);
-  octal(entry.content?.length ?? 0, 124, 12);
-  octal(0, 136, 12);
-  block.write('        ', 148); // the checksum counts itself as blanks
-  block.write(entry.link ? '2' : entry.content ? '0' : '5', 156);
-  if (entry.link) block.write(entry.link, 157);
-  block.write('ustar\x0000', 257);
-  let sum = 0;
-  for (const byte of block) sum += byte;
-  block.write(`${sum.toString(8).padStart(6, '0')}\0 `, 148);
-  return block;
+  archive.finalize();
+  return buffer(archive as AsyncIterable<Uint8Array>);
 }

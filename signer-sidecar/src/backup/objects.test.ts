@@ -20,8 +20,8 @@ const sealed = sealKey(owner, privateKey, sealingKey.export({ format: 'pem', typ
 
 const secret = (values: Record<string, string | Buffer>): StoredData =>
   Object.fromEntries(Object.entries(values).map(([key, value]) => [key, Buffer.from(value).toString('base64')]));
-const token = (files: Parameters<typeof pack>[0]) =>
-  secret({ 'token.json': JSON.stringify({ keys: [{ address: ACCOUNT }] }), 'token.tar.gz': pack(files) });
+const token = async (files: Parameters<typeof pack>[0]) =>
+  secret({ 'token.json': JSON.stringify({ keys: [{ address: ACCOUNT }] }), 'token.tar.gz': await pack(files) });
 
 const wanted = [
   ['NodeKeys', 'Secret', 'member-nodekey'],
@@ -59,24 +59,24 @@ beforeAll(async () => {
     'Secret-organization-ca': secret({ 'tls.crt': certificatePem, 'tls.key': keyPem }),
     'Secret-plain': secret({ privateKey: privateKey.toString('base64'), publicKey }),
     'Secret-sealed': secret({ 'main.json': JSON.stringify(sealed) }),
-    'Secret-token': token([{ path: 'token.object', kind: 'file', content: Buffer.from('x') }]),
+    'Secret-token': await token([{ path: 'token.object', kind: 'file', content: Buffer.from('x') }]),
     'ConfigMap-genesis': { 'genesis.json': GENESIS },
   };
 });
 
 const check = (changes: Record<string, StoredData | undefined> = {}) => {
   const stored = Object.entries({ ...good, ...changes }).filter((each): each is [string, StoredData] => !!each[1]);
-  checkObjects(new Map(stored.map(([name, data]) => [`objects/${name}.json`, data])), config);
+  return checkObjects(new Map(stored.map(([name, data]) => [`objects/${name}.json`, data])), config);
 };
 
-it('objects of a backup pass when each gives what the network knows', () => {
-  expect(() => check()).not.toThrow();
+it('objects of a backup pass when each gives what the network knows', async () => {
+  await expect(check()).resolves.toBeUndefined();
 });
 
-it('a compressed genesis is checked by its text', () => {
+it('a compressed genesis is checked by its text', async () => {
   const compressed = (text: string) => ({ 'ConfigMap-genesis': secret({ 'genesis.json.gz': gzipSync(text) }) });
-  expect(() => check(compressed(GENESIS))).not.toThrow();
-  expect(() => check(compressed('{}'))).toThrow('and that of the network is');
+  await expect(check(compressed(GENESIS))).resolves.toBeUndefined();
+  await expect(check(compressed('{}'))).rejects.toThrow('and that of the network is');
 });
 
 const otherKey = randomBytes(32);
@@ -96,17 +96,19 @@ it.each<[string, string, StoredData | undefined, string]>([
   ],
   ['another genesis', 'ConfigMap-genesis', { 'genesis.json': '{}' }, 'and that of the network is'],
   ['a token without the account', 'Secret-token', secret({ 'token.json': '{}' }), `no token with account ${ACCOUNT}`],
-  ['a token without files', 'Secret-token', token([]), 'holds an empty token'],
-])('%s fails it by name', (_, name, data, words) => {
-  expect(() => check({ [name]: data })).toThrow(words);
+  ['a token without files', 'Secret-token', await token([]), 'holds an empty token'],
+])('%s fails it by name', async (_, name, data, words) => {
+  await expect(check({ [name]: data })).rejects.toThrow(words);
 });
 
-it('nothing of a key is in what it says', () => {
+it('nothing of a key is in what it says', async () => {
   const text = otherKey.toString('base64');
-  expect(() => check({ 'Secret-plain': secret({ privateKey: text }) })).toThrow(publicKeyOf(otherKey));
-  expect(() => check({ 'Secret-plain': secret({ privateKey: text }) })).not.toThrow(text);
+  await expect(check({ 'Secret-plain': secret({ privateKey: text }) })).rejects.toThrow(publicKeyOf(otherKey));
+  await expect(check({ 'Secret-plain': secret({ privateKey: text }) })).rejects.not.toThrow(text);
 });
 
-it.each(Object.entries(savedAs))("Tessera's key file saved as %s passes", (_, save) => {
-  expect(() => check({ 'Secret-plain': secret({ privateKey: save(unlockedKeyFile(privateKey)) }) })).not.toThrow();
+it.each(Object.entries(savedAs))("Tessera's key file saved as %s passes", async (_, save) => {
+  await expect(
+    check({ 'Secret-plain': secret({ privateKey: save(unlockedKeyFile(privateKey)) }) }),
+  ).resolves.toBeUndefined();
 });

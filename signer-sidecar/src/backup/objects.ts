@@ -16,10 +16,10 @@ type Expected = BackupConfig['expected'];
  * @param stored by path in the archive
  * @throws Error that names the object and what is wrong with it, and shows nothing of a key
  */
-export function checkObjects(
+export async function checkObjects(
   stored: ReadonlyMap<string, StoredData>,
   { objects, expected }: Pick<BackupConfig, 'objects' | 'expected'>,
-): void {
+): Promise<void> {
   for (const { content, manifest } of objects) {
     const { kind, metadata } = manifest;
     const what = `${kind} ${metadata.name} (${content})`;
@@ -31,7 +31,7 @@ export function checkObjects(
   const secret = (name: string) => stored.get(`objects/Secret-${name}.json`) ?? {};
   for (const key of expected.nodeKeys) checkNodeKey(key, secret(key.secret));
   for (const key of expected.tesseraKeys) checkTesseraKey(key, secret(key.secret));
-  for (const token of expected.tokens) checkToken(token, secret(token.secret));
+  for (const token of expected.tokens) await checkToken(token, secret(token.secret));
   for (const { configMap, sha256 } of expected.genesis) {
     const { 'genesis.json': plain = '', 'genesis.json.gz': compressed } =
       stored.get(`objects/ConfigMap-${configMap}.json`) ?? {};
@@ -91,12 +91,12 @@ function checkAuthority(what: string, data: StoredData): void {
 }
 
 /** Tokens of SoftHSM unpack, and are those with the organization's accounts. Their keys open with the PINs alone. */
-function checkToken({ secret, addresses }: Expected['tokens'][number], data: StoredData): void {
+async function checkToken({ secret, addresses }: Expected['tokens'][number], data: StoredData): Promise<void> {
   const record = text(data, 'token.json').toLowerCase();
   const missing = addresses.find((address) => !record.includes(address.toLowerCase()));
   if (missing !== undefined) throw new Error(`Secret ${secret} holds no token with account ${missing}`);
   const packed = data['token.tar.gz'];
   if (packed === undefined) return;
-  const files = unpack(Buffer.from(packed, 'base64')).filter(({ kind }) => kind === 'file');
+  const files = (await unpack(Buffer.from(packed, 'base64'))).filter(({ kind }) => kind === 'file');
   if (files.length === 0) throw new Error(`Secret ${secret} holds an empty token`);
 }

@@ -105,7 +105,7 @@ class Trials {
   }
 
   async end(): Promise<void> {
-    checkObjects(this.#objects, this.#config);
+    await checkObjects(this.#objects, this.#config);
     for (const { name, database, audit } of this.#config.signers) {
       if (database) this.#assertThere(`databases/signer-${name}.ndjson`);
       if (audit) this.#assertThere(`audit/${name}.ndjson`);

@@ -113,7 +113,7 @@ it('nor is it shown when the token tells that somebody has shown it a wrong one'
     await fails('PIN_INCORRECT');
     await client!.stop();
     // each process unpacks a token of its own: all that follow have the one that was shown the wrong PIN
-    writeFileSync(softhsm!.archiveFile, packDirectory(join(softhsm!.directory, 'tokens')));
+    writeFileSync(softhsm!.archiveFile, await packDirectory(join(softhsm!.directory, 'tokens')));
     await start('one', away, token.options);
     await fails('HSM_UNAVAILABLE');
     await start('three', new OwnPinMemory(), token.options);

@@ -22,7 +22,7 @@ let session: Session;
 beforeAll(async () => {
   token = await makeTestToken();
   const { archiveFile, directory } = token.options.softhsm!;
-  unpackSoftHsm(archiveFile, directory);
+  await unpackSoftHsm(archiveFile, directory);
   process.env.SOFTHSM2_CONF = softHsmConfigFile(directory);
   module = openModule(SOFTHSM_MODULE);
   session = login(await findSlot(module, token.record, 1), '48151623');

@@ -66,7 +66,7 @@ export class TokenLogin {
   /** Finds the token, without any PIN. @throws HsmError */
   async present(): Promise<void> {
     const { softhsm } = this.#options;
-    if (softhsm !== undefined) unpackSoftHsm(softhsm.archiveFile, softhsm.directory);
+    if (softhsm !== undefined) await unpackSoftHsm(softhsm.archiveFile, softhsm.directory);
     await this.#openModule();
   }
 
@@ -198,11 +198,11 @@ export class TokenLogin {
     const { softhsm } = this.#options;
     if (softhsm === undefined || (version === this.#unpacked && !this.#unstored)) return;
     this.#module?.finalize();
-    if (archive === undefined) unpackSoftHsm(softhsm.archiveFile, softhsm.directory);
+    if (archive === undefined) await unpackSoftHsm(softhsm.archiveFile, softhsm.directory);
     else {
       const tokens = writeSoftHsmConfig(softhsm.directory);
       for (const name of readdirSync(tokens)) rmSync(join(tokens, name), { recursive: true, force: true });
-      unpackTo(archive, tokens);
+      await unpackTo(archive, tokens);
     }
     await this.#openModule();
     this.#unpacked = version;

@@ -13,7 +13,7 @@ let module: Module | undefined;
 beforeAll(async () => {
   token = await makeTestToken();
   const { archiveFile, directory } = token.options.softhsm!;
-  unpackSoftHsm(archiveFile, directory);
+  await unpackSoftHsm(archiveFile, directory);
   process.env.SOFTHSM2_CONF = softHsmConfigFile(directory);
   return () => rmSync(token.directory, { recursive: true, force: true });
 });

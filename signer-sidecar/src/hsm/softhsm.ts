@@ -29,7 +29,7 @@ export function writeSoftHsmConfig(directory: string): string {
  * in that moment leaves it empty.
  * @throws HsmError ARCHIVE_INVALID
  */
-export function unpackSoftHsm(archiveFile: string, directory: string): void {
+export async function unpackSoftHsm(archiveFile: string, directory: string): Promise<void> {
   let archive: Buffer;
   try {
     archive = readFileSync(archiveFile);
@@ -41,5 +41,5 @@ export function unpackSoftHsm(archiveFile: string, directory: string): void {
   }
   const tokens = writeSoftHsmConfig(directory);
   for (const name of readdirSync(tokens)) rmSync(join(tokens, name), { recursive: true, force: true });
-  unpackTo(archive, tokens);
+  await unpackTo(archive, tokens);
 }

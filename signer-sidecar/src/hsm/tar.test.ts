@@ -30,28 +30,28 @@ function systemTar(...args: string[]): Buffer {
 }
 
 describe('packing', () => {
-  it('brings a folder back as it was, readable by its owner only', () => {
+  it('brings a folder back as it was, readable by its owner only', async () => {
     mkdirSync(join(folder, 'from/token/empty'), { recursive: true });
     writeFileSync(join(folder, 'from/token/token.object'), Buffer.alloc(1500, 7));
     writeFileSync(join(folder, 'from/token/lock'), '');
-    const archive = packDirectory(join(folder, 'from'));
-    unpackTo(archive, join(folder, 'to'));
+    const archive = await packDirectory(join(folder, 'from'));
+    await unpackTo(archive, join(folder, 'to'));
     expect(readFileSync(join(folder, 'to/token/token.object'))).toEqual(Buffer.alloc(1500, 7));
     expect(statSync(join(folder, 'to/token/lock')).mode & 0o777).toBe(0o600);
     expect(statSync(join(folder, 'to/token/empty')).isDirectory()).toBe(true);
-    expect(packDirectory(join(folder, 'to'))).toEqual(archive);
+    expect(await packDirectory(join(folder, 'to'))).toEqual(archive);
   });
 
-  it('is read by the system tar', () => {
-    const archive = pack([{ path: 'a/b', kind: 'file', content: Buffer.from('text') }]);
+  it('is read by the system tar', async () => {
+    const archive = await pack([{ path: 'a/b', kind: 'file', content: Buffer.from('text') }]);
     const read = execFileSync('tar', ['-xzOf', '-', 'a/b'], { input: archive, encoding: 'utf8' });
     expect(read).toBe('text');
   });
 
-  it('reads what the system tar wrote', () => {
+  it('reads what the system tar wrote', async () => {
     mkdirSync(join(folder, 'x'));
     writeFileSync(join(folder, 'x/y'), 'why');
-    expect(unpack(systemTar('./x')).map(({ path, kind }) => [path, kind])).toEqual([
+    expect((await unpack(systemTar('./x'))).map(({ path, kind }) => [path, kind])).toEqual([
       ['x', 'directory'],
       ['x/y', 'file'],
     ]);
@@ -59,31 +59,35 @@ describe('packing', () => {
 });
 
 describe('what is refused', () => {
-  it('paths outside the root', () => {
+  it('paths outside the root', async () => {
     writeFileSync(join(folder, 'file'), 'x');
-    expect(() => unpack(systemTar('-P', '--transform=s,^,../,', 'file'))).toThrow(/not a path below its root/);
-    expect(() => unpack(systemTar('-P', '--transform=s,^,/tmp/,', 'file'))).toThrow(/not a path below its root/);
-    expect(() => pack([{ path: 'a/../../b', kind: 'file', content: Buffer.alloc(0) }])).toThrow(/below its root/);
+    await expect(unpack(systemTar('-P', '--transform=s,^,../,', 'file'))).rejects.toThrow(/not a path below its root/);
+    await expect(unpack(systemTar('-P', '--transform=s,^,/tmp/,', 'file'))).rejects.toThrow(
+      /not a path below its root/,
+    );
+    await expect(pack([{ path: 'a/../../b', kind: 'file', content: Buffer.alloc(0) }])).rejects.toThrow(
+      /below its root/,
+    );
   });
 
-  it('links', () => {
+  it('links', async () => {
     symlinkSync('/etc/passwd', join(folder, 'link'));
     const archive = systemTar('link');
-    expect(() => unpackTo(archive, join(folder, 'to'))).toThrow(/neither a file nor a folder/);
+    await expect(unpackTo(archive, join(folder, 'to'))).rejects.toThrow(/neither a file nor a folder/);
     expect(existsSync(join(folder, 'to/link'))).toBe(false);
   });
 
-  it('damage', () => {
-    const archive = pack([{ path: 'file', kind: 'file', content: Buffer.alloc(2000, 1) }]);
+  it('damage', async () => {
+    const archive = await pack([{ path: 'file', kind: 'file', content: Buffer.alloc(2000, 1) }]);
     const plain = gunzipSync(archive);
-    expect(() => unpack(archive.subarray(0, 40))).toThrow(/not gzip data/);
-    expect(() => unpack(gzipSync(plain.subarray(0, 1024)))).toThrow(/cut off/);
-    expect(() => unpack(gzipSync(plain.subarray(0, 512 + 2048)))).toThrow(/end is missing/);
+    await expect(unpack(archive.subarray(0, 40))).rejects.toThrow(/not gzip data/);
+    await expect(unpack(gzipSync(plain.subarray(0, 1024)))).rejects.toThrow(/cut off/);
+    await expect(unpack(gzipSync(plain.subarray(0, 512 + 2048)))).rejects.toThrow(/end is missing/);
     plain[0] = plain[0]! + 1;
-    expect(() => unpack(gzipSync(plain))).toThrow(/wrong checksum/);
+    await expect(unpack(gzipSync(plain))).rejects.toThrow(/wrong checksum/);
   });
 
-  it('more bytes than a token can have', () => {
-    expect(() => unpack(gzipSync(Buffer.alloc(17 * 1024 * 1024)))).toThrow(/at most/);
+  it('more bytes than a token can have', async () => {
+    await expect(unpack(gzipSync(Buffer.alloc(17 * 1024 * 1024)))).rejects.toThrow(/at most/);
   });
 });

@@ -1,14 +1,10 @@
 import { chmodSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { gunzipSync, gzipSync } from 'node:zlib';
+import { readEntries, writeEntries } from '../tar-entries.ts';
 import { HsmError } from './errors.ts';
 
-/**
- * Just enough of POSIX ustar to carry a token folder in a Secret: regular files and folders, owner-only modes, paths of
- * up to 100 bytes. Everything else in an archive (links, devices, absolute paths, `..`) is refused, not skipped.
- */
-
-const BLOCK = 512;
 /** A SoftHSM token is a few KiB and a Secret holds 1 MiB; more than this is not a token folder. */
 const MAX_UNPACKED = 16 * 1024 * 1024;
 
@@ -20,7 +16,7 @@ export interface ArchiveEntry {
 }
 
 /** Packs the content of a folder (not the folder itself), sorted by path, with no times and no owners: same in, same out. */
-export function packDirectory(directory: string): Buffer {
+export function packDirectory(directory: string): Promise<Buffer> {
   const entries: ArchiveEntry[] = [];
   const walk = (relative: string): void => {
     for (const name of readdirSync(join(directory, relative)).sort()) {
@@ -38,22 +34,19 @@ export function packDirectory(directory: string): Buffer {
 }
 
 /** Writes a gzipped ustar archive. */
-export function pack(entries: readonly ArchiveEntry[]): Buffer {
-  const blocks: Buffer[] = [];
-  for (const entry of entries) {
-    blocks.push(header(entry), entry.content);
-    const rest = entry.content.length % BLOCK;
-    if (rest !== 0) blocks.push(Buffer.alloc(BLOCK - rest));
-  }
-  blocks.push(Buffer.alloc(2 * BLOCK));
-  return gzipSync(Buffer.concat(blocks), { level: 9 });
+export async function pack(entries: readonly ArchiveEntry[]): Promise<Buffer> {
+  const checked = entries.map(({ path, kind, content }) => {
+    if (Buffer.byteLength(path) > 100) throw invalid(`${path} is longer than 100 bytes`);
+    return { path: checkPath(path), type: kind, size: content.length, body: [content] };
+  });
+  return gzipSync(await buffer(writeEntries(checked, new Date(0))), { level: 9 });
 }
 
 /**
- * Reads a gzipped ustar archive.
- * @throws HsmError ARCHIVE_INVALID when it is damaged or holds anything but files and folders below its root
+ * Reads a gzipped tar archive. Links, devices, absolute paths and `..` are refused, not skipped.
+ * @throws HsmError ARCHIVE_INVALID
  */
-export function unpack(archive: Buffer): ArchiveEntry[] {
+export async function unpack(archive: Buffer): Promise<ArchiveEntry[]> {
   let bytes: Buffer;
   try {
     bytes = gunzipSync(archive, { maxOutputLength: MAX_UNPACKED });
@@ -61,21 +54,20 @@ export function unpack(archive: Buffer): ArchiveEntry[] {
     throw invalid(`it is not gzip data of at most ${MAX_UNPACKED} bytes`, error);
   }
   const entries: ArchiveEntry[] = [];
-  for (let offset = 0; offset + BLOCK <= bytes.length; ) {
-    const head = bytes.subarray(offset, offset + BLOCK);
-    if (head.every((byte) => byte === 0)) return entries;
-    offset += BLOCK;
-    const { path, kind, size } = readHeader(head);
-    if (offset + size > bytes.length) throw invalid(`${path} is cut off`);
-    entries.push({ path, kind, content: Buffer.from(bytes.subarray(offset, offset + size)) });
-    offset += Math.ceil(size / BLOCK) * BLOCK;
+  try {
+    for await (const { path, type, body } of readEntries([bytes])) {
+      if (type !== 'file' && type !== 'directory') throw invalid(`${path} is neither a file nor a folder (${type})`);
+      entries.push({ path: checkPath(path), kind: type, content: await buffer(body as AsyncIterable<Uint8Array>) });
+    }
+  } catch (error) {
+    throw error instanceof HsmError ? error : invalid((error as Error).message, error);
   }
-  throw invalid('its end is missing');
+  return entries;
 }
 
 /** Unpacks into a folder, readable by its owner alone. @throws HsmError ARCHIVE_INVALID */
-export function unpackTo(archive: Buffer, directory: string): void {
-  for (const entry of unpack(archive)) {
+export async function unpackTo(archive: Buffer, directory: string): Promise<void> {
+  for (const entry of await unpack(archive)) {
     const target = join(directory, entry.path);
     if (entry.kind === 'directory') {
       mkdirSync(target, { recursive: true, mode: 0o700 });
@@ -85,40 +77,6 @@ export function unpackTo(archive: Buffer, directory: string): void {
       chmodSync(target, 0o600);
     }
   }
-}
-
-function header(entry: ArchiveEntry): Buffer {
-  const path = checkPath(entry.path);
-  const block = Buffer.alloc(BLOCK);
-  if (Buffer.byteLength(path) > 100) throw invalid(`${path} is longer than 100 bytes`);
-  block.write(path, 0, 'utf8');
-  block.write(entry.kind === 'directory' ? '0000700\0' : '0000600\0', 100, 'latin1');
-  block.write('0000000\0', 108, 'latin1');
-  block.write('0000000\0', 116, 'latin1');
-  block.write(`${entry.content.length.toString(8).padStart(11, '0')}\0`, 124, 'latin1');
-  block.write('00000000000\0', 136, 'latin1');
-  block.write('        ', 148, 'latin1');
-  block.write(entry.kind === 'directory' ? '5' : '0', 156, 'latin1');
-  block.write('ustar\x0000', 257, 'latin1');
-  block.write(`${checksum(block).toString(8).padStart(6, '0')}\0 `, 148, 'latin1');
-  return block;
-}
-
-function readHeader(block: Buffer): { path: string; kind: 'file' | 'directory'; size: number } {
-  if (block.toString('latin1', 257, 262) !== 'ustar') throw invalid('an entry has no ustar header');
-  const stored = Number.parseInt(text(block, 148, 8), 8);
-  const blanked = Buffer.from(block);
-  blanked.write('        ', 148, 'latin1');
-  if (checksum(blanked) !== stored) throw invalid('an entry has a wrong checksum');
-  const prefix = text(block, 345, 155);
-  const name = text(block, 0, 100);
-  const path = checkPath(prefix === '' ? name : `${prefix}/${name}`);
-  const flag = String.fromCharCode(block[156]!);
-  const size = Number.parseInt(text(block, 124, 12), 8);
-  if (!Number.isSafeInteger(size) || size < 0) throw invalid(`${path} has no valid size`);
-  if (flag === '0' || flag === '\0') return { path, kind: 'file', size };
-  if (flag === '5') return { path, kind: 'directory', size: 0 };
-  throw invalid(`${path} is neither a file nor a folder (type ${JSON.stringify(flag)})`);
 }
 
 function checkPath(path: string): string {
@@ -133,16 +91,6 @@ function checkPath(path: string): string {
     throw invalid(`${JSON.stringify(path)} is not a path below its root`);
   }
   return clean;
-}
-
-function checksum(block: Buffer): number {
-  return block.reduce((sum, byte) => sum + byte, 0);
-}
-
-function text(block: Buffer, start: number, length: number): string {
-  const field = block.subarray(start, start + length);
-  const end = field.indexOf(0);
-  return field.toString('utf8', 0, end === -1 ? length : end).trim();
 }
 
 function invalid(why: string, cause?: unknown): HsmError {

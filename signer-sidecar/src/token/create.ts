@@ -34,7 +34,7 @@ export async function createTokens(
     const serials: string[] = [];
     for (const each of [account, service]) serials.push(initializeToken(module, securityOfficerPin, each));
     const record = await bothTokens(module, [account, service], serials, undefined, true);
-    return { archive: packDirectory(tokens), ...record };
+    return { archive: await packDirectory(tokens), ...record };
   });
 }
 
@@ -48,10 +48,10 @@ export async function growTokens(
   service: TokenRequest,
 ): Promise<Required<Made>> {
   const tokens = emptyTokens(directory);
-  unpackTo(archive, tokens);
+  await unpackTo(archive, tokens);
   return withModule(modulePath, async (module) => {
     const record = await bothTokens(module, [account, service], [known.serial, known.service.serial], known, true);
-    return { archive: packDirectory(tokens), ...record };
+    return { archive: await packDirectory(tokens), ...record };
   });
 }
 

@@ -121,7 +121,7 @@ describe('in an existing token', () => {
   it('on a device, the key is found again after the Secret is lost', async () => {
     bench.softhsmImport(PEM, 'owner', '01');
     const device = join(bench.folder, 'device');
-    unpackSoftHsm(bench.file('device.tar.gz', bench.secret['token.tar.gz']!), device);
+    await unpackSoftHsm(bench.file('device.tar.gz', bench.secret['token.tar.gz']!), device);
     process.env.SOFTHSM2_CONF = softHsmConfigFile(device);
     for (const name of Object.keys(bench.secret)) delete bench.secret[name];
     await bench.init([generated, { ...optedIn, address: ADDRESS }], { softhsm: undefined });

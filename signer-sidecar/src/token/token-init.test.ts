@@ -99,7 +99,7 @@ it('makes two tokens with their keys, and lists what the module says about them'
       signOnly: true,
     });
   }
-  expect(unpack(secret.data['token.tar.gz']!).filter((entry) => entry.kind === 'directory')).toHaveLength(2);
+  expect((await unpack(secret.data['token.tar.gz']!)).filter((entry) => entry.kind === 'directory')).toHaveLength(2);
   for (const pin of Object.values(PINS)) {
     expect(logged.join('')).not.toContain(pin);
     expect(JSON.stringify(record)).not.toContain(pin);

@@ -147,7 +147,7 @@ export const floodBench: Bench = {
     log('flood: making a token, starting the door');
     const token = await makeTestToken();
     try {
-      unpackSoftHsm(token.options.softhsm!.archiveFile, token.options.softhsm!.directory);
+      await unpackSoftHsm(token.options.softhsm!.archiveFile, token.options.softhsm!.directory);
       const { https, target } = await doorWays(token);
       try {
         await https.measure(WARM_UP);

@@ -80,10 +80,10 @@ export const signerBench: Bench = {
 };
 
 /** The token unpacked to a folder of its own: SoftHSM rewrites a token's files at each login. */
-function unpackedFor(token: TestToken, way: WayName): TestToken {
+async function unpackedFor(token: TestToken, way: WayName): Promise<TestToken> {
   const { softhsm } = token.options;
   const directory = join(token.directory, way);
-  unpackSoftHsm(softhsm!.archiveFile, directory);
+  await unpackSoftHsm(softhsm!.archiveFile, directory);
   return { ...token, options: { ...token.options, softhsm: { ...softhsm!, directory } } };
 }
 
@@ -99,12 +99,12 @@ async function measure(
   log('signer: making tokens, starting the HSM process and the door');
   const token = await makeTestToken();
   stops.push(async () => rmSync(token.directory, { recursive: true, force: true }));
-  const baseline = keep(baselineWay(program, unpackedFor(token, 'baseline')));
-  const ethers = keep(ethersWay(unpackedFor(token, 'ethers'), false));
-  const article = keep(ethersWay(unpackedFor(token, 'article'), true));
-  const { signOnly, transaction } = await inProcessWays(unpackedFor(token, 'signOnly'));
+  const baseline = keep(baselineWay(program, await unpackedFor(token, 'baseline')));
+  const ethers = keep(ethersWay(await unpackedFor(token, 'ethers'), false));
+  const article = keep(ethersWay(await unpackedFor(token, 'article'), true));
+  const { signOnly, transaction } = await inProcessWays(await unpackedFor(token, 'signOnly'));
   keep(signOnly);
-  const door = await doorWays(unpackedFor(token, 'https'));
+  const door = await doorWays(await unpackedFor(token, 'https'));
   keep(door.https);
   const ways: Record<WayName, Way> = {
     baseline,
