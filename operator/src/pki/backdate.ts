@@ -1,8 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { inspect } from './inspect.ts';
-import { type Authority, signed } from './x509.ts';
-import { derValues } from './x509-der.ts';
-import { CLOCK_SKEW_MS, DAY_MS } from './x509-fields.ts';
+import { type Authority, CLOCK_SKEW_MS, DAY_MS } from './x509.ts';
+import { fieldsOf, signCertificate } from './x509-encode.ts';
 
 /**
  * Whether a CA certificate was created by the operator under a fast clock and is not yet valid. The operator's CAs are recognized by their
@@ -19,22 +18,10 @@ export function needsBackdating(certificatePem: string, now: Date): boolean {
  * @returns PEM of the new certificate
  */
 export function backdated({ certificatePem, keyPem }: Authority, now: Date): string {
-  const { validFromDate, validToDate: notAfter, raw } = new X509Certificate(certificatePem);
+  const certificate = new X509Certificate(certificatePem);
+  const { validFromDate, validToDate: notAfter } = certificate;
   const days = Math.ceil((validFromDate.getTime() - now.getTime() + CLOCK_SKEW_MS) / DAY_MS);
   const notBefore = new Date(validFromDate.getTime() - days * DAY_MS);
-  const [toBeSigned] = derValues(derValues(raw)[0]!.content);
-  // Version, serial number, algorithm, issuer, validity, subject, public key, extensions: RFC 5280, 4.1.
-  const [, , , , , subject, publicInfo, extensions] = derValues(toBeSigned!.content);
-  const privateKey = createPrivateKey(keyPem);
-  return signed(
-    {
-      issuer: subject!.bytes,
-      subject: subject!.bytes,
-      notBefore,
-      notAfter,
-      keys: { privateKey, publicInfo: publicInfo!.bytes },
-      extensions: derValues(derValues(extensions!.content)[0]!.content).map(({ bytes }) => bytes),
-    },
-    privateKey,
-  ).certificatePem;
+  const fields = fieldsOf(certificate);
+  return signCertificate({ ...fields, issuer: fields.subject }, { notBefore, notAfter }, createPrivateKey(keyPem));
 }

@@ -1,11 +1,15 @@
+// @peculiar/x509 needs this polyfill when it is loaded.
+import 'reflect-metadata';
 import { createHash, createPrivateKey, X509Certificate as NodeCertificate } from 'node:crypto';
+import { SubjectAlternativeNameExtension, X509Certificate } from '@peculiar/x509';
 import { memoize } from '../memoize.ts';
-import { type CertificateSubject, type CertificateUsage, type KeyKind, pemBytes } from './x509.ts';
-import { readCertificateText } from './x509-read.ts';
+import { type CertificateSubject, type CertificateUsage, type KeyKind, pemBytes, USAGE_OID } from './x509.ts';
+import { normalAddress } from './x509-encode.ts';
 
 /** What a certificate says, without trusting it. */
 export interface CertificateFacts {
   readonly commonName: string;
+  /** `CN=…`, parts in the certificate's order, separated by a comma and a space. */
   readonly issuer: string;
   readonly notBefore: Date;
   readonly notAfter: Date;
@@ -30,12 +34,28 @@ const RENEW_AFTER = 0.6;
 export const inspect: (pem: string) => CertificateFacts = memoize(readCertificate);
 
 function readCertificate(pem: string): CertificateFacts {
-  const { dnsNames, ipAddresses, uris, ...rest } = readCertificateText(firstCertificate(pem));
+  const certificate = new NodeCertificate(firstCertificate(pem));
+  // Node gives names only as escaped text.
+  const decoded = new X509Certificate(new Uint8Array(certificate.raw));
+  const alternatives = certificate.subjectAltName ? decoded.getExtension(SubjectAlternativeNameExtension) : null;
+  const names = (kind: string): string[] =>
+    alternatives?.names.items.filter(({ type }) => type === kind).map(({ value }) => value) ?? [];
+  // Node's types say `string[]`, but it is undefined when the extension is missing.
+  const purposes: readonly string[] = certificate.keyUsage ?? [];
   return {
-    ...rest,
-    dnsNames: dnsNames.map((name) => name.toLowerCase()).sort(),
-    ipAddresses: ipAddresses.map(normalAddress).sort(),
-    uris: uris.toSorted(),
+    commonName: decoded.subjectName.getField('CN')[0] ?? '',
+    issuer: (certificate.issuer ?? '').split('\n').join(', '),
+    notBefore: certificate.validFromDate,
+    notAfter: certificate.validToDate,
+    fingerprint: certificate.fingerprint256.replaceAll(':', '').toLowerCase(),
+    authority: certificate.ca,
+    dnsNames: names('dns')
+      .map((name) => name.toLowerCase())
+      .sort(),
+    ipAddresses: names('ip').map(normalAddress).sort(),
+    uris: names('url').sort(),
+    usages: (['server', 'client'] as const).filter((usage) => purposes.includes(USAGE_OID[usage])),
+    keyKind: (['ec', 'rsa'] as const).find((kind) => kind === certificate.publicKey.asymmetricKeyType),
   };
 }
 
@@ -126,11 +146,6 @@ function firstCertificate(pem: string): string {
   const [first] = certificatesOf(pem);
   if (first === undefined) throw new Error('the text holds no PEM certificate');
   return first;
-}
-
-/** One spelling for an IPv6 address. */
-function normalAddress(address: string): string {
-  return address.includes(':') ? new URL(`http://[${address}]`).hostname.slice(1, -1) : address;
 }
 
 function same(a: readonly string[], b: readonly string[]): boolean {

@@ -1,37 +1,27 @@
 import {
-  createHash,
   createPrivateKey,
   generateKeyPair,
   generateKeyPairSync,
   hash,
   type KeyObject,
   X509Certificate as NodeCertificate,
-  sign,
 } from 'node:crypto';
 import { promisify } from 'node:util';
 import {
-  bitString,
-  boolean,
-  context,
-  derValues,
-  implicit,
-  octetString,
-  oid,
-  sequence,
-  time,
-  unsigned,
-} from './x509-der.ts';
-import {
-  alternativeNames,
-  DIGITAL_SIGNATURE,
+  authorityExtensions,
+  authorityKeyIdentifier,
+  type CertificateFields,
   distinguishedName,
-  extension,
-  OID,
-  pem,
-  SIGNS_CERTIFICATES_AND_LISTS,
-  serialNumber,
-  validity,
-} from './x509-fields.ts';
+  fieldsOf,
+  leafExtensions,
+  publicKeyInfo,
+  signCertificate,
+  subjectKeyIdentifier,
+} from './x509-encode.ts';
+
+export const DAY_MS = 86_400_000;
+/** A certificate is valid a little before it is issued, because the clocks of hosts differ. */
+export const CLOCK_SKEW_MS = 5 * 60_000;
 
 /** A certificate authority. `keyPem` is secret (PKCS#8). */
 export interface Authority {
@@ -70,25 +60,20 @@ export const USAGE_OID: Readonly<Record<CertificateUsage, string>> = {
 /** As strong as P-256. */
 export const RSA_BITS = 3072;
 
-/** A fresh key. */
-interface Keys {
-  readonly privateKey: KeyObject;
-  /** SubjectPublicKeyInfo. */
-  readonly publicInfo: Buffer;
+/** RSA takes up to seconds, so it runs on another thread; P-256 takes less time than the handover would. */
+async function generateKeys(kind: KeyKind = 'ec') {
+  const { privateKey, publicKey } =
+    kind === 'rsa'
+      ? await promisify(generateKeyPair)('rsa', { modulusLength: RSA_BITS })
+      : generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const keyPem = privateKey.export({ type: 'pkcs8', format: 'pem' }) as string;
+  return { privateKey, keyPem, subjectPublicKeyInfo: publicKeyInfo(publicKey) };
 }
 
-/** On the main thread: it takes thirty microseconds, less than the way to another thread and back. */
-function generateKeys(): Keys {
-  return keysOf(generateKeyPairSync('ec', { namedCurve: 'P-256' }));
-}
-
-/** On another thread: it takes up to seconds. */
-async function generateRsaKeys(): Promise<Keys> {
-  return keysOf(await promisify(generateKeyPair)('rsa', { modulusLength: RSA_BITS }));
-}
-
-function keysOf({ privateKey, publicKey }: { privateKey: KeyObject; publicKey: KeyObject }): Keys {
-  return { privateKey, publicInfo: publicKey.export({ type: 'spki', format: 'der' }) };
+/** X.509 counts whole seconds. */
+function validity(now: Date, days: number): { notBefore: Date; notAfter: Date } {
+  const start = Math.floor(now.getTime() / 1000) * 1000;
+  return { notBefore: new Date(start - CLOCK_SKEW_MS), notAfter: new Date(start + days * DAY_MS) };
 }
 
 /**
@@ -101,23 +86,11 @@ export async function createAuthority(options: {
   now: Date;
   days: number;
 }): Promise<Authority> {
-  const name = distinguishedName(options.commonName, options.unit);
-  const keys = generateKeys();
-  return signed(
-    {
-      issuer: name,
-      subject: name,
-      ...validity(options.now, options.days),
-      keys,
-      extensions: [
-        // May issue (TRUE), and nothing that issues in turn (0).
-        extension(OID.basicConstraints, sequence(boolean(true), unsigned(Buffer.from([0]))), true),
-        extension(OID.keyUsage, SIGNS_CERTIFICATES_AND_LISTS, true),
-        extension(OID.subjectKeyIdentifier, octetString(keyIdentifier(keys.publicInfo))),
-      ],
-    },
-    keys.privateKey,
-  );
+  const name = distinguishedName(options.commonName, options.unit === undefined ? [] : [['OU', options.unit]]);
+  const { privateKey, keyPem, subjectPublicKeyInfo } = await generateKeys();
+  const extensions = [...authorityExtensions(), subjectKeyIdentifier(subjectPublicKeyInfo)];
+  const fields = { issuer: name, subject: name, subjectPublicKeyInfo, extensions };
+  return { certificatePem: signCertificate(fields, validity(options.now, options.days), privateKey), keyPem };
 }
 
 /**
@@ -127,7 +100,8 @@ export async function createAuthority(options: {
 export async function issueCertificate(
   options: CertificateSubject & { authority: Authority; now: Date; days: number },
 ): Promise<IssuedCertificate> {
-  const { certificate, key } = usableAuthority(options.authority);
+  const authority = usableAuthority(options.authority);
+  const { certificate, key } = authority;
   if (certificate.validToDate <= options.now) {
     throw new Error(
       `certificate authority "${certificate.subject}" expired at ${certificate.validToDate.toISOString()}; it issues nothing any more`,
@@ -137,28 +111,15 @@ export async function issueCertificate(
     throw new Error('tls.key of the certificate authority is no elliptic-curve key; only such authorities can issue');
   }
   const subject = distinguishedName(options.commonName);
-  const alternatives = alternativeNames(options);
-  const keys = options.keyKind === 'rsa' ? await generateRsaKeys() : generateKeys();
-  const { notBefore, notAfter } = validity(options.now, options.days);
-  const authority = issuerPart(certificate.raw);
-  return signed(
-    {
-      issuer: authority.name,
-      subject,
-      notBefore,
-      notAfter: new Date(Math.min(notAfter.getTime(), certificate.validToDate.getTime())),
-      keys,
-      extensions: [
-        extension(OID.basicConstraints, sequence(), true),
-        extension(OID.keyUsage, DIGITAL_SIGNATURE, true),
-        extension(OID.extendedKeyUsage, sequence(...options.usages.map((usage) => oid(USAGE_OID[usage])))),
-        ...(alternatives.length === 0 ? [] : [extension(OID.subjectAlternativeName, sequence(...alternatives))]),
-        extension(OID.subjectKeyIdentifier, octetString(keyIdentifier(keys.publicInfo))),
-        extension(OID.authorityKeyIdentifier, sequence(implicit(0, authority.keyIdentifier))),
-      ],
-    },
-    key,
-  );
+  const purposes = options.usages.map((usage) => USAGE_OID[usage]);
+  const extensions = leafExtensions(purposes, options);
+  const { keyPem, subjectPublicKeyInfo } = await generateKeys(options.keyKind);
+  authority.fields ??= fieldsOf(certificate);
+  extensions.push(subjectKeyIdentifier(subjectPublicKeyInfo), authorityKeyIdentifier(authority.fields));
+  const period = validity(options.now, options.days);
+  if (period.notAfter > certificate.validToDate) period.notAfter = certificate.validToDate;
+  const fields = { issuer: authority.fields.subject, subject, subjectPublicKeyInfo, extensions };
+  return { certificatePem: signCertificate(fields, period, key), keyPem };
 }
 
 /**
@@ -176,6 +137,8 @@ export function pemBytes(text: string): Uint8Array<ArrayBuffer> {
 interface UsableAuthority {
   readonly certificate: NodeCertificate;
   readonly key: KeyObject;
+  /** Decoded when the first leaf is issued. */
+  fields?: CertificateFields;
 }
 
 /** Authorities by a hash of their texts. An authority issues for many nodes in a row; none is kept for longer than that. */
@@ -213,58 +176,4 @@ function keyOf(certificate: NodeCertificate, keyPem: string): KeyObject | undefi
   } catch {
     return undefined;
   }
-}
-
-/** What a leaf repeats of its authority: the name, byte by byte, and the identifier of its key. */
-function issuerPart(certificate: Buffer): { name: Buffer; keyIdentifier: Buffer } {
-  const [whole] = derValues(certificate);
-  const [toBeSigned] = derValues(whole!.content);
-  // Version, serial number, algorithm, issuer, validity, subject, public key, then what is optional.
-  const fields = derValues(toBeSigned!.content);
-  const extensions = fields.find(({ tag }) => tag === 0xa3);
-  const list = extensions ? derValues(derValues(extensions.content)[0]!.content) : [];
-  const identifier = list
-    .map(({ content }) => derValues(content))
-    .find(([name]) => name!.bytes.equals(OID.subjectKeyIdentifier))
-    ?.at(-1);
-  return {
-    name: fields[5]!.bytes,
-    keyIdentifier: identifier ? derValues(identifier.content)[0]!.content : keyIdentifier(fields[6]!.bytes),
-  };
-}
-
-/** SHA-1 of the public key's bits: RFC 5280, 4.2.1.2 (1). A name, not a protection. */
-function keyIdentifier(publicInfo: Buffer): Buffer {
-  const [whole] = derValues(publicInfo);
-  const bits = derValues(whole!.content)[1]!.content.subarray(1);
-  return createHash('sha1').update(bits).digest();
-}
-
-interface ToBeSigned {
-  readonly issuer: Buffer;
-  readonly subject: Buffer;
-  readonly notBefore: Date;
-  readonly notAfter: Date;
-  readonly keys: Keys;
-  readonly extensions: readonly Buffer[];
-}
-
-/** A certificate of version 3, signed by ECDSA with SHA-256. */
-export function signed(what: ToBeSigned, signingKey: KeyObject): IssuedCertificate {
-  const algorithm = sequence(OID.ecdsaWithSha256);
-  const toBeSigned = sequence(
-    context(0, unsigned(Buffer.from([2]))),
-    unsigned(serialNumber()),
-    algorithm,
-    what.issuer,
-    sequence(time(what.notBefore), time(what.notAfter)),
-    what.subject,
-    what.keys.publicInfo,
-    context(3, sequence(...what.extensions)),
-  );
-  const certificate = sequence(toBeSigned, algorithm, bitString(sign('sha256', toBeSigned, signingKey)));
-  return {
-    certificatePem: pem('CERTIFICATE', certificate),
-    keyPem: pem('PRIVATE KEY', what.keys.privateKey.export({ type: 'pkcs8', format: 'der' })),
-  };
 }
