@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
+import { sortedJson } from '../../../signer-sidecar/src/audit/canonical.ts';
 import { Additions } from './additions.ts';
-import { canonicalJson } from './canonical-json.ts';
 import type { KubeClient } from './client.ts';
 import { KubeApiError } from './errors.ts';
 import { holds } from './holds.ts';
@@ -196,5 +196,5 @@ export class Applier {
 
 /** SHA-256 of the object's canonical JSON, 32 hex digits. Order of map keys and undefined values do not matter. */
 export function hashOf(value: unknown): string {
-  return hash('sha256', canonicalJson(value)).slice(0, 32);
+  return hash('sha256', sortedJson(value)).slice(0, 32);
 }

@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { canonicalJson } from './canonical-json.ts';
+import { sortedJson } from '../../../signer-sidecar/src/audit/canonical.ts';
 
 it('is JSON that says the same, whatever is in it', () => {
   fc.assert(
     fc.property(fc.jsonValue(), (value) => {
-      expect(JSON.parse(canonicalJson(value))).toEqual(JSON.parse(JSON.stringify(value)));
+      expect(JSON.parse(sortedJson(value))).toEqual(JSON.parse(JSON.stringify(value)));
     }),
   );
 });
@@ -23,7 +23,7 @@ it('is equal for equal values, whatever the order of their keys', () => {
         : value;
   fc.assert(
     fc.property(fc.jsonValue(), (value) => {
-      expect(canonicalJson(reversed(value))).toBe(canonicalJson(value));
+      expect(sortedJson(reversed(value))).toBe(sortedJson(value));
     }),
   );
 });
@@ -38,5 +38,5 @@ it.each([
   [['', ''], '["",""]'],
   [undefined, 'null'],
 ])('of %j is %s', (value, text) => {
-  expect(canonicalJson(value)).toBe(text);
+  expect(sortedJson(value)).toBe(text);
 });

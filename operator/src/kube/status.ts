@@ -1,4 +1,4 @@
-import { canonicalJson } from './canonical-json.ts';
+import { sortedJson } from '../../../signer-sidecar/src/audit/canonical.ts';
 import type { KubeClient } from './client.ts';
 import { KubeApiError } from './errors.ts';
 import { OwnWrites } from './own-writes.ts';
@@ -101,7 +101,7 @@ function withSortedConditions(status: unknown): unknown {
 
 /** Equal as JSON: order of keys and undefined values do not matter, order of lists does. */
 export function sameJson(a: unknown, b: unknown): boolean {
-  return canonicalJson(a) === canonicalJson(b);
+  return sortedJson(a) === sortedJson(b);
 }
 
 /** Equal but for the fields of these names at any depth, for values that move all the time: `ignoring('time', 'lastBlock')`. */

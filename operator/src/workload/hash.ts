@@ -1,11 +1,10 @@
 import { createHash } from 'node:crypto';
-import { canonicalJson } from '../kube/canonical-json.ts';
+import { sortedJson } from '../../../signer-sidecar/src/audit/canonical.ts';
 
 /** JSON whose object members are sorted by name, so that equal values give equal text. Undefined members are left out. */
 export function stableJson(value: unknown, indent?: number): string {
-  return indent === undefined
-    ? canonicalJson(value)
-    : JSON.stringify(value, (_, member) => (isRecord(member) ? sortedMembers(member) : member), indent);
+  const text = sortedJson(value);
+  return indent === undefined ? text : JSON.stringify(JSON.parse(text), null, indent);
 }
 
 /** First 8 hex digits of the SHA-256 of texts: the suffix of immutable, hash-named objects. */
@@ -14,12 +13,4 @@ export function shortHash(...texts: readonly string[]): string {
   // The length in front keeps ('ab','c') and ('a','bc') apart.
   for (const text of texts) hash.update(`${text.length}:`).update(text);
   return hash.digest('hex').slice(0, 8);
-}
-
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
-function sortedMembers(record: Record<string, unknown>): Record<string, unknown> {
-  return Object.fromEntries(Object.entries(record).sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0)));
 }

@@ -1,42 +1,46 @@
+/** Printable ASCII without the characters that JSON escapes. */
+const PLAIN = /^[ !#-[\]-~]*$/;
+
 /**
- * One text for one value, as RFC 8785 has it for what the audit log holds: keys sorted by UTF-16 code units, no white
- * space, strings and whole numbers as JSON.stringify writes them. Fields that are undefined are left out.
- * @throws Error for a number that is not a safe integer: it could be written in more than one way
+ * One text for one value, as in RFC 8785: keys sorted by UTF-16 code units, no white space, undefined members left out.
+ * Stored hashes and signatures are taken over this text, so it must never change.
+ * @throws Error for a number that is not a safe integer, which could be written in more than one way
  */
 export function canonicalJson(value: unknown): string {
-  // most of it is read back in this form or made so, and JSON.stringify takes a fifth of the time
-  return isCanonical(value) ? JSON.stringify(value) : sorted(value);
+  return write(value, true);
 }
 
-/** Whether JSON.stringify writes the same: the keys are in order already. */
-function isCanonical(value: unknown): boolean {
-  if (typeof value !== 'object' || value === null) return isKnown(value);
-  if (Array.isArray(value)) return value.every(isCanonical);
-  const fields = value as Record<string, unknown>;
-  let before = '';
-  for (const name of Object.keys(fields)) {
-    if (name < before || !(fields[name] === undefined || isCanonical(fields[name]))) return false;
-    before = name;
+/** The text of `canonicalJson` for anything that JSON.stringify takes: Kubernetes objects and genesis files may hold fractions. */
+export function sortedJson(value: unknown): string {
+  return write(value, false);
+}
+
+/** A replacer would make JSON.stringify ten times slower, and this runs for every audit entry and every reconciled object. */
+function write(value: unknown, exact: boolean): string {
+  if (typeof value === 'string') return quoted(value);
+  if (typeof value !== 'object' || value === null) {
+    if (exact && !isExact(value)) throw new Error(`no canonical form for ${String(value)}`);
+    return JSON.stringify(value) ?? 'null';
   }
-  return true;
-}
-
-function sorted(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(sorted).join(',')}]`;
-  if (typeof value === 'object' && value !== null) {
-    const fields = value as Record<string, unknown>;
-    let text = '';
-    for (const name of Object.keys(fields).sort()) {
-      if (fields[name] === undefined) continue;
-      text += `${text === '' ? '' : ','}${JSON.stringify(name)}:${sorted(fields[name])}`;
-    }
-    return `{${text}}`;
+  let text = '';
+  if (Array.isArray(value)) {
+    for (const item of value) text += `${text === '' ? '' : ','}${write(item, exact)}`;
+    return `[${text}]`;
   }
-  if (!isKnown(value)) throw new Error(`no canonical form for ${String(value)}`);
-  return JSON.stringify(value);
+  const members = value as Record<string, unknown>;
+  if (typeof members.toJSON === 'function') return write(members.toJSON(), exact);
+  for (const key of Object.keys(members).sort()) {
+    const member = members[key];
+    if (member !== undefined) text += `${text === '' ? '' : ','}${quoted(key)}:${write(member, exact)}`;
+  }
+  return `{${text}}`;
 }
 
-function isKnown(value: unknown): boolean {
-  if (value === null || typeof value === 'string' || typeof value === 'boolean') return true;
-  return Number.isSafeInteger(value) && !Object.is(value, -0);
+function isExact(value: unknown): boolean {
+  return value === null || typeof value === 'boolean' || (Number.isSafeInteger(value) && !Object.is(value, -0));
+}
+
+function quoted(text: string): string {
+  // JSON.stringify is faster only for long strings.
+  return text.length < 64 && PLAIN.test(text) ? `"${text}"` : JSON.stringify(text);
 }
