@@ -1,8 +1,9 @@
 /** A report that the organization puts its signature under: what is signed, and how that is checked with nothing but the file. */
-import { keccak256, SigningKey, toUtf8Bytes } from 'ethers';
+import { keccak256, toUtf8Bytes } from 'ethers';
 import { canonicalJson } from './canonical.ts';
 import type { CheckpointKeyName } from './chain.ts';
 import type { Who } from './entry.ts';
+import { signerOf } from './verify-keys.ts';
 
 /** What is said of a report. Only its SHA-256 comes from who asked; all else the signer says of itself. */
 export interface ReportStatement {
@@ -28,7 +29,6 @@ export interface SignedReport {
 
 // begins with "q" as that of checkpoints does, and goes on differently: neither can be taken for the other
 const DOMAIN = 'quorum-operator report v1\n';
-const HALF_ORDER = 0x7fffffffffffffffffffffffffffffff5d576e7357a4501ddfe92f46681b20a0n;
 
 /** What is signed: keccak-256 of the domain and the canonical JSON, 0x and hex. See checkpointDigest. */
 export function reportDigest(statement: ReportStatement): string {
@@ -44,22 +44,10 @@ export function reportFault({ statement, signature }: SignedReport, sha256: stri
   if (statement.sha256 !== sha256) {
     return `the report was changed after it was signed: its SHA-256 is ${sha256}, signed was ${statement.sha256}`;
   }
-  const signer = recovered(reportDigest(statement), signature);
+  const signer = signerOf(reportDigest(statement), signature);
   if (signer === undefined) return 'the signature is none';
   if (signer !== statement.signedBy.publicKey.toLowerCase()) {
     return 'the signature is not that of the key that the statement names';
   }
   return undefined;
-}
-
-function recovered(digest: string, signature: string): string | undefined {
-  if (!/^0x[0-9a-f]{130}$/.test(signature)) return undefined;
-  const [r, s, v] = [signature.slice(0, 66), `0x${signature.slice(66, 130)}`, Number(`0x${signature.slice(130)}`)];
-  // of each signature there are two forms, and a verifier that takes both takes a changed file
-  if (BigInt(s) > HALF_ORDER || (v !== 27 && v !== 28)) return undefined;
-  try {
-    return SigningKey.recoverPublicKey(digest, { r, s, v }).toLowerCase();
-  } catch {
-    return undefined;
-  }
 }
