@@ -1,30 +1,15 @@
 /** `kubectl quorum backup`: one at once, and what there is. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { parseArgs } from 'node:util';
 import type { QuorumBackup } from '@quorum-operator/operator/api/backup.ts';
 import type { Condition } from '@quorum-operator/operator/api/common.ts';
 import { QUORUMBACKUPS } from '@quorum-operator/operator/api/resources.ts';
 import { REQUEST_ANNOTATION } from '@quorum-operator/operator/backup/decide.ts';
 import type { KubeClient } from '@quorum-operator/operator/kube/client.ts';
 import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
+import { command, type Runnable } from './command-line.ts';
 import { readFreshness, renderFreshness, warnIfStale } from './freshness.ts';
-import { cluster, clusterOptions, clusterUsage, oneOf } from './options.ts';
+import { cluster, clusterOptions, outputOption } from './options.ts';
 import { table } from './table.ts';
-
-const usage = `kubectl quorum backup [create] NAME -n NAMESPACE [options]   has the QuorumBackup make a backup now, besides its schedule
-kubectl quorum backup list [-n NAMESPACE]                    what was backed up, when, and whether a restore has proved it;
-                                                             exit code 1 if one of them is not current, or the status is stale
-
-Options
-  -n, --namespace NS   where the QuorumBackup is; list without it: all that there are
-  --wait               until it is made and a restore of it was tried; exit code 1 if that fails
-  --timeout SECONDS    of --wait; default 900
-${clusterUsage}
-  -o, --output FORMAT  text (default) or json
-
-Rights: list on quorumbackups (group quorum-operator.io); patch to ask for a backup, and get with --wait.
-
-How a backup is read again: kubectl quorum restore --help.`;
 
 /** One line a QuorumBackup. */
 export function renderBackups(backups: readonly QuorumBackup[]): string {
@@ -90,54 +75,56 @@ async function finished(
   }
 }
 
-/** `kubectl quorum backup …`. @returns the exit code. */
-export async function backup(args: string[]): Promise<number> {
-  const { values, positionals } = parseArgs({
-    args,
-    allowPositionals: true,
-    options: {
-      ...clusterOptions,
-      namespace: { type: 'string', short: 'n' },
-      output: { type: 'string', short: 'o', default: 'text' },
-      wait: { type: 'boolean', default: false },
-      timeout: { type: 'string', default: '900' },
-    },
-  });
-  const [first, ...rest] = positionals;
-  if (values.help || first === undefined) {
-    console.log(usage);
-    return values.help ? 0 : 2;
-  }
-  const { namespace } = values;
-  const output = oneOf('output', values.output, ['text', 'json']);
-  const seconds = Number(values.timeout);
-  if (!(seconds > 0)) throw new Error(`--timeout ${values.timeout}: write a number of seconds`);
-  const [name, ...more] = first === 'create' || first === 'list' ? rest : positionals;
-  if (first === 'list' && name !== undefined) throw new Error('write kubectl quorum backup list [-n NAMESPACE]');
-  const client = cluster(values);
-  try {
-    if (first === 'list') {
-      const { items } = await client.list<KubeObject>(QUORUMBACKUPS, namespace === undefined ? {} : { namespace });
-      const backups = items as unknown as QuorumBackup[];
-      const freshness = await readFreshness(client, backups);
-      (output === 'json' ? process.stderr : process.stdout).write(renderFreshness(freshness));
-      process.stdout.write(output === 'json' ? `${JSON.stringify(backups, null, 2)}\n` : renderBackups(backups));
-      return backups.every(isCurrent) && !freshness.stale ? 0 : 1;
+export const backup: Runnable = command({
+  name: 'backup',
+  usage: ['[create] NAME -n NAMESPACE [options]', 'list [-n NAMESPACE]'],
+  description: `Starts or lists backups. To read one, see kubectl quorum restore --help.
+
+Permissions: list on quorumbackups; patch to start a backup, and get with --wait.`,
+  arguments: '<name...>',
+  actions: {
+    'create NAME': 'start a backup of this QuorumBackup now, in addition to its schedule',
+    list: 'show backups and their restore tests; exit with 1 if one is not current or the status is stale',
+  },
+  options: {
+    '-n, --namespace <NS>': 'namespace of the QuorumBackup; list defaults to all namespaces',
+    '--wait': 'wait for the backup and its restore test; exit with 1 if either fails',
+    '--timeout <SECONDS>': ['limit of --wait', '900'],
+    ...outputOption,
+    ...clusterOptions,
+  },
+  async run(values, positionals) {
+    const [first, ...rest] = positionals;
+    const { namespace, output } = values;
+    const seconds = Number(values.timeout);
+    if (!(seconds > 0)) throw new Error(`--timeout ${values.timeout}: write a number of seconds`);
+    const [name, ...more] = first === 'create' || first === 'list' ? rest : positionals;
+    if (first === 'list' && name !== undefined) throw new Error('write kubectl quorum backup list [-n NAMESPACE]');
+    const client = cluster(values);
+    try {
+      if (first === 'list') {
+        const { items } = await client.list<KubeObject>(QUORUMBACKUPS, namespace === undefined ? {} : { namespace });
+        const backups = items as unknown as QuorumBackup[];
+        const freshness = await readFreshness(client, backups);
+        (output === 'json' ? process.stderr : process.stdout).write(renderFreshness(freshness));
+        process.stdout.write(output === 'json' ? `${JSON.stringify(backups, null, 2)}\n` : renderBackups(backups));
+        return backups.every(isCurrent) && !freshness.stale ? 0 : 1;
+      }
+      if (name === undefined || namespace === undefined || more.length > 0)
+        throw new Error('write kubectl quorum backup NAME -n NAMESPACE');
+      const asked = await request(client, namespace, name);
+      if (!values.wait) {
+        console.log(
+          `Asked QuorumBackup ${namespace}/${name} for a backup; kubectl quorum backup list shows what becomes of it.`,
+        );
+        return 0;
+      }
+      const done = await finished(client, { namespace, name }, asked, seconds);
+      if (output === 'json') console.log(JSON.stringify(done.status, null, 2));
+      else console.log(ready(done)?.message ?? '');
+      return isProved(done) ? 0 : 1;
+    } finally {
+      await client.close();
     }
-    if (name === undefined || namespace === undefined || more.length > 0)
-      throw new Error('write kubectl quorum backup NAME -n NAMESPACE');
-    const asked = await request(client, namespace, name);
-    if (!values.wait) {
-      console.log(
-        `Asked QuorumBackup ${namespace}/${name} for a backup; kubectl quorum backup list shows what becomes of it.`,
-      );
-      return 0;
-    }
-    const done = await finished(client, { namespace, name }, asked, seconds);
-    if (output === 'json') console.log(JSON.stringify(done.status, null, 2));
-    else console.log(ready(done)?.message ?? '');
-    return isProved(done) ? 0 : 1;
-  } finally {
-    await client.close();
-  }
-}
+  },
+});

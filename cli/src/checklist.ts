@@ -1,5 +1,4 @@
 import { readFile, writeFile } from 'node:fs/promises';
-import { parseArgs } from 'node:util';
 import type { ChecklistReport } from '@quorum-operator/operator/api/checklist-report.ts';
 import { CHECKLISTREPORTS, CONSORTIUMS } from '@quorum-operator/operator/api/resources.ts';
 import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
@@ -9,86 +8,59 @@ import { renderHtml } from './checklist/html.ts';
 import { renderVerified, sha256, signed, unsigned, verifyPage } from './checklist/signature.ts';
 import { renderMarkdown, renderText } from './checklist/text.ts';
 import { type ChecklistView, holds, viewOf } from './checklist/view.ts';
+import { command, oneOf, type Runnable, type ValuesOf } from './command-line.ts';
 import { readFreshness } from './freshness.ts';
-import { cluster, clusterOptions, clusterUsage, oneOf } from './options.ts';
+import { cluster } from './options.ts';
 import { listReadable } from './read.ts';
 import { DoorError, SignerDoor } from './signer-door.ts';
-import { type DoorValues, doorOf, tokenOf } from './signer-options.ts';
-
-const usage = `kubectl quorum checklist [CONSORTIUM] [options]
-kubectl quorum checklist verify FILE [--key KEY]
-
-The security checklist: each control, where it holds, with evidence and its age; and what to do where it fails.
-
-  --control ID         only this control, or those of a group (host); can be given again
-  --failing            only what fails
-  --exit-code          exit code 1 if anything of what is shown fails, or the report is left alone; for pipelines
-  -o, --output FORMAT  text (default), json, markdown or html: a page to file, in one file and without scripts
-  --to FILE            writes there in place of standard output
-
-Signature of the organization's HSM under an HTML page
-  --sign               has the page signed by the service token of a signer
-  --signer NAME        the HsmSigner, in -n, --namespace NS; or --url URL, --ca-file FILE, --tls-server-name NAME
-  --token-file FILE    your JWT, with scope reports:sign in it
-
-verify: by the file alone, exit code 1 if a byte was changed
-  --key KEY            the organization's public key: a PEM file, or 0x04 and 128 hex digits (status.service.publicKey of the
-                       HsmSigner, noted down when you trusted it); can be given again
-  --signer NAME        takes the keys from this HsmSigner, in -n, --namespace NS, as the cluster has it now
-
-${clusterUsage}
-
-Rights: list on checklistreports (group quorum-operator.io); with --signer, get on configmaps (--sign) or hsmsigners (verify) in its namespace.`;
+import { type DoorValues, doorOf, gatewayOptions, tokenOf } from './signer-options.ts';
 
 const options = {
-  ...clusterOptions,
-  control: { type: 'string', multiple: true, default: [] as string[] },
-  failing: { type: 'boolean', default: false },
-  'exit-code': { type: 'boolean', default: false },
-  output: { type: 'string', short: 'o', default: 'text' },
-  to: { type: 'string' },
-  sign: { type: 'boolean', default: false },
-  signer: { type: 'string' },
-  namespace: { type: 'string', short: 'n' },
-  url: { type: 'string' },
-  'ca-file': { type: 'string' },
-  'tls-server-name': { type: 'string' },
-  'token-file': { type: 'string' },
-  key: { type: 'string', multiple: true, default: [] as string[] },
+  '--control <ID>': ['show only this control, or a group such as host', []],
+  '--failing': 'show only failing controls',
+  '--exit-code': 'exit with 1 if a shown control fails or the report is stale',
+  '-o, --output <FORMAT>': { help: 'output format', choices: ['text', 'json', 'markdown', 'html'] },
+  '--to <FILE>': 'write to this file instead of standard output',
+  '--sign': "sign the HTML page with a signer's service token; needs scope reports:sign",
+  '--key <KEY>': ["verify: the organization's public key, as a PEM file or 0x04 and 128 hex digits", []],
+  '--signer <NAME>': 'the HsmSigner that signs; verify: use its current keys',
+  ...gatewayOptions,
 } as const;
 
-type Values = ReturnType<typeof parse>['values'];
+type Values = ValuesOf<typeof options>;
 
-function parse(args: string[]) {
-  return parseArgs({ args, allowPositionals: true, options });
-}
+export const checklist: Runnable = command({
+  name: 'checklist',
+  usage: ['[CONSORTIUM] [options]', 'verify FILE [--key KEY]'],
+  description: `Shows each control of the security checklist with its evidence, the age of the evidence, and the remedy if it fails. HTML output is a single file without scripts. For verify, record status.service.publicKey of the HsmSigner while you trust it.
 
-/** `kubectl quorum checklist`. @returns the exit code */
-export async function checklist(args: string[]): Promise<number> {
-  const { values, positionals } = parse(args);
-  if (values.help) {
-    console.log(usage);
-    return 0;
-  }
-  if (positionals[0] === 'verify') return verify(positionals.slice(1), values);
-  const [name, ...more] = positionals;
-  if (more.length > 0) throw new Error('write kubectl quorum checklist [CONSORTIUM]');
-  const output = oneOf('output', values.output, ['text', 'json', 'markdown', 'html']);
-  if (values.sign && output !== 'html') throw new Error('--sign is for pages: add --output html');
-  const selection = { controls: values.control, failing: values.failing };
-  const now = new Date();
-  const { reports, stopped } = await read(values, name);
-  const views = reports
-    .map((report) => viewOf(report, now, selection))
-    .map((view) => ({ ...view, stale: view.stale ?? stopped }));
-  if (output === 'html' && views.length > 1) {
-    throw new Error(`a page is about one network; name one of ${views.map(({ consortium }) => consortium).join(', ')}`);
-  }
-  const text = await rendered(views, output, values);
-  if (values.to === undefined) process.stdout.write(text);
-  else await writeFile(values.to, text);
-  return values['exit-code'] && !views.every(holds) ? 1 : 0;
-}
+Permissions: list on checklistreports; with --signer, get on configmaps (--sign) or hsmsigners (verify) in its namespace.`,
+  arguments: '[consortium...]',
+  actions: { 'verify FILE': 'verify a signed page offline; exit with 1 if it was changed' },
+  options,
+  async run(values, positionals) {
+    if (positionals[0] === 'verify') return verify(positionals.slice(1), values);
+    const [name, ...more] = positionals;
+    if (more.length > 0) throw new Error('write kubectl quorum checklist [CONSORTIUM]');
+    const { output } = values;
+    if (values.sign && output !== 'html') throw new Error('--sign is for pages: add --output html');
+    const selection = { controls: values.control, failing: values.failing };
+    const now = new Date();
+    const { reports, stopped } = await read(values, name);
+    const views = reports
+      .map((report) => viewOf(report, now, selection))
+      .map((view) => ({ ...view, stale: view.stale ?? stopped }));
+    if (output === 'html' && views.length > 1) {
+      throw new Error(
+        `a page is about one network; name one of ${views.map(({ consortium }) => consortium).join(', ')}`,
+      );
+    }
+    const text = await rendered(views, output, values);
+    if (values.to === undefined) process.stdout.write(text);
+    else await writeFile(values.to, text);
+    return values['exit-code'] && !views.every(holds) ? 1 : 0;
+  },
+});
 
 /** @returns the reports, and a sentence when no operator updates them */
 async function read(
@@ -117,7 +89,7 @@ async function rendered(views: readonly ChecklistView[], output: string, values:
   if (output === 'markdown') return views.map(renderMarkdown).join('\n');
   if (output === 'text') return views.map(renderText).join('\n');
   const page = renderHtml(views[0]!);
-  return `${page}${values.sign ? signed(await sign(sha256(page), values as DoorValues)) : unsigned}`;
+  return `${page}${values.sign ? signed(await sign(sha256(page), values)) : unsigned}`;
 }
 
 async function sign(digest: string, values: DoorValues): Promise<SignedReport> {

@@ -1,5 +1,4 @@
-import { parseArgs } from 'node:util';
-import { commands } from './commands.ts';
+import { command, type Definition, type Runnable } from './command-line.ts';
 
 /** kubectl asks an executable of this name on the PATH what may follow. */
 const script = `#!/bin/sh
@@ -7,28 +6,26 @@ const script = `#!/bin/sh
 exec kubectl-quorum __complete "$@"
 `;
 
-const usage = `kubectl quorum completion > ~/bin/kubectl_complete-quorum && chmod 755 ~/bin/kubectl_complete-quorum
+export const completion: Runnable = command({
+  name: 'completion',
+  usage: ['> ~/bin/kubectl_complete-quorum && chmod 755 ~/bin/kubectl_complete-quorum'],
+  description: 'Prints the script that kubectl runs to complete these commands. Save it on the PATH under this name.',
+  async run() {
+    process.stdout.write(script);
+    return 0;
+  },
+});
 
-Prints the script by which kubectl completes these commands. It has to be on the PATH under this name.`;
-
-/** `kubectl quorum completion`. @returns the exit code */
-export async function completion(args: string[]): Promise<number> {
-  const { values } = parseArgs({ args, options: { help: { type: 'boolean', short: 'h', default: false } } });
-  if (values.help) console.log(usage);
-  else process.stdout.write(script);
-  return 0;
-}
-
-/** What kubectl wants: a word a line, with what it is behind a tab, then :4 for no files (0 where a file may follow). */
-export function complete(words: readonly string[]): string {
-  const typed = words.at(-1) ?? '';
-  const [first] = words.slice(0, -1);
-  const command = commands.find(({ name }) => name === first);
-  const found =
+/** kubectl's format: one word per line, a tab before its description, then :4 (no files) or :0 (a file may follow). */
+export function complete({ subcommands = [] }: Definition, words: readonly string[]): string {
+  const chosen = words.length === 2 ? subcommands.find(({ name }) => name === words[0]) : undefined;
+  const candidates =
     words.length <= 1
-      ? commands.filter(({ name }) => name.startsWith(typed)).map(({ name, summary }) => `${name}\t${summary}`)
-      : words.length === 2
-        ? (command?.actions ?? []).filter((action) => action.startsWith(typed))
-        : [];
-  return `${[...found, words.length <= 2 && found.length > 0 ? ':4' : ':0'].join('\n')}\n`;
+      ? subcommands.map(({ name, summary }) => `${name}\t${summary}`)
+      : [
+          ...Object.keys(chosen?.actions ?? {}).map((action) => action.split(' ')[0]!),
+          ...(chosen?.subcommands ?? []).map(({ name }) => name.split(' ')[1]!),
+        ];
+  const found = [...new Set(candidates)].filter((word) => word.startsWith(words.at(-1) ?? ''));
+  return `${[...found, found.length > 0 ? ':4' : ':0'].join('\n')}\n`;
 }

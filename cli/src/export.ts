@@ -1,12 +1,12 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
 import type { Consortium } from '@quorum-operator/operator/api/consortium.ts';
 import type { QuorumNode } from '@quorum-operator/operator/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/operator/api/resources.ts';
 import { decodeGenesisFile, storedGenesis } from '@quorum-operator/operator/consensus/genesis-file.ts';
 import { CONFIGMAPS } from '@quorum-operator/operator/kube/resources.ts';
 import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
+import { command, INCOMPLETE, type Runnable, type ValuesOf } from './command-line.ts';
 import { exportAccounts } from './export/accounts.ts';
 import { besuGenesis } from './export/besu-genesis.ts';
 import { exportChain } from './export/chain.ts';
@@ -15,79 +15,51 @@ import { exportPermissions, exportValidators } from './export/network.ts';
 import { exportPrivate } from './export/private.ts';
 import { replay } from './export/replay.ts';
 import { Source } from './export/source.ts';
-import { cluster, clusterOptions, clusterUsage } from './options.ts';
-import { doorOf, tokenOf } from './signer-options.ts';
-
-const usage = `kubectl quorum export DIRECTORY [options]
-kubectl quorum export replay DIRECTORY --geth FILE --datadir DIRECTORY
-kubectl quorum export verify DIRECTORY
-
-Writes a network out through a node's door, in forms that need nothing of this software: blocks and receipts (RLP for geth import, and JSON
-lines), accounts and contracts, validators, permissions, genesis (and one for Besu). Called again it goes on where it was. What the files are:
-docs/export.md.
-
-Which node
-  --node NAME           QuorumNode; with -n NAMESPACE its door is https://NAME.NAMESPACE.svc:8443
-  -n, --namespace NS    namespace of the organization
-  --url URL             another address of a door; http:// on loopback only
-  --ca-file FILE        the organization's authority, when the cluster is not to be asked
-  --tls-server-name N   the name in the door's certificate, when it is not the host of --url
-  --token-file FILE     your JWT; scopes rpc://eth_* and rpc://istanbul_*
-
-What
-  --to BLOCK            last block (default: the head when it starts)
-  --blocks-per-file N   default 1000
-  --private             payloads of private transactions, in plain text, as far as the node's organization may read them
-  --genesis-file FILE   the genesis.json, when the cluster is not to be asked
-
-replay: every account and contract with its storage, those of the private state where --private was given; it asks no node
-  --geth FILE           GoQuorum's program, which runs the blocks
-  --datadir DIRECTORY   where it keeps the chain; called again it goes on there
-
-${clusterUsage}
-
-Rights: get on quorumnodes and configmaps in the namespace, and on consortiums; none with --url, --ca-file and --genesis-file.`;
+import { cluster } from './options.ts';
+import { doorOf, gatewayOptions, tokenOf } from './signer-options.ts';
 
 const options = {
-  ...clusterOptions,
-  node: { type: 'string' },
-  namespace: { type: 'string', short: 'n' },
-  url: { type: 'string' },
-  'ca-file': { type: 'string' },
-  'tls-server-name': { type: 'string' },
-  'token-file': { type: 'string' },
-  to: { type: 'string' },
-  'blocks-per-file': { type: 'string', default: '1000' },
-  private: { type: 'boolean', default: false },
-  'genesis-file': { type: 'string' },
-  geth: { type: 'string' },
-  datadir: { type: 'string' },
+  '--node <NAME>': 'the QuorumNode; its gateway is https://NAME.NAMESPACE.svc:8443',
+  '--to <BLOCK>': 'last block; default: the head when the export starts',
+  '--blocks-per-file <N>': ['blocks in each file', '1000'],
+  '--private': "include, in plain text, the private payloads that the node's organization can read",
+  '--genesis-file <FILE>': "genesis.json, instead of the cluster's copy",
+  '--geth <FILE>': 'replay: the GoQuorum executable that runs the blocks',
+  '--datadir <DIRECTORY>': 'replay: its data directory; a repeated run resumes there',
+  ...gatewayOptions,
 } as const;
 
-type Values = ReturnType<typeof parse>['values'];
-const parse = (args: string[]) => parseArgs({ args, allowPositionals: true, options });
+type Values = ValuesOf<typeof options>;
 
-/** `kubectl quorum export`. @returns the exit code */
-export async function exportCommand(args: string[]): Promise<number> {
-  const { values, positionals } = parse(args);
-  const [first, second, ...more] = positionals;
-  if (values.help || args.length === 0) {
-    console.log(usage);
-    return values.help ? 0 : 2;
-  }
-  if (first === 'verify' && second !== undefined && more.length === 0) return verify(second);
-  if (first === 'replay' && second !== undefined && more.length === 0) return replayed(second, values);
-  if (first === undefined || second !== undefined)
-    throw new Error('write kubectl quorum export DIRECTORY, or export replay or verify DIRECTORY');
-  const source = await sourceOf(values);
-  try {
-    await write(source, first, values, (words) => console.error(words));
-  } finally {
-    await source.close();
-  }
-  console.log(`${first}: complete; kubectl quorum export verify ${first} compares it with its checksums`);
-  return 0;
-}
+export const exportCommand: Runnable = command({
+  name: 'export',
+  usage: ['DIRECTORY [options]', 'replay DIRECTORY --geth FILE --datadir DIRECTORY', 'verify DIRECTORY'],
+  description: `Exports a network through a node's gateway in open formats: blocks and receipts (RLP for geth import, and JSON lines), accounts, contracts, validators, permissions, and the genesis for GoQuorum and Besu. A repeated run resumes. The JWT needs scopes rpc://eth_* and rpc://istanbul_*. --url accepts http:// on loopback only. Formats: docs/export.md.
+
+Permissions: get on quorumnodes and configmaps in the namespace, and on consortiums; none with --url, --ca-file and --genesis-file.`,
+  arguments: '[action] [directory]',
+  actions: {
+    'replay DIRECTORY':
+      'compute every account and its storage offline, including private state if exported with --private',
+    'verify DIRECTORY': 'compare an export with its checksums',
+  },
+  options,
+  async run(values, [first, second], args) {
+    if (args.length === 0) return INCOMPLETE;
+    if (first === 'verify' && second !== undefined) return verify(second);
+    if (first === 'replay' && second !== undefined) return replayed(second, values);
+    if (first === undefined || second !== undefined)
+      throw new Error('write kubectl quorum export DIRECTORY, or export replay or verify DIRECTORY');
+    const source = await sourceOf(values);
+    try {
+      await write(source, first, values, (words) => console.error(words));
+    } finally {
+      await source.close();
+    }
+    console.log(`${first}: complete; kubectl quorum export verify ${first} compares it with its checksums`);
+    return 0;
+  },
+});
 
 async function replayed(path: string, { geth, datadir }: Values): Promise<number> {
   if (geth === undefined || datadir === undefined) throw new Error('replay needs --geth and --datadir');

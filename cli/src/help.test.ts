@@ -1,50 +1,20 @@
-/** What commands take, what their help says and what the documentation says are one. */
 import { readdirSync, readFileSync } from 'node:fs';
-import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
-import util from 'node:util';
-import { beforeAll, expect, test, vi } from 'vitest';
-import { commands } from './commands.ts';
+import { expect, test } from 'vitest';
+import { program } from './commands.ts';
 
 const root = join(import.meta.dirname, '../..');
-/** Those with a help of their own below that of the command. */
-const further = ['logs verify', 'rotate account', 'rotate tessera-key'];
-const help = new Map<string, { text: string; options: string[] }>();
-
-async function helpOf(words: string): Promise<{ text: string; options: string[] }> {
-  const [first, ...rest] = words.split(' ');
-  const command = await commands.find(({ name }) => name === first)!.load();
-  const log = vi.spyOn(console, 'log').mockImplementation(() => {});
-  const parse = vi.spyOn(util, 'parseArgs');
-  syncBuiltinESMExports();
-  try {
-    expect(await command([...rest, '--help']), words).toBe(0);
-    const options = parse.mock.calls.flatMap(([config]) => Object.keys(config?.options ?? {}));
-    return { text: log.mock.calls.flat().join('\n'), options };
-  } finally {
-    vi.restoreAllMocks();
-    syncBuiltinESMExports();
-  }
-}
-
-beforeAll(async () => {
-  for (const words of [...commands.map(({ name }) => name), ...further].sort()) help.set(words, await helpOf(words));
-});
-
-test('help tells every option that is taken', () => {
-  const untold = [...help].flatMap(([words, { text, options }]) =>
-    options
-      .filter((option) => option !== 'help' && !new RegExp(`--${option}(?![a-z-])`).test(text))
-      .map((option) => `${words} --${option}`),
-  );
-  expect(untold).toEqual([]);
-  expect(help.get('status')!.options).toContain('exit-code');
-});
+const { commands } = await program();
 
 test('the reference is the help of all commands', async () => {
-  const parts = [...help].map(([words, { text }]) => `## ${words}\n\n\`\`\`text\n${text}\n\`\`\`\n`);
+  const parts = commands.flatMap((command) =>
+    [command, ...command.commands].map((each) => {
+      const title = each === command ? each.name() : `${command.name()} ${each.name()}`;
+      return `## ${title}\n\n\`\`\`text\n${each.helpInformation()}\`\`\`\n`;
+    }),
+  );
   const head =
-    '# Commands of kubectl quorum\n\nWhat `--help` says of each. How to get it: [kubectl](kubectl.md#kubectl-quorum).\n';
+    '# Commands of kubectl quorum\n\nThe `--help` output of each command. Installation: [kubectl](kubectl.md#kubectl-quorum).\n';
   await expect([head, ...parts].join('\n')).toMatchFileSnapshot(join(root, 'docs/kubectl-quorum.md'));
 });
 
@@ -62,11 +32,13 @@ test('commands and options that the documentation writes are there', () => {
     const text = readFileSync(join(root, page), 'utf8').replaceAll(/\\\n\s*/g, ' ');
     for (const [line, name, rest] of text.matchAll(/kubectl quorum ([a-z]+)([^\n`#|]*)/g)) {
       seen += 1;
-      const texts = [...help].filter(([words]) => words.split(' ')[0] === name).map(([, { text }]) => text);
+      const command = commands.find((each) => each.name() === name);
+      const known = [command, ...(command?.commands ?? [])]
+        .flatMap((each) => each?.options ?? [])
+        .flatMap(({ long, short }) => [long, short]);
       const options = [...rest!.matchAll(/(?<=\s)--?[a-z][a-z-]*/g)].map(([option]) => option);
-      const known = (option: string) =>
-        ['--help', ...texts].some((each) => new RegExp(`(?<![a-z-])${option}(?![a-z-])`).test(each));
-      if (texts.length === 0 || !options.every(known)) wrong.push(`${page}: ${line}`);
+      if (!command || !options.every((option) => option === '--help' || known.includes(option)))
+        wrong.push(`${page}: ${line}`);
     }
   }
   expect(wrong).toEqual([]);

@@ -1,82 +1,59 @@
-import { parseArgs } from 'node:util';
+import { command, type Runnable } from './command-line.ts';
 import { LEVELS, type Line, parseLine, renderLine } from './logs/line.ts';
 import { type Source, sourcesOf } from './logs/pods.ts';
 import { LogStreams, type StreamOptions } from './logs/stream.ts';
 import { verifyCommand } from './logs/verify.ts';
-import { cluster, clusterOptions, clusterUsage, oneOf } from './options.ts';
+import { cluster, clusterOptions } from './options.ts';
 import { explain } from './rights.ts';
-
-const usage = `kubectl quorum logs [NAME | NAMESPACE/NAME] [options]
-kubectl quorum logs verify PATH…; logs verify --help
-
-What the containers of a node, a transaction manager or a signer say, by the time of each line; without NAME those of all. Lines that
-are JSON are taken apart.
-
-  -n, --namespace NS     of the resource; without it all namespaces are looked at
-  --organization NAME    all pods of an organization
-  --consortium NAME      all pods of a network
-  -c, --container NAME   one container only: geth, door, tessera, …
-  -f, --follow           goes on as lines come
-  --tail N               the last N lines of each container (default 50); --tail=-1: all there are
-  --since DURATION       30s, 10m, 3h: not older
-  --level LEVEL          ${LEVELS.join(', ')}: not less
-  --grep TEXT            lines with this text only
-  -p, --previous         of the container that ran before
-  -o, --output FORMAT    text (default), json (a line each, with where it comes from) or raw
-${clusterUsage}
-
-Rights: list on pods and get on pods/log, in the namespaces asked for.`;
-
-const options = {
-  ...clusterOptions,
-  namespace: { type: 'string', short: 'n' },
-  organization: { type: 'string' },
-  consortium: { type: 'string' },
-  container: { type: 'string', short: 'c' },
-  follow: { type: 'boolean', short: 'f', default: false },
-  tail: { type: 'string', default: '50' },
-  since: { type: 'string' },
-  level: { type: 'string', default: 'trace' },
-  grep: { type: 'string' },
-  previous: { type: 'boolean', short: 'p', default: false },
-  output: { type: 'string', short: 'o', default: 'text' },
-} as const;
 
 const SECONDS: Record<string, number> = { s: 1, m: 60, h: 3_600, d: 86_400 };
 
-/** `kubectl quorum logs`. @returns the exit code */
-export async function logs(args: string[]): Promise<number> {
-  if (args[0] === 'verify') return verifyCommand(args.slice(1));
-  const { values, positionals } = parseArgs({ args, allowPositionals: true, options });
-  if (values.help) {
-    console.log(usage);
-    return 0;
-  }
-  const [target, ...more] = positionals;
-  if (more.length > 0) throw new Error('write kubectl quorum logs [NAME | NAMESPACE/NAME]');
-  const [first, second] = (target ?? '').split('/') as [string, string | undefined];
-  const output = oneOf('output', values.output, ['text', 'json', 'raw']);
-  const least = LEVELS.indexOf(oneOf('level', values.level, LEVELS));
-  const how = streamOptions(values);
-  const client = cluster(values);
-  const streams = new LogStreams(values.kubeconfig, values.context);
-  try {
-    const sources = await sourcesOf(client, {
-      namespace: second === undefined ? values.namespace : first,
-      name: target === undefined ? undefined : (second ?? first),
-      organization: values.organization,
-      consortium: values.consortium,
-      container: values.container,
-    });
-    const wanted = (line: Line, text: string) =>
-      LEVELS.indexOf(line.level) >= least && (values.grep === undefined || text.includes(values.grep));
-    const show = (source: Source, line: Line, text: string) =>
-      process.stdout.write(`${formatted(source, line, text, output)}\n`);
-    return await print(streams, sources, how, wanted, show);
-  } finally {
-    await Promise.all([client.close(), streams.close()]);
-  }
-}
+export const logs: Runnable = command({
+  name: 'logs',
+  usage: ['[NAME | NAMESPACE/NAME] [options]'],
+  description: `Merges the container logs of a node, Tessera or signer by time; without NAME, of all of them. JSON lines are parsed. With -o json, each line includes its source.
+
+Permissions: list on pods and get on pods/log in the selected namespaces.`,
+  arguments: '[name]',
+  options: {
+    '-n, --namespace <NS>': 'namespace of the resource; default: all namespaces',
+    '--organization <NAME>': 'all pods of an organization',
+    '--consortium <NAME>': 'all pods of a network',
+    '-c, --container <NAME>': 'only this container: geth, door, tessera, …',
+    '-f, --follow': 'stream new lines',
+    '--tail <N>': ['last N lines of each container; --tail=-1 for all', '50'],
+    '--since <DURATION>': 'only lines newer than this, such as 30s, 10m or 3h',
+    '--level <LEVEL>': { help: 'lowest level', choices: LEVELS },
+    '--grep <TEXT>': 'only lines that contain this text',
+    '-p, --previous': 'logs of the previous container instance',
+    '-o, --output <FORMAT>': { help: 'output format', choices: ['text', 'json', 'raw'] },
+    ...clusterOptions,
+  },
+  subcommands: [verifyCommand.definition],
+  async run(values, [target]) {
+    const [first, second] = (target ?? '').split('/') as [string, string | undefined];
+    const least = LEVELS.indexOf(values.level);
+    const how = streamOptions(values);
+    const client = cluster(values);
+    const streams = new LogStreams(values.kubeconfig, values.context);
+    try {
+      const sources = await sourcesOf(client, {
+        namespace: second === undefined ? values.namespace : first,
+        name: target === undefined ? undefined : (second ?? first),
+        organization: values.organization,
+        consortium: values.consortium,
+        container: values.container,
+      });
+      const wanted = (line: Line, text: string) =>
+        LEVELS.indexOf(line.level) >= least && (values.grep === undefined || text.includes(values.grep));
+      const show = (source: Source, line: Line, text: string) =>
+        process.stdout.write(`${formatted(source, line, text, values.output)}\n`);
+      return await print(streams, sources, how, wanted, show);
+    } finally {
+      await Promise.all([client.close(), streams.close()]);
+    }
+  },
+});
 
 type Show = (source: Source, line: Line, text: string) => void;
 

@@ -1,77 +1,48 @@
-import { parseArgs } from 'node:util';
 import { type Answer, QUESTIONS, type Question } from '@quorum-operator/signer-sidecar/ledger/queries.ts';
-import { oneOf } from './options.ts';
+import { command, type Runnable } from './command-line.ts';
+import { outputOption } from './options.ts';
 import { SignerDoor } from './signer-door.ts';
-import { type DoorValues, doorOf, tokenOf } from './signer-options.ts';
+import { doorOf, gatewayOptions, tokenOf } from './signer-options.ts';
 
-export const queryUsage = `kubectl quorum query QUESTION [options]: what the ledger of an organization says, asked at a door of its signer
+export const query: Runnable = command({
+  name: 'query',
+  usage: ['QUESTION [options]'],
+  description: `Queries an organization's ledger at a gateway of its signer. The JWT needs scope ledger:read.
 
-Questions
-  accounts             senders on the chain, and what they sent: public, private, markers, contracts, failures
-  nodes                validators that made blocks, nodes that were connected, transaction managers that answered
-  rates                public and private transactions a minute, by account
-  contracts            contracts that were created, public and private
-  connections          connections to the organization's nodes: with whom, from where, since when, until when
-  consensus            blocks by proposer, seals, turns missed, rounds given up, seconds between blocks
-  rescan FROM TO       has these blocks looked at again; needs scope ledger:admin
-
-Range and form
-  --since TIME         RFC 3339, or a time before now such as 90m, 24h, 7d; default: from the beginning
-  --until TIME         not included; default: now
-  --limit N            rows at most (default 1000, up to 10000)
-  -o, --output FORMAT  text (default) or json
-
-Which door
-  --signer NAME        the HsmSigner of the organization: https://NAME.NAMESPACE.svc:8443
-  -n, --namespace NS   its namespace
-  --url URL, --ca-file FILE, --tls-server-name NAME
-  --token-file FILE    your JWT, with scope ledger:read in it
-  --kubeconfig FILE, --context NAME
-
-Rights: get on configmaps in the namespace, unless --ca-file is given. What the door allows is up to your token.`;
-
-const options = {
-  signer: { type: 'string' },
-  namespace: { type: 'string', short: 'n' },
-  url: { type: 'string' },
-  'ca-file': { type: 'string' },
-  'tls-server-name': { type: 'string' },
-  'token-file': { type: 'string' },
-  kubeconfig: { type: 'string' },
-  context: { type: 'string' },
-  since: { type: 'string' },
-  until: { type: 'string' },
-  limit: { type: 'string' },
-  output: { type: 'string', short: 'o', default: 'text' },
-  help: { type: 'boolean', short: 'h', default: false },
-} as const;
-
-/** `kubectl quorum query`. @returns the exit code */
-export async function query(args: string[]): Promise<number> {
-  const { values, positionals } = parseArgs({ args, allowPositionals: true, options });
-  const [name, ...rest] = positionals;
-  if (values.help || name === undefined) {
-    console.log(queryUsage);
-    return values.help ? 0 : 2;
-  }
-  const output = oneOf('output', values.output, ['text', 'json']);
-  const rescan = name === 'rescan' ? blocksOf(rest) : undefined;
-  if (rescan === undefined) checkQuestion(name, rest);
-  const parameters = questionQuery(values, new Date());
-  const door = await openDoor(values as DoorValues);
-  if (rescan !== undefined) {
-    await door.call('POST', '/v1/ledger/rescans', rescan);
-    process.stdout.write(`blocks ${rescan.from} to ${rescan.to} will be looked at again\n`);
+Permissions: get on configmaps in the namespace, unless --ca-file is given.`,
+  arguments: '<question...>',
+  actions: {
+    accounts: 'senders and what they sent: public, private, markers, contracts, failures',
+    nodes: 'validators that made blocks, connected nodes, Tessera instances that answered',
+    rates: 'public and private transactions per minute, by account',
+    contracts: 'public and private contracts that were created',
+    connections: "connections to the organization's nodes: peer, address, start and end",
+    consensus: 'blocks by proposer, seals, missed turns, round changes, seconds between blocks',
+    'rescan FROM TO': 'scan these blocks again; needs scope ledger:admin',
+  },
+  options: {
+    '--since <TIME>': 'RFC 3339, or an age such as 90m, 24h or 7d; default: the beginning',
+    '--until <TIME>': 'exclusive; default: now',
+    '--limit <N>': 'maximum number of rows; default 1000, up to 10000',
+    ...outputOption,
+    '--signer <NAME>': 'the HsmSigner; its gateway is https://NAME.NAMESPACE.svc:8443',
+    ...gatewayOptions,
+  },
+  async run(values, [name = '', ...rest]) {
+    const rescan = name === 'rescan' ? blocksOf(rest) : undefined;
+    if (rescan === undefined) checkQuestion(name, rest);
+    const parameters = questionQuery(values, new Date());
+    const door = new SignerDoor(await doorOf(values, await tokenOf(values)));
+    if (rescan !== undefined) {
+      await door.call('POST', '/v1/ledger/rescans', rescan);
+      process.stdout.write(`blocks ${rescan.from} to ${rescan.to} will be looked at again\n`);
+      return 0;
+    }
+    const answer = await door.call<Answer>('GET', `/v1/ledger/${name}?${parameters}`);
+    process.stdout.write(values.output === 'json' ? `${JSON.stringify(answer, null, 2)}\n` : renderAnswer(answer));
     return 0;
-  }
-  const answer = await door.call<Answer>('GET', `/v1/ledger/${name}?${parameters}`);
-  process.stdout.write(output === 'json' ? `${JSON.stringify(answer, null, 2)}\n` : renderAnswer(answer));
-  return 0;
-}
-
-async function openDoor(values: DoorValues): Promise<SignerDoor> {
-  return new SignerDoor(await doorOf(values, await tokenOf(values)));
-}
+  },
+});
 
 function checkQuestion(name: string, rest: string[]): void {
   if (QUESTIONS.includes(name as Question) && rest.length === 0) return;

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { mkdir, open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { isDeepStrictEqual, parseArgs } from 'node:util';
+import { isDeepStrictEqual } from 'node:util';
 import { storedGenesis } from '@quorum-operator/operator/consensus/genesis-file.ts';
 import { CONFIGMAPS, SECRETS } from '@quorum-operator/operator/kube/resources.ts';
 import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
@@ -16,32 +16,8 @@ import type { Manifest } from '@quorum-operator/signer-sidecar/backup/manifest.t
 import { openDestination } from '@quorum-operator/signer-sidecar/backup/open-destination.ts';
 import type { TarFile } from '@quorum-operator/signer-sidecar/backup/tar.ts';
 import { VolumeDestination } from '@quorum-operator/signer-sidecar/backup/volume.ts';
-import { cluster, clusterOptions, clusterUsage } from './options.ts';
-
-const usage = `kubectl quorum restore --from PLACE --list
-kubectl quorum restore BACKUP --from PLACE --identity FILE                    decrypts and checks every byte, writes nothing
-kubectl quorum restore BACKUP --from PLACE --identity FILE --to FOLDER        writes what is in it into a new folder
-kubectl quorum restore BACKUP --from PLACE --identity FILE --apply [OBJECT…]  makes Secrets and ConfigMaps in the cluster
-
-BACKUP is a name that --list shows, or "last": the newest whose archive a trial has restored. OBJECT is Secret/NAME or ConfigMap/NAME; none means
-all. What exists is never overwritten: if one of the objects is there already, nothing is made at all. ConfigMaps that the operator
-has made again are passed over.
-
-PLACE
-  FOLDER                          the folder of the QuorumBackup: <volume>/<consortium>/<organization>/<name>
-  https://SERVER/BUCKET/FOLDER    a bucket; with
-    --credentials FOLDER          files accessKeyId and secretAccessKey, and sessionToken if there is one, as in the Secret
-    --region NAME                 default us-east-1
-    --ca FILE                     authorities of the server's certificate, PEM
-
-Options
-  --identity FILE      age identities (AGE-SECRET-KEY-1…), as age-keygen writes them; it is not shown anywhere
-  -n, --namespace NAME where objects are made; default: where they were
-${clusterUsage}
-
-Rights: none, but for --apply: get and create on secrets and configmaps in the namespace.
-
-What to do after the loss of a node, an organization or a cluster: docs/RESTORE.md.`;
+import { command, INCOMPLETE, type Runnable } from './command-line.ts';
+import { cluster, clusterOptions } from './options.ts';
 
 interface Options {
   readonly from: string;
@@ -213,76 +189,76 @@ async function nameOf(place: Destination, asked: string): Promise<string> {
   return newest.name;
 }
 
-/** `kubectl quorum restore …`. @returns the exit code. */
-export async function restore(args: string[]): Promise<number> {
-  const { values, positionals } = parseArgs({
-    args,
-    allowPositionals: true,
-    options: {
-      from: { type: 'string' },
-      list: { type: 'boolean', default: false },
-      identity: { type: 'string', short: 'i' },
-      to: { type: 'string' },
-      apply: { type: 'boolean', default: false },
-      credentials: { type: 'string' },
-      region: { type: 'string', default: 'us-east-1' },
-      ca: { type: 'string' },
-      ...clusterOptions,
-      namespace: { type: 'string', short: 'n' },
-    },
-  });
-  const [asked, ...wanted] = positionals;
-  if (values.help || args.length === 0) {
-    console.log(usage);
-    return values.help ? 0 : 2;
-  }
-  if (values.from === undefined) throw new Error('--from PLACE is missing: where the backups are; see --help');
-  const place = openPlace({ ...values, from: values.from });
-  if (values.list) {
-    const stored = await list(place);
-    for (const { name, time, restored, verified } of stored) {
-      const partly = restored ? 'archive restored on trial, its VolumeSnapshot never opened' : 'not verified';
-      console.log(`${name}  ${time}  ${verified ? 'verified' : partly}`);
+export const restore: Runnable = command({
+  name: 'restore',
+  usage: ['--from PLACE --list', 'BACKUP --from PLACE --identity FILE [--to FOLDER | --apply [OBJECT…]]'],
+  description: `Decrypts and verifies a backup; it writes nothing without --to or --apply. BACKUP is a name from --list, or "last": the newest whose archive passed a restore test. OBJECT is Secret/NAME or ConfigMap/NAME; the default is all. Nothing is overwritten: if one of the objects exists, none is created. ConfigMaps that the operator has recreated are skipped. Guide: docs/RESTORE.md.
+
+Permissions: none; with --apply, get and create on secrets and configmaps in the namespace.`,
+  arguments: '[backup] [objects...]',
+  options: {
+    '--from <PLACE>': 'folder <volume>/<consortium>/<organization>/<name>, or https://SERVER/BUCKET/FOLDER',
+    '--list': 'list the backups',
+    '-i, --identity <FILE>': 'age identities (AGE-SECRET-KEY-1…), as age-keygen writes them',
+    '--to <FOLDER>': 'extract the backup into this new folder',
+    '--apply': 'create its Secrets and ConfigMaps in the cluster',
+    '--credentials <FOLDER>':
+      'bucket: files accessKeyId, secretAccessKey and optionally sessionToken, as in the Secret',
+    '--region <NAME>': ['bucket: its region', 'us-east-1'],
+    '--ca <FILE>': 'bucket: CA certificates of the server, PEM',
+    '-n, --namespace <NS>': 'where objects are created; default: their original namespace',
+    ...clusterOptions,
+  },
+  async run(values, [asked, ...wanted], args) {
+    if (args.length === 0) return INCOMPLETE;
+    if (values.from === undefined) throw new Error('--from PLACE is missing: where the backups are; see --help');
+    const place = openPlace({ ...values, from: values.from });
+    if (values.list) {
+      const stored = await list(place);
+      for (const { name, time, restored, verified } of stored) {
+        const partly = restored ? 'archive restored on trial, its VolumeSnapshot never opened' : 'not verified';
+        console.log(`${name}  ${time}  ${verified ? 'verified' : partly}`);
+      }
+      if (stored.length === 0) console.log(`${place.where} holds no backup.`);
+      return stored.length === 0 ? 1 : 0;
     }
-    if (stored.length === 0) console.log(`${place.where} holds no backup.`);
-    return stored.length === 0 ? 1 : 0;
-  }
-  if (asked === undefined || values.identity === undefined)
-    throw new Error('BACKUP and --identity FILE are needed; see --help');
-  if (values.apply && values.to !== undefined)
-    throw new Error('--to and --apply are two things: do one after the other');
-  if (wanted.length > 0 && !values.apply) throw new Error('OBJECT goes with --apply');
-  const name = await nameOf(place, asked);
-  const identities = readIdentities(values.identity);
-  const objects: KubeObject[] = [];
-  const write = values.to === undefined ? undefined : await writeTo(values.to);
-  const { manifest, index } = await readBackup(place, name, identities, async (file) => {
-    if (write) await write(file);
-    else if (file.path.startsWith('objects/')) objects.push(JSON.parse((await bytes(file.body)).toString('utf8')));
-  }).catch((error: unknown) => {
-    // what was written before the fault was found is not to be trusted
-    if (values.to !== undefined) rmSync(values.to, { recursive: true });
-    throw error;
-  });
-  console.log(`Backup ${name} of ${manifest.time} is whole: ${index.length} files, ${manifest.contents.join(', ')}.`);
-  if (manifest.snapshot) {
-    const { name: snapshot, node, unopened } = manifest.snapshot;
-    const doubt = unopened === undefined ? '' : ', which nobody has opened';
-    console.log(`Chain data of ${node}: VolumeSnapshot ${snapshot} in the cluster${doubt}.`);
-  }
-  const { chain } = manifest;
-  // keys do not wait for gigabytes that nobody asked for
-  if (chain && !values.apply) {
-    const into = values.to === undefined ? undefined : join(values.to, 'chain');
-    await unpackChain(await place.read(`${name}/${chain.file}`), chain, identities, into).catch((error: unknown) => {
+    if (asked === undefined || values.identity === undefined)
+      throw new Error('BACKUP and --identity FILE are needed; see --help');
+    if (values.apply && values.to !== undefined)
+      throw new Error('--to and --apply are two things: do one after the other');
+    if (wanted.length > 0 && !values.apply) throw new Error('OBJECT goes with --apply');
+    const name = await nameOf(place, asked);
+    const identities = readIdentities(values.identity);
+    const objects: KubeObject[] = [];
+    const write = values.to === undefined ? undefined : await writeTo(values.to);
+    const { manifest, index } = await readBackup(place, name, identities, async (file) => {
+      if (write) await write(file);
+      else if (file.path.startsWith('objects/')) objects.push(JSON.parse((await bytes(file.body)).toString('utf8')));
+    }).catch((error: unknown) => {
+      // what was written before the fault was found is not to be trusted
       if (values.to !== undefined) rmSync(values.to, { recursive: true });
       throw error;
     });
-    const where = into === undefined ? 'its archive is whole' : `written to ${into}, a data directory of geth`;
-    console.log(`Chain data of ${chain.node}, with block ${chain.block}: ${where}.`);
-  }
-  if (values.to !== undefined)
-    console.log(`Written to ${values.to}. It holds keys in the clear: delete it when you are done.`);
-  if (values.apply) for (const made of await apply(objects, wanted, values)) console.log(`made ${made}`);
-  return 0;
-}
+    console.log(`Backup ${name} of ${manifest.time} is whole: ${index.length} files, ${manifest.contents.join(', ')}.`);
+    if (manifest.snapshot) {
+      const { name: snapshot, node, unopened } = manifest.snapshot;
+      const doubt = unopened === undefined ? '' : ', which nobody has opened';
+      console.log(`Chain data of ${node}: VolumeSnapshot ${snapshot} in the cluster${doubt}.`);
+    }
+    const { chain } = manifest;
+    // keys do not wait for gigabytes that nobody asked for
+    if (chain && !values.apply) {
+      const into = values.to === undefined ? undefined : join(values.to, 'chain');
+      await unpackChain(await place.read(`${name}/${chain.file}`), chain, identities, into).catch((error: unknown) => {
+        if (values.to !== undefined) rmSync(values.to, { recursive: true });
+        throw error;
+      });
+      const where = into === undefined ? 'its archive is whole' : `written to ${into}, a data directory of geth`;
+      console.log(`Chain data of ${chain.node}, with block ${chain.block}: ${where}.`);
+    }
+    if (values.to !== undefined)
+      console.log(`Written to ${values.to}. It holds keys in the clear: delete it when you are done.`);
+    if (values.apply) for (const made of await apply(objects, wanted, values)) console.log(`made ${made}`);
+    return 0;
+  },
+});

@@ -1,32 +1,15 @@
-import { parseArgs } from 'node:util';
 import type { Condition } from '@quorum-operator/operator/api/common.ts';
 import type { Consortium } from '@quorum-operator/operator/api/consortium.ts';
 import type { QuorumNode } from '@quorum-operator/operator/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/operator/api/resources.ts';
 import type { KubeClient } from '@quorum-operator/operator/kube/client.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/operator/kube/types.ts';
+import { command, type Runnable } from './command-line.ts';
 import { type Freshness, isOutdated, readFreshness, renderFreshness } from './freshness.ts';
-import { cluster, clusterOptions, clusterUsage, oneOf } from './options.ts';
+import { cluster, clusterOptions, outputOption } from './options.ts';
 import { listReadable } from './read.ts';
 import { tellRight } from './rights.ts';
 import { table } from './table.ts';
-
-const usage = `kubectl quorum rollout COMMAND [options]
-
-  status [CONSORTIUM]    how far the newest configuration is on each node, in the order in which nodes get it, and whether the
-                         chain makes progress; exit code 1 if a roll-out has failed or is blocked (a rejected write, a stalled
-                         node), the chain stands still, or the status is stale
-  pause TARGET           no restart for a change until resume: of a whole CONSORTIUM, or of one node, NAMESPACE/NODE
-  resume TARGET          goes on
-
-Options
-${clusterUsage}
-  -o, --output FORMAT  of status: text (default) or json
-
-pause and resume set spec.rollout.paused. Where resources come from a repository, set the field there: what is set here is put back by
-the next synchronisation.
-
-Rights: list on consortiums and quorumnodes (group quorum-operator.io) for status; patch on what is paused.`;
 
 /** What `rollout status` shows, as it was read. */
 export interface RolloutState {
@@ -143,35 +126,35 @@ async function setPaused(client: KubeClient, target: string, paused: boolean): P
   return `${type.kind} ${target} ${paused ? 'is paused' : 'goes on'}\n`;
 }
 
-/** `kubectl quorum rollout …`. @returns the exit code. */
-export async function rolloutCommand(args: string[]): Promise<number> {
-  const { values, positionals } = parseArgs({
-    args,
-    allowPositionals: true,
-    options: {
-      ...clusterOptions,
-      output: { type: 'string', short: 'o', default: 'text' },
-    },
-  });
-  const [action, target, ...more] = positionals;
-  if (values.help || action === undefined) {
-    console.log(usage);
-    return values.help ? 0 : 2;
-  }
-  if (more.length > 0 || !['status', 'pause', 'resume'].includes(action)) throw new Error(`write one of\n\n${usage}`);
-  const output = oneOf('output', values.output, ['text', 'json']);
-  if (action !== 'status' && target === undefined)
-    throw new Error(`rollout ${action}: name a CONSORTIUM or NAMESPACE/NODE`);
-  const client = cluster(values);
-  try {
-    if (target !== undefined && action !== 'status') {
-      process.stdout.write(await setPaused(client, target, action === 'pause'));
-      return 0;
+export const rolloutCommand: Runnable = command({
+  name: 'rollout',
+  description: `Shows, pauses or resumes node restarts for a configuration change. pause and resume set spec.rollout.paused. With GitOps, set the field in the repository: the next synchronization reverts a change made here.
+
+Permissions: list on consortiums and quorumnodes for status; patch on the target of pause and resume.`,
+  arguments: '<action> [target]',
+  actions: {
+    'status [CONSORTIUM]':
+      'progress of each node, in rollout order; exit with 1 if a rollout failed or is blocked (a rejected write, a stalled node), the chain has halted, or the status is stale',
+    'pause TARGET': 'suspend restarts of a CONSORTIUM, or of one NAMESPACE/NODE',
+    'resume TARGET': 'continue them',
+  },
+  options: { ...outputOption, ...clusterOptions },
+  async run(values, [action = '', target]) {
+    if (!['status', 'pause', 'resume'].includes(action))
+      throw new Error('write kubectl quorum rollout status, pause or resume');
+    if (action !== 'status' && target === undefined)
+      throw new Error(`rollout ${action}: name a CONSORTIUM or NAMESPACE/NODE`);
+    const client = cluster(values);
+    try {
+      if (target !== undefined && action !== 'status') {
+        process.stdout.write(await setPaused(client, target, action === 'pause'));
+        return 0;
+      }
+      const state = await read(client, target);
+      process.stdout.write(values.output === 'json' ? `${JSON.stringify(state, null, 2)}\n` : renderRollout(state));
+      return isBroken(state) ? 1 : 0;
+    } finally {
+      await client.close();
     }
-    const state = await read(client, target);
-    process.stdout.write(output === 'json' ? `${JSON.stringify(state, null, 2)}\n` : renderRollout(state));
-    return isBroken(state) ? 1 : 0;
-  } finally {
-    await client.close();
-  }
-}
+  },
+});

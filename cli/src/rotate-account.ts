@@ -1,93 +1,63 @@
-import { parseArgs } from 'node:util';
 import type { HsmSigner } from '@quorum-operator/operator/api/hsm-signer.ts';
 import { HSMSIGNERS } from '@quorum-operator/operator/api/resources.ts';
 import type { KubeClient } from '@quorum-operator/operator/kube/client.ts';
 import { KubeApiError } from '@quorum-operator/operator/kube/errors.ts';
 import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
+import { command, type Runnable } from './command-line.ts';
 import { warnIfStale } from './freshness.ts';
-import { cluster, clusterOptions, clusterUsage, oneOf } from './options.ts';
+import { cluster, outputOption } from './options.ts';
 import { type Holdings, isComplete, type Rotation, rotationSteps, type Step } from './rotate-account-steps.ts';
 import { SignerDoor } from './signer-door.ts';
-import { doorOf, tokenOf } from './signer-options.ts';
-
-const usage = `kubectl quorum rotate account OLD --to NEW --signer NAME -n NAMESPACE [options]
-
-An account is its key, so another key is another address. The command looks how far the rotation is, says what to declare next,
-and changes nothing by itself: run it again after each step. OLD and NEW are names in spec.keys of the HsmSigner.
-
-  --to NEW              name of the new key
-  --signer NAME         the HsmSigner
-  -n, --namespace NS    namespace of the organization
-  --apply               makes the next change of the HsmSigner with your own rights (patch on hsmsigners); not where it comes
-                        from a repository: there the change belongs, and here it would be put back
-  --moved               what the old account owned has been moved
-  --check               exit code 1 until the rotation is complete
-
-To see what the old account still owns (otherwise --moved alone is asked for)
-  --token-file FILE     your JWT; with scope signer:admin transactions of all users are counted
-  --erc20 ADDRESS       also its balance of this token; can be given again
-  --url, --ca-file, --tls-server-name   as for kubectl quorum signer
-
-Options
-${clusterUsage}
-  -o, --output FORMAT   text (default) or json
-
-Rights in the namespace: get on hsmsigners (group quorum-operator.io), patch with --apply; get on configmaps with --token-file.`;
-
-const options = {
-  ...clusterOptions,
-  to: { type: 'string' },
-  signer: { type: 'string' },
-  namespace: { type: 'string', short: 'n' },
-  apply: { type: 'boolean', default: false },
-  moved: { type: 'boolean', default: false },
-  check: { type: 'boolean', default: false },
-  erc20: { type: 'string', multiple: true },
-  'token-file': { type: 'string' },
-  url: { type: 'string' },
-  'ca-file': { type: 'string' },
-  'tls-server-name': { type: 'string' },
-  output: { type: 'string', short: 'o', default: 'text' },
-} as const;
+import { doorOf, gatewayOptions, tokenOf } from './signer-options.ts';
 
 type Signer = HsmSigner & KubeObject;
 
-/** `kubectl quorum rotate account …`. @returns the exit code. @throws Error that says what is wrong and what to do */
-export async function rotateAccount(args: string[]): Promise<number> {
-  const { values, positionals } = parseArgs({ args, allowPositionals: true, options });
-  const [from, ...more] = positionals;
-  if (values.help || from === undefined) {
-    console.log(usage);
-    return values.help ? 0 : 2;
-  }
-  const { to, signer: name, namespace, apply, moved, check } = values;
-  if (!to || !name || !namespace || more.length > 0)
-    throw new Error(`write one account, --to, --signer and -n\n\n${usage}`);
-  const output = oneOf('output', values.output, ['text', 'json']);
-  const client = cluster(values);
-  const found = await read(client, namespace, name);
-  await warnIfStale(client, [found]);
-  const address = found.status?.accounts?.find((account) => account.name === from)?.address;
-  const seen = values['token-file'] && address ? await askDoor(values, address) : undefined;
-  const rotation: Rotation = { from, to, moved, ...seen };
-  const steps = rotationSteps(found, rotation);
-  const patch = steps.find(({ state }) => state === 'now')?.patch;
-  const source = repositoryOf(found);
-  if (apply && patch !== undefined) {
-    if (source !== undefined) {
-      throw new Error(
-        `HsmSigner ${namespace}/${name} comes from a repository (${source}): make the change there.\n\n${change(found, patch, true)}`,
-      );
+export const rotateAccount: Runnable = command({
+  name: 'rotate account',
+  summary: "replace an HsmSigner's account: add a key, move its policies, keep the old key for verification",
+  usage: ['OLD --to NEW --signer NAME -n NAMESPACE [options]'],
+  description: `Reports the progress of a rotation and what to declare next; run it again after each step. The new key has a new address. OLD and NEW are names in spec.keys of the HsmSigner. With --token-file it shows what the old account still owns; scope signer:admin counts the transactions of all users.
+
+Permissions: get on hsmsigners, patch with --apply; get on configmaps with --token-file.`,
+  arguments: '<old>',
+  options: {
+    '--to <NEW>': 'name of the new key',
+    '--signer <NAME>': 'the HsmSigner',
+    '--apply': 'make the next change to the HsmSigner; refused if GitOps or Helm manages it',
+    '--moved': "confirm that the old account's assets have been moved",
+    '--check': 'exit with 1 until the rotation is complete',
+    '--erc20 <ADDRESS>': ["also show the old account's balance of this token", []],
+    ...outputOption,
+    ...gatewayOptions,
+  },
+  async run(values, [from = '']) {
+    const { to, signer: name, namespace, apply, moved, check, output } = values;
+    if (!to || !name || !namespace) throw new Error('--to, --signer and -n are required');
+    const client = cluster(values);
+    const found = await read(client, namespace, name);
+    await warnIfStale(client, [found]);
+    const address = found.status?.accounts?.find((account) => account.name === from)?.address;
+    const seen = values['token-file'] && address ? await askDoor(values, address) : undefined;
+    const rotation: Rotation = { from, to, moved, ...seen };
+    const steps = rotationSteps(found, rotation);
+    const patch = steps.find(({ state }) => state === 'now')?.patch;
+    const source = repositoryOf(found);
+    if (apply && patch !== undefined) {
+      if (source !== undefined) {
+        throw new Error(
+          `HsmSigner ${namespace}/${name} comes from a repository (${source}): make the change there.\n\n${change(found, patch, true)}`,
+        );
+      }
+      await declare(client, found, patch);
+      const after = rotationSteps(await read(client, namespace, name), rotation);
+      process.stdout.write(output === 'json' ? json(after) : render(found, after, 'applied'));
+      return check && !isComplete(after) ? 1 : 0;
     }
-    await declare(client, found, patch);
-    const after = rotationSteps(await read(client, namespace, name), rotation);
-    process.stdout.write(output === 'json' ? json(after) : render(found, after, 'applied'));
-    return check && !isComplete(after) ? 1 : 0;
-  }
-  const how = apply ? 'waiting' : source === undefined ? 'own' : 'repository';
-  process.stdout.write(output === 'json' ? json(steps) : render(found, steps, how));
-  return check && !isComplete(steps) ? 1 : 0;
-}
+    const how = apply ? 'waiting' : source === undefined ? 'own' : 'repository';
+    process.stdout.write(output === 'json' ? json(steps) : render(found, steps, how));
+    return check && !isComplete(steps) ? 1 : 0;
+  },
+});
 
 /**
  * Changes the spec as it was read: what somebody else has changed meanwhile is not written over. The status is written all the time, and

@@ -1,39 +1,12 @@
-import { parseArgs } from 'node:util';
 import { TESSERANODES } from '@quorum-operator/operator/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/operator/api/tessera-node.ts';
 import type { KubeClient } from '@quorum-operator/operator/kube/client.ts';
 import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
 import { generationOf, isRotatable, ROTATE_KEY_ANNOTATION } from '@quorum-operator/operator/tessera-node/lineage.ts';
+import { command, type Runnable } from './command-line.ts';
 import { warnIfStale } from './freshness.ts';
-import { cluster, clusterOptions, clusterUsage, oneOf } from './options.ts';
+import { cluster, clusterOptions, outputOption } from './options.ts';
 import { table } from './table.ts';
-
-const usage = `kubectl quorum rotate tessera-key NAME -n NAMESPACE [options]
-
-Asks for a new key of a TesseraNode. The operator makes it, stores it sealed, and restarts the manager with it when that may be. Once
-every pod has it, the new key is used for what is sent, which is another restart; the keys of before decrypt on and stay for ever.
-spec is not changed: what is written is annotation ${ROTATE_KEY_ANNOTATION}, which may as well be written into a
-repository; each new value asks once.
-
-  -n, --namespace NS   namespace of the organization
-  --key KEY            only this entry of spec.keys; default: all that the operator can make (sealed ones)
-  --wait SECONDS       waits until the new key is in use, and fails when it is not by then
-  --list               changes nothing; shows the keys and their age
-
-Options
-${clusterUsage}
-  -o, --output FORMAT  text (default) or json
-
-Rights in the namespace: get and patch on tesseranodes (group quorum-operator.io).`;
-
-const options = {
-  ...clusterOptions,
-  namespace: { type: 'string', short: 'n' },
-  key: { type: 'string' },
-  wait: { type: 'string' },
-  list: { type: 'boolean', default: false },
-  output: { type: 'string', short: 'o', default: 'text' },
-} as const;
 
 type Keys = NonNullable<NonNullable<TesseraNode['status']>['keys']>;
 
@@ -101,49 +74,59 @@ async function read(client: KubeClient, key: { namespace: string; name: string }
   return found;
 }
 
-/** `kubectl quorum rotate tessera-key …`. @returns the exit code */
-export async function rotateTesseraKey(args: string[]): Promise<number> {
-  const { values, positionals } = parseArgs({ args, allowPositionals: true, options });
-  const [name, ...more] = positionals;
-  if (values.help || name === undefined) {
-    console.log(usage);
-    return values.help ? 0 : 2;
-  }
-  if (more.length > 0 || values.namespace === undefined) throw new Error(`write NAME and -n NAMESPACE\n\n${usage}`);
-  const output = oneOf('output', values.output, ['text', 'json']);
-  const seconds = values.wait === undefined ? undefined : Number(values.wait);
-  if (seconds !== undefined && !(seconds > 0)) throw new Error(`--wait ${values.wait}: write a number of seconds`);
-  const client = cluster(values);
-  const key = { namespace: values.namespace, name };
-  const tell = (keys: Keys) =>
-    process.stdout.write(output === 'json' ? `${JSON.stringify(keys, null, 2)}\n` : renderKeys(keys, new Date()));
-  try {
-    const manager = await read(client, key);
-    await warnIfStale(client, [manager]);
-    const before = manager.status?.keys ?? [];
-    if (values.list) {
-      tell(before);
+export const rotateTesseraKey: Runnable = command({
+  name: 'rotate tessera-key',
+  summary: 'add a key to a TesseraNode; earlier keys still decrypt',
+  usage: ['NAME -n NAMESPACE [options]'],
+  description: `Requests a new key for a TesseraNode. The operator generates and seals it, and restarts Tessera when that is safe. Once every pod has the key, a second restart makes it the sending key. Earlier keys are kept for decryption. The command sets the annotation ${ROTATE_KEY_ANNOTATION}, which you can also set through GitOps; each new value requests one rotation.
+
+Permissions: get and patch on tesseranodes.`,
+  arguments: '<name>',
+  options: {
+    '-n, --namespace <NS>': 'namespace of the organization',
+    '--key <KEY>': 'only this entry of spec.keys; default: all sealed keys',
+    '--wait <SECONDS>': 'wait until the new key is in use; fail after this time',
+    '--list': 'only show the keys and their age',
+    ...outputOption,
+    ...clusterOptions,
+  },
+  async run(values, [name = '']) {
+    if (values.namespace === undefined) throw new Error('-n NAMESPACE is required');
+    const { output } = values;
+    const seconds = values.wait === undefined ? undefined : Number(values.wait);
+    if (seconds !== undefined && !(seconds > 0)) throw new Error(`--wait ${values.wait}: write a number of seconds`);
+    const client = cluster(values);
+    const key = { namespace: values.namespace, name };
+    const tell = (keys: Keys) =>
+      process.stdout.write(output === 'json' ? `${JSON.stringify(keys, null, 2)}\n` : renderKeys(keys, new Date()));
+    try {
+      const manager = await read(client, key);
+      await warnIfStale(client, [manager]);
+      const before = manager.status?.keys ?? [];
+      if (values.list) {
+        tell(before);
+        return 0;
+      }
+      const value = rotationValue(manager, values.key, new Date());
+      await client.patch(
+        TESSERANODES,
+        key,
+        { metadata: { annotations: { [ROTATE_KEY_ANNOTATION]: value } } },
+        { fieldManager: 'kubectl-quorum' },
+      );
+      if (seconds !== undefined) {
+        tell(await waitFor(client, key, before, seconds));
+        return 0;
+      }
+      const asked = values.key ?? [...new Set(before.map((one) => generationOf(one.name).lineage))].join(', ');
+      process.stdout.write(
+        output === 'json'
+          ? `${JSON.stringify({ requested: value })}\n`
+          : `A new key of ${name} is asked for${asked ? ` (${asked})` : ''}; see kubectl quorum rotate tessera-key ${name} -n ${key.namespace} --list\n`,
+      );
       return 0;
+    } finally {
+      await client.close();
     }
-    const value = rotationValue(manager, values.key, new Date());
-    await client.patch(
-      TESSERANODES,
-      key,
-      { metadata: { annotations: { [ROTATE_KEY_ANNOTATION]: value } } },
-      { fieldManager: 'kubectl-quorum' },
-    );
-    if (seconds !== undefined) {
-      tell(await waitFor(client, key, before, seconds));
-      return 0;
-    }
-    const asked = values.key ?? [...new Set(before.map((one) => generationOf(one.name).lineage))].join(', ');
-    process.stdout.write(
-      output === 'json'
-        ? `${JSON.stringify({ requested: value })}\n`
-        : `A new key of ${name} is asked for${asked ? ` (${asked})` : ''}; see kubectl quorum rotate tessera-key ${name} -n ${key.namespace} --list\n`,
-    );
-    return 0;
-  } finally {
-    await client.close();
-  }
-}
+  },
+});

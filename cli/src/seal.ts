@@ -1,40 +1,12 @@
 import { readFile } from 'node:fs/promises';
-import { parseArgs } from 'node:util';
 import type { HsmSigner } from '@quorum-operator/operator/api/hsm-signer.ts';
 import { HSMSIGNERS, TESSERANODES } from '@quorum-operator/operator/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/operator/api/tessera-node.ts';
 import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
 import { parseKeyPair } from '@quorum-operator/signer-sidecar/unsealing/key-file.ts';
-import { cluster, clusterOptions, clusterUsage } from './options.ts';
+import { command, type Runnable } from './command-line.ts';
+import { cluster, clusterOptions } from './options.ts';
 import { sealTesseraKey } from './seal-tessera-key.ts';
-
-const usage = `kubectl quorum seal tessera-key NAME -n NAMESPACE --signer SIGNER --private-key FILE --public-key FILE [options]
-
-Encrypts an existing Tessera key for TesseraNode NAME and prints a Secret as JSON. Encryption runs on this computer with the
-public sealing key of the HsmSigner; only its HSM can decrypt the result. The command changes nothing in the cluster.
-Create the Secret before you list the key in spec.keys: the operator generates a new key when the Secret is missing.
-
-  -n, --namespace NS      namespace of the TesseraNode
-  --signer SIGNER         HsmSigner named in spec.keys[].hsmSealed.signerRef
-  --signer-namespace NS   namespace of the HsmSigner; default: that of the TesseraNode
-  --private-key FILE      Tessera's unlocked .key file
-  --public-key FILE       its .pub file
-  --key KEY               name of the entry in spec.keys; default: default
-
-Options
-${clusterUsage}
-
-Permissions: get on hsmsigners and tesseranodes (group quorum-operator.io).`;
-
-const options = {
-  ...clusterOptions,
-  namespace: { type: 'string', short: 'n' },
-  signer: { type: 'string' },
-  'signer-namespace': { type: 'string' },
-  'private-key': { type: 'string' },
-  'public-key': { type: 'string' },
-  key: { type: 'string', default: 'default' },
-} as const;
 
 /** The error omits the path, in case the key itself was passed in its place. */
 function readKeyFile(option: string, path: string): Promise<Buffer> {
@@ -43,36 +15,47 @@ function readKeyFile(option: string, path: string): Promise<Buffer> {
   });
 }
 
-/** `kubectl quorum seal …`. @returns the exit code */
-export async function seal(args: string[]): Promise<number> {
-  const { values, positionals } = parseArgs({ args, allowPositionals: true, options });
-  if (values.help || positionals.length === 0) {
-    console.log(usage);
-    return values.help ? 0 : 2;
-  }
-  const [target, name, ...more] = positionals;
-  const { namespace, signer: signerName, 'private-key': privatePath, 'public-key': publicPath } = values;
-  if (target !== 'tessera-key' || !name || more.length > 0 || !namespace || !signerName || !privatePath || !publicPath)
-    throw new Error(`tessera-key NAME, -n, --signer, --private-key and --public-key are required\n\n${usage}`);
-  const pair = parseKeyPair(
-    {
-      privateKey: await readKeyFile('--private-key', privatePath),
-      publicKey: await readKeyFile('--public-key', publicPath),
-    },
-    { privateKey: privatePath, publicKey: publicPath },
-  );
-  const client = cluster(values);
-  try {
-    const home = values['signer-namespace'] ?? namespace;
-    const signer = await client.get<HsmSigner & KubeObject>(HSMSIGNERS, { namespace: home, name: signerName });
-    if (!signer)
-      throw new Error(`HsmSigner ${home}/${signerName} does not exist; check --signer and --signer-namespace`);
-    const tessera = await client.get<TesseraNode & KubeObject>(TESSERANODES, { namespace, name });
-    const secret = sealTesseraKey({ name, namespace, keyName: values.key, signer, tessera }, pair);
-    console.log(JSON.stringify(secret, null, 2));
-    return 0;
-  } finally {
-    pair.privateKey.fill(0);
-    await client.close();
-  }
-}
+export const seal: Runnable = command({
+  name: 'seal',
+  usage: ['tessera-key NAME -n NAMESPACE --signer SIGNER --private-key FILE --public-key FILE [options]'],
+  description: `Encrypts an existing Tessera key on this computer with the public sealing key of the HsmSigner; only its HSM can decrypt the result. The command changes nothing in the cluster. Create the Secret before you list the key in spec.keys: the operator generates a new key when the Secret is missing.
+
+Permissions: get on hsmsigners and tesseranodes.`,
+  arguments: '<target> [name]',
+  actions: { 'tessera-key NAME': 'print the Secret for this TesseraNode as JSON' },
+  options: {
+    '-n, --namespace <NS>': 'namespace of the TesseraNode',
+    '--signer <SIGNER>': 'HsmSigner named in spec.keys[].hsmSealed.signerRef',
+    '--signer-namespace <NS>': 'namespace of the HsmSigner; default: that of the TesseraNode',
+    '--private-key <FILE>': "Tessera's unlocked .key file",
+    '--public-key <FILE>': 'its .pub file',
+    '--key <KEY>': ['name of the entry in spec.keys', 'default'],
+    ...clusterOptions,
+  },
+  async run(values, [target, name]) {
+    const { namespace, signer: signerName, 'private-key': privatePath, 'public-key': publicPath } = values;
+    if (target !== 'tessera-key' || !name || !namespace || !signerName || !privatePath || !publicPath)
+      throw new Error('tessera-key NAME, -n, --signer, --private-key and --public-key are required');
+    const pair = parseKeyPair(
+      {
+        privateKey: await readKeyFile('--private-key', privatePath),
+        publicKey: await readKeyFile('--public-key', publicPath),
+      },
+      { privateKey: privatePath, publicKey: publicPath },
+    );
+    const client = cluster(values);
+    try {
+      const home = values['signer-namespace'] ?? namespace;
+      const signer = await client.get<HsmSigner & KubeObject>(HSMSIGNERS, { namespace: home, name: signerName });
+      if (!signer)
+        throw new Error(`HsmSigner ${home}/${signerName} does not exist; check --signer and --signer-namespace`);
+      const tessera = await client.get<TesseraNode & KubeObject>(TESSERANODES, { namespace, name });
+      const secret = sealTesseraKey({ name, namespace, keyName: values.key, signer, tessera }, pair);
+      console.log(JSON.stringify(secret, null, 2));
+      return 0;
+    } finally {
+      pair.privateKey.fill(0);
+      await client.close();
+    }
+  },
+});

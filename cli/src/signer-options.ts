@@ -1,95 +1,44 @@
 import { readFile } from 'node:fs/promises';
-import { parseArgs } from 'node:util';
 import type { HsmSigner } from '@quorum-operator/operator/api/hsm-signer.ts';
 import { HSMSIGNERS } from '@quorum-operator/operator/api/resources.ts';
 import { CONFIGMAPS, SECRETS } from '@quorum-operator/operator/kube/resources.ts';
 import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
-import { cluster } from './options.ts';
+import type { ValuesOf } from './command-line.ts';
+import { cluster, clusterOptions, outputOption } from './options.ts';
 import { readSecret } from './secrets.ts';
 import type { DoorOptions } from './signer-door.ts';
 
-export const signerUsage = `kubectl quorum signer COMMAND [options]: users of a signer, their sessions, and the account token's PIN
-
-Commands
-  init                  makes you the first administrator, with the account token's PIN and a password of your own
-  invite SUBJECT        invites a user (or lets one whose password is lost choose another); prints a code, good once
-  enrol                 redeems the code that you were given, with a password of your own
-  session               opens a session with your password; prints its secret, for the header Quorum-Session
-  session close         ends the session of --session-file
-  sessions              open sessions: yours, or with --all everybody's
-  password              changes your password
-  pin rotate            changes the account token's PIN; passwords and sessions stay
-  users                 the organization's users
-  disable|enable|delete SUBJECT|ID
-
-Which door
-  --signer NAME         the HsmSigner; with -n NAMESPACE the door is https://NAME.NAMESPACE.svc:8443, and its authority
-                        and (for init) the PIN are read from the cluster with your own rights
-  -n, --namespace NS    namespace of the organization
-  --url URL             another address of a door
-  --ca-file FILE        the organization's authority (ConfigMap organization-ca), when the cluster is not to be asked
-  --tls-server-name N   the name in the door's certificate, when it is not the host of --url
-
-Who you are
-  --token-file FILE     your JWT; administration needs scope signer:admin in it
-  --password-file FILE  your password; - reads standard input; without it you are asked at the terminal
-  --session-file FILE   secret of an open session, in place of the password
-
-Options
-  --new-password-file FILE   for enrol, init and password
-  --pin-file FILE            for init: the PIN, in place of the Secret; for pin rotate: the new PIN, in place of a random one
-  --changed-at-token         for pin rotate: the token has that PIN already
-  --code-file FILE           for enrol: the invitation's code; for invite: where to write it
-  --secret-file FILE         for session: where to write the secret, readable by you alone
-  --issuer URL               for invite: issuer of the user's tokens (default: that of yours)
-  --role administrator       for invite
-  --seconds N                for invite and session: how long it is good
-  --all                      for sessions: everybody's
-  --force                    for disable and delete: also the last administrator, after whom the organization begins anew with the PIN
-  --kubeconfig FILE, --context NAME
-  -o, --output FORMAT        text (default) or json
-
-Rights in the namespace: get on configmaps, unless --ca-file is given; for init also on hsmsigners and secrets, unless --pin-file is.
-What the door allows is up to your token.
-
-No password, PIN or code is ever an argument: arguments are seen by others.`;
-
-const options = {
-  signer: { type: 'string' },
-  namespace: { type: 'string', short: 'n' },
-  url: { type: 'string' },
-  'ca-file': { type: 'string' },
-  'tls-server-name': { type: 'string' },
-  'token-file': { type: 'string' },
-  'password-file': { type: 'string' },
-  'new-password-file': { type: 'string' },
-  'session-file': { type: 'string' },
-  'secret-file': { type: 'string' },
-  'pin-file': { type: 'string' },
-  'code-file': { type: 'string' },
-  'changed-at-token': { type: 'boolean', default: false },
-  issuer: { type: 'string' },
-  role: { type: 'string', default: 'user' },
-  seconds: { type: 'string' },
-  all: { type: 'boolean', default: false },
-  force: { type: 'boolean', default: false },
-  kubeconfig: { type: 'string' },
-  context: { type: 'string' },
-  output: { type: 'string', short: 'o', default: 'text' },
-  help: { type: 'boolean', short: 'h', default: false },
+/** How to reach a gateway, and the caller's identity. */
+export const gatewayOptions = {
+  '-n, --namespace <NS>': 'namespace of the organization',
+  '--url <URL>': 'another address of the gateway',
+  '--ca-file <FILE>': "the organization's CA; default: ConfigMap organization-ca in the cluster",
+  '--tls-server-name <NAME>': "name in the gateway's certificate, if it is not the host of --url",
+  '--token-file <FILE>': 'your JWT',
+  ...clusterOptions,
 } as const;
 
-export type Values = ReturnType<typeof parse>['values'];
+export const signerOptions = {
+  '--signer <NAME>': 'the HsmSigner; its gateway is https://NAME.NAMESPACE.svc:8443',
+  ...gatewayOptions,
+  '--password-file <FILE>': 'your password; - reads standard input; default: prompt at the terminal',
+  '--session-file <FILE>': 'secret of an open session, instead of the password',
+  '--new-password-file <FILE>': 'enrol, init, password: the new password',
+  '--pin-file <FILE>': "init: the PIN, instead of the Secret's; pin rotate: the new PIN, instead of a random one",
+  '--changed-at-token': 'pin rotate: the token already has that PIN',
+  '--code-file <FILE>': 'enrol: the invitation code; invite: where to write it',
+  '--secret-file <FILE>': 'session: where to write the secret, with mode 0600',
+  '--issuer <URL>': "invite: issuer of the user's tokens; default: the issuer of yours",
+  '--role <ROLE>': ['invite: user or administrator', 'user'],
+  '--seconds <N>': 'invite, session: lifetime',
+  '--all': 'sessions: those of all users',
+  '--force': 'disable, delete: even the last administrator; the organization then starts again from the PIN',
+  ...outputOption,
+} as const;
 
-export function parse(args: string[]) {
-  return parseArgs({ args, allowPositionals: true, options });
-}
+export type Values = ValuesOf<typeof signerOptions>;
 
-/** Options that say which door, and who asks. */
-export type DoorValues = Pick<
-  Values,
-  'namespace' | 'signer' | 'url' | 'ca-file' | 'tls-server-name' | 'token-file' | 'kubeconfig' | 'context'
->;
+export type DoorValues = Partial<ValuesOf<typeof gatewayOptions> & Pick<Values, 'signer'>>;
 
 /** The caller's JWT. @throws Error when there is no token */
 export async function tokenOf(values: DoorValues): Promise<string> {

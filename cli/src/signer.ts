@@ -1,8 +1,8 @@
 import { chmod, readFile, writeFile } from 'node:fs/promises';
-import { oneOf } from './options.ts';
+import { command, type Runnable } from './command-line.ts';
 import { readNewSecret, readSecret } from './secrets.ts';
 import { SignerDoor } from './signer-door.ts';
-import { doorOf, initialPin, parse, signerUsage, sourceOf, tokenOf, type Values } from './signer-options.ts';
+import { doorOf, initialPin, signerOptions, sourceOf, tokenOf, type Values } from './signer-options.ts';
 
 interface User {
   id: string;
@@ -44,26 +44,40 @@ const commands: Record<string, (run: Run) => Promise<void>> = {
   delete: (run) => changeUser(run, 'delete'),
 };
 
-/** `kubectl quorum signer …`. @returns the exit code. @throws Error that says what is wrong and what to do, without a secret */
-export async function signer(args: string[]): Promise<number> {
-  const { values, positionals } = parse(args);
-  const [name, ...rest] = positionals;
-  if (values.help || name === undefined) {
-    console.log(signerUsage);
-    return values.help ? 0 : 2;
-  }
-  const command = Object.hasOwn(commands, name) ? commands[name] : undefined;
-  if (command === undefined)
-    throw new Error(`unknown command signer ${name}; kubectl quorum signer --help lists what there is`);
-  const output = oneOf('output', values.output, ['text', 'json']);
-  const token = await tokenOf(values);
-  const door = new SignerDoor(await doorOf(values, token));
-  const print = (value: unknown, text: string) => {
-    process.stdout.write(output === 'json' ? `${JSON.stringify(value, null, 2)}\n` : `${text}\n`);
-  };
-  await command({ values, rest, door, token, print });
-  return 0;
-}
+export const signer: Runnable = command({
+  name: 'signer',
+  description: `Manages a signer's users, their sessions, and the account token's PIN. Administration needs scope signer:admin in the JWT. Passwords, PINs and codes are never arguments, because other processes can read arguments.
+
+Permissions: get on configmaps, unless --ca-file is given; for init also on hsmsigners and secrets, unless --pin-file is given.`,
+  arguments: '<action...>',
+  actions: {
+    init: "become the first administrator, with the account token's PIN and a new password",
+    'invite SUBJECT': 'invite a user, or let one replace a lost password; prints a single-use code',
+    enrol: 'redeem your invitation code and choose a password',
+    session: 'open a session with your password; prints the secret for the Quorum-Session header',
+    'session close': 'end the session in --session-file',
+    sessions: 'list your open sessions',
+    password: 'change your password',
+    'pin rotate': "change the account token's PIN; passwords and sessions stay valid",
+    users: "list the organization's users",
+    'disable SUBJECT|ID': 'disable a user and end their sessions',
+    'enable SUBJECT|ID': 'enable a user',
+    'delete SUBJECT|ID': 'delete a user',
+  },
+  options: signerOptions,
+  async run(values, [name = '', ...rest]) {
+    const action = Object.hasOwn(commands, name) ? commands[name] : undefined;
+    if (action === undefined)
+      throw new Error(`unknown command signer ${name}; kubectl quorum signer --help lists what there is`);
+    const token = await tokenOf(values);
+    const door = new SignerDoor(await doorOf(values, token));
+    const print = (value: unknown, text: string) => {
+      process.stdout.write(values.output === 'json' ? `${JSON.stringify(value, null, 2)}\n` : `${text}\n`);
+    };
+    await action({ values, rest, door, token, print });
+    return 0;
+  },
+});
 
 /** The header that opens the organization key: a session's secret, else the password. */
 async function proof({ values }: Run): Promise<Record<string, string>> {

@@ -75,7 +75,8 @@ test('kubectl completes commands and what follows them', () => {
 
 test('what is wrong is told in a line and by the exit code', () => {
   expect(run('statsu')).toMatchObject({ status: 1, stderr: expect.stringContaining('unknown command statsu') });
-  expect(run()).toMatchObject({ status: 2 });
+  for (const args of [[], ['rotate', 'account'], ['export']])
+    expect(run(...args)).toMatchObject({ status: 2, stdout: expect.stringContaining('Usage:') });
   expect(run('status', '--nmespace', 'a').stderr).toBe(
     "kubectl quorum: Unknown option '--nmespace'; kubectl quorum status --help lists the options\n",
   );
@@ -91,6 +92,9 @@ test.each([
   ['backup nightly -n demo-alpha --timeout soon', '--timeout soon: write a number of seconds'],
   ['rollout status -o yaml', '--output yaml: write text, json'],
   ['restore last', '--from PLACE is missing'],
+  ['restore last --to --apply', '--to needs a value'],
+  ['signer session --password=secret', "Unknown option '--password';"],
+  ['logs -n demo verify --tail=-2', '--tail -2: write a number'],
   ['relay --to alpha-signer', '--to alpha-signer: write HOST:PORT'],
   ['relay --to alpha-signer:8443 --listen 99999', '--listen 99999: write the number of a port'],
   ['signer users --token-file LICENSE', '--token-file LICENSE: no token is in it'],

@@ -1,20 +1,11 @@
-import { parseArgs } from 'node:util';
 import type { Consortium } from '@quorum-operator/operator/api/consortium.ts';
 import type { QuorumNode } from '@quorum-operator/operator/api/quorum-node.ts';
+import { command, type Runnable } from './command-line.ts';
 import { readFreshness, renderFreshness } from './freshness.ts';
-import { cluster, clusterOptions, clusterUsage, oneOf } from './options.ts';
+import { cluster, clusterOptions, outputOption } from './options.ts';
 import { type NetworkState, readNetwork } from './read.ts';
 import { tellRight } from './rights.ts';
 import { table } from './table.ts';
-
-const usage = `kubectl quorum validators [CONSORTIUM] [options]
-
-Who is declared as validator, who is in the set of the chain, and who seals. How the set is changed: docs/validators.md.
-
-  -o, --output FORMAT  text (default) or json
-${clusterUsage}
-
-Rights: list on consortiums and quorumnodes (group quorum-operator.io).`;
 
 /** A validator: declared, in the set, or both. `undefined`: it is not known here, as of nodes elsewhere. */
 export interface ValidatorRow {
@@ -107,41 +98,37 @@ export function renderValidators(state: Pick<NetworkState, 'consortiums' | 'quor
   return `${tables.join('\n')}${missing}`;
 }
 
-/** `kubectl quorum validators`. @returns the exit code */
-export async function validators(args: string[]): Promise<number> {
-  const { values, positionals } = parseArgs({
-    args,
-    allowPositionals: true,
-    options: { ...clusterOptions, output: { type: 'string', short: 'o', default: 'text' } },
-  });
-  if (values.help) {
-    console.log(usage);
-    return 0;
-  }
-  const output = oneOf('output', values.output, ['text', 'json']);
-  const [name, ...more] = positionals;
-  if (more.length > 0) throw new Error('write kubectl quorum validators [CONSORTIUM]');
-  const client = cluster(values);
-  try {
-    const state = await readNetwork(client);
-    const consortiums = state.consortiums.filter(({ metadata }) => name === undefined || metadata.name === name);
-    if (name !== undefined && consortiums.length === 0 && state.missing.length === 0) {
-      throw new Error(`Consortium ${name} does not exist`);
+export const validators: Runnable = command({
+  name: 'validators',
+  usage: ['[CONSORTIUM] [options]'],
+  description: `Shows which validators are declared, which are in the chain's validator set, and which seal blocks. Guide: docs/validators.md.
+
+Permissions: list on consortiums and quorumnodes.`,
+  arguments: '[consortium]',
+  options: { ...outputOption, ...clusterOptions },
+  async run(values, [name]) {
+    const client = cluster(values);
+    try {
+      const state = await readNetwork(client);
+      const consortiums = state.consortiums.filter(({ metadata }) => name === undefined || metadata.name === name);
+      if (name !== undefined && consortiums.length === 0 && state.missing.length === 0) {
+        throw new Error(`Consortium ${name} does not exist`);
+      }
+      const missing = state.missing.filter(({ resource }) => ['consortiums', 'quorumnodes'].includes(resource));
+      const nodes = state.quorumNodes.filter(({ spec }) => name === undefined || spec.consortiumRef.name === name);
+      const freshness = await readFreshness(client, [...consortiums, ...nodes]);
+      if (values.output === 'json') {
+        const rows = consortiums
+          .flatMap((consortium) => validatorRows(consortium, state.quorumNodes))
+          .map((row) => ({ ...row, stale: freshness.stale }));
+        process.stderr.write(renderFreshness(freshness));
+        process.stdout.write(`${JSON.stringify(rows, null, 2)}\n`);
+        // a list has no place for it, and an empty one would say that there are none
+        for (const right of missing) console.error(`Not shown: ${tellRight(right)}`);
+      } else process.stdout.write(renderFreshness(freshness) + renderValidators({ ...state, consortiums, missing }));
+      return 0;
+    } finally {
+      await client.close();
     }
-    const missing = state.missing.filter(({ resource }) => ['consortiums', 'quorumnodes'].includes(resource));
-    const nodes = state.quorumNodes.filter(({ spec }) => name === undefined || spec.consortiumRef.name === name);
-    const freshness = await readFreshness(client, [...consortiums, ...nodes]);
-    if (output === 'json') {
-      const rows = consortiums
-        .flatMap((consortium) => validatorRows(consortium, state.quorumNodes))
-        .map((row) => ({ ...row, stale: freshness.stale }));
-      process.stderr.write(renderFreshness(freshness));
-      process.stdout.write(`${JSON.stringify(rows, null, 2)}\n`);
-      // a list has no place for it, and an empty one would say that there are none
-      for (const right of missing) console.error(`Not shown: ${tellRight(right)}`);
-    } else process.stdout.write(renderFreshness(freshness) + renderValidators({ ...state, consortiums, missing }));
-    return 0;
-  } finally {
-    await client.close();
-  }
-}
+  },
+});

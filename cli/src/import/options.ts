@@ -1,7 +1,6 @@
 /** The options of `import plan`, validated. Errors never quote a file or an RPC URL, which can contain secrets. */
 import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
-import { parseArgs } from 'node:util';
 import {
   CONSORTIUM_NAME_LENGTH,
   dnsLabel,
@@ -10,44 +9,42 @@ import {
 } from '@quorum-operator/operator/api/common.ts';
 import { decodeText } from '@quorum-operator/operator/consensus/genesis-file.ts';
 import { identityOfPublicKey, parseEnode } from '@quorum-operator/operator/consensus/node-key.ts';
-import { oneOf } from '../options.ts';
+import { oneOf, type ValuesOf } from '../command-line.ts';
+import { outputOption } from '../options.ts';
 import { parseCommandLine } from './command-line.ts';
 import { isRoutable, type PeerOptions } from './peers.ts';
 import type { PlanOptions } from './plan.ts';
 import type { RpcEndpoint } from './rpc.ts';
 
-const text = { type: 'string' } as const;
-const list = { type: 'string', multiple: true, default: [] as string[] } as const;
-
-const options = {
-  rpc: list,
-  genesis: text,
-  'command-line': text,
-  'static-nodes': list,
-  'token-file': text,
-  'header-file': text,
-  'ca-file': text,
-  out: text,
-  name: { type: 'string', default: 'imported' },
-  organization: { type: 'string', default: 'main' },
-  environment: text,
-  image: text,
-  'data-path': text,
-  move: list,
-  stay: list,
-  'node-name': list,
-  tessera: list,
-  peer: list,
-  'peer-host': text,
-  cidr: list,
-  output: { type: 'string', short: 'o', default: 'text' },
-  help: { type: 'boolean', short: 'h', default: false },
+export const importOptions = {
+  '--rpc <URL>': ['HTTP(S) JSON-RPC of each of your nodes; APIs: eth (required), net, web3, admin, istanbul', []],
+  '--genesis <FILE>': "the network's genesis.json; default: rebuilt from the admin and debug APIs",
+  '--command-line <FILE>':
+    'how the first --rpc node is started: /proc/PID/cmdline, a shell script or a list of arguments. Use a validator. Its settings apply to all moved nodes',
+  '--static-nodes <FILE>': ['static-nodes.json or permissioned-nodes.json, for peers that RPC does not show', []],
+  '--token-file <FILE>': 'bearer token for every --rpc URL',
+  '--header-file <FILE>': 'HTTP headers for every --rpc URL, one "Name: value" per line',
+  '--ca-file <FILE>': 'CA certificate of https URLs, PEM',
+  '--out <DIRECTORY>': 'where to write the manifests; only unedited files of an earlier run are replaced',
+  '--name <CONSORTIUM>': ['name of the Consortium', 'imported'],
+  '--organization <NAME>': ['your organization; the namespace is CONSORTIUM-NAME', 'main'],
+  '--environment <ENVIRONMENT>': 'Development or Production; default: Production with --image, otherwise Development',
+  '--image <IMAGE>': 'GoQuorum image; Production requires a digest',
+  '--data-path <PATH>': "geth's data directory inside each volume; default: the root",
+  '--move <ADDRESS>': ['move only these nodes instead of all validators and all --rpc nodes', []],
+  '--stay <ADDRESS[=ORG]>': ['leave this node with another member; ORG defaults to other-members', []],
+  '--node-name <ADDRESS=NAME>': ['name of its QuorumNode instead of the role and the start of the address', []],
+  '--tessera <ADDRESS=NAME>': [
+    `TesseraNode that replaces this member's Tessera; "none" moves the node without one`,
+    [],
+  ],
+  '--peer <ADDRESS=HOST:PORT>': ['P2P address at which the cluster reaches an old node, or an enode URL', []],
+  '--peer-host <HOST>': 'replaces 127.0.0.1 and 0.0.0.0 in enodes',
+  '--cidr <RANGE>': ['address range of the old nodes, in addition to the addresses found', []],
+  ...outputOption,
 } as const;
 
-type Arguments = ReturnType<typeof parseArgs<{ options: typeof options; allowPositionals: true }>>;
-type Values = Arguments['values'];
-
-export const parseOptions = (args: string[]): Arguments => parseArgs({ args, options, allowPositionals: true });
+type Values = ValuesOf<typeof importOptions>;
 
 export async function rpcEndpoints(values: Values): Promise<RpcEndpoint[]> {
   const lines = values['header-file'] ? (await readText('header-file', values['header-file'])).split('\n') : [];

@@ -1,45 +1,31 @@
-import { parseArgs } from 'node:util';
 import type { LogReport } from '@quorum-operator/signer-sidecar/logs/verify.ts';
 import { type SealReport, verifyLogs } from '@quorum-operator/signer-sidecar/logs/verify-files.ts';
-import { oneOf } from '../options.ts';
+import { command, type Runnable } from '../command-line.ts';
+import { outputOption } from '../options.ts';
 
-const usage = `kubectl quorum logs verify PATH… --public-key 0x04…
-
-Verifies exported logs by the files alone; exit code 1 if anything is wrong. PATH is a file of lines, as programs wrote them or as a
-collector wrote them down (with the line in "message" or "log"), or a folder that the export made. Give files in their order.
-
-  --public-key KEY     0x04 and 128 hex digits, of a key that signs checkpoints or exports; give it again for each
-  --from-middle        the files begin in the middle of a log: what was before is not asked for
-  -o, --output FORMAT  text (default) or json`;
-
-/** `kubectl quorum logs verify`. @returns the exit code */
-export async function verifyCommand(args: string[]): Promise<number> {
-  const { values, positionals } = parseArgs({
-    args,
-    allowPositionals: true,
-    options: {
-      'public-key': { type: 'string', multiple: true, default: [] },
-      'from-middle': { type: 'boolean', default: false },
-      output: { type: 'string', short: 'o', default: 'text' },
-      help: { type: 'boolean', short: 'h', default: false },
-    },
-  });
-  const paths = positionals;
-  if (values.help || paths.length === 0) {
-    console.log(usage);
-    return values.help ? 0 : 2;
-  }
-  const output = oneOf('output', values.output, ['text', 'json']);
-  if (values['public-key'].length === 0) {
-    throw new Error('logs verify needs --public-key 0x04…: of the key that signs, noted when you trusted it');
-  }
-  const report = await verifyLogs(paths, {
-    publicKeys: values['public-key'],
-    from: values['from-middle'] ? 'middle' : undefined,
-  });
-  process.stdout.write(output === 'json' ? `${JSON.stringify(report, null, 2)}\n` : renderLogs(report));
-  return report.ok ? 0 : 1;
-}
+export const verifyCommand: Runnable = command({
+  name: 'logs verify',
+  summary: 'verify exported logs offline',
+  usage: ['PATH… --public-key 0x04…'],
+  description: `Verifies exported logs offline. Exits with 1 if it finds a fault. PATH is an export folder or a file of lines, either raw or from a collector (with the line in "message" or "log"). Give files in order.`,
+  arguments: '<paths...>',
+  options: {
+    '--public-key <KEY>': ['key that signs checkpoints or exports: 0x04 and 128 hex digits', []],
+    '--from-middle': 'the files begin in the middle of a log; earlier lines are not required',
+    ...outputOption,
+  },
+  async run(values, paths) {
+    if (values['public-key'].length === 0) {
+      throw new Error('logs verify needs --public-key 0x04…: of the key that signs, noted when you trusted it');
+    }
+    const report = await verifyLogs(paths, {
+      publicKeys: values['public-key'],
+      from: values['from-middle'] ? 'middle' : undefined,
+    });
+    process.stdout.write(values.output === 'json' ? `${JSON.stringify(report, null, 2)}\n` : renderLogs(report));
+    return report.ok ? 0 : 1;
+  },
+});
 
 /** For people. */
 function renderLogs(report: LogReport & SealReport): string {

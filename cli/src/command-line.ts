@@ -1,0 +1,151 @@
+/** Builds commander commands from typed definitions, with this program's exit codes and error messages. */
+import { Argument, Command, CommanderError, Option } from 'commander';
+
+/** Help text, or help text with a default value. An array as default makes the option repeatable; the first choice is the default. */
+type OptionDefinition =
+  | string
+  | readonly [help: string, fallback: string | readonly []]
+  | { readonly help: string; readonly choices: readonly string[] };
+
+/** By commander's flag syntax, such as `-n, --namespace <NS>`. */
+type Options = Readonly<Record<string, OptionDefinition>>;
+
+type LongName<Flags> = Flags extends `${string}--${infer Rest}`
+  ? Rest extends `${infer Name} ${string}`
+    ? Name
+    : Rest
+  : never;
+
+type Value<Flags, Declared> = Declared extends { choices: readonly (infer Choice)[] }
+  ? Choice
+  : Declared extends readonly [string, infer Fallback]
+    ? Fallback extends string
+      ? string
+      : string[]
+    : Flags extends `${string}>`
+      ? string | undefined
+      : boolean;
+
+/** Parsed options by their long names. */
+export type ValuesOf<O> = { [Flags in keyof O as LongName<Flags>]: Value<Flags, O[Flags]> };
+
+export interface Definition<O extends Options = Options> {
+  /** The words after `kubectl quorum`. */
+  readonly name: string;
+  readonly summary?: string;
+  /** The forms of the command, without its name. */
+  readonly usage?: readonly string[];
+  readonly description?: string;
+  /** In commander's syntax. A missing `<required>` argument shows the help. */
+  readonly arguments?: string;
+  /** First arguments that share the command's options, for help and completion. */
+  readonly actions?: Readonly<Record<string, string>>;
+  readonly options?: O;
+  readonly subcommands?: readonly Definition[];
+  /** @param args the unparsed arguments @returns the exit code */
+  run?(values: ValuesOf<O>, positionals: string[], args: readonly string[]): Promise<number>;
+}
+
+/** Runs a command with the arguments that follow its name. @returns the exit code @throws Error for the user to read */
+export type Runnable = ((args: string[]) => Promise<number>) & { readonly definition: Definition };
+
+/** The exit code of an incomplete command; returning it prints the help. */
+export const INCOMPLETE = 2;
+
+export function command<const O extends Options>(typed: Definition<O>): Runnable {
+  const definition = typed as Definition;
+  const execute = async (args: string[]): Promise<number> => {
+    let code = 0;
+    try {
+      await toCommander(definition, args, (result) => {
+        code = result;
+      }).parseAsync(args, { from: 'user' });
+      return code;
+    } catch (error) {
+      if (error instanceof CommanderError) return error.exitCode;
+      throw error;
+    }
+  };
+  return Object.assign(execute, { definition });
+}
+
+/** @param args what the command is going to parse @param finish receives the exit code */
+export function toCommander(
+  definition: Definition,
+  args: readonly string[] = [],
+  finish?: (code: number) => void,
+): Command {
+  const { name, summary = '', description = summary, actions = {}, options = {}, subcommands = [], run } = definition;
+  const title = `kubectl quorum ${name}`.trim();
+  const usage = (definition.usage ?? ['COMMAND [options]']).map((form) => `${title} ${form}`);
+  const built = new Command(title.split(' ').at(-1)).summary(summary).description(description);
+  built.enablePositionalOptions().helpCommand(false).helpOption('-h, --help', 'show this help');
+  built.configureOutput({ writeErr: () => {} }).configureHelp({
+    helpWidth: 120,
+    commandUsage: () => usage.join('\n       '),
+    optionTerm: ({ flags }) => flags.replace(/[<>]/g, ''),
+    optionDescription: ({ description, argChoices, defaultValueDescription: fallback }) =>
+      [description, argChoices && `: ${argChoices.join(', ')}`, fallback && `; default: ${fallback}`].join(''),
+    subcommandTerm: (subcommand) => subcommand.name(),
+    visibleArguments: () => Object.entries(actions).map(([term, help]) => new Argument(term, help)),
+  });
+  built.exitOverride((error) => {
+    if (error.exitCode === 0) throw error;
+    if (!['commander.help', 'commander.missingArgument'].includes(error.code)) throw usageError(error, title, usage);
+    built.outputHelp();
+    throw new CommanderError(INCOMPLETE, error.code, error.message);
+  });
+  if (definition.arguments) built.arguments(definition.arguments);
+  for (const [flags, declared] of Object.entries(options)) built.addOption(toOption(flags, declared, args));
+  for (const subcommand of subcommands) {
+    // A subcommand comes first: `logs -n demo verify` asks for the logs of a node with that name.
+    const position = args.indexOf(subcommand.name.split(' ').at(-1)!);
+    if (position <= 0 || !run) built.addCommand(toCommander(subcommand, args.slice(1), finish));
+  }
+  if (run === undefined) return built.passThroughOptions();
+  return built.action(async () => {
+    const values = built.options.map((option) => {
+      const value = built.getOptionValue(option.attributeName()) ?? (option.required ? undefined : false);
+      return [option.name(), option.argChoices ? oneOf(option.name(), value, option.argChoices) : value];
+    });
+    const code = await run(Object.fromEntries(values), built.args, args);
+    if (code === INCOMPLETE) built.outputHelp();
+    finish?.(code);
+  });
+}
+
+function toOption(flags: string, declared: OptionDefinition, args: readonly string[]): Option {
+  const [help, fallback] =
+    typeof declared === 'string' ? [declared] : 'choices' in declared ? [declared.help, declared.choices[0]] : declared;
+  const repeatable = Array.isArray(fallback);
+  const option = new Option(flags, repeatable ? `${help}; repeatable` : help);
+  if (!option.required) return option;
+  if (typeof declared === 'object' && 'choices' in declared) option.choices(declared.choices);
+  return option
+    .default(fallback, typeof fallback === 'string' ? fallback : undefined)
+    .argParser((value: string, previous: unknown) => {
+      // commander would read `restore --to --apply` as a folder named "--apply".
+      const separate = args.some(
+        (flag, index) => (flag === option.long || flag === option.short) && args[index + 1] === value,
+      );
+      if (separate && /^-./.test(value))
+        throw new Error(`${option.long} needs a value; write ${option.long}=-… if it starts with a dash`);
+      return Array.isArray(previous) ? [...previous, value] : value;
+    });
+}
+
+/** commander's own messages repeat values, which can be secrets typed in the wrong place. */
+function usageError({ code, message }: CommanderError, title: string, usage: readonly string[]): Error {
+  if (code === 'commander.excessArguments') return new Error(`write ${usage.join(', or ')}`);
+  const [, option] = /unknown option '(--[^=']*|-.)/.exec(message) ?? [];
+  const [, name] = /unknown command '([^']*)/.exec(message) ?? [];
+  if (name !== undefined) return new Error(`unknown command ${name}; ${title} --help lists the commands`);
+  const problem = option === undefined ? message.replace('error: ', '') : `Unknown option '${option}'`;
+  return new Error(`${problem}; ${title} --help lists the options`);
+}
+
+/** @throws Error that lists the allowed values */
+export function oneOf<T extends string>(option: string, value: string, allowed: readonly T[]): T {
+  if (allowed.includes(value as T)) return value as T;
+  throw new Error(`--${option} ${value}: write ${allowed.join(', ')}`);
+}
