@@ -1,0 +1,23 @@
+import { installCrds } from '@quorum-operator/operator/api/testing.ts';
+import { expect, onTestFinished, test } from 'vitest';
+import { ApiClient, type Manifest } from '../src/chart/api-client.ts';
+import { apiServer } from '../src/cluster/worker-api-server.ts';
+import { useStored } from './release-fixture.ts';
+
+const stored = useStored();
+
+test("the API server admits the release's example resources, and prunes none of their fields", async () => {
+  const api = new ApiClient(apiServer().kubeconfig);
+  onTestFinished(() => api.close());
+  await installCrds(api);
+  const examples = stored.json<Manifest[]>('examples.json');
+  expect(new Set(examples.map(({ kind }) => kind)).size).toBe(5);
+  for (const example of examples) {
+    // Other test files share this API server and may have created resources with the examples' names.
+    const name = `released-${example.metadata.name}`;
+    const metadata = { ...example.metadata, name, namespace: example.metadata.namespace && 'default' };
+    const reply = await api.create({ ...example, metadata }, { query: { dryRun: 'All' } });
+    expect(reply.status, reply.text).toBe(201);
+    expect(JSON.parse(reply.text).spec).toMatchObject(example.spec);
+  }
+});

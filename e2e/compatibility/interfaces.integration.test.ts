@@ -1,0 +1,60 @@
+import { readFileSync } from 'node:fs';
+import { backupMetrics } from '@quorum-operator/operator/backup/metrics.ts';
+import { checklistMetrics } from '@quorum-operator/operator/checklist/metrics.ts';
+import { KubeMetrics } from '@quorum-operator/operator/kube/metrics.ts';
+import { resourceMetrics } from '@quorum-operator/operator/monitoring/resource-metrics.ts';
+import { certificateMetrics } from '@quorum-operator/operator/pki/metrics.ts';
+import { reasonsByKind } from '@quorum-operator/operator/runbooks.ts';
+import { transitionMetrics } from '@quorum-operator/operator/transitions/metrics.ts';
+import { stateMetrics, tesseraMetrics, upMetric } from '@quorum-operator/signer-sidecar/companion/metrics.ts';
+import { LOCAL_METHODS, PASSED_METHODS, PRIVATE_METHODS } from '@quorum-operator/signer-sidecar/gateway/methods.ts';
+import { expect, test } from 'vitest';
+import { cli, metricsOf, missing, released, sidecar } from './release-fixture.ts';
+
+const wordsOf = (text: string): string[] => text.match(/[\w-]+/g) ?? [];
+
+test.each(released('cli'))('kubectl quorum %s has its released actions and flags', async (command, words) => {
+  const help = wordsOf(await cli(command, '--help'));
+  const undocumented = (): string[] => words.filter((word) => !help.includes(word));
+  for (const action of words.filter((word) => !word.startsWith('-'))) {
+    if (undocumented().length > 0) help.push(...wordsOf(await cli(command, action, '--help')));
+  }
+  expect(undocumented()).toEqual([]);
+});
+
+test('the released sidecar subcommands exist', async () => {
+  expect(missing('sidecar', { subcommands: (await sidecar()).stderr.match(/(?<=^ +)\S+/gm) ?? [] })).toEqual([]);
+});
+
+test('the released npm scripts exist', () => {
+  const { scripts } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
+  expect(missing('npm', { scripts: Object.keys(scripts) })).toEqual([]);
+});
+
+test('the gateway offers the released JSON-RPC methods', () => {
+  expect(missing('rpc', { methods: [...PASSED_METHODS, ...LOCAL_METHODS, ...PRIVATE_METHODS] })).toEqual([]);
+});
+
+test('each kind has its released reasons', () => {
+  expect(missing('reasons', reasonsByKind)).toEqual([]);
+});
+
+test("the operator's released metrics have their types and labels", () => {
+  const { registry } = new KubeMetrics();
+  certificateMetrics(registry, { secrets: () => [], others: () => [] });
+  resourceMetrics(registry, { resources: () => [], pods: () => [] });
+  backupMetrics(registry, () => []);
+  checklistMetrics(registry, new Map());
+  transitionMetrics(registry, () => []);
+  expect(missing('operator-metric', metricsOf(registry))).toEqual([]);
+});
+
+test("the Tessera sidecar's released metrics have their labels", () => {
+  const labels = { consortium: 'demo', organization: 'alpha', tessera: 'alpha-tessera' };
+  const text =
+    upMetric(true, labels) +
+    stateMetrics({ ready: true, database: 'reachable' }, labels) +
+    tesseraMetrics('tessera_P2P_GET_upCheck_RequestCount 7', labels);
+  const series = [...text.matchAll(/^(\w+)\{(.*)\}/gm)].map(([, name, pairs]) => [name, pairs!.match(/\w+(?==)/g)]);
+  expect(missing('tessera-metric', Object.fromEntries(series))).toEqual([]);
+});

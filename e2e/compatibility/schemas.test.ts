@@ -1,0 +1,56 @@
+import { readFileSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
+import { gunzipSync } from 'node:zlib';
+import { expect, test } from 'vitest';
+import { type Keywords, schemaFields } from './schema-fields.ts';
+
+const SCHEMAS = new URL('./0.1.0/schemas.txt.gz', import.meta.url);
+const released = [
+  ...gunzipSync(readFileSync(SCHEMAS))
+    .toString()
+    .matchAll(/^(\S+) (.+)$/gm),
+].map(([, path, keywords]): [string, Keywords] => [path!, JSON.parse(keywords!)]);
+const current = schemaFields();
+
+const list = (value: unknown): unknown[] => [value ?? []].flat();
+const added = (before: unknown, now: unknown): unknown[] => list(now).filter((one) => !list(before).includes(one));
+const INT_OR_STRING = 'x-kubernetes-int-or-string';
+/** A string field that also takes integers has these keywords for the integers only. */
+const OF_INTEGERS = [INT_OR_STRING, 'type', 'minimum', 'maximum', 'allOf'];
+
+/** Whether a keyword still accepts what it accepted. Patterns and CEL rules are compared in their own test. */
+function accepts(keyword: string, before: unknown, now: unknown): boolean {
+  if (isDeepStrictEqual(before, now) || keyword === 'pattern' || keyword === 'rules') return true;
+  if (keyword === 'required') return added(before, now).length === 0;
+  if (keyword === 'shortNames' || keyword === 'categories') return added(now, before).length === 0;
+  if (keyword === 'enum' || keyword === 'type')
+    return now === undefined || (!!before && added(now, before).length === 0);
+  if (keyword.startsWith('min')) return now === undefined || Number(now) <= Number(before);
+  if (keyword.startsWith('max')) return now === undefined || Number(now) >= Number(before);
+  return false;
+}
+
+test('every released CRD field and chart value exists, accepts what it accepted and has the same default', () => {
+  const broken = released.flatMap(([path, before]) => {
+    const now = current.get(path);
+    if (now === undefined) return [`${path} is gone`];
+    const widened = before.type === 'string' && now[INT_OR_STRING] === true;
+    return Object.keys({ ...before, ...now })
+      .filter((keyword) => !(widened && OF_INTEGERS.includes(keyword)))
+      .filter((keyword) => !accepts(keyword, before[keyword], now[keyword]))
+      .map((keyword) => `${path} ${keyword}: ${JSON.stringify(before[keyword])} -> ${JSON.stringify(now[keyword])}`);
+  });
+  expect(broken).toEqual([]);
+  expect(released.length).toBeGreaterThan(900);
+});
+
+// No program can tell whether a regular expression or CEL rule is stricter than another. Before you update the
+// snapshot, check that each new line accepts every resource that worked with the release.
+test('new patterns and CEL rules on released fields have been reviewed', async () => {
+  const changes = released.flatMap(([path, before]) =>
+    ['pattern', 'rules'].flatMap((keyword) =>
+      added(before[keyword], current.get(path)?.[keyword]).map((one) => `${path}: ${one}\n`),
+    ),
+  );
+  await expect(changes.join('')).toMatchFileSnapshot('./0.1.0/rules-added-since.txt');
+});
