@@ -1,0 +1,194 @@
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { parseAllDocuments } from 'yaml';
+import type { Attempt } from '../fixtures/client/stream.ts';
+import { type Cluster, findCluster, openCluster } from '../src/cluster/provider.ts';
+import { enrolUsers } from '../src/demo/enrolment.ts';
+import {
+  applyManifests,
+  type Images,
+  imageOf,
+  installOperator,
+  namespace,
+  OPERATOR_NAMESPACE,
+  REPOSITORY,
+} from '../src/demo/install.ts';
+import { jobManifests, jsonLines, removeJobs } from '../src/demo/jobs.ts';
+import { applyExample, CLIENT_NAMESPACE, ORGANIZATIONS, waitReady } from '../src/demo/network.ts';
+import { consoleOutput } from '../src/demo/output.ts';
+import type { Parts } from '../src/demo/parts.ts';
+import { doorUrl, organizationCa, sendTransactions } from '../src/demo/transact.ts';
+import { type Issuer, USER_SCOPE } from '../src/demo/users.ts';
+import { BackupPlace } from '../src/scenario/backup-place.ts';
+import { askGeth, askGethAll } from '../src/scenario/consensus.ts';
+import { quorum } from '../src/scenario/kubectl-quorum.ts';
+import { identityOf } from '../src/scenario/lost-organization.ts';
+import { removeNetworks } from '../src/scenario/only-example.ts';
+import { buildRelease, type Release } from '../src/scenario/release.ts';
+import { hasCluster, hasGoQuorum, isLocal, openStage } from '../src/scenario/stage.ts';
+
+const possible = hasCluster() && isLocal() && hasGoQuorum() && process.env.QUORUM_NIGHTLY === '1';
+const [NAMESPACE, MEMBER, SIGNER, USER] = ['demo-alpha', 'alpha-member', 'alpha-signer', 'steady'] as const;
+const LOAD = { name: 'upgrade-load', namespace: CLIENT_NAMESPACE };
+const PATIENT = { timeout: 180_000, interval: 2_000 };
+
+interface Transaction {
+  readonly hash: string;
+  readonly input: string;
+  readonly nonce: string;
+}
+
+// The release runs in a cluster of its own: installing it in the shared one would downgrade that cluster's CRDs.
+describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIGHTLY=1, GOQUORUM_BIN)', () => {
+  const output = consoleOutput();
+  let cluster: Cluster;
+  let images: Images;
+  let parts: Parts;
+  let release: Release;
+  let issuer: Issuer;
+  let place: BackupPlace | undefined;
+  let before: Awaited<ReturnType<typeof identities>>;
+  let mined: Transaction[];
+
+  const kubectl = async (...args: string[]): Promise<string> => (await cluster.kubectl(args)).stdout;
+
+  async function identities() {
+    const members = await Promise.all(ORGANIZATIONS.map((name) => identityOf(cluster, name)));
+    const enodes = await kubectl('get', 'quorumnodes', '-A', '-o', 'jsonpath={.items[*].status.enode}');
+    const auditKey = await kubectl(
+      'get',
+      'hsmsigner',
+      SIGNER,
+      '-n',
+      NAMESPACE,
+      '-o',
+      'jsonpath={.status.service.publicKey}',
+    );
+    return { members, enodes, auditKey };
+  }
+
+  async function attempts(): Promise<Attempt[]> {
+    const logs = await cluster.kubectl(['logs', `job/${LOAD.name}`, '-n', LOAD.namespace], { allowFailure: true });
+    return jsonLines(logs.stdout) as unknown as Attempt[];
+  }
+
+  async function tenMoreAreAcknowledged(): Promise<void> {
+    const { length } = await attempts();
+    const latest = async (): Promise<Attempt[]> => (await attempts()).slice(length).slice(-10);
+    await expect.poll(latest, PATIENT).toMatchObject(Array(10).fill({ hash: expect.any(String) }));
+  }
+
+  /** Unfinished pods that have one of the release's images. */
+  async function podsOfRelease(): Promise<string[]> {
+    const fields =
+      '{range .items[*]}{.metadata.name} {.spec.initContainers[*].image} {.spec.containers[*].image}{"\\n"}{end}';
+    const unfinished = '--field-selector=status.phase!=Succeeded,status.phase!=Failed';
+    const pods = (await kubectl('get', 'pods', '-A', unfinished, '-o', `jsonpath=${fields}`)).split('\n');
+    return pods.filter((pod) => release.images.some(({ image }) => pod.includes(image)));
+  }
+
+  async function installRelease(): Promise<void> {
+    const values = {
+      operator: release.images[0]!.image,
+      sidecar: release.images[1]!.image,
+      quorum: parts.official.quorum ?? imageOf(images, 'fixture-goquorum'),
+      tessera: parts.official.tessera ?? imageOf(images, 'fixture-tessera'),
+      softhsm: imageOf(images, 'fixture-softhsm'),
+      postgres: imageOf(images, 'fixture-postgres'),
+    };
+    await applyManifests(cluster, [namespace(OPERATOR_NAMESPACE)]);
+    await cluster.helm([
+      ...['install', 'quorum-operator', release.chart, '-n', OPERATOR_NAMESPACE, '--wait', '--timeout', '3m'],
+      ...Object.entries(values).flatMap(([name, image]) => ['--set-string', `images.${name}=${image}`]),
+    ]);
+  }
+
+  async function startLoad(): Promise<void> {
+    const password = (await enrolUsers(cluster, images, issuer, MEMBER, [USER])).get(USER)!;
+    const env = {
+      URL: doorUrl('alpha', SIGNER),
+      TOKEN_FILE: '/run/client/token',
+      PASSWORD_FILE: '/run/client/password',
+      NODE_EXTRA_CA_CERTS: '/run/client/ca.crt',
+    };
+    const token = await issuer.token(USER, USER_SCOPE, 7_200);
+    const files = { token, password, 'ca.crt': await organizationCa(cluster, 'alpha') };
+    const image = imageOf(images, 'fixture-client');
+    await applyManifests(cluster, jobManifests({ ...LOAD, image, args: ['stream'], env, files }));
+  }
+
+  beforeAll(async () => {
+    const stage = await openStage();
+    ({ images, parts } = stage);
+    await removeNetworks(stage.cluster);
+    release = await buildRelease(REPOSITORY);
+    const name = `${stage.cluster.name}-upgrade`;
+    await (await findCluster(name))?.down();
+    cluster = await openCluster({ name, prefer: 'local', log: output.line });
+    await cluster.loadImages([...images.values(), ...release.images].map(({ image, file }) => ({ name: image, file })));
+    await installRelease();
+    const example = parseAllDocuments(await readFile(join(release.examples, 'consortium.yaml'), 'utf8'));
+    issuer = (await applyExample(cluster, example.map((document) => document.toJS()).filter(Boolean))).get('alpha')!;
+    await waitReady(cluster, output, 600);
+    before = await identities();
+    await startLoad();
+    await tenMoreAreAcknowledged();
+  }, 1_800_000);
+
+  afterAll(async () => {
+    await place?.close();
+    if (process.env.QUORUM_E2E_KEEP !== '1') await cluster?.down();
+  });
+
+  test('after helm upgrade every pod is replaced and every resource is Ready', async () => {
+    expect(await podsOfRelease()).not.toEqual([]);
+    await installOperator(cluster, images, parts);
+    await expect.poll(podsOfRelease, { ...PATIENT, timeout: 1_500_000 }).toEqual([]);
+    await waitReady(cluster, output, 600);
+  }, 2_400_000);
+
+  test('addresses, enodes, keys and CAs are the same', async () => {
+    expect(await identities()).toEqual(before);
+  });
+
+  test('the session that the release opened still signs', () => tenMoreAreAcknowledged());
+
+  test('the password that was enrolled with the release opens a new session', async () => {
+    expect(await sendTransactions(cluster, images, issuer, [{ user: USER, node: MEMBER, count: 1 }])).toHaveLength(1);
+  });
+
+  test('every acknowledged transaction is mined, and no request is mined twice', async () => {
+    const all = await attempts();
+    await removeJobs(cluster, [LOAD]);
+    const acknowledged = all.filter(({ hash }) => hash !== undefined);
+    output.line(`${acknowledged.length} of ${all.length} transactions were acknowledged`);
+    const unmined = async (): Promise<Attempt[]> => {
+      const head = Number(await askGeth<string>(cluster, NAMESPACE, `${MEMBER}-0`, 'eth_blockNumber'));
+      mined = [];
+      for (let first = 0; first <= head; first += 50) {
+        const calls = Array.from({ length: Math.min(50, head - first + 1) }, (_, offset) => ({
+          method: 'eth_getBlockByNumber',
+          params: [`0x${(first + offset).toString(16)}`, true],
+        }));
+        const blocks = await askGethAll<{ transactions: Transaction[] }>(cluster, NAMESPACE, `${MEMBER}-0`, calls);
+        mined.push(...blocks.flatMap(({ transactions }) => transactions).filter(({ input }) => input.length === 18));
+      }
+      return acknowledged.filter(({ hash, input }) => !mined.some((one) => one.hash === hash && one.input === input));
+    };
+    await expect.poll(unmined, PATIENT).toEqual([]);
+    expect(new Set(mined.map(({ input }) => input)).size).toBe(mined.length);
+  });
+
+  test('the audit log verifies across the upgrade and has an entry for every mined transaction', async () => {
+    place = await BackupPlace.open(cluster, 'alpha');
+    await place.make('upgraded', 300);
+    const restored = join(place.folder, 'restored');
+    await place.restore(await place.bringOut('upgraded'), '--to', restored);
+    const file = join(restored, 'audit', `${SIGNER}.ndjson`);
+    const { code, stdout, stderr } = await quorum(undefined, 'audit', 'verify', file, '--public-key', before.auditKey);
+    expect(code, stdout + stderr).toBe(0);
+    const audited = new Set((await readFile(file, 'utf8')).match(/(?<="nonce":)\d+/g));
+    expect(mined.filter(({ nonce }) => !audited.has(`${Number(nonce)}`))).toEqual([]);
+  }, 420_000);
+});
