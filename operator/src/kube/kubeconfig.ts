@@ -1,4 +1,4 @@
-/** Configuration, credentials and TLS settings from @kubernetes/client-node, corrected where it differs from kubectl (ADR 0029). */
+/** Configuration, credentials and TLS settings from @kubernetes/client-node, corrected where it differs from kubectl (ADR 0030). */
 import { existsSync, readFileSync } from 'node:fs';
 import type { RequestOptions } from 'node:https';
 import { delimiter, dirname, join, resolve, sep } from 'node:path';
