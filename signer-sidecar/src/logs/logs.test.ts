@@ -1,5 +1,6 @@
 import {
   appendFileSync,
+  chmodSync,
   linkSync,
   mkdirSync,
   mkdtempSync,
@@ -176,6 +177,7 @@ describe('sealed files', () => {
       // the piece is another file then: nobody but root may write to one that is there
       const old = join(folder, `old-${left.length}`);
       linkSync(piece, old);
+      chmodSync(old, 0o600);
       writeFileSync(old, 'tw');
       expect(seal()).toBe(1);
       expect(readFileSync(old, 'utf8')).toBe('tw');
