@@ -241,6 +241,7 @@ export class Informers {
     if (waiting.length === 0) {
       return;
     }
+    followed.stop.signal.throwIfAborted(); // stopped caches never fill
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<never>((_, reject) => {
       timer = setTimeout(() => reject(notFollowed(namespace, waiting, timeoutMs)), timeoutMs);
