@@ -5,7 +5,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { fileURLToPath } from 'node:url';
-import { makeIssuer, post, rpc, TestPki, testConfig } from '@quorum-operator/signer-sidecar/gateway/door-fixture.ts';
+import {
+  makeIssuer,
+  post,
+  rpc,
+  TestPki,
+  testConfig,
+  tokenSigner,
+} from '@quorum-operator/signer-sidecar/gateway/door-fixture.ts';
 import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/gateway/run.ts';
 import { createLogger } from '@quorum-operator/signer-sidecar/ops/log.ts';
 import { makeTestToken, type TestToken } from '@quorum-operator/signer-sidecar/token/softhsm-fixture.ts';
@@ -64,16 +71,9 @@ async function as(user: string, ...args: string[]): Promise<Output> {
 
 beforeAll(async () => {
   [pki, token, issuer] = await Promise.all([TestPki.create(), makeTestToken(), makeIssuer()]);
-  const { pinFile: _, ...hsm } = token.options;
-  const key = token.record.keys[0]!;
   const config = testConfig(pki, {
     issuers: issuer.config,
-    signer: {
-      name: 'alpha-signer',
-      accounts: [{ name: 'default', address: key.address, keyId: key.id }],
-      hsm,
-      database: { kind: 'embedded', directory: 'memory://' },
-    },
+    signer: tokenSigner(token),
   });
   door = await startDoor(config, createLogger('silent', 'door'));
   file('admin.jwt', await issuer.token('admin', 'rpc://eth_* signer:admin'));

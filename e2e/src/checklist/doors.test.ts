@@ -226,7 +226,7 @@ describe('a door that signs', () => {
     upstream = new Upstream(`http://127.0.0.1:${(geth.address() as { port: number }).port}`);
     store = new EmbeddedStore('memory://', log);
     await store.whenReady();
-  }, 60_000);
+  });
   afterAll(async () => {
     await upstream?.close();
     geth.close();

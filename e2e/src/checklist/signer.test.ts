@@ -97,7 +97,9 @@ describe.skipIf(!possible)('two doors that sign (Postgres, gcc)', () => {
           database: database.config,
         },
       });
-      doors.push(await startDoor(config, log));
+      doors.push(
+        await startDoor(config, log, { cacheMs: 1_000, hsmTuning: { healthIntervalMs: 1_000, restartMaxMs: 1_000 } }),
+      );
     }
   }, 120_000);
   afterAll(async () => {

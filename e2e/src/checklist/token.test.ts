@@ -53,7 +53,7 @@ describe.skipIf(!existsSync(SOFTHSM_MODULE))('a token (SoftHSM)', () => {
     // the door's HSM process at the token itself
     const { softhsm: _, ...options } = token.options;
     const environment = { SOFTHSM2_CONF: process.env.SOFTHSM2_CONF! };
-    hsm = await startHsm({ ...options, environment }, pino({ level: 'silent' }));
+    hsm = await startHsm({ ...options, environment }, pino({ level: 'silent' }), { healthIntervalMs: 1_000 });
     await vi.waitFor(() => expect(hsm?.ready()).toBe(true), 30_000);
     await becomes('hsm.keys-in-hsm', look, 'Pass', /all keys were made in the token/);
     removeKeys(session);

@@ -9,7 +9,6 @@ import {
   provider,
   TestPki,
   testConfig,
-  until,
 } from '@quorum-operator/signer-sidecar/gateway/door-fixture.ts';
 import { startDoor } from '@quorum-operator/signer-sidecar/gateway/run.ts';
 import { ImportBench, PIN } from '@quorum-operator/signer-sidecar/token/import-fixture.ts';
@@ -61,11 +60,7 @@ async function gateway(bench: ImportBench, http: string): Promise<JsonRpcProvide
   const door = await startDoor(config, pino({ level: 'silent' }));
   onTestFinished(() => door.stop());
   const bearer = await issuer.token('alice', 'signer:admin rpc://eth_* rpc://net_*');
-  let session: string | undefined;
-  await until(async () => {
-    session = await beginAndOpen(door.ports.door, pki, bearer, PIN).catch(() => undefined);
-    return session !== undefined;
-  }, 120_000);
+  const session = await beginAndOpen(door.ports.door, pki, bearer, PIN);
   const client = provider(door.ports.door, pki, bearer, session);
   onTestFinished(() => client.destroy());
   return client;

@@ -6,6 +6,7 @@ import {
   rpc,
   TestPki,
   testConfig,
+  testSigner,
   until,
 } from '@quorum-operator/signer-sidecar/gateway/door-fixture.ts';
 import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/gateway/run.ts';
@@ -78,12 +79,7 @@ describe.skipIf(binary === undefined)('privacy enhancements at a real GoQuorum (
       issuers: issuer.config,
       upstream: { http: `http://127.0.0.1:${members[0]!.httpPort}` },
       tessera: { name, url, tls },
-      signer: {
-        name: 'alpha-signer',
-        accounts: [{ name: 'default', address, keyId }],
-        hsm: { modulePath: 'x', tokenLabel: 'x', tokenSerial: 'x' },
-        database: { kind: 'embedded', directory: 'memory://' },
-      },
+      signer: testSigner({ name: 'default', address, keyId }),
     });
     door = await startDoor(config, log, { hsm, store });
     const probe = { from: address, to: address, gas: '0x5208', nonce: '0x0' };

@@ -10,6 +10,7 @@ import {
   rpc,
   TestPki,
   testConfig,
+  testSigner,
   until,
 } from '@quorum-operator/signer-sidecar/gateway/door-fixture.ts';
 import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/gateway/run.ts';
@@ -75,12 +76,7 @@ describe.skipIf(binary === undefined)('private payloads at a real GoQuorum (GOQU
       issuers: issuer.config,
       upstream: { http: `http://127.0.0.1:${node.httpPort}` },
       tessera: { name: tessera.name, url: tessera.url, tls: tessera.tls },
-      signer: {
-        name: 'alpha-signer',
-        accounts: [{ name: 'default', address, keyId: hsm.account.keyId }],
-        hsm: { modulePath: 'x', tokenLabel: 'x', tokenSerial: 'x' },
-        database: { kind: 'embedded', directory: 'memory://' },
-      },
+      signer: testSigner({ name: 'default', address, keyId: hsm.account.keyId }),
     });
     door = await startDoor(config, log, { hsm, store });
     await until(async () => (await ask('eth_accounts')).result !== undefined, 30_000);

@@ -7,6 +7,7 @@ import {
   type Reply,
   TestPki,
   testConfig,
+  testSigner,
   until,
 } from '@quorum-operator/signer-sidecar/gateway/door-fixture.ts';
 import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/gateway/run.ts';
@@ -43,12 +44,7 @@ describe.skipIf(binary === undefined)('transfers on a real GoQuorum (GOQUORUM_BI
     const config = testConfig(pki, {
       issuers: issuer.config,
       upstream: { http: `http://127.0.0.1:${node.httpPort}` },
-      signer: {
-        name: 'alpha-signer',
-        accounts: [hsm.account],
-        hsm: { modulePath: 'x', tokenLabel: 'x', tokenSerial: 'x' },
-        database: { kind: 'embedded', directory: 'memory://' },
-      },
+      signer: testSigner(hsm.account),
     });
     door = await startDoor(config, log, { hsm, store, checkpoints: noCheckpoints });
     await store.whenReady();

@@ -11,7 +11,7 @@ import { transitionMetrics } from '@quorum-operator/operator/transitions/metrics
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/accounts/memory-hsm-fixture.ts';
 import { stateMetrics, tesseraMetrics, upMetric } from '@quorum-operator/signer-sidecar/companion/metrics.ts';
 import { openCredentials } from '@quorum-operator/signer-sidecar/credentials/open.ts';
-import { TestPki, testConfig } from '@quorum-operator/signer-sidecar/gateway/door-fixture.ts';
+import { TestPki, testConfig, testSigner } from '@quorum-operator/signer-sidecar/gateway/door-fixture.ts';
 import { startDoor } from '@quorum-operator/signer-sidecar/gateway/run.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/store/embedded.ts';
 import { pino } from 'pino';
@@ -52,13 +52,7 @@ beforeAll(async () => {
   learn(operator.registry);
   const pki = await TestPki.create();
   const hsm = new MemoryHsm(9);
-  const signer = {
-    name: 'alpha-signer',
-    accounts: [hsm.account],
-    hsm: { modulePath: '/none', tokenLabel: 'x', tokenSerial: 'x' },
-    database: { kind: 'embedded' as const, directory: 'memory://' },
-    policiesFile: '/none',
-  };
+  const signer = testSigner(hsm.account, { policiesFile: '/none' });
   const door = await startDoor(
     testConfig(pki, { upstream: { http: 'http://127.0.0.1:1', ws: 'ws://127.0.0.1:1' }, signer }),
     log,

@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/accounts/memory-hsm-fixture.ts';
 import { freePort } from '@quorum-operator/signer-sidecar/free-port-fixture.ts';
-import { TestPki, testConfig } from '@quorum-operator/signer-sidecar/gateway/door-fixture.ts';
+import { TestPki, testConfig, testSigner } from '@quorum-operator/signer-sidecar/gateway/door-fixture.ts';
 import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/gateway/run.ts';
 import { SealedChain } from '@quorum-operator/signer-sidecar/ledger/sealed-chain-fixture.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/store/embedded.ts';
@@ -118,12 +118,7 @@ describe.each(kinds)('$name, and Prometheus: alerts of the consensus', ({ skippe
   /** All of one authority, as the test's certificates are; the first one signs and so observes. */
   async function openDoor(index: number, node: Node): Promise<RunningDoor> {
     const hsm = new MemoryHsm(index);
-    const signer = {
-      name: 'alpha-signer',
-      accounts: [hsm.account],
-      hsm: { modulePath: '/none', tokenLabel: 'x', tokenSerial: 'x' },
-      database: { kind: 'embedded' as const, directory: 'memory://' },
-    };
+    const signer = testSigner(hsm.account);
     const config = testConfig(pki, {
       node: {
         name: nameOf(index),

@@ -72,17 +72,13 @@ describe.skipIf(postgresBinaries() === undefined)('64 users, two sidecars, one a
     sidecars = (await Promise.all(['alpha-member', 'alpha-validator'].map(start))) as [Sidecar, Sidecar];
     const [first, second] = sidecars;
     const pin = readFileSync(token.pinFile, 'utf8').trim();
-    let begun: TestUsers | undefined;
-    await until(async () => {
-      begun = await TestUsers.begin(first.port, pki, issuer.token, pin).catch(() => undefined);
-      return begun !== undefined;
-    }, 2 * PATIENCE_MS);
+    const begun = await TestUsers.begin(first.port, pki, issuer.token, pin);
     const started = performance.now();
     users = [];
     // half of them at each: passwords are derived in one thread a sidecar
     const enrolHalf = async (at: Sidecar, from: number) => {
       for (let index = from; index < USERS; index += 2) {
-        users.push(await begun!.enrol(`user-${index}`, 'rpc://eth_*', at.port));
+        users.push(await begun.enrol(`user-${index}`, 'rpc://eth_*', at.port));
       }
     };
     await Promise.all([enrolHalf(first, 0), enrolHalf(second, 1)]);

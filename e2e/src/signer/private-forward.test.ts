@@ -8,6 +8,7 @@ import {
   rpc,
   TestPki,
   testConfig,
+  testSigner,
   until,
 } from '@quorum-operator/signer-sidecar/gateway/door-fixture.ts';
 import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/gateway/run.ts';
@@ -53,12 +54,7 @@ describe('private transactions through the doors of an organization', () => {
       http: `http://127.0.0.1:${node.running!.ports.http}`,
       ws: `ws://127.0.0.1:${node.running!.ports.ws}`,
     });
-    const signer = {
-      name: 'alpha-signer',
-      accounts: [{ name: 'default', address, keyId: hsm.account.keyId }],
-      hsm: { modulePath: 'x', tokenLabel: 'x', tokenSerial: 'x' },
-      database: { kind: 'embedded' as const, directory: 'memory://' },
-    };
+    const signer = testSigner({ name: 'default', address, keyId: hsm.account.keyId });
     const open = (name: string, role: 'Member' | 'Validator' | 'Signer', changes: object, signs: boolean) =>
       startDoor(
         testConfig(pki, {

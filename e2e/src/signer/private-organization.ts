@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/accounts/memory-hsm-fixture.ts';
 import { freePort } from '@quorum-operator/signer-sidecar/free-port-fixture.ts';
-import { makeIssuer, TestPki, testConfig } from '@quorum-operator/signer-sidecar/gateway/door-fixture.ts';
+import { makeIssuer, TestPki, testConfig, testSigner } from '@quorum-operator/signer-sidecar/gateway/door-fixture.ts';
 import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/gateway/run.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/store/embedded.ts';
 import { pino } from 'pino';
@@ -126,12 +126,7 @@ export class PrivateOrganization {
       upstream: ports ? { http: `http://127.0.0.1:${ports.http}`, ws: `ws://127.0.0.1:${ports.ws}` } : null,
       doorsFile: this.pki.file(`${name}.json`),
       ...(tessera && { tessera: { name: tessera.name, url: tessera.url, tls: tessera.tls } }),
-      signer: {
-        name: 'alpha-signer',
-        accounts: [{ name: 'default', address: this.hsm.account.address, keyId: this.hsm.account.keyId }],
-        hsm: { modulePath: 'x', tokenLabel: 'x', tokenSerial: 'x' },
-        database: { kind: 'embedded', directory: 'memory://' },
-      },
+      signer: testSigner({ name: 'default', address: this.hsm.account.address, keyId: this.hsm.account.keyId }),
     });
     config.listen.door.port = this.ports[name];
     const ledgerOutput = { write: async (lines: readonly string[]) => void this.ledgerLines.push(...lines) };

@@ -12,7 +12,7 @@ import {
   TestChain,
   TestPki,
   testConfig,
-  until,
+  tokenSigner,
 } from '../gateway/door-fixture.ts';
 import { type RunningDoor, startDoor } from '../gateway/run.ts';
 import { createLogger } from '../ops/log.ts';
@@ -37,28 +37,17 @@ beforeAll(async () => {
     makeTestToken(),
     makeIssuer(),
   ]);
-  const { pinFile: _, ...hsm } = token.options;
-  const key = token.record.keys[0]!;
   const log = createLogger('silent', 'door');
   store = new EmbeddedStore('memory://', log);
   const config = testConfig(pki, {
     issuers: issuer.config,
     upstream: { http: chain.url },
-    signer: {
-      name: 'alpha-signer',
-      accounts: [{ name: 'default', address: key.address, keyId: key.id }],
-      hsm,
-      database: { kind: 'embedded', directory: 'memory://' },
-      sessions: { defaultSeconds: 60, maxSeconds: 600 },
-    },
+    signer: tokenSigner(token, { sessions: { defaultSeconds: 60, maxSeconds: 600 } }),
   });
   door = await startDoor(config, log, { store });
   admin = await issuer.token('admin', 'rpc://eth_* rpc://personal_sign signer:admin');
   bearers.set('alice', await issuer.token('alice', 'rpc://eth_*'));
-  await until(async () => {
-    adminSession = await beginAndOpen(door.ports.door, pki, admin, TEST_PIN).catch(() => '');
-    return adminSession !== '';
-  });
+  adminSession = await beginAndOpen(door.ports.door, pki, admin, TEST_PIN);
   const invited = await ask(
     admin,
     'POST',

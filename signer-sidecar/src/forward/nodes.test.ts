@@ -16,6 +16,7 @@ import {
   TestPki,
   type TokenMaker,
   testConfig,
+  testSigner,
   until,
 } from '../gateway/door-fixture.ts';
 import { type RunningDoor, startDoor } from '../gateway/run.ts';
@@ -75,12 +76,7 @@ describe('two doors of an organization', () => {
         upstream: upstream(near),
         doorsFile: doors('of-signing', [{ name: 'alpha-other', url: at(plain) }]),
         limits: { requestsPerSecond: 10_000, burst: 10_000, concurrency: 1_000 },
-        signer: {
-          name: 'alpha-signer',
-          accounts: [{ name, address, keyId }],
-          hsm: { modulePath: 'x', tokenLabel: 'x', tokenSerial: 'x' },
-          database: { kind: 'embedded', directory: 'memory://' },
-        },
+        signer: testSigner({ name, address, keyId }),
       }),
       log,
       { hsm, store, repair, lookMs: 200 },

@@ -173,6 +173,33 @@ export function testConfig(pki: TestPki, changes: Partial<DoorConfigInput>): Doo
   return parseDoorConfig(input, 'test');
 }
 
+type SignerInput = NonNullable<DoorConfigInput['signer']>;
+
+/** A signer with a database in memory. Its HSM settings are placeholders for a gateway that is given an HSM client. */
+export function testSigner(account: SignerInput['accounts'][number], changes: Partial<SignerInput> = {}): SignerInput {
+  const hsm = { modulePath: 'none', tokenLabel: 'none', tokenSerial: '' };
+  return {
+    name: 'alpha-signer',
+    accounts: [account],
+    hsm,
+    database: { kind: 'embedded', directory: 'memory://' },
+    ...changes,
+  };
+}
+
+/** A signer with the first key of a test token. It has no PIN file, so users unlock it. */
+export function tokenSigner(
+  token: {
+    options: SignerInput['hsm'] & { pinFile: string };
+    record: { keys: readonly { id: string; address: string }[] };
+  },
+  changes: Partial<SignerInput> = {},
+): SignerInput {
+  const { id, address } = token.record.keys[0]!;
+  const { pinFile: _, ...hsm } = token.options;
+  return testSigner({ name: 'default', address, keyId: id }, { hsm, ...changes });
+}
+
 /** An unmodified ethers provider that talks to the door with a token, and a session to sign with. */
 export function provider(port: number, pki: TestPki, token: string, session?: string): JsonRpcProvider {
   const connection = new FetchRequest(`https://localhost:${port}/`);
@@ -240,7 +267,8 @@ export function post(port: number, pki: TestPki, body: unknown, send: Send = {})
 }
 
 /**
- * Begins the organization with the account token's PIN and opens a session of its first administrator.
+ * Bootstraps the organization with the account token's PIN and opens a session for its first administrator. Retries while the
+ * gateway starts.
  * @param token of a user with the scope signer:admin
  * @returns the session's secret
  */
@@ -251,8 +279,15 @@ export async function beginAndOpen(port: number, pki: TestPki, token: string, pi
     if (![201, 409].includes(reply.status)) throw new Error(`${path} was refused: ${reply.status} ${reply.text}`);
     return reply.body;
   };
-  await ask('/v1/bootstrap', { pin, password });
-  return (await ask('/v1/sessions', { password, seconds: 3_600 })).secret;
+  for (const deadline = performance.now() + 170_000; ; await sleep(100)) {
+    try {
+      await ask('/v1/bootstrap', { pin, password });
+      const { secret } = await ask('/v1/sessions', { password, seconds: 3_600 });
+      return secret;
+    } catch (error) {
+      if (performance.now() > deadline) throw error;
+    }
+  }
 }
 
 export const rpc = (method: string, params: unknown = [], id: unknown = 1) => ({ jsonrpc: '2.0', id, method, params });

@@ -11,7 +11,7 @@ import { MemoryHsm } from '../accounts/memory-hsm-fixture.ts';
 import { TestNode } from '../forward/node-fixture.ts';
 import { PostgresStore } from '../store/postgres.ts';
 import { postgresBinaries, TestPostgres } from '../store/postgres-fixture.ts';
-import { makeIssuer, post, provider, rpc, TestChain, TestPki, testConfig, until } from './door-fixture.ts';
+import { makeIssuer, post, provider, rpc, TestChain, TestPki, testConfig, testSigner, until } from './door-fixture.ts';
 import { type DoorOverrides, startDoor } from './run.ts';
 import { TestService } from './service-fixture.ts';
 
@@ -61,12 +61,7 @@ describe.skipIf(postgresBinaries() === undefined)('a gateway that shuts down', (
       upstream: { http: geth.url, ws: geth.url.replace('http', 'ws') },
       doorsFile,
       limits: { requestsPerSecond: 10_000, burst: 10_000 },
-      signer: {
-        name: 'alpha-signer',
-        accounts: [ACCOUNT],
-        hsm: { modulePath: 'none', tokenLabel: 'none', tokenSerial: '' },
-        database: postgres.config,
-      },
+      signer: testSigner(ACCOUNT, { database: postgres.config }),
     });
     const store = new PostgresStore(postgres.config, log);
     const door = await startDoor(config, log, { hsm, store, lookMs: 200, ledger: false, warmUpMs: 6e5, ...overrides });

@@ -26,6 +26,7 @@ import {
   TestPki,
   type TokenMaker,
   testConfig,
+  testSigner,
   until,
 } from './door-fixture.ts';
 import { type RunningDoor, startDoor } from './run.ts';
@@ -104,12 +105,7 @@ beforeAll(async () => {
       issuers: issuer.config,
       upstream: { http: url, ws: url.replace('http', 'ws') },
       limits: { requestsPerSecond: 100_000, burst: 100_000, maxBodyBytes: MAX_BODY, maxBatch: 20 },
-      signer: {
-        name: 'alpha-signer',
-        accounts: [account],
-        hsm: { modulePath: 'none', tokenLabel: 'none', tokenSerial: '' },
-        database: { kind: 'embedded', directory: 'memory://' },
-      },
+      signer: testSigner(account),
     });
   door = await startDoor(doorConfig(hsm), log, { hsm, store, repair: quiet, checkpoints: noCheckpoints });
   await store.whenReady();

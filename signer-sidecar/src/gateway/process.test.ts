@@ -18,6 +18,7 @@ import {
   TestChain,
   TestPki,
   testConfig,
+  tokenSigner,
   until,
 } from './door-fixture.ts';
 
@@ -70,21 +71,14 @@ describe.skipIf(postgresBinaries() === undefined)('the door as a process', () =>
     node.server.listen(0, '127.0.0.1');
     await once(node.server, 'listening');
     [port, probes] = [await freePort(), await freePort()];
-    const key = token.record.keys[0]!;
     const host = '127.0.0.1';
     const http = `http://${host}:${(node.server.address() as { port: number }).port}`;
-    const { pinFile: _, ...hsm } = token.options;
     const config = testConfig(pki, {
       issuers: issuer.config,
       listen: { door: { host, port }, ops: { host, port: 0 }, probes: { host, port: probes } },
       upstream: { http },
       logging: { level: 'debug' },
-      signer: {
-        name: 'alpha-signer',
-        accounts: [{ name: 'default', address: key.address, keyId: key.id }],
-        hsm,
-        database: postgres.config,
-      },
+      signer: tokenSigner(token, { database: postgres.config }),
     });
     configFile = pki.file('door.json');
     writeFileSync(configFile, JSON.stringify(config));
@@ -103,10 +97,8 @@ describe.skipIf(postgresBinaries() === undefined)('the door as a process', () =>
     child = spawn(process.execPath, [main, 'door', '--config', configFile], { stdio: ['ignore', 'pipe', 'pipe'] });
     for (const stream of [child.stdout!, child.stderr!]) stream.on('data', (chunk) => (output += chunk));
     const fields = { from: token.record.keys[0]!.address, to: `0x${'33'.repeat(20)}`, nonce: '0x0', gas: '0x5208' };
+    session ??= await beginAndOpen(port, pki, bearer, readFileSync(token.pinFile, 'utf8').trim());
     await until(async () => {
-      const pin = readFileSync(token.pinFile, 'utf8').trim();
-      session ??= await beginAndOpen(port, pki, bearer, pin).catch(() => undefined);
-      if (session === undefined) return false;
       const reply = await send('eth_signTransaction', fields).catch(() => undefined);
       return reply?.body.result !== undefined;
     }, 60_000);

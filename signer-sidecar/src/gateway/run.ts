@@ -20,7 +20,7 @@ import { EvidenceCollector } from '../evidence/collector.ts';
 import { runSelfTests } from '../evidence/self-tests.ts';
 import type { SelfTests } from '../evidence/types.ts';
 import { type Forwarding, openForwarding } from '../forward/open.ts';
-import { type HsmRecords, startHsm } from '../hsm/client.ts';
+import { type HsmRecords, type HsmTuning, startHsm } from '../hsm/client.ts';
 import { GoodPin } from '../hsm/good-pin.ts';
 import type { TestEntry } from '../hsm/test-digests.ts';
 import type { AccountHsm, HsmClient, HsmOptions, ServiceHsm } from '../hsm/types.ts';
@@ -78,6 +78,7 @@ const HEALTH_CHECKS = 240;
 /** What tests put in place of the real parts. */
 export interface DoorOverrides {
   hsm?: HsmClient;
+  hsmTuning?: Partial<HsmTuning>;
   store?: Store;
   repair?: RepairOptions;
   checkpoints?: CheckpointOptions;
@@ -90,6 +91,8 @@ export interface DoorOverrides {
   tlsPollMs?: number;
   /** Between two looks at the nodes that can be asked. */
   lookMs?: number;
+  /** How long evidence and the database's replication state are cached. */
+  cacheMs?: number;
   drain?: Partial<DrainTimes>;
   /** Minimum duration of the preStop hook. */
   preStopMs?: number;
@@ -145,6 +148,7 @@ export async function startDoor(config: DoorConfig, log: Logger, overrides: Door
     ],
     door: { config, port: () => listening.door, tls: () => tls, chain: own },
     selfTests: signing?.selfTests,
+    freshMs: overrides.cacheMs,
   });
   const ops = new OpsServer({
     config,
@@ -223,7 +227,9 @@ async function startSigner(
     beginSelfTest(signer.context.audit, { address, keyId: id }, 'health check of the token', HEALTH_CHECKS);
   const pins = new SharedPinMemory(store, pinKey);
   const testKeyIds = healthCheckKeyIds(signerConfig.accounts);
-  const hsm = overrides.hsm ?? (await startHsm(defined(signerConfig.hsm), log, {}, { pins, testEntry, testKeyIds }));
+  const hsm =
+    overrides.hsm ??
+    (await startHsm(defined(signerConfig.hsm), log, overrides.hsmTuning, { pins, testEntry, testKeyIds }));
   // nobody brings this PIN but by its file: whoever has set it right at the token starts a door anew
   const servicePins = new SharedPinMemory(store, pinKey, SERVICE_PIN_SECONDS);
   const service =
@@ -321,7 +327,7 @@ async function startSigner(
   const more = [...(credentials?.routes ?? []), ...ticketRoutes(tickets), ...reports];
   const routes = signerRoutes(signer.context, more);
   const { database } = signerConfig;
-  const replication = database.kind === 'postgres' ? new ReplicationWatch(store) : undefined;
+  const replication = database.kind === 'postgres' ? new ReplicationWatch(store, overrides.cacheMs) : undefined;
   const status = () => withObserved(withPolicies(signer.status(), policies?.file), { hsm, database, replication });
   const { organization } = config.node;
   const written = chained && { log: chained, folder: tmpdir() };

@@ -23,6 +23,7 @@ import {
   TestPki,
   type TokenMaker,
   testConfig,
+  testSigner,
   until,
 } from './door-fixture.ts';
 import { type RunningDoor, startDoor } from './run.ts';
@@ -55,12 +56,7 @@ beforeAll(async () => {
       upstream: { http: chain.url, ws: chain.url.replace('http', 'ws') },
       ...(signing
         ? {
-            signer: {
-              name: 'alpha-signer',
-              accounts: [hsm.account],
-              hsm: { modulePath: 'x', tokenLabel: 'x', tokenSerial: 'x' },
-              database: { kind: 'embedded', directory: 'memory://' },
-            },
+            signer: testSigner(hsm.account),
           }
         : {}),
     });

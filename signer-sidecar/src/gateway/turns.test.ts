@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { MemoryHsm } from '../accounts/memory-hsm-fixture.ts';
 import { EmbeddedStore } from '../store/embedded.ts';
-import { makeIssuer, post, rpc, TestChain, TestPki, testConfig, until } from './door-fixture.ts';
+import { makeIssuer, post, rpc, TestChain, TestPki, testConfig, testSigner, until } from './door-fixture.ts';
 import { type RunningDoor, startDoor } from './run.ts';
 
 const log = pino({ level: 'silent' });
@@ -42,12 +42,7 @@ beforeAll(async () => {
   const config = testConfig(pki, {
     issuers: issuer.config,
     upstream: { http: chain.url },
-    signer: {
-      name: 'alpha-signer',
-      accounts: [{ name: 'default', address: from, keyId }],
-      hsm: { modulePath: 'x', tokenLabel: 'x', tokenSerial: 'x' },
-      database: { kind: 'embedded', directory: 'memory://' },
-    },
+    signer: testSigner({ name: 'default', address: from, keyId }),
   });
   gateway = await startDoor(config, log, { hsm, store, ledger: false });
   await until(async () => (await ask(rpc('eth_signTransaction', [{ from, to, nonce: '0x0' }]))).result);

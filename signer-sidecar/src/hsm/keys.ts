@@ -1,4 +1,4 @@
-import { computeAddress } from 'ethers';
+import { computeAddress } from 'ethers/transaction'; // all of ethers would slow each start of the HSM process
 import {
   type ITemplate,
   KeyGenMechanism,

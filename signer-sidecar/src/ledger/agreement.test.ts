@@ -8,7 +8,7 @@ import { query } from '../../../cli/src/query.ts';
 import { type LogqlAnswer, logql } from '../../../e2e/fixtures/logql/logql.ts';
 import { LocalNetwork } from '../../../e2e/src/goquorum/local-network.ts';
 import { MemoryHsm } from '../accounts/memory-hsm-fixture.ts';
-import { makeIssuer, TestPki, testConfig, until } from '../gateway/door-fixture.ts';
+import { makeIssuer, TestPki, testConfig, testSigner, until } from '../gateway/door-fixture.ts';
 import { type RunningDoor, startDoor } from '../gateway/run.ts';
 import { EmbeddedStore } from '../store/embedded.ts';
 import { type Network, sendKnownLoad } from './known-load-fixture.ts';
@@ -72,12 +72,7 @@ describe.each(Object.entries(networks))('%s: what the ledger says of a known loa
       issuers: issuer.config,
       upstream: { http: `http://127.0.0.1:${node.httpPort}`, ws: `ws://127.0.0.1:${node.wsPort}` },
       ledger: { membersFile: join(folder, 'members.json') },
-      signer: {
-        name: 'alpha-signer',
-        accounts: [hsm.account],
-        hsm: { modulePath: '/none', tokenLabel: 'x', tokenSerial: 'x' },
-        database: { kind: 'embedded', directory: 'memory://' },
-      },
+      signer: testSigner(hsm.account),
     });
     door = await startDoor(config, silent, {
       hsm,

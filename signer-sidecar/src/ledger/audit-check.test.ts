@@ -1,13 +1,19 @@
 import { Registry } from 'prom-client';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { KEY, restore, TestLog } from '../audit/audit-fixture.ts';
 import { EmbeddedStore } from '../store/embedded.ts';
 import { AuditCheck } from './audit-check.ts';
 import { metricOf, silent } from './ledger-fixture.ts';
 
-test('an audit log that grows is good, and one whose entry was changed is told as broken until it is mended', async () => {
+async function openStore(): Promise<EmbeddedStore> {
   const store = new EmbeddedStore('memory://', silent);
+  onTestFinished(() => store.close());
   await store.whenReady();
+  return store;
+}
+
+test('an audit log that grows is good, and one whose entry was changed is told as broken until it is mended', async () => {
+  const store = await openStore();
   const log = new TestLog();
   const registry = new Registry();
   const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry, log: silent });
@@ -43,12 +49,10 @@ test('an audit log that grows is good, and one whose entry was changed is told a
   expect(await metricOf(registry, 'quorum_signer_audit_faults', {})).toBeGreaterThan(0);
   await store.query(`UPDATE audit SET entry = replace(entry, '"value":"2"', '"value":"1"')`);
   expect(await check.look()).toBe(0);
-  await store.close();
 });
 
 test('a door that starts says that the whole log was verified once it has been, so that an old fault is not forgotten meanwhile', async () => {
-  const store = new EmbeddedStore('memory://', silent);
-  await store.whenReady();
+  const store = await openStore();
   const log = new TestLog();
   for (const value of ['1', '2', '3']) {
     log.entry('n1', value);
@@ -62,12 +66,10 @@ test('a door that starts says that the whole log was verified once it has been, 
   expect(await whole()).toBeUndefined();
   expect(await check.lookBack()).toBe(0);
   expect(await whole()).toBeCloseTo(Date.now() / 1000, -2);
-  await store.close();
 });
 
 test('a log that nobody can verify any more is not told as good, and one that was found broken stays so', async () => {
-  const store = new EmbeddedStore('memory://', silent);
-  await store.whenReady();
+  const store = await openStore();
   const log = new TestLog();
   log.entry('n1', '1');
   log.checkpoint();
@@ -103,12 +105,10 @@ test('a log that nobody can verify any more is not told as good, and one that wa
   await store.query('ALTER TABLE audit_checkpoints RENAME TO elsewhere');
   now += 400_000;
   expect(await told()).toBeGreaterThan(0);
-  await store.close();
 });
 
 test('a door whose key is not known yet looks again soon, and not only a minute later', async () => {
-  const store = new EmbeddedStore('memory://', silent);
-  await store.whenReady();
+  const store = await openStore();
   const registry = new Registry();
   let keys: string[] = [];
   const check = new AuditCheck({ store, publicKeys: () => keys, registry, log: silent });
@@ -119,13 +119,11 @@ test('a door whose key is not known yet looks again soon, and not only a minute 
     interval: 200,
   });
   await check.stop();
-  await store.close();
 });
 
 /** A store whose last checkpoint covers 500 entries more than the one before. */
 async function storeWithMuch(): Promise<EmbeddedStore> {
-  const store = new EmbeddedStore('memory://', silent);
-  await store.whenReady();
+  const store = await openStore();
   const log = new TestLog();
   log.entry('n1');
   log.checkpoint();
@@ -146,7 +144,6 @@ test('it rests longer while signatures are asked for', async () => {
   clearInterval(others);
   // a hundred times five lines with 24 ms between them; timers are never early
   expect(performance.now() - started).toBeGreaterThan(2_000);
-  await store.close();
 });
 
 test('a door that stops does not wait for it', async () => {
@@ -158,7 +155,6 @@ test('a door that stops does not wait for it', async () => {
   await check.stop();
   // it was not at the end: nothing is known
   expect(await metricOf(registry, 'quorum_signer_audit_faults', {})).toBeUndefined();
-  await store.close();
 });
 
 test('whoever wants a signature meanwhile does not wait for the whole log', async () => {
@@ -170,7 +166,6 @@ test('whoever wants a signature meanwhile does not wait for the whole log', asyn
   clearInterval(others);
   // five hundred lines are read, and then verified, 25 at a time
   expect(turns).toBeGreaterThan(30);
-  await store.close();
 });
 
 /** Breaks what a running check has verified long ago, and puts it back. */
@@ -249,8 +244,7 @@ describe('a door that runs', () => {
 });
 
 test('a checkpoint that is missing behind the last good one is no end of the log', async () => {
-  const store = new EmbeddedStore('memory://', silent);
-  await store.whenReady();
+  const store = await openStore();
   const log = new TestLog();
   for (let checkpoint = 0; checkpoint < 2; checkpoint += 1) {
     log.entry('n1');
@@ -270,12 +264,10 @@ test('a checkpoint that is missing behind the last good one is no end of the log
   expect(await check.look()).toBe(1);
   await restore(store, log.lines.slice(before, after));
   expect(await check.look()).toBe(0);
-  await store.close();
 });
 
 test('old entries that the database does not show are not told as good', async () => {
-  const store = new EmbeddedStore('memory://', silent);
-  await store.whenReady();
+  const store = await openStore();
   const log = new TestLog();
   log.entry('n1');
   log.checkpoint();
@@ -301,12 +293,10 @@ test('old entries that the database does not show are not told as good', async (
   answers = true;
   await vi.waitFor(async () => expect(await told()).toBe(0), patience);
   await check.stop();
-  await store.close();
 });
 
 test('a round through a long log begins anew and hurries once somebody has changed rows', async () => {
-  const store = new EmbeddedStore('memory://', silent);
-  await store.whenReady();
+  const store = await openStore();
   const log = new TestLog();
   for (let entry = 0; entry < 50_000; entry += 1) log.entry('n1');
   log.checkpoint();
@@ -328,5 +318,4 @@ test('a round through a long log begins anew and hurries once somebody has chang
   expect(await round).toBe(0);
   // two hundred statements with 100 ms between them are 20 s; timers are never early
   expect(performance.now() - started).toBeLessThan(18_000);
-  await store.close();
 });

@@ -26,16 +26,18 @@ export async function lookAtReplication(queries: Queries): Promise<ReplicationSe
 /** Looks when it is asked, at most every 15 s; nobody waits for a look. */
 export class ReplicationWatch {
   readonly #queries: Queries;
+  readonly #everyMs: number;
   #last: ReplicationSeen | undefined;
   #lookedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(queries: Queries) {
+  constructor(queries: Queries, everyMs = EVERY_MS) {
+    this.#everyMs = everyMs;
     this.#queries = queries;
   }
 
   latest(): ReplicationSeen | undefined {
     const now = performance.now();
-    if (now - this.#lookedAt > EVERY_MS) {
+    if (now - this.#lookedAt > this.#everyMs) {
       this.#lookedAt = now;
       lookAtReplication(this.#queries).then(
         (seen) => {

@@ -7,7 +7,16 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { z } from 'zod';
 import { policy } from '../../../operator/src/api/policies.ts';
 import { MemoryHsm } from '../accounts/memory-hsm-fixture.ts';
-import { makeIssuer, OPERATOR_URI, post, rpc, TestPki, testConfig, until } from '../gateway/door-fixture.ts';
+import {
+  makeIssuer,
+  OPERATOR_URI,
+  post,
+  rpc,
+  TestPki,
+  testConfig,
+  testSigner,
+  until,
+} from '../gateway/door-fixture.ts';
 import { type RunningDoor, startDoor } from '../gateway/run.ts';
 import { EmbeddedStore } from '../store/embedded.ts';
 import { POLICIES_FILE, policiesDocument, policiesHash } from './document.ts';
@@ -40,13 +49,7 @@ beforeAll(async () => {
   const store = new EmbeddedStore('memory://', log);
   const config = testConfig(pki, {
     issuers: issuer.config,
-    signer: {
-      name: 'alpha-signer',
-      accounts: [hsm.account],
-      hsm: { modulePath: 'none', tokenLabel: 'none', tokenSerial: '' },
-      database: { kind: 'embedded', directory: 'memory://' },
-      policiesFile: join(mount, POLICIES_FILE),
-    },
+    signer: testSigner(hsm.account, { policiesFile: join(mount, POLICIES_FILE) }),
   });
   door = await startDoor(config, log, { hsm, store });
   await store.whenReady();

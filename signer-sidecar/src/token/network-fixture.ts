@@ -21,7 +21,8 @@ export async function makeNetworkKeys(
     keys: names.map((name) => ({ name, label: name })),
   };
   const program = fileURLToPath(new URL('./network-fixture-main.ts', import.meta.url));
-  const child = spawn(process.execPath, [program], { env: device.environment, stdio: ['pipe', 'pipe', 'inherit'] });
+  const env = { NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE, ...device.environment };
+  const child = spawn(process.execPath, [program], { env, stdio: ['pipe', 'pipe', 'inherit'] });
   let text = '';
   child.stdout.setEncoding('utf8').on('data', (chunk: string) => {
     text += chunk;

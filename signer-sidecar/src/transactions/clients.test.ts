@@ -34,6 +34,7 @@ import {
   TestPki,
   type TokenMaker,
   testConfig,
+  tokenSigner,
   until,
 } from '../gateway/door-fixture.ts';
 import { type RunningDoor, startDoor } from '../gateway/run.ts';
@@ -73,28 +74,15 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
 
   beforeAll(async () => {
     chain = await TestChain.start(hardfork);
-    const { id, address: account } = hsmToken.record.keys[0]!;
-    const { pinFile, ...hsm } = hsmToken.options;
     const config = testConfig(pki, {
       issuers: issuer.config,
       upstream: { http: chain.url, ws: chain.url.replace('http', 'ws') },
-      signer: {
-        name: 'alpha-signer',
-        accounts: [{ name: 'default', address: account, keyId: id }],
-        hsm,
-        database: { kind: 'embedded', directory: 'memory://' },
-      },
+      signer: tokenSigner(hsmToken),
     });
     door = await startDoor(config, log);
-    address = getAddress(account) as Address;
+    address = getAddress(hsmToken.record.keys[0]!.address) as Address;
     url = `https://localhost:${door.ports.door}/`;
-    const pin = readFileSync(pinFile!, 'utf8').trim();
-    let begun: TestUsers | undefined;
-    await until(async () => {
-      begun = await TestUsers.begin(door.ports.door, pki, token, pin).catch(() => undefined);
-      return begun !== undefined;
-    }, 60_000);
-    users = begun!;
+    users = await TestUsers.begin(door.ports.door, pki, token, readFileSync(hsmToken.pinFile, 'utf8').trim());
     const scope = 'rpc://eth_* rpc://net_* rpc://web3_* rpc://eth_sign rpc://personal_sign rpc://eth_signTypedData_v4';
     alice = await users.enrol('alice', scope);
   });

@@ -15,6 +15,7 @@ import {
   TestPki,
   type TokenMaker,
   testConfig,
+  tokenSigner,
   until,
 } from '../gateway/door-fixture.ts';
 import { type RunningDoor, startDoor } from '../gateway/run.ts';
@@ -48,26 +49,15 @@ afterAll(() => {
 /** A door, and the sessions of its users by their names. */
 async function open(chain: TestChain): Promise<{ door: RunningDoor; address: string; sessions: Map<string, string> }> {
   const key = hsmToken.record.keys[0]!;
-  const { pinFile, ...hsm } = hsmToken.options;
   const config = testConfig(pki, {
     issuers: issuer.config,
     upstream: { http: chain.url, ws: chain.url.replace('http', 'ws') },
-    signer: {
-      name: 'alpha-signer',
-      accounts: [{ name: 'default', address: key.address, keyId: key.id }],
-      hsm,
-      database: { kind: 'embedded', directory: 'memory://' },
-    },
+    signer: tokenSigner(hsmToken),
   });
   const door = await startDoor(config, log);
-  const pin = readFileSync(pinFile, 'utf8').trim();
-  let users: TestUsers | undefined;
-  await until(async () => {
-    users = await TestUsers.begin(door.ports.door, pki, token, pin).catch(() => undefined);
-    return users !== undefined;
-  }, 60_000); // the embedded database takes seconds of CPU to open
+  const users = await TestUsers.begin(door.ports.door, pki, token, readFileSync(hsmToken.pinFile, 'utf8').trim());
   const sessions = new Map<string, string>();
-  for (const name of ['alice', 'bob', 'carol']) sessions.set(name, (await users!.enrol(name)).session);
+  for (const name of ['alice', 'bob', 'carol']) sessions.set(name, (await users.enrol(name)).session);
   return { door, address: key.address, sessions };
 }
 

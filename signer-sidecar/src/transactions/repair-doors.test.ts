@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { MemoryHsm } from '../accounts/memory-hsm-fixture.ts';
-import { makeIssuer, post, rpc, TestChain, TestPki, testConfig, until } from '../gateway/door-fixture.ts';
+import { makeIssuer, post, rpc, TestChain, TestPki, testConfig, testSigner, until } from '../gateway/door-fixture.ts';
 import { type RunningDoor, startDoor } from '../gateway/run.ts';
 import { EmbeddedStore } from '../store/embedded.ts';
 
@@ -31,12 +31,7 @@ beforeAll(async () => {
     doorsFile,
     JSON.stringify({ doors: [{ name: 'member', url: `https://localhost:${node.ports.door}` }] }),
   );
-  const signer = {
-    name: 'alpha-signer',
-    accounts: [hsm.account],
-    hsm: { modulePath: 'x', tokenLabel: 'x', tokenSerial: 'x' },
-    database: { kind: 'embedded' as const, directory: 'memory://' },
-  };
+  const signer = testSigner(hsm.account);
   const repair = { intervalMs: 200, graceSeconds: 0.5, resendSeconds: 1, giveUpSeconds: 60 };
   const config = testConfig(pki, { ...common, upstream: null, doorsFile, signer });
   signing = await startDoor(config, log, { hsm, store, repair, lookMs: 200 });

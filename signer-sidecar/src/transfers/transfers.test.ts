@@ -15,6 +15,7 @@ import {
   TestPki,
   type TokenMaker,
   testConfig,
+  testSigner,
   until,
 } from '../gateway/door-fixture.ts';
 import { type RunningDoor, startDoor } from '../gateway/run.ts';
@@ -104,12 +105,7 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
         issuers: made[1].config,
         upstream: { http: chain.url, ws: chain.url.replace('http', 'ws') },
         limits: { requestsPerSecond: 10_000, burst: 10_000 },
-        signer: {
-          name: 'alpha-signer',
-          accounts: [hsm.account],
-          hsm: { modulePath: 'none', tokenLabel: 'none', tokenSerial: '' },
-          database: postgres.config,
-        },
+        signer: testSigner(hsm.account, { database: postgres.config }),
       });
       hsms.push(hsm);
       stores.push(store);
