@@ -1,13 +1,13 @@
 /** The command against a real API server and a real door: the operator's part, status, is written by the test. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { HsmSigner } from '@quorum-operator/operator/api/hsm-signer.ts';
 import { HSMSIGNERS } from '@quorum-operator/operator/api/resources.ts';
-import { installCrds } from '@quorum-operator/operator/api/testing.ts';
-import { connect, KubeClient } from '@quorum-operator/operator/kube/client.ts';
-import { NAMESPACES } from '@quorum-operator/operator/kube/resources.ts';
+import { KubeClient } from '@quorum-operator/operator/kube/client.ts';
 import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
+import { prepareCluster } from '@quorum-operator/operator/workload/operator-testing.ts';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/accounts/memory-hsm-fixture.ts';
 import {
   makeIssuer,
@@ -16,12 +16,12 @@ import {
   TestChain,
   TestPki,
   testConfig,
+  testSigner,
 } from '@quorum-operator/signer-sidecar/gateway/door-fixture.ts';
 import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/gateway/run.ts';
 import { createLogger } from '@quorum-operator/signer-sidecar/ops/log.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/store/embedded.ts';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { ApiClient } from '../../e2e/src/chart/api-client.ts';
 import { apiServer } from '../../e2e/src/cluster/worker-api-server.ts';
 import { rotate } from './rotate.ts';
 
@@ -36,28 +36,19 @@ let door: RunningDoor;
 let issuer: Awaited<ReturnType<typeof makeIssuer>>;
 
 beforeAll(async () => {
-  const api = new ApiClient(apiServer().kubeconfig);
-  await installCrds(api);
-  api.close();
-  client = connect({ kubeconfig: apiServer().kubeconfig });
-  await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
+  client = await prepareCluster(apiServer().kubeconfig, namespace);
   [pki, chain, issuer] = await Promise.all([TestPki.create(), TestChain.start('istanbul'), makeIssuer()]);
   const log = createLogger('silent', 'door');
   const store = new EmbeddedStore('memory://', log);
   const config = testConfig(pki, {
     issuers: issuer.config,
     upstream: { http: chain.url, ws: chain.url.replace('http', 'ws') },
-    signer: {
-      name,
-      accounts: [hsm.account],
-      hsm: { modulePath: 'none', tokenLabel: 'none', tokenSerial: '' },
-      database: { kind: 'embedded', directory: 'memory://' },
-    },
+    signer: testSigner(hsm.account),
   });
   door = await startDoor(config, log, { hsm, store });
   await store.whenReady();
   writeFileSync(join(folder, 'jwt'), await issuer.token('admin', 'rpc://eth_* signer:admin'));
-}, 60_000);
+});
 
 afterAll(async () => {
   await door?.stop();

@@ -1,10 +1,9 @@
 /** The command against a real API server; the operator's part, status, is written by the test. */
+
 import { TESSERANODES } from '@quorum-operator/operator/api/resources.ts';
-import { installCrds } from '@quorum-operator/operator/api/testing.ts';
-import { connect, type KubeClient } from '@quorum-operator/operator/kube/client.ts';
-import { NAMESPACES } from '@quorum-operator/operator/kube/resources.ts';
+import type { KubeClient } from '@quorum-operator/operator/kube/client.ts';
+import { prepareCluster } from '@quorum-operator/operator/workload/operator-testing.ts';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { ApiClient } from '../../e2e/src/chart/api-client.ts';
 import { apiServer } from '../../e2e/src/cluster/worker-api-server.ts';
 import { rotate } from './rotate.ts';
 
@@ -13,11 +12,7 @@ const name = 'alpha-tessera';
 let client: KubeClient;
 
 beforeAll(async () => {
-  const api = new ApiClient(apiServer().kubeconfig);
-  await installCrds(api);
-  api.close();
-  client = connect({ kubeconfig: apiServer().kubeconfig });
-  await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
+  client = await prepareCluster(apiServer().kubeconfig, namespace);
   await client.create(TESSERANODES, {
     apiVersion: 'quorum-operator.io/v1alpha1',
     kind: 'TesseraNode',

@@ -5,7 +5,7 @@ import { parse } from 'yaml';
 import type { Consortium } from '../../../operator/src/api/consortium.ts';
 import { CONSORTIUMS, QUORUMNODES } from '../../../operator/src/api/resources.ts';
 import { CERTIFICATES } from '../../../operator/src/cert-manager/issuer.ts';
-import { eventually } from '../../../operator/src/kube/api-testing.ts';
+import { eventually, shortenRequeues } from '../../../operator/src/kube/api-testing.ts';
 import type { KubeClient } from '../../../operator/src/kube/client.ts';
 import { CONFIGMAPS, CUSTOMRESOURCEDEFINITIONS, NAMESPACES, SECRETS } from '../../../operator/src/kube/resources.ts';
 import type { KubeObject, ResourceType } from '../../../operator/src/kube/types.ts';
@@ -36,6 +36,8 @@ const ISSUERS: ResourceType = {
 const name = 'managed';
 const organizations = ['alpha', 'bravo'] as const;
 const namespaceOf = (organization: string) => `${name}-${organization}`;
+
+shortenRequeues();
 
 describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skipped: ${missing})` : ''}`, () => {
   let server: ApiServer;

@@ -3,7 +3,7 @@ import { apiServer } from '../../../e2e/src/cluster/worker-api-server.ts';
 import type { QuorumBackup, QuorumBackupStatus } from '../api/backup.ts';
 import { CONSORTIUMS, QUORUMBACKUPS, QUORUMNODES } from '../api/resources.ts';
 import { observeStore } from '../checklist/observe/backup-looks.ts';
-import { eventually } from '../kube/api-testing.ts';
+import { eventually, shortenRequeues } from '../kube/api-testing.ts';
 import type { KubeClient } from '../kube/client.ts';
 import { getCondition } from '../kube/conditions.ts';
 import { KubeApiError } from '../kube/errors.ts';
@@ -115,6 +115,8 @@ const succeeded = (name: string) => ({
   },
   kept: [{ name, verified: true }],
 });
+
+shortenRequeues();
 
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, `qb-operator-${unique}`);

@@ -3,7 +3,7 @@ import { apiServer } from '../../../e2e/src/cluster/worker-api-server.ts';
 import type { ConsensusMethod, NodeStatus } from '../../../signer-sidecar/src/ops/types.ts';
 import { CONSORTIUMS, QUORUMBACKUPS, QUORUMNODES } from '../api/resources.ts';
 import { DoorClient, type DoorTarget } from '../door/client.ts';
-import { eventually } from '../kube/api-testing.ts';
+import { eventually, shortenRequeues } from '../kube/api-testing.ts';
 import type { KubeClient } from '../kube/client.ts';
 import { getCondition } from '../kube/conditions.ts';
 import {
@@ -141,6 +141,8 @@ const wanted = (name: string, node: string) =>
       chainData: { nodeRef: { name: node }, method: 'ColdCopy' },
     }),
   );
+
+shortenRequeues();
 
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);

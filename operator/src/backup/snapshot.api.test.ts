@@ -4,7 +4,7 @@ import { apiServer } from '../../../e2e/src/cluster/worker-api-server.ts';
 import type { Outcome } from '../../../signer-sidecar/src/backup/failure.ts';
 import type { QuorumBackupStatus } from '../api/backup.ts';
 import { CONSORTIUMS, QUORUMBACKUPS, QUORUMNODES } from '../api/resources.ts';
-import { eventually } from '../kube/api-testing.ts';
+import { eventually, shortenRequeues } from '../kube/api-testing.ts';
 import type { KubeClient } from '../kube/client.ts';
 import { getCondition } from '../kube/conditions.ts';
 import { CONFIGMAPS, JOBS, PERSISTENTVOLUMECLAIMS, PODS, SECRETS, SERVICEACCOUNTS } from '../kube/resources.ts';
@@ -100,6 +100,8 @@ async function end(job: KubeObject, words: Outcome | string): Promise<void> {
   const status = { startTime: time, ...counts, conditions: types.map((type) => ({ type, ...at })) };
   await client.patch(JOBS, { namespace, name }, { status }, { subresource: 'status' });
 }
+
+shortenRequeues();
 
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, `vs-operator-${unique}`);

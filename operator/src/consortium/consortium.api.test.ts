@@ -1,22 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import pino from 'pino';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { ApiClient } from '../../../e2e/src/chart/api-client.ts';
 import { readAuditLog, writes } from '../../../e2e/src/cluster/audit.ts';
 import { apiServer } from '../../../e2e/src/cluster/worker-api-server.ts';
 import type { Consortium } from '../api/consortium.ts';
 import { CONSORTIUMS, QUORUMNODES } from '../api/resources.ts';
-import { installCrds } from '../api/testing.ts';
-import { readConfig } from '../config.ts';
 import { sha256Hex } from '../consensus/canonical-json.ts';
 import { extraData } from '../consensus/genesis.ts';
 import { generateNodeKey, parseEnode } from '../consensus/node-key.ts';
-import type { ControllerDeps } from '../deps.ts';
-import type { DoorClient } from '../door/client.ts';
-import { Informers } from '../informers.ts';
-import { Applier } from '../kube/apply.ts';
-import { connect, type KubeClient } from '../kube/client.ts';
-import { EventRecorder } from '../kube/events.ts';
+import type { KubeClient } from '../kube/client.ts';
 import {
   CONFIGMAPS,
   EVENTS,
@@ -28,10 +19,10 @@ import {
   SECRETS,
   SERVICES,
 } from '../kube/resources.ts';
-import { StatusWriter } from '../kube/status.ts';
 import type { Condition, KubeObject, ResourceType } from '../kube/types.ts';
-import { FIELD_MANAGER, GROUP, labels, STATUS_FIELD_MANAGER } from '../names.ts';
+import { GROUP, labels } from '../names.ts';
 import { secretText } from '../pki/secrets.ts';
+import { prepareCluster, startControllers, type TestOperator } from '../workload/operator-testing.ts';
 import { nodeKeySecret } from './build/node-key-secret.ts';
 import { consortiumController, reconcileConsortium } from './controller.ts';
 import { allNodes, parseDirectory } from './directory.ts';
@@ -40,43 +31,13 @@ const unique = Date.now().toString(36);
 const operatorNamespace = `op-${unique}`;
 const organizations = ['alpha', 'bravo', 'charlie', 'delta'];
 
-interface Operator {
-  deps: ControllerDeps;
-  stop(): Promise<void>;
-}
-
 let client: KubeClient;
-const running: Operator[] = [];
+const running: TestOperator[] = [];
 
 /** One process of the operator, as far as Consortiums go. */
-async function startOperator(): Promise<Operator> {
-  const own = connect({ kubeconfig: apiServer().kubeconfig });
-  const config = readConfig({ OPERATOR_NAMESPACE: operatorNamespace, SIDECAR_IMAGE: 'sidecar' });
-  const log = pino({ level: process.env.TEST_LOG_LEVEL ?? 'silent' });
-  const deps: ControllerDeps = {
-    client: own,
-    config,
-    log,
-    now: () => new Date(),
-    applier: new Applier(own, { fieldManager: FIELD_MANAGER }),
-    status: new StatusWriter(own, { fieldManager: STATUS_FIELD_MANAGER }),
-    events: new EventRecorder(own, { controller: 'quorum-operator.io/operator', instance: 'test' }),
-    informers: new Informers(own, { log }),
-    doors: {} as DoorClient,
-  };
-  const stop = new AbortController();
-  deps.informers.start(stop.signal);
-  await deps.informers.synced;
-  const ended = consortiumController(deps).run(stop.signal);
-  const operator = {
-    deps,
-    stop: async () => {
-      stop.abort();
-      await ended;
-      await deps.events.flush();
-      await own.close();
-    },
-  };
+async function startOperator(): Promise<TestOperator> {
+  const environment = { OPERATOR_NAMESPACE: operatorNamespace, SIDECAR_IMAGE: 'sidecar' };
+  const operator = await startControllers(apiServer().kubeconfig, environment, (deps) => [consortiumController(deps)]);
   running.push(operator);
   return operator;
 }
@@ -183,11 +144,7 @@ async function nodesReady(name: string): Promise<void> {
 }
 
 beforeAll(async () => {
-  const api = new ApiClient(apiServer().kubeconfig);
-  await installCrds(api);
-  api.close();
-  client = connect({ kubeconfig: apiServer().kubeconfig });
-  await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: operatorNamespace } });
+  client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
   await startOperator();
 });
 

@@ -13,14 +13,7 @@ import { initToken } from '../../../signer-sidecar/src/token/init.ts';
 import { SOFTHSM_MODULE } from '../../../signer-sidecar/src/token/softhsm-fixture.ts';
 import type { HsmSigner } from '../api/hsm-signer.ts';
 import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES } from '../api/resources.ts';
-import { installCrds } from '../api/testing.ts';
-import { readConfig } from '../config.ts';
-import type { ControllerDeps } from '../deps.ts';
-import type { DoorClient } from '../door/client.ts';
-import { Informers } from '../informers.ts';
-import { Applier } from '../kube/apply.ts';
-import { connect, type KubeClient } from '../kube/client.ts';
-import { EventRecorder } from '../kube/events.ts';
+import type { KubeClient } from '../kube/client.ts';
 import {
   CONFIGMAPS,
   DEPLOYMENTS,
@@ -36,65 +29,38 @@ import {
   SERVICES,
   STATEFULSETS,
 } from '../kube/resources.ts';
-import { StatusWriter } from '../kube/status.ts';
 import type { Condition, KubeObject, ResourceType } from '../kube/types.ts';
-import { FIELD_MANAGER, GROUP, labels, MANAGED_BY, STATUS_FIELD_MANAGER } from '../names.ts';
+import { GROUP, labels, MANAGED_BY } from '../names.ts';
 import { inspect } from '../pki/inspect.ts';
 import { secretData, secretText } from '../pki/secrets.ts';
 import { createAuthority } from '../pki/x509.ts';
+import { prepareCluster, startControllers, type TestOperator } from '../workload/operator-testing.ts';
 import { hsmSignerController } from './controller.ts';
 
 /** Nothing runs Jobs or pods here, so the test does what they would: the Job with the real program, SoftHSM and rights. */
 
 const unique = Date.now().toString(36);
 const folder = mkdtempSync(join(tmpdir(), 'hsm-signer-api-'));
-const running: { stop(): Promise<void> }[] = [];
+const running: TestOperator[] = [];
 let client: KubeClient;
 let api: ApiClient;
 
 /** An operator that runs this controller only; the Consortium's would tell it which namespaces to follow. */
-async function startOperator(): Promise<{ stop(): Promise<void> }> {
-  const own = connect({ kubeconfig: apiServer().kubeconfig });
-  const log = pino({ level: process.env.TEST_LOG_LEVEL ?? 'silent' });
-  const deps: ControllerDeps = {
-    client: own,
-    config: readConfig({
-      OPERATOR_NAMESPACE: 'operator',
-      SIDECAR_IMAGE: 'sidecar:1',
-      DEFAULT_SOFTHSM_IMAGE: 'softhsm:1',
-      DEFAULT_POSTGRES_IMAGE: 'postgres:1',
-    }),
-    log,
-    now: () => new Date(),
-    applier: new Applier(own, { fieldManager: FIELD_MANAGER }),
-    status: new StatusWriter(own, { fieldManager: STATUS_FIELD_MANAGER }),
-    events: new EventRecorder(own, { controller: 'quorum-operator.io/operator', instance: 'test' }),
-    informers: new Informers(own, { log }),
-    doors: {} as DoorClient,
+async function startOperator(): Promise<void> {
+  const environment = {
+    OPERATOR_NAMESPACE: 'operator',
+    SIDECAR_IMAGE: 'sidecar:1',
+    DEFAULT_SOFTHSM_IMAGE: 'softhsm:1',
+    DEFAULT_POSTGRES_IMAGE: 'postgres:1',
   };
-  const abort = new AbortController();
-  deps.informers.start(abort.signal);
-  await deps.informers.synced;
-  const ended = hsmSignerController(deps).run(abort.signal);
-  const operator = {
-    stop: async () => {
-      abort.abort();
-      await ended;
-      await deps.events.flush();
-      await own.close();
-      running.splice(running.indexOf(operator), 1);
-    },
-  };
-  running.push(operator);
-  return operator;
+  running.push(await startControllers(apiServer().kubeconfig, environment, (deps) => [hsmSignerController(deps)]));
 }
 
 beforeAll(async () => {
   api = new ApiClient(apiServer().kubeconfig);
-  await installCrds(api);
-  client = connect({ kubeconfig: apiServer().kubeconfig });
+  client = await prepareCluster(apiServer().kubeconfig, `hs-operator-${unique}`);
 });
-afterEach(() => Promise.all([...running].map((operator) => operator.stop())));
+afterEach(() => Promise.all(running.splice(0).map((operator) => operator.stop())));
 afterAll(async () => {
   api.close();
   await client.close();
@@ -491,7 +457,7 @@ it('uses any other module: the Job gets its files, its way to the HSM and no Sof
 
 it('writes nothing more once all is there, also after a restart of the operator', async () => {
   const namespace = await prepare(`calm-${unique}`);
-  const first = await startOperator();
+  await startOperator();
   await createSigner(`calm-${unique}`);
   await settled(namespace, 'TokenPending');
   await appears(JOBS, namespace, 'alpha-signer-token');
@@ -499,7 +465,7 @@ it('writes nothing more once all is there, also after a restart of the operator'
   await runDatabase(namespace);
   await settled(namespace, 'Usable');
   const before = await quiet(namespace);
-  await first.stop();
+  await running.pop()!.stop();
   await startOperator();
   await sleep(1500);
   expect(await quiet(namespace)).toEqual(before);

@@ -1,23 +1,18 @@
-import pino from 'pino';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { ApiClient } from '../../../e2e/src/chart/api-client.ts';
 import { apiServer } from '../../../e2e/src/cluster/worker-api-server.ts';
 import { parsePolicies, policiesHash } from '../../../signer-sidecar/src/policies/document.ts';
 import type { HsmSigner } from '../api/hsm-signer.ts';
 import { CONSORTIUMS, HSMSIGNERS } from '../api/resources.ts';
-import { installCrds } from '../api/testing.ts';
-import { readConfig } from '../config.ts';
 import type { ControllerDeps } from '../deps.ts';
 import type { DoorTarget } from '../door/client.ts';
 import { DoorError } from '../door/errors.ts';
-import { Informers } from '../informers.ts';
-import { Applier } from '../kube/apply.ts';
-import { connect, type KubeClient } from '../kube/client.ts';
-import { EventRecorder } from '../kube/events.ts';
+import { shortenRequeues } from '../kube/api-testing.ts';
+import type { KubeClient } from '../kube/client.ts';
 import { CONFIGMAPS, PODS } from '../kube/resources.ts';
-import { StatusWriter } from '../kube/status.ts';
 import type { Condition } from '../kube/types.ts';
-import { FIELD_MANAGER, GROUP, labels, MANAGED_BY, STATUS_FIELD_MANAGER } from '../names.ts';
+import { GROUP, labels, MANAGED_BY } from '../names.ts';
+import { prepareCluster, startControllers, type TestOperator } from '../workload/operator-testing.ts';
 import { hsmSignerController } from './controller.ts';
 
 /** Policies from spec to ConfigMap, and from the doors' answers to status. Doors are played; one is asked by its servername. */
@@ -27,48 +22,29 @@ const namespace = `${consortium}-alpha`;
 const doors = new Map<string, { hash?: string; error?: string }>();
 let api: ApiClient;
 let client: KubeClient;
-let stop: () => Promise<void>;
+let operator: TestOperator;
 
-async function startOperator(): Promise<() => Promise<void>> {
-  const own = connect({ kubeconfig: apiServer().kubeconfig });
-  const log = pino({ level: process.env.TEST_LOG_LEVEL ?? 'silent' });
+shortenRequeues();
+
+function startOperator(): Promise<TestOperator> {
   const status = async ({ servername }: DoorTarget) => {
     const policies = doors.get(servername.split('.')[0]!);
     if (policies === undefined) throw new DoorError('unreachable', `${servername} cannot be reached`);
     return { signer: { policies: { count: 0, ...policies } } };
   };
-  const deps: ControllerDeps = {
-    client: own,
-    config: readConfig({
-      OPERATOR_NAMESPACE: 'operator',
-      SIDECAR_IMAGE: 'sidecar:1',
-      DEFAULT_SOFTHSM_IMAGE: 'softhsm:1',
-      DEFAULT_POSTGRES_IMAGE: 'postgres:1',
-    }),
-    log,
-    now: () => new Date(),
-    applier: new Applier(own, { fieldManager: FIELD_MANAGER }),
-    status: new StatusWriter(own, { fieldManager: STATUS_FIELD_MANAGER }),
-    events: new EventRecorder(own, { controller: 'quorum-operator.io/operator', instance: 'test' }),
-    informers: new Informers(own, { log }),
-    doors: { status } as unknown as ControllerDeps['doors'],
+  const environment = {
+    OPERATOR_NAMESPACE: 'operator',
+    SIDECAR_IMAGE: 'sidecar:1',
+    DEFAULT_SOFTHSM_IMAGE: 'softhsm:1',
+    DEFAULT_POSTGRES_IMAGE: 'postgres:1',
   };
-  const abort = new AbortController();
-  deps.informers.start(abort.signal);
-  await deps.informers.synced;
-  const ended = hsmSignerController(deps).run(abort.signal);
-  return async () => {
-    abort.abort();
-    await ended;
-    await deps.events.flush();
-    await own.close();
-  };
+  const played = { status } as unknown as ControllerDeps['doors'];
+  return startControllers(apiServer().kubeconfig, environment, (deps) => [hsmSignerController(deps)], played);
 }
 
 beforeAll(async () => {
   api = new ApiClient(apiServer().kubeconfig);
-  await installCrds(api);
-  client = connect({ kubeconfig: apiServer().kubeconfig });
+  client = await prepareCluster(apiServer().kubeconfig, `${consortium}-operator`);
   const own = { [labels.managedBy]: MANAGED_BY, [labels.consortium]: consortium, [labels.organization]: 'alpha' };
   await api.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: own } });
   // pods are let in only with one, and nobody makes it in a cluster without controllers
@@ -97,10 +73,10 @@ beforeAll(async () => {
     metadata: { name: 'alpha-signer', namespace },
     spec: { consortiumRef: { name: consortium }, organization: 'alpha', environment: 'Development' },
   });
-  stop = await startOperator();
+  operator = await startOperator();
 }, 60_000);
 afterAll(async () => {
-  await stop?.();
+  await operator?.stop();
   api.close();
   await client.close();
 });

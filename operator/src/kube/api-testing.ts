@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
-import { onTestFinished } from 'vitest';
+import { beforeAll, onTestFinished, vi } from 'vitest';
 import { connect, type KubeClient } from './client.ts';
+import { REVISIT_PRIORITY, WorkQueue } from './queue.ts';
 import { NAMESPACES } from './resources.ts';
 
 /** For tests against a real API server: a client that is closed when the test ends. */
@@ -46,4 +47,16 @@ export async function eventually<T>(
     }
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
+}
+
+/** For the rest of the test file, controllers requeue five times sooner. For tests that wait for changes which no watch reports. */
+export function shortenRequeues(): void {
+  const { add } = WorkQueue.prototype;
+  beforeAll(() => {
+    const spy = vi.spyOn(WorkQueue.prototype, 'add').mockImplementation(function (this: WorkQueue, key, options = {}) {
+      const { priority, afterMs = 0 } = options;
+      add.call(this, key, priority === REVISIT_PRIORITY ? { priority, afterMs: afterMs / 5 } : options);
+    });
+    return () => spy.mockRestore();
+  });
 }

@@ -25,7 +25,7 @@ import {
   testConsortium,
   testMember,
 } from '../workload/operator-testing.ts';
-import { eventually } from './api-testing.ts';
+import { eventually, shortenRequeues } from './api-testing.ts';
 import type { KubeClient } from './client.ts';
 import { getCondition } from './conditions.ts';
 import { deny } from './policy-testing.ts';
@@ -106,6 +106,8 @@ async function recordCreation({ apiVersion, kind, metadata }: KubeObject, reason
     lastTimestamp: '2026-01-01T00:00:00Z',
   } as KubeObject);
 }
+
+shortenRequeues();
 
 beforeAll(async () => {
   const { kubeconfig } = apiServer();

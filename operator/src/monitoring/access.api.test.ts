@@ -1,60 +1,36 @@
 import { X509Certificate } from 'node:crypto';
-import { pino } from 'pino';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { apiServer } from '../../../e2e/src/cluster/worker-api-server.ts';
 import { identifyCertificate } from '../../../signer-sidecar/src/gateway/certificates.ts';
 import { CONSORTIUMS } from '../api/resources.ts';
-import { readConfig } from '../config.ts';
 import { consortiumController } from '../consortium/controller.ts';
-import type { ControllerDeps } from '../deps.ts';
-import { DoorClient } from '../door/client.ts';
-import { Informers } from '../informers.ts';
 import { eventually } from '../kube/api-testing.ts';
-import { Applier } from '../kube/apply.ts';
 import type { KubeClient } from '../kube/client.ts';
-import { EventRecorder } from '../kube/events.ts';
 import { CONFIGMAPS, NETWORKPOLICIES, SECRETS } from '../kube/resources.ts';
-import { StatusWriter } from '../kube/status.ts';
-import { FIELD_MANAGER, STATUS_FIELD_MANAGER } from '../names.ts';
 import { certificatesOf } from '../pki/inspect.ts';
 import { secretText } from '../pki/secrets.ts';
-import { prepareCluster, testConsortium } from '../workload/operator-testing.ts';
+import { prepareCluster, startControllers, type TestOperator, testConsortium } from '../workload/operator-testing.ts';
 import { MONITORING_CA, MONITORING_SECRET } from './access.ts';
 
 const unique = Date.now().toString(36);
 const name = `mon${unique}`;
 const operatorNamespace = `mon-operator-${unique}`;
-const stop = new AbortController();
 let client: KubeClient;
-let ended: Promise<unknown>;
+let operator: TestOperator;
 
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
-  const log = pino({ level: 'silent' });
-  const deps: ControllerDeps = {
-    client,
-    log,
-    config: readConfig({
-      OPERATOR_NAMESPACE: operatorNamespace,
-      SIDECAR_IMAGE: 'sidecar',
-      MONITORING_NAMESPACE: 'monitoring',
-    }),
-    now: () => new Date(),
-    applier: new Applier(client, { fieldManager: FIELD_MANAGER }),
-    status: new StatusWriter(client, { fieldManager: STATUS_FIELD_MANAGER }),
-    events: new EventRecorder(client, { controller: 'quorum-operator.io/operator', instance: 'test' }),
-    informers: new Informers(client, { log }),
-    doors: new DoorClient({ credentials: () => undefined }),
+  const environment = {
+    OPERATOR_NAMESPACE: operatorNamespace,
+    SIDECAR_IMAGE: 'sidecar',
+    MONITORING_NAMESPACE: 'monitoring',
   };
-  deps.informers.start(stop.signal);
-  await deps.informers.synced;
+  operator = await startControllers(apiServer().kubeconfig, environment, (deps) => [consortiumController(deps)]);
   await client.create(CONSORTIUMS, testConsortium(name));
-  ended = consortiumController(deps).run(stop.signal);
 });
 
 afterAll(async () => {
-  stop.abort();
-  await ended;
+  await operator.stop();
   await client.close();
 });
 

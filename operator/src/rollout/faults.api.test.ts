@@ -1,10 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { apiServer } from '../../../e2e/src/cluster/worker-api-server.ts';
-import type { ConsensusMethod, NodeStatus } from '../../../signer-sidecar/src/ops/types.ts';
 import { CONSORTIUMS, QUORUMNODES } from '../api/resources.ts';
-import { DoorClient, type DoorTarget } from '../door/client.ts';
-import { eventually } from '../kube/api-testing.ts';
+import { eventually, shortenRequeues } from '../kube/api-testing.ts';
 import { KubeClient } from '../kube/client.ts';
 import { getCondition } from '../kube/conditions.ts';
 import { FaultProxy, type SeenRequest } from '../kube/fault-proxy.ts';
@@ -12,7 +10,6 @@ import { CONTROLLERREVISIONS, PODS, SECRETS, SERVICEACCOUNTS, STATEFULSETS } fro
 import type { Condition, KubeObject } from '../kube/types.ts';
 import { labels } from '../names.ts';
 import { quorumNodeController } from '../quorum-node/controller.ts';
-import { nodeStatus } from '../quorum-node/testing.ts';
 import { shortHash } from '../workload/hash.ts';
 import {
   podOf,
@@ -22,6 +19,7 @@ import {
   testConsortium,
   testMember,
 } from '../workload/operator-testing.ts';
+import { SealingDoors } from './sealing-doors-fixture.ts';
 
 const unique = Date.now().toString(36);
 const consortium = `rf${unique}`;
@@ -30,42 +28,7 @@ const operatorNamespace = `rf-operator-${unique}`;
 const NODES = { 'alpha-validator': 'Validator', 'alpha-member': 'Member' } as const;
 const names = Object.keys(NODES);
 
-const chain = { head: 1000, own: '0xa' };
-const addresses = () => [chain.own, '0xb', '0xc', '0xd'];
-
-/** Four validators that all take turns; a block with each look. */
-class SealingDoors extends DoorClient {
-  override async status({ servername }: DoorTarget): Promise<NodeStatus> {
-    const time = new Date();
-    chain.head += 1;
-    return nodeStatus({
-      time: time.toISOString(),
-      blockNumber: chain.head,
-      blockTime: Math.floor(time.getTime() / 1000),
-      peerIds: [],
-      isValidator: servername.startsWith('alpha-validator'),
-      validators: addresses(),
-      sealers: {},
-      sealersWindow: 0,
-    });
-  }
-  override async consensus(
-    _: DoorTarget,
-    method: ConsensusMethod,
-    [number]: readonly unknown[] = [],
-  ): Promise<unknown> {
-    if (method === 'istanbul_getValidators') return addresses();
-    if (method === 'istanbul_status') return { sealerActivity: Object.fromEntries(addresses().map((one) => [one, 2])) };
-    if (method !== 'eth_getBlockByNumber') return null;
-    const block = number === 'latest' ? chain.head : Number(number);
-    const timestamp = Math.floor(Date.now() / 1000) - 2 * (chain.head - block);
-    return { number: `0x${block.toString(16)}`, hash: '0x1', timestamp: `0x${timestamp.toString(16)}`, miner: '0xb' };
-  }
-  override async metrics(): Promise<string> {
-    return 'chain_reorg_executes 0\n';
-  }
-}
-const doors = new SealingDoors({ credentials: () => undefined });
+const doors = new SealingDoors();
 
 let client: KubeClient;
 let proxy: FaultProxy;
@@ -167,6 +130,8 @@ async function isComplete(image: string): Promise<boolean> {
 
 const restarts = () => new Map(names.map((name) => [name, made.get(name)!.length]));
 
+shortenRequeues();
+
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
   proxy = await FaultProxy.start(apiServer().kubeconfig);
@@ -190,7 +155,7 @@ beforeAll(async () => {
       (await client.get<KubeObject>(QUORUMNODES, { namespace, name: 'alpha-validator' }))?.status?.address as string,
     'the validator has an address',
   );
-  chain.own = address.toLowerCase();
+  doors.own = address.toLowerCase();
   await eventually(() => isComplete('test.local/quorum:1'), 'both nodes serve', 60_000);
   await operator.stop();
 });

@@ -1,10 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { apiServer } from '../../../e2e/src/cluster/worker-api-server.ts';
-import type { ConsensusMethod, NodeStatus } from '../../../signer-sidecar/src/ops/types.ts';
 import { CONSORTIUMS, QUORUMNODES } from '../api/resources.ts';
-import { DoorClient, type DoorTarget } from '../door/client.ts';
-import { eventually } from '../kube/api-testing.ts';
+import { eventually, shortenRequeues } from '../kube/api-testing.ts';
 import { connect, type KubeClient } from '../kube/client.ts';
 import { getCondition } from '../kube/conditions.ts';
 import {
@@ -20,7 +18,6 @@ import {
 import type { Condition, KubeObject, ResourceType } from '../kube/types.ts';
 import { labels } from '../names.ts';
 import { quorumNodeController } from '../quorum-node/controller.ts';
-import { nodeStatus } from '../quorum-node/testing.ts';
 import {
   podOf,
   prepareCluster,
@@ -30,6 +27,7 @@ import {
   testMember,
 } from '../workload/operator-testing.ts';
 import { ConsortiumLock, leaseName } from './consortium-lock.ts';
+import { SealingDoors } from './sealing-doors-fixture.ts';
 
 const unique = Date.now().toString(36);
 const consortium = `ro${unique}`;
@@ -39,48 +37,7 @@ const MACHINE = `machine-${unique}`;
 const VALIDATOR = 'alpha-validator';
 const MEMBER = 'alpha-member';
 
-/** A chain of four validators of which the first is ours; it goes on by a block with each look at it. */
-const chain = { head: 1000, silent: '', period: 2 };
-const addresses = () => [own, '0xb', '0xc', '0xd'];
-let own = '0xa';
-
-class TestDoors extends DoorClient {
-  override async status({ servername }: DoorTarget): Promise<NodeStatus> {
-    const time = new Date();
-    const validator = servername.startsWith(VALIDATOR);
-    chain.head += 1;
-    const blockTime = Math.floor(time.getTime() / 1000);
-    return nodeStatus({
-      time: time.toISOString(),
-      blockNumber: chain.head,
-      blockTime,
-      peerIds: [],
-      isValidator: validator,
-      validators: addresses(),
-      sealers: {},
-      sealersWindow: 0,
-    });
-  }
-  override async consensus(
-    _: DoorTarget,
-    method: ConsensusMethod,
-    [number]: readonly unknown[] = [],
-  ): Promise<unknown> {
-    if (method === 'istanbul_getValidators') return addresses();
-    if (method === 'istanbul_status') {
-      const active = addresses().filter((address) => address !== chain.silent);
-      return { sealerActivity: Object.fromEntries(active.map((address) => [address, 2])) };
-    }
-    if (method !== 'eth_getBlockByNumber') return null;
-    const block = number === 'latest' ? chain.head : Number(number);
-    const timestamp = Math.floor(Date.now() / 1000) - chain.period * (chain.head - block);
-    return { number: `0x${block.toString(16)}`, hash: '0x1', timestamp: `0x${timestamp.toString(16)}`, miner: '0xb' };
-  }
-  override async metrics(): Promise<string> {
-    return 'chain_reorg_executes 0\n';
-  }
-}
-const doors = new TestDoors({ credentials: () => undefined });
+const doors = new SealingDoors();
 
 let client: KubeClient;
 let operator: TestOperator;
@@ -163,6 +120,8 @@ async function setImage(name: string, image: string, called: string): Promise<vo
   await getsImage(name, image, called);
 }
 
+shortenRequeues();
+
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
   await client.create(NODES, { apiVersion: 'v1', kind: 'Node', metadata: { name: MACHINE } });
@@ -178,7 +137,7 @@ beforeAll(async () => {
   }, 'both StatefulSets exist');
   const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } };
   await client.create(SERVICEACCOUNTS, account).catch(() => undefined);
-  own = (await get(QUORUMNODES, VALIDATOR))!.status!.address.toLowerCase();
+  doors.own = (await get(QUORUMNODES, VALIDATOR))!.status!.address.toLowerCase();
   for (const name of [VALIDATOR, MEMBER]) {
     await revision(name, `${name}-one`);
     await makePod(name, running, `${name}-one`);
@@ -253,7 +212,7 @@ describe('a roll-out', () => {
   });
 
   it('waits while another validator is silent, paused while a person says so', async () => {
-    chain.silent = '0xd';
+    doors.silent = '0xd';
     await askImage(VALIDATOR, 'test.local/quorum:3');
     expect((await becomes(VALIDATOR, 'RolloutWaiting')).message).toContain('0xd');
     await client.patch(CONSORTIUMS, { name: consortium }, { spec: { rollout: { paused: true } } });
@@ -268,9 +227,9 @@ describe('a roll-out', () => {
     const enodes = [`enode://${'ab'.repeat(64)}@192.0.2.9:30303`];
     const elsewhere = { name: 'echo', hosted: false, remote: { enodes } };
     // Blocks of so long ago are of no turn that runs.
-    chain.period = 60;
+    doors.periodSeconds = 60;
     await client.patch(CONSORTIUMS, { name: consortium }, { spec: { organizations: [...organizations, elsewhere] } });
-    chain.silent = '';
+    doors.silent = '';
     await eventually(
       async () => (await ready(VALIDATOR))?.message.includes('it waits for its turn'),
       'the validator says that it waits for its turn',
@@ -278,10 +237,10 @@ describe('a roll-out', () => {
     );
     expect((await rolloutOf(VALIDATOR)).message).toMatch(/\d\d:\d\d:\d\d to \d\d:\d\d:\d\d UTC/);
     expect(await imageOf(VALIDATOR)).toBe('test.local/quorum:2');
-    chain.silent = '0xd';
+    doors.silent = '0xd';
     await eventually(async () => (await ready(VALIDATOR))?.message.includes('0xd'), 'it waits for another', 30_000);
     await client.patch(CONSORTIUMS, { name: consortium }, { spec: { organizations } });
-    chain.period = 2;
+    doors.periodSeconds = 2;
   });
 
   it('comes later to a pod that is lost before its turn: it is made again with the image that served', async () => {
@@ -303,7 +262,7 @@ describe('a roll-out', () => {
     await eventually(async () => (await get(PODS, `${VALIDATOR}-0`)) === undefined, 'the validator is stopped', 30_000);
     await makePod(VALIDATOR, running, `${VALIDATOR}-three`);
     await becomes(VALIDATOR, 'Serving');
-    chain.silent = '';
+    doors.silent = '';
   });
 
   it('ends at the first node that does not come up: it is Stalled, and the others keep what they had', async () => {
@@ -393,10 +352,10 @@ describe('a machine that is closed to new pods', () => {
   it('closes the budget of a validator before the lock is given back, when another one falls silent', async () => {
     await client.patch(NODES, { name: MACHINE }, { spec: { unschedulable: true } });
     await eventually(async () => (await allowed(VALIDATOR)) === 1, "the validator's budget is open", 60_000);
-    chain.silent = '0xd';
+    doors.silent = '0xd';
     await eventually(async () => (await holder()) !== `${namespace}/${VALIDATOR}`, 'the lock is given back', 30_000);
     expect(await allowed(VALIDATOR)).toBe(0);
-    chain.silent = '';
+    doors.silent = '';
     await client.patch(NODES, { name: MACHINE }, { spec: { unschedulable: false } });
   });
 });

@@ -4,7 +4,7 @@ import type { DatabaseState } from '../../../signer-sidecar/src/companion/p2p.ts
 import type { TesseraStatus } from '../../../signer-sidecar/src/companion/server.ts';
 import { CONSORTIUMS, QUORUMNODES, TESSERANODES } from '../api/resources.ts';
 import { DoorClient } from '../door/client.ts';
-import { eventually } from '../kube/api-testing.ts';
+import { eventually, shortenRequeues } from '../kube/api-testing.ts';
 import type { KubeClient } from '../kube/client.ts';
 import { getCondition } from '../kube/conditions.ts';
 import { EVENTS, NAMESPACES, PODS, SERVICEACCOUNTS, STATEFULSETS } from '../kube/resources.ts';
@@ -71,6 +71,8 @@ const sidecarStatus = (): TesseraStatus => ({
     heapOpenedBy: [],
   },
 });
+
+shortenRequeues();
 
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { apiServer } from '../../../e2e/src/cluster/worker-api-server.ts';
 import type { QuorumNode } from '../api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMNODES, TESSERANODES } from '../api/resources.ts';
-import { eventually } from '../kube/api-testing.ts';
+import { eventually, shortenRequeues } from '../kube/api-testing.ts';
 import type { KubeClient } from '../kube/client.ts';
 import { getCondition } from '../kube/conditions.ts';
 import { EVENTS, NAMESPACES, PODS, SECRETS, SERVICEACCOUNTS, STATEFULSETS } from '../kube/resources.ts';
@@ -84,6 +84,8 @@ function stopCache(): () => number {
   vi.spyOn(informers, 'of').mockImplementation((type) => (type === STATEFULSETS ? reader : real(type)) as never);
   return () => reads;
 }
+
+shortenRequeues();
 
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);

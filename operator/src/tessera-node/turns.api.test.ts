@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ApiClient } from '../../../e2e/src/chart/api-client.ts';
 import { apiServer } from '../../../e2e/src/cluster/worker-api-server.ts';
 import { CONSORTIUMS, TESSERANODES } from '../api/resources.ts';
-import { eventually } from '../kube/api-testing.ts';
+import { eventually, shortenRequeues } from '../kube/api-testing.ts';
 import type { KubeClient } from '../kube/client.ts';
 import { getCondition } from '../kube/conditions.ts';
 import { NAMESPACES, NODES, PODDISRUPTIONBUDGETS, PODS, SERVICEACCOUNTS, STATEFULSETS } from '../kube/resources.ts';
@@ -101,6 +101,8 @@ async function release(image: string): Promise<void> {
     await eventually(async () => (await template()).includes(image), `${name} is to run ${image}`);
   }
 }
+
+shortenRequeues();
 
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);

@@ -1,5 +1,6 @@
 import { pino } from 'pino';
 import { ApiClient } from '../../../e2e/src/chart/api-client.ts';
+import { CONSORTIUMS, HSMSIGNERS, QUORUMBACKUPS, QUORUMNODES, TESSERANODES } from '../api/resources.ts';
 import { installCrds } from '../api/testing.ts';
 import { readConfig } from '../config.ts';
 import { consortiumController } from '../consortium/controller.ts';
@@ -10,10 +11,10 @@ import { Applier } from '../kube/apply.ts';
 import { connect, type KubeClient } from '../kube/client.ts';
 import type { Controller } from '../kube/controller.ts';
 import { EventRecorder } from '../kube/events.ts';
-import { NAMESPACES } from '../kube/resources.ts';
+import { LEASES, NAMESPACES } from '../kube/resources.ts';
 import { StatusWriter } from '../kube/status.ts';
-import type { KubeObject } from '../kube/types.ts';
-import { FIELD_MANAGER, GROUP, STATUS_FIELD_MANAGER } from '../names.ts';
+import { type KubeObject, keyOf } from '../kube/types.ts';
+import { FIELD_MANAGER, GROUP, LEASE_NAME, STATUS_FIELD_MANAGER } from '../names.ts';
 import { VotesElsewhere, validatorsController } from '../validators/controller.ts';
 
 /** For tests against a real API server: one process of the operator, with the Consortium's controllers and those given. */
@@ -29,21 +30,56 @@ export const TEST_IMAGES = {
   DEFAULT_SOFTHSM_IMAGE: 'test.local/softhsm:1',
 } as const;
 
-/** Installs the CRDs and makes the operator's namespace. */
+/** Installs the CRDs, deletes what earlier test files left, and creates the operator's namespace. */
 export async function prepareCluster(kubeconfig: string, operatorNamespace: string): Promise<KubeClient> {
   const api = new ApiClient(kubeconfig);
   await installCrds(api);
   api.close();
   const client = connect({ kubeconfig });
+  await deleteLeftovers(client);
   await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: operatorNamespace } });
   return client;
 }
 
+/** Every operator would watch and reconcile them again, and the CLI waits for an expired Lease to be renewed. */
+async function deleteLeftovers(client: KubeClient): Promise<void> {
+  for (const type of [CONSORTIUMS, QUORUMNODES, TESSERANODES, HSMSIGNERS, QUORUMBACKUPS, LEASES]) {
+    const { items } = await client.list(type, type === LEASES ? { fieldSelector: `metadata.name=${LEASE_NAME}` } : {});
+    // An admission policy of an earlier file may refuse, which only costs time.
+    await Promise.allSettled(
+      items.map(async (object) => {
+        if (object.metadata.finalizers) await client.patch(type, keyOf(object), { metadata: { finalizers: null } });
+        await client.delete(type, keyOf(object));
+      }),
+    );
+  }
+}
+
+type ControllerFactory = (deps: ControllerDeps) => Controller;
+
 /** @param access a kubeconfig, or a client of its own, which stop() closes */
-export async function startOperator(
+export function startOperator(
   access: string | KubeClient,
   namespace: string,
-  controllers: readonly ((deps: ControllerDeps) => Controller)[],
+  controllers: readonly ControllerFactory[],
+  doors?: DoorClient,
+): Promise<TestOperator> {
+  const all = (deps: ControllerDeps): Controller[] => {
+    const votes = new VotesElsewhere(deps);
+    return [
+      consortiumController(deps, votes),
+      validatorsController(deps, votes),
+      ...controllers.map((make) => make(deps)),
+    ];
+  };
+  return startControllers(access, { OPERATOR_NAMESPACE: namespace, ...TEST_IMAGES }, all, doors);
+}
+
+/** An operator process that runs only the given controllers. */
+export async function startControllers(
+  access: string | KubeClient,
+  environment: Record<string, string>,
+  controllers: (deps: ControllerDeps) => Controller[],
   doors = new DoorClient({ credentials: () => undefined }),
 ): Promise<TestOperator> {
   const client = typeof access === 'string' ? connect({ kubeconfig: access, userAgent: FIELD_MANAGER }) : access;
@@ -51,7 +87,7 @@ export async function startOperator(
   const deps: ControllerDeps = {
     client,
     log,
-    config: readConfig({ OPERATOR_NAMESPACE: namespace, ...TEST_IMAGES }),
+    config: readConfig(environment),
     now: () => new Date(),
     applier: new Applier(client, { fieldManager: FIELD_MANAGER, removeAdditions: true }),
     status: new StatusWriter(client, { fieldManager: STATUS_FIELD_MANAGER }),
@@ -62,9 +98,7 @@ export async function startOperator(
   const stop = new AbortController();
   deps.informers.start(stop.signal);
   await deps.informers.synced;
-  const votes = new VotesElsewhere(deps);
-  const ofConsortium = [consortiumController(deps, votes), validatorsController(deps, votes)];
-  const ended = [...ofConsortium, ...controllers.map((make) => make(deps))].map((one) => one.run(stop.signal));
+  const ended = controllers(deps).map((one) => one.run(stop.signal));
   return {
     deps,
     stop: async () => {
