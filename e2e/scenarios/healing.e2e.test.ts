@@ -48,6 +48,29 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
     expect.poll(async () => (await reasonOf(name, namespace)).reason, { timeout, interval: 1_000 }).toBe(reason);
   const ready = (timeoutSeconds = 240) => waitReady(cluster, consoleOutput(), timeoutSeconds);
   const podUid = async (name = `${NODE}-0`, namespace = NAMESPACE) => (await get('pod', name, namespace))?.metadata.uid;
+  const kubectl = async (...args: string[]) => (await cluster.kubectl(args)).stdout;
+  const validators = () => askGeth<string[]>(cluster, 'demo-alpha', 'alpha-validator-0', 'istanbul_getValidators');
+
+  /** Deletes an object and expects a new one, while the pods stay. */
+  async function expectRecreated(kind: string, name: string, namespace: string, pods: string[]): Promise<void> {
+    const uid = async () => (await get(kind, name, namespace))?.metadata.uid;
+    const podUids = () => Promise.all(pods.map((pod) => podUid(pod, namespace)));
+    const [before, running] = await Promise.all([uid(), podUids()]);
+    expect(before).toBeDefined();
+    await kubectl('delete', kind, name, '-n', namespace, '--wait=false', ...BREAK_GLASS);
+    await expect.poll(async () => (await uid()) ?? before, { timeout: 60_000 }).not.toBe(before);
+    expect(await podUids()).toEqual(running);
+  }
+
+  /** Applies a merge patch, or a JSON patch if it is a list, and expects the field back. @returns uid of the pod, which stays */
+  async function expectReverted(kind: string, name: string, patch: object, field: (live: Live) => unknown) {
+    const [before, pod] = [field((await get(kind, name))!), await podUid()];
+    const type = Array.isArray(patch) ? 'json' : 'merge';
+    await kubectl('patch', kind, name, '-n', NAMESPACE, '--type', type, '-p', JSON.stringify(patch), ...BREAK_GLASS);
+    await expect.poll(async () => field((await get(kind, name))!), { timeout: 60_000, interval: 250 }).toEqual(before);
+    expect(await podUid()).toBe(pod);
+    return pod;
+  }
 
   beforeAll(async () => {
     ({ cluster, images } = await openStage());
@@ -69,15 +92,9 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
     ['limitrange', 'organization'],
     ['rolebinding', 'quorum-operator'],
     ['secret', `${NODE}-tls`],
-  ])('%s %s deleted is made again, and the node keeps running', async (kind, name) => {
-    const [before, pod] = [await get(kind, name), await podUid()];
-    expect(before).toBeDefined();
-    await cluster.kubectl(['delete', kind, name, '-n', NAMESPACE, '--wait=false', ...BREAK_GLASS]);
-    await expect
-      .poll(async () => (await get(kind, name))?.metadata.uid ?? before!.metadata.uid, { timeout: 60_000 })
-      .not.toBe(before!.metadata.uid);
-    expect(await podUid()).toBe(pod);
-  });
+  ])('%s %s deleted is made again, and the node keeps running', (kind, name) =>
+    expectRecreated(kind, name, NAMESPACE, [`${NODE}-0`]),
+  );
 
   test.each([
     ['service', 'alpha-tessera'],
@@ -88,21 +105,8 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
     ['networkpolicy', 'alpha-signer-postgres'],
     ['configmap', 'alpha-signer-postgres'],
     ['secret', 'alpha-signer-database-tls'],
-  ])(
-    'of a transaction manager or signer, %s %s deleted is made again, and its pods keep running',
-    async (kind, name) => {
-      const pods = () =>
-        Promise.all(['alpha-tessera-0', 'alpha-signer-postgres-0'].map((pod) => podUid(pod, 'demo-alpha')));
-      const [before, running] = [await get(kind, name, 'demo-alpha'), await pods()];
-      expect(before).toBeDefined();
-      await cluster.kubectl(['delete', kind, name, '-n', 'demo-alpha', '--wait=false', ...BREAK_GLASS]);
-      await expect
-        .poll(async () => (await get(kind, name, 'demo-alpha'))?.metadata.uid ?? before!.metadata.uid, {
-          timeout: 60_000,
-        })
-        .not.toBe(before!.metadata.uid);
-      expect(await pods()).toEqual(running);
-    },
+  ])('of a transaction manager or signer, %s %s deleted is made again, and its pods keep running', (kind, name) =>
+    expectRecreated(kind, name, 'demo-alpha', ['alpha-tessera-0', 'alpha-signer-postgres-0']),
   );
 
   test.each<[string, string, object, (live: Live) => unknown]>([
@@ -129,22 +133,7 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
       { metadata: { labels: { 'quorum-operator.io/organization': 'mallory' } } },
       ({ metadata }) => metadata.labels['quorum-operator.io/organization'],
     ],
-  ])('%s %s edited (%#) is put back, and the node keeps running', async (kind, name, patch, field) => {
-    const [before, pod] = [field((await get(kind, name))!), await podUid()];
-    await cluster.kubectl([
-      'patch',
-      kind,
-      name,
-      '-n',
-      NAMESPACE,
-      '--type=merge',
-      '-p',
-      JSON.stringify(patch),
-      ...BREAK_GLASS,
-    ]);
-    await expect.poll(async () => field((await get(kind, name))!), { timeout: 60_000 }).toEqual(before);
-    expect(await podUid()).toBe(pod);
-  });
+  ])('%s %s edited (%#) is put back, and the node keeps running', expectReverted);
 
   test.each<[string, string, object, (live: Live) => unknown]>([
     [
@@ -171,20 +160,7 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
   ])(
     'what is added to %s %s by hand (%#) is taken away, and the node keeps running',
     async (kind, name, patch, field) => {
-      const [before, pod] = [field((await get(kind, name))!), await podUid()];
-      await cluster.kubectl([
-        'patch',
-        kind,
-        name,
-        '-n',
-        NAMESPACE,
-        '--type=json',
-        '-p',
-        JSON.stringify([patch]),
-        ...BREAK_GLASS,
-      ]);
-      await expect.poll(async () => field((await get(kind, name))!), { timeout: 60_000 }).toEqual(before);
-      expect(await podUid()).toBe(pod);
+      const pod = await expectReverted(kind, name, [patch], field);
       podSinceAdditions ??= pod;
     },
   );
@@ -288,7 +264,6 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
     () => {
       const namespace = 'demo-delta';
       const name = 'delta-validator';
-      const validators = () => askGeth<string[]>(cluster, 'demo-alpha', 'alpha-validator-0', 'istanbul_getValidators');
       const proposals = async () =>
         Promise.all(
           ['alpha', 'bravo', 'charlie'].map((organization) =>
@@ -316,14 +291,7 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
       });
 
       test('confirmed, it is voted out before it stops; key and volume remain', async () => {
-        await cluster.kubectl([
-          'annotate',
-          'quorumnode',
-          name,
-          '-n',
-          namespace,
-          `quorum-operator.io/confirm-removal=${name}`,
-        ]);
+        await kubectl('annotate', 'quorumnode', name, '-n', namespace, `quorum-operator.io/confirm-removal=${name}`);
         await cluster.kubectl(['wait', 'quorumnode', name, '-n', namespace, '--for=delete', '--timeout=180s'], {
           timeoutMs: 200_000,
         });
@@ -331,17 +299,16 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
         expect(await validators()).toHaveLength(3);
         expect(await proposals()).toEqual([{}, {}, {}]);
         expect(await keptUids()).toEqual(kept);
-        const { stdout } = await cluster.kubectl([
+        const events = await kubectl(
           'get',
           'events',
           '-n',
           namespace,
-          '--field-selector',
-          'reason=VotedOut',
+          '--field-selector=reason=VotedOut',
           '-o',
           'name',
-        ]);
-        expect(stdout.trim()).not.toBe('');
+        );
+        expect(events.trim()).not.toBe('');
       }, 300_000);
 
       test('created again it has the same identity, and is voted in again', async () => {
@@ -363,20 +330,11 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
     'real GoQuorum (GOQUORUM_BIN) on a local cluster: a fifth validator comes and goes',
     () => {
       const name = 'charlie-second';
-      const validators = () => askGeth<string[]>(cluster, 'demo-alpha', 'alpha-validator-0', 'istanbul_getValidators');
-      const annotateVoters = (word: string) =>
-        Promise.all(
-          ['alpha', 'bravo'].map((organization) =>
-            cluster.kubectl([
-              'annotate',
-              'quorumnode',
-              `${organization}-validator`,
-              '-n',
-              `demo-${organization}`,
-              `quorum-operator.io/withhold-votes${word}`,
-            ]),
-          ),
-        );
+      const annotateVoters = async (word: string) => {
+        const annotation = `quorum-operator.io/withhold-votes${word}`;
+        for (const voter of ['alpha', 'bravo'])
+          await kubectl('annotate', 'quorumnode', `${voter}-validator`, '-n', `demo-${voter}`, annotation);
+      };
 
       test('declared, it is voted in as soon as enough organizations consent', async () => {
         const node = (await get('quorumnode', NODE))!;
@@ -386,14 +344,8 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
         expect(await validators()).toHaveLength(4);
         await annotateVoters('=true');
         const declared = { organization: ORGANIZATION, node: name };
-        await cluster.kubectl([
-          'patch',
-          'consortium',
-          'demo',
-          '--type=json',
-          '-p',
-          JSON.stringify([{ op: 'add', path: '/spec/validators/-', value: declared }]),
-        ]);
+        const patch = JSON.stringify([{ op: 'add', path: '/spec/validators/-', value: declared }]);
+        await kubectl('patch', 'consortium', 'demo', '--type=json', '-p', patch);
         await becomes(name, NAMESPACE, 'VotesMissing');
         expect((await reasonOf(name)).message).toContain(
           '2 votes of charlie, delta where 3 are needed; none of alpha, bravo',
@@ -406,9 +358,7 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
       }, 480_000);
 
       test('deleted, it is voted out without a word, since four remain', async () => {
-        const consortium = JSON.parse(
-          (await cluster.kubectl(['get', 'consortium', 'demo', '-o', 'json'])).stdout,
-        ) as Live;
+        const consortium = (await get('consortium', 'demo'))!;
         const index = (consortium.spec.validators as { node: string }[]).findIndex(({ node }) => node === name);
         const patch = JSON.stringify([{ op: 'remove', path: `/spec/validators/${index}` }]);
         await cluster.kubectl(['patch', 'consortium', 'demo', '--type=json', '-p', patch]);

@@ -55,6 +55,10 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
   let images: Images;
   let issuers: Map<string, Issuer>;
 
+  const kubectl = async (...args: string[]) => (await cluster.kubectl(args)).stdout;
+  const fieldOf = (object: string, namespace: string, path: string) =>
+    kubectl('get', object, '-n', namespace, '--ignore-not-found', '-o', `jsonpath=${path}`);
+
   beforeAll(async () => {
     ({ cluster, images } = await openStage());
     issuers = await onlyExample(cluster);
@@ -124,82 +128,77 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
         expect(await desk.lines('accounts.jsonl')).toContainEqual(expect.objectContaining({ address, nonce }));
       },
     );
-
-    const fieldOf = async (object: string, namespace: string, path: string) =>
-      (await cluster.kubectl(['get', object, '-n', namespace, '-o', `jsonpath=${path}`])).stdout;
   });
 
-  test('what must be refused is refused: no token, foreign token, unlisted pod, exec and its kin', async () => {
+  // The next three tests run at once: two of them mostly wait for something not to happen.
+  test.concurrent('what must be refused is refused: no token, foreign token, unlisted pod, exec and its kin', async () => {
     const refusals = await tryRefused(cluster, images, 'alpha', 'alpha-member');
     expect(refusals).toHaveLength(8);
     expect(refusals.filter(({ refused }) => !refused)).toEqual([]);
   });
 
-  test.skipIf(!isLocal())(
-    'inside the containers of a local cluster: own uid, no capability, seccomp, read-only root, no core dumps',
-    async () => {
-      const uids: Record<string, number> = {
-        geth: 10001,
-        tessera: 10002,
-        door: 10003,
-        companion: 10003,
-        postgres: 10004,
-      };
-      const pods = ['alpha-member-0', 'alpha-tessera-0', 'alpha-signer-postgres-0'];
-      const wanted = (container: string) => ({
-        container,
-        uid: uids[container],
-        gid: uids[container],
-        capEff: '0000000000000000',
-        capBnd: '0000000000000000',
-        noNewPrivs: true,
-        seccomp: 2,
-        coreSoftLimit: '0',
-        coreHardLimit: '0',
-        coredumpFilter: '00000000',
-        rootWritable: false,
-      });
-      // the kubelet's own probe of the database is a process of the container for a moment, with the limits of the machine
-      await vi.waitFor(
-        async () => {
-          const facts = (await Promise.all(pods.map((pod) => podFacts(cluster, 'demo-alpha', pod)))).flat();
-          expect([...new Set(facts.map(({ container }) => container))].sort()).toEqual(Object.keys(uids).sort());
-          expect(facts).toEqual(facts.map(({ container }) => wanted(container)));
-        },
-        { timeout: 60_000, interval: 1_000 },
-      );
-    },
-  );
+  test
+    .skipIf(!isLocal())
+    .concurrent(
+      'inside the containers of a local cluster: own uid, no capability, seccomp, read-only root, no core dumps',
+      async () => {
+        const uids: Record<string, number> = {
+          geth: 10001,
+          tessera: 10002,
+          door: 10003,
+          companion: 10003,
+          postgres: 10004,
+        };
+        const pods = ['alpha-member-0', 'alpha-tessera-0', 'alpha-signer-postgres-0'];
+        const wanted = (container: string) => ({
+          container,
+          uid: uids[container],
+          gid: uids[container],
+          capEff: '0000000000000000',
+          capBnd: '0000000000000000',
+          noNewPrivs: true,
+          seccomp: 2,
+          coreSoftLimit: '0',
+          coreHardLimit: '0',
+          coredumpFilter: '00000000',
+          rootWritable: false,
+        });
+        // the kubelet's own probe of the database is a process of the container for a moment, with the limits of the machine
+        await vi.waitFor(
+          async () => {
+            const facts = (await Promise.all(pods.map((pod) => podFacts(cluster, 'demo-alpha', pod)))).flat();
+            expect([...new Set(facts.map(({ container }) => container))].sort()).toEqual(Object.keys(uids).sort());
+            expect(facts).toEqual(facts.map(({ container }) => wanted(container)));
+          },
+          { timeout: 60_000, interval: 1_000 },
+        );
+      },
+    );
 
-  test.skipIf(!isLocal())(
-    'applied a second time, and the operator restarted, by the audit log of a local cluster: no write to a child, no pod restarted',
-    async () => {
-      const pods = await podIdentities(cluster);
-      const since = new Date();
-      await cluster.kubectl(['apply', '--server-side', '--field-manager=demo', '-f', EXAMPLE]);
-      await cluster.kubectl(['rollout', 'restart', 'deployment/quorum-operator', '-n', OPERATOR_NAMESPACE]);
-      await cluster.kubectl([
-        'rollout',
-        'status',
-        'deployment/quorum-operator',
-        '-n',
-        OPERATOR_NAMESPACE,
-        '--timeout=120s',
-      ]);
-      await sleep(20_000); // the new leader's first round over everything; there is no event that says "nothing happened"
-      const writes = await writesSince(cluster.auditLog as string, OPERATOR_USER, since);
-      const bookkeeping = (resource: string) =>
-        resource.endsWith('/status') || ['events', 'leases', 'checklistreports'].includes(resource);
-      // A new leader tries the connections that nobody listed, from a pod beside it.
-      const outsider = (resource: string, namespace?: string) =>
-        resource === 'jobs' && namespace === OPERATOR_NAMESPACE;
-      const children = writes.filter(
-        ({ resource, namespace }) => !bookkeeping(resource) && !outsider(resource, namespace),
-      );
-      expect(children).toEqual([]);
-      expect(await podIdentities(cluster)).toEqual(pods);
-    },
-  );
+  test
+    .skipIf(!isLocal())
+    .concurrent(
+      'applied a second time, and the operator restarted, by the audit log of a local cluster: no write to a child, no pod restarted',
+      async () => {
+        const pods = await podIdentities(cluster);
+        const since = new Date();
+        await cluster.kubectl(['apply', '--server-side', '--field-manager=demo', '-f', EXAMPLE]);
+        await kubectl('rollout', 'restart', 'deployment/quorum-operator', '-n', OPERATOR_NAMESPACE);
+        await kubectl('rollout', 'status', 'deployment/quorum-operator', '-n', OPERATOR_NAMESPACE, '--timeout=120s');
+        await sleep(20_000); // the new leader's first round over everything; there is no event that says "nothing happened"
+        const writes = await writesSince(cluster.auditLog as string, OPERATOR_USER, since);
+        const bookkeeping = (resource: string) =>
+          resource.endsWith('/status') || ['events', 'leases', 'checklistreports'].includes(resource);
+        // A new leader tries the connections that nobody listed, from a pod beside it.
+        const outsider = (resource: string, namespace?: string) =>
+          resource === 'jobs' && namespace === OPERATOR_NAMESPACE;
+        const children = writes.filter(
+          ({ resource, namespace }) => !bookkeeping(resource) && !outsider(resource, namespace),
+        );
+        expect(children).toEqual([]);
+        expect(await podIdentities(cluster)).toEqual(pods);
+      },
+    );
 
   test('a child deleted or edited by hand is put back', async () => {
     const ns = ['-n', 'demo-charlie'];
@@ -210,33 +209,16 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
     const emergency = await declareEmergency(cluster, 'a policy is deleted, to see it come back');
     await cluster.kubectl(['delete', 'networkpolicy', 'charlie-validator', ...ns, ...BREAK_GLASS]);
     await endEmergency(cluster, emergency);
-    await cluster.kubectl([
-      'label',
-      'service',
-      'charlie-validator',
-      'quorum-operator.io/organization=mallory',
-      '--overwrite',
-      ...ns,
-    ]);
+    const label = 'quorum-operator.io/organization=mallory';
+    await kubectl('label', 'service', 'charlie-validator', label, '--overwrite', ...ns);
+    const path = '{.metadata.labels.quorum-operator\\.io/organization}';
+    const restored = async () => ({
+      policy: await fieldOf('networkpolicy/charlie-validator', 'demo-charlie', '{.metadata.name}'),
+      organization: await fieldOf('service/charlie-validator', 'demo-charlie', path),
+    });
     await expect
-      .poll(
-        async () => {
-          const policy = await cluster.kubectl([
-            'get',
-            'networkpolicy',
-            'charlie-validator',
-            ...ns,
-            '--ignore-not-found',
-            '-o',
-            'name',
-          ]);
-          const service = await cluster.kubectl(['get', 'service', 'charlie-validator', ...ns, '-o', 'json']);
-          const { metadata } = JSON.parse(service.stdout) as { metadata: { labels: Record<string, string> } };
-          return { policy: policy.stdout.trim(), organization: metadata.labels['quorum-operator.io/organization'] };
-        },
-        { timeout: 30_000, interval: 500 },
-      )
-      .toEqual({ policy: 'networkpolicy.networking.k8s.io/charlie-validator', organization: 'charlie' });
+      .poll(restored, { timeout: 30_000, interval: 500 })
+      .toEqual({ policy: 'charlie-validator', organization: 'charlie' });
   });
 
   test('deleted: keys, authority, namespaces and volumes remain; then, applied one manifest at a time in reverse, the same network', async () => {

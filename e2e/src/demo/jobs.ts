@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '../cluster/provider.ts';
 import { applyManifests } from './install.ts';
@@ -105,8 +106,10 @@ export async function runJobs(
   as: readonly string[] = [],
 ): Promise<JobResult[]> {
   await removeJobs(cluster, jobs);
-  await applyManifests(cluster, jobs.flatMap(jobManifests), as);
-  const succeeded = await allEnded(cluster, jobs, timeoutSeconds);
+  const run = randomUUID();
+  const labelled = jobs.map((job) => ({ ...job, labels: { ...(job.labels ?? CLIENT), run } }));
+  await applyManifests(cluster, labelled.flatMap(jobManifests), as);
+  const succeeded = await allEnded(cluster, jobs, `run=${run}`, timeoutSeconds);
   return Promise.all(
     jobs.map(async (job) => {
       const { name, namespace } = job;
@@ -116,27 +119,43 @@ export async function runJobs(
   );
 }
 
-interface JobList {
-  items: { metadata: { name: string; namespace: string }; status?: { succeeded?: number; failed?: number } }[];
+interface ClientPod {
+  metadata: { namespace: string; labels: { app: string } };
+  status: { phase: string; containerStatuses?: { state: { terminated?: { exitCode: number } } }[] };
 }
 
-/** Whether each Job succeeded, once all have ended. One look at all of them at a time, however many there are. */
-async function allEnded<T extends JobName>(
+/** Whether the program succeeded; undefined while it runs. Its container reports that seconds before the Job does. */
+function outcome(job: ClientJob, { status }: ClientPod): boolean | undefined {
+  if (status.phase === 'Succeeded' || status.phase === 'Failed') return status.phase === 'Succeeded';
+  const terminated = status.containerStatuses?.[0]?.state.terminated;
+  // A pod that is never Ready has borrowed labels, and can be an endpoint of a Service until its phase changes.
+  return terminated && job.ready !== false ? terminated.exitCode === 0 : undefined;
+}
+
+/** Whether each Job succeeded, once all have ended. */
+async function allEnded(
   cluster: Cluster,
-  jobs: readonly T[],
+  jobs: readonly ClientJob[],
+  selector: string,
   timeoutSeconds: number,
-): Promise<Map<T, boolean>> {
+): Promise<Map<ClientJob, boolean>> {
   const deadline = performance.now() + timeoutSeconds * 1000;
-  const ended = new Map<T, boolean>();
+  const ended = new Map<ClientJob, boolean>();
+  const own = ['pods', '--all-namespaces', '-l', selector];
+  const exited = '--for=jsonpath={.status.containerStatuses[0].state.terminated.reason}';
   while (performance.now() < deadline) {
-    const { stdout } = await cluster.kubectl(['get', 'jobs', '--all-namespaces', '-o', 'json']);
-    const { items } = JSON.parse(stdout) as JobList;
+    await sleep(250);
+    await cluster.kubectl(['wait', ...own, exited, '--timeout=5s'], { allowFailure: true });
+    const { stdout } = await cluster.kubectl(['get', ...own, '-o', 'json']);
+    const { items } = JSON.parse(stdout) as { items: ClientPod[] };
     for (const job of jobs) {
-      const live = items.find(({ metadata }) => metadata.name === job.name && metadata.namespace === job.namespace);
-      if (live?.status?.succeeded || live?.status?.failed) ended.set(job, Boolean(live.status.succeeded));
+      const pod = items.find(
+        ({ metadata }) => metadata.labels.app === job.name && metadata.namespace === job.namespace,
+      );
+      const succeeded = pod && outcome(job, pod);
+      if (succeeded !== undefined) ended.set(job, succeeded);
     }
     if (ended.size === jobs.length) return ended;
-    await sleep(500);
   }
   const late = jobs.filter((job) => !ended.has(job)).map(({ name, namespace }) => `${namespace}/${name}`);
   const { stdout: pods } = await cluster.kubectl(['get', 'pods', '--all-namespaces', '-o', 'wide']);

@@ -35,18 +35,23 @@ export async function deleteConsortium(cluster: Cluster): Promise<void> {
       timeoutMs: 150_000,
     });
   }
-  await cluster.kubectl(
-    ['wait', 'pod', '-A', '-l', 'quorum-operator.io/consortium', '--for=delete', '--timeout=300s'],
-    { timeoutMs: 330_000, allowFailure: true },
-  );
+  await podsGone(cluster, 'quorum-operator.io/consortium');
+}
+
+async function podsGone(cluster: Cluster, selector: string): Promise<void> {
+  const wait = ['wait', 'pod', '-A', '-l', selector, '--for=delete', '--timeout=300s'];
+  await cluster.kubectl(wait, { timeoutMs: 330_000, allowFailure: true });
 }
 
 /** What only a person decides: removes the namespaces with all that is in them. */
 export async function deleteNamespaces(cluster: Cluster, consortium: string): Promise<void> {
-  await cluster.kubectl(
-    ['delete', 'namespace', '-l', `quorum-operator.io/consortium=${consortium}`, '--wait=true', '--timeout=240s'],
-    { timeoutMs: 270_000 },
-  );
+  const selector = `quorum-operator.io/consortium=${consortium}`;
+  const namespaces = ['namespace', '-l', selector];
+  await cluster.kubectl(['delete', ...namespaces, '--wait=false']);
+  await podsGone(cluster, selector);
+  // Kubernetes checks a terminating namespace again after half of its pods' grace period (90 s), or when it changes.
+  await cluster.kubectl(['annotate', ...namespaces, '--overwrite', 'e2e/pods=gone'], { allowFailure: true });
+  await cluster.kubectl(['delete', ...namespaces, '--ignore-not-found', '--timeout=240s'], { timeoutMs: 270_000 });
 }
 
 /**
