@@ -30,8 +30,8 @@ const possible = postgresBinaries() !== undefined && (await findProgram('gcc')) 
 
 const DAY_MS = 86_400_000;
 const day = (days: number) => new Date(Date.now() + days * DAY_MS).toISOString().slice(0, 10);
-/** A backup of an hour ago, and what people say of the HSM. */
-const redundant = {
+/** A backup from an hour ago and an attestation of the HSM. Built for each check, because readings expire after 60 s. */
+const redundant = () => ({
   organization: {
     backups: now([
       {
@@ -61,7 +61,7 @@ const redundant = {
       },
     ],
   },
-};
+});
 
 describe.skipIf(!possible)('two doors that sign (Postgres, gcc)', () => {
   let pki: TestPki;
@@ -97,9 +97,8 @@ describe.skipIf(!possible)('two doors that sign (Postgres, gcc)', () => {
           database: database.config,
         },
       });
-      doors.push(
-        await startDoor(config, log, { cacheMs: 1_000, hsmTuning: { healthIntervalMs: 1_000, restartMaxMs: 1_000 } }),
-      );
+      const hsmTuning = { healthIntervalMs: 2_000, restartMaxMs: 2_000 };
+      doors.push(await startDoor(config, log, { replicationMs: 1_000, hsmTuning }));
     }
   }, 120_000);
   afterAll(async () => {
@@ -135,7 +134,11 @@ describe.skipIf(!possible)('two doors that sign (Postgres, gcc)', () => {
       spec: { token: { label: TOKEN.label }, database: { postgres: { host: database.config.host } } },
     };
     const signer = { kind: 'HsmSigner', namespace: 'demo-alpha', name: 'alpha-signer', organization: 'alpha' } as const;
-    return seen({ nodes: [node()], ...redundant, signers: [{ ...signer, declared: declared as never, doors: told }] });
+    return seen({
+      nodes: [node()],
+      ...redundant(),
+      signers: [{ ...signer, declared: declared as never, doors: told }],
+    });
   };
 
   test('hsm.concurrent-account, hsm.redundancy: a database that is down turns them, and its return turns them back', async () => {

@@ -24,7 +24,6 @@ export interface CollectorParts {
   /** The Postgres server that the pod's program uses. */
   readonly database?: DatabaseToTry | undefined;
   readonly selfTests?: ((all: boolean) => Promise<SelfTests>) | undefined;
-  readonly freshMs?: number | undefined;
 }
 
 /** What is tried is tried no more often than this; who asks sooner gets the last answer. */
@@ -55,8 +54,7 @@ export class EvidenceCollector {
 
   collect(): Promise<Evidence> {
     const now = performance.now();
-    const { freshMs = FRESH_MS } = this.#parts;
-    if (this.#last === undefined || now - this.#last.at > freshMs) this.#last = { at: now, evidence: this.#collect() };
+    if (this.#last === undefined || now - this.#last.at > FRESH_MS) this.#last = { at: now, evidence: this.#collect() };
     return this.#last.evidence;
   }
 

@@ -91,8 +91,8 @@ export interface DoorOverrides {
   tlsPollMs?: number;
   /** Between two looks at the nodes that can be asked. */
   lookMs?: number;
-  /** How long evidence and the database's replication state are cached. */
-  cacheMs?: number;
+  /** Between two checks of the database's replicas. */
+  replicationMs?: number;
   drain?: Partial<DrainTimes>;
   /** Minimum duration of the preStop hook. */
   preStopMs?: number;
@@ -148,7 +148,6 @@ export async function startDoor(config: DoorConfig, log: Logger, overrides: Door
     ],
     door: { config, port: () => listening.door, tls: () => tls, chain: own },
     selfTests: signing?.selfTests,
-    freshMs: overrides.cacheMs,
   });
   const ops = new OpsServer({
     config,
@@ -327,7 +326,7 @@ async function startSigner(
   const more = [...(credentials?.routes ?? []), ...ticketRoutes(tickets), ...reports];
   const routes = signerRoutes(signer.context, more);
   const { database } = signerConfig;
-  const replication = database.kind === 'postgres' ? new ReplicationWatch(store, overrides.cacheMs) : undefined;
+  const replication = database.kind === 'postgres' ? new ReplicationWatch(store, overrides.replicationMs) : undefined;
   const status = () => withObserved(withPolicies(signer.status(), policies?.file), { hsm, database, replication });
   const { organization } = config.node;
   const written = chained && { log: chained, folder: tmpdir() };
