@@ -62,14 +62,13 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
     expect(await podUids()).toEqual(running);
   }
 
-  /** Applies a merge patch, or a JSON patch if it is a list, and expects the field back. @returns uid of the pod, which stays */
+  /** Applies a merge patch, or a JSON patch if it is a list, and expects the field back. The pod stays. */
   async function expectReverted(kind: string, name: string, patch: object, field: (live: Live) => unknown) {
     const [before, pod] = [field((await get(kind, name))!), await podUid()];
     const type = Array.isArray(patch) ? 'json' : 'merge';
     await kubectl('patch', kind, name, '-n', NAMESPACE, '--type', type, '-p', JSON.stringify(patch), ...BREAK_GLASS);
     await expect.poll(async () => field((await get(kind, name))!), { timeout: 60_000, interval: 250 }).toEqual(before);
     expect(await podUid()).toBe(pod);
-    return pod;
   }
 
   beforeAll(async () => {
@@ -160,8 +159,8 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
   ])(
     'what is added to %s %s by hand (%#) is taken away, and the node keeps running',
     async (kind, name, patch, field) => {
-      const pod = await expectReverted(kind, name, [patch], field);
-      podSinceAdditions ??= pod;
+      podSinceAdditions ??= await podUid();
+      await expectReverted(kind, name, [patch], field);
     },
   );
 
