@@ -75,6 +75,7 @@ export function needsOf({ projects, named }: Selection): Need[] {
         'e2e/src/cluster/local/still-copy.test.ts',
         'e2e/src/goquorum/faults.test.ts',
         'operator/src/workload/hardened-command.test.ts',
+        'signer-sidecar/src/credentials/kdf.test.ts',
       ],
     },
     { name: 'etcd', apt: 'etcd-server', present: inPath('etcd'), blocks: ['api'] },
