@@ -106,6 +106,11 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
   const bravoKey = async () => (await statusOf(BRAVO_NAME, BRAVO)).publicKeys[0] as string;
   const digests = () => sent.map(({ digest }) => digest);
   const payloads = () => sent.map((payload) => payload.sent);
+  const send = async (what: string, recipient?: string) =>
+    sent.push(...(await sendPayloads(alice(), [text(what)], [recipient ?? (await bravoKey())])));
+  /** Each reader gets all that was sent so far. */
+  const expectRead = (...readers: ReturnType<typeof who>[]) =>
+    Promise.all(readers.map(async (one) => expect(await readPayloads(one, digests()), one.node).toEqual(payloads())));
 
   beforeAll(async () => {
     let parts: Parts;
@@ -160,12 +165,10 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
   const uncordon = async () => kubectl('uncordon', ...(await machines()));
 
   test('a payload goes from organization A to B through the signer; the database has nothing of it in clear', async () => {
-    sent.push(...(await sendPayloads(alice(), [text('from alpha to bravo')], [await bravoKey()])));
+    await send('from alpha to bravo');
     for (const { digest } of sent) expect(digest).toMatch(/^0x[0-9a-f]{128}$/);
-    expect(await readPayloads(alice(), digests())).toEqual(payloads());
-    expect(await readPayloads(bob(), digests())).toEqual(payloads());
     // The validator has no Tessera: its gateway asks the member's.
-    expect(await readPayloads(who('alpha', 'alice', 'alpha-validator'), digests())).toEqual(payloads());
+    await expectRead(alice(), bob(), who('alpha', 'alice', 'alpha-validator'));
     const kept = await dumpPayloads(cluster);
     expect(kept).toContain((digests()[0] as string).slice(2));
     for (const form of ['utf8', 'hex', 'base64'] as const) {
@@ -189,8 +192,8 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
     const [recipient] = (await statusOf('alpha-tessera', ALPHA)).publicKeys;
     const [apart] = await sendPayloads(alice(), [text('for alpha alone')], [recipient as string]);
     const { digest, sent: payload } = apart as SentPayload;
-    expect(await readPayloads(alice(), [digest])).toEqual([payload]);
-    expect(await readPayloads(bob(), [...digests(), digest])).toEqual([...payloads(), '']);
+    const read = await Promise.all([readPayloads(alice(), [digest]), readPayloads(bob(), [...digests(), digest])]);
+    expect(read).toEqual([[payload], [...payloads(), '']]);
   });
 
   test('status tells of keys, peers by name, database and conditions; a JVM only where one runs', async () => {
@@ -248,8 +251,8 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
     if (vault === undefined) return skip('no vault');
     const { keys } = await statusOf(BRAVO_NAME, BRAVO);
     expect(keys).toEqual([expect.objectContaining({ source: 'vault', current: true, publicKey: vault.key.publicKey })]);
-    sent.push(...(await sendPayloads(alice(), [text('for a key in a vault')], [vault.key.publicKey])));
-    expect(await readPayloads(bob(), digests())).toEqual(payloads());
+    await send('for a key in a vault', vault.key.publicKey);
+    await expectRead(bob());
   });
 
   test('Q2T takes the certificate of its own nodes alone, P2P those of members, and ThirdParty has no port', async () => {
@@ -316,12 +319,11 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
   test('one of its two pods taken away, private transactions go on and old payloads are read', async () => {
     // as when its machine is lost: it is not asked to end
     await kubectl('delete', 'pod', `${NAME}-0`, '-n', ALPHA, '--grace-period=0', '--force');
-    sent.push(...(await sendPayloads(alice(), [text('while a pod is away')], [await bravoKey()])));
-    expect(await readPayloads(alice(), digests())).toEqual(payloads());
-    expect(await readPayloads(bob(), digests())).toEqual(payloads());
+    await send('while a pod is away');
+    await expectRead(alice(), bob());
     await ready();
     await kubectl('delete', 'pod', `${NAME}-1`, '-n', ALPHA, '--wait=false');
-    expect(await readPayloads(alice(), digests())).toEqual(payloads());
+    await expectRead(alice());
     await ready();
   });
 
@@ -350,7 +352,7 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
     // one call may be lost on a busy machine; a manager that is away misses many in a row
     expect(answers.map((answer) => (answer === 200 ? 'ok' : `lost: ${answer}`)).join()).not.toMatch(/lost[^,]*,lost/);
     expect(await geth()).toBe(before);
-    expect(await readPayloads(bob(), digests())).toEqual(payloads());
+    await expectRead(bob());
   });
 
   test('with a new key what was sent to the old one is read, and the new one sends; private transactions go on meanwhile', async () => {
@@ -365,8 +367,8 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
     for (const until = Date.now() + 480_000; !(await isInUse()); ) {
       if (Date.now() > until)
         throw new Error(`the new key is not in use: ${JSON.stringify(await statusOf(NAME, ALPHA))}`);
-      sent.push(...(await sendPayloads(alice(), [text(`while keys change ${sent.length}`)], [await bravoKey()])));
-      expect(await readPayloads(alice(), digests())).toEqual(payloads());
+      await send(`while keys change ${sent.length}`);
+      await expectRead(alice());
     }
     await ready();
     const { keys } = await statusOf(NAME, ALPHA);
@@ -374,9 +376,8 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
       'payloads false',
       'payloads-g2 true',
     ]);
-    sent.push(...(await sendPayloads(alice(), [text('with a new key')], [await bravoKey()])));
-    expect(await readPayloads(alice(), digests())).toEqual(payloads());
-    expect(await readPayloads(bob(), digests())).toEqual(payloads());
+    await send('with a new key');
+    await expectRead(alice(), bob());
   }, 600_000);
 
   test.skipIf(!isLocal())(
@@ -405,8 +406,8 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
       .toContain(BRAVO_NAME);
     await uncordon();
     await ready();
-    sent.push(...(await sendPayloads(alice(), [text('bravo is back')], [key])));
-    expect(await readPayloads(bob(), digests())).toEqual(payloads());
+    await send('bravo is back', key);
+    await expectRead(bob());
   });
 
   test('a sealed key that is deleted is told of by name, what runs goes on, and it is never made anew', async () => {
@@ -418,7 +419,7 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
       (await statusOf(NAME, ALPHA)).conditions.find(({ type }) => type === 'KeysAvailable');
     await expect.poll(async () => (await keysAvailable())?.status, { timeout: 60_000, interval: 1_000 }).toBe('False');
     expect((await keysAvailable())?.message).toContain(secretName);
-    expect(await readPayloads(alice(), digests())).toEqual(payloads());
+    await expectRead(alice());
     const { name, namespace, labels, annotations, ownerReferences } = before.metadata;
     const metadata = { name, namespace, labels, annotations, ownerReferences };
     await applyManifests(cluster, [{ ...before, metadata }]);
@@ -443,15 +444,15 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
       while ((await areNew()) < items.length) {
         if (Date.now() > since + 600_000)
           throw new Error(`${await areNew()} of ${items.length} managers have restarted`);
-        sent.push(...(await sendPayloads(alice(), [text(`while a URL changes ${sent.length}`)], [await bravoKey()])));
-        expect(await readPayloads(alice(), digests())).toEqual(payloads());
+        await send(`while a URL changes ${sent.length}`);
+        await expectRead(alice());
       }
       await kubectl('wait', 'tesseranodes', '--all', '-A', '--for=condition=Ready', '--timeout=300s');
       await ready();
       const inOrder = (await starts()).sort((a, b) => a.made - b.made);
       for (const [index, { made }] of inOrder.slice(1).entries())
         expect(made).toBeGreaterThanOrEqual(inOrder[index]!.ready);
-      expect(await readPayloads(bob(), digests())).toEqual(payloads());
+      await expectRead(bob());
       // it takes payloads at the new URL, by which alone others know its keys now
       const url = await kubectl('get', 'tesseranode', NAME, '-n', ALPHA, '-o', 'jsonpath={.status.url}');
       expect(url).toMatch(/^https:\/\/tm\.alpha\.example:3\d{4}\/$/);

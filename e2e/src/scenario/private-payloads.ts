@@ -34,7 +34,7 @@ async function clientJob(who: Who, env: Record<string, string>, session: boolean
   const { cluster, images, issuer, user, node } = who;
   const password = session ? (await enrolUsers(cluster, images, issuer, node, [user])).get(user) : undefined;
   return {
-    name: `private-${user}`,
+    name: `private-${user}-${node}`,
     namespace: CLIENT_NAMESPACE,
     image: imageOf(images, 'fixture-client'),
     args: ['private'],
