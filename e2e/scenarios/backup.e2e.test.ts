@@ -1,8 +1,6 @@
-import { execFile } from 'node:child_process';
 import { cp, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { LOOK_ANNOTATION } from '../../operator/src/checklist/observe/backup-looks.ts';
@@ -15,11 +13,11 @@ import { Bucket } from '../src/scenario/bucket.ts';
 import { askGeth } from '../src/scenario/consensus.ts';
 import { confirmDeletion } from '../src/scenario/consent.ts';
 import { killPod } from '../src/scenario/kill-pod.ts';
+import { quorum as runQuorum } from '../src/scenario/kubectl-quorum.ts';
 import { late, liveReport, unmet, type Wanted } from '../src/scenario/live-checklist.ts';
 import { onlyExample } from '../src/scenario/only-example.ts';
 import { hasCluster, hasGoQuorum, hasTime, isLocal, openStage } from '../src/scenario/stage.ts';
 
-const run = promisify(execFile);
 const NAMESPACE = organizationNamespace('alpha');
 const NODE = 'alpha-member';
 const NAME = 'alpha-backup';
@@ -43,19 +41,17 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
   /** Folder of a claim's volume on this machine. */
   const volumeOf = async (claim: string): Promise<string> => {
     const { volumeName } = (await get('pvc', claim))!.spec;
-    const { stdout } = await cluster.kubectl(['get', 'pv', volumeName, '-o', 'json']);
-    const { spec } = JSON.parse(stdout);
+    const { spec } = (await get('pv', volumeName))!;
     return spec.hostPath?.path ?? spec.local.path;
   };
   const condition = async (type: string, name = NAME): Promise<Live | undefined> =>
     (await get('quorumbackup', name))?.status?.conditions?.find((each: Live) => each.type === type);
   const quorum = async (...args: string[]) => {
-    const cli = join(REPOSITORY, 'cli', 'src', 'main.ts');
-    return run(process.execPath, [cli, ...args], { env: { ...process.env, KUBECONFIG: cluster.kubeconfig } }).then(
-      ({ stdout, stderr }) => ({ code: 0, text: stdout + stderr }),
-      (error) => ({ code: Number(error.code), text: `${error.stdout}${error.stderr}` }),
-    );
+    const { code, stdout, stderr } = await runQuorum(cluster, ...args);
+    return { code, text: stdout + stderr };
   };
+  const restore = (from: string, ...args: string[]) =>
+    quorum('restore', 'last', '--from', from, '--identity', identity, ...args);
   const backup = (name: string, claimName: string) => ({
     apiVersion: 'quorum-operator.io/v1alpha1',
     kind: 'QuorumBackup',
@@ -182,7 +178,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
 
   test('the embedded database of the transaction manager is in it, as the file that the manager has', async () => {
     const restored = join(folder, 'restored');
-    const made = await quorum('restore', 'last', '--from', stored, '--identity', identity, '--to', restored);
+    const made = await restore(stored, '--to', restored);
     expect(made, made.text).toMatchObject({ code: 0 });
     const [file, ...more] = await readdir(join(restored, 'databases', 'tessera-alpha-tessera'));
     expect(more).toEqual([]);
@@ -197,29 +193,20 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
     const content = await readFile(archive);
     content[content.length - 20]! ^= 1;
     await writeFile(archive, content);
-    const { code, text } = await quorum('restore', 'last', '--from', copy, '--identity', identity, '--apply');
+    const { code, text } = await restore(copy, '--apply');
     expect([code, text]).toEqual([1, expect.stringContaining('cannot be used')]);
   });
 
   test('nothing that exists is overwritten', async () => {
-    const { code, text } = await quorum('restore', 'last', '--from', stored, '--identity', identity, '--apply');
+    const { code, text } = await restore(stored, '--apply');
     expect([code, text]).toEqual([1, expect.stringContaining('nothing was made')]);
   });
 
   test('a member that lost its key and its volume comes back as who it was, and follows the chain', async () => {
     emergency = await declareEmergency(cluster, 'a node is lost, to see it restored');
     const before = (await get('quorumnode', NODE))!.status;
-    const claims = (
-      await cluster.kubectl([
-        'get',
-        'pod',
-        `${NODE}-0`,
-        '-n',
-        NAMESPACE,
-        '-o',
-        'jsonpath={.spec.volumes[*].persistentVolumeClaim.claimName}',
-      ])
-    ).stdout.split(' ');
+    const volumes: Live[] = (await get('pod', `${NODE}-0`))!.spec.volumes;
+    const claims = volumes.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
     const gone = [`secret/${NODE}-nodekey`, ...claims.map((claim) => `pvc/${claim}`), `pod/${NODE}-0`];
     for (const object of gone.filter((one) => !/^(pod\/|pvc\/data-)/.test(one)))
       await confirmDeletion(cluster, object, NAMESPACE);
@@ -231,16 +218,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
         { timeout: 120_000, interval: 1_000 },
       )
       .toBe('KeyLost');
-    const made = await quorum(
-      'restore',
-      'last',
-      '--from',
-      stored,
-      '--identity',
-      identity,
-      '--apply',
-      `Secret/${NODE}-nodekey`,
-    );
+    const made = await restore(stored, '--apply', `Secret/${NODE}-nodekey`);
     expect(made, made.text).toMatchObject({ code: 0 });
     await waitReady(cluster, consoleOutput(), 300);
     const after = (await get('quorumnode', NODE))!.status;
@@ -281,16 +259,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
       await expect.poll(async () => (await status()).lastFailure, { timeout: 120_000, interval: 1_000 }).toBeDefined();
       expect((await status()).lastBackup).toBeUndefined();
       const place = join(dirname(stored), name);
-      const half = await quorum(
-        'restore',
-        'last',
-        '--from',
-        place,
-        '--identity',
-        identity,
-        '--to',
-        join(folder, 'half'),
-      );
+      const half = await restore(place, '--to', join(folder, 'half'));
       // it may not even have come to its folder
       expect(half).toMatchObject({
         code: 1,
@@ -318,7 +287,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
     const from = `${NAMESPACE}/read-backups:/backups/${CONSORTIUM}/alpha/${NAME}`;
     const copied = join(folder, 'copied');
     await cluster.kubectl(['cp', from, copied, ...BREAK_GLASS], { timeoutMs: 90_000 });
-    const read = await quorum('restore', 'last', '--from', copied, '--identity', identity);
+    const read = await restore(copied);
     expect(read).toMatchObject({ code: 0, text: expect.stringContaining('is whole') });
   }, 240_000);
 
