@@ -113,17 +113,10 @@ describe.skipIf(!hasCluster())('the checklist of the example on a real cluster',
     const asking = setInterval(() => void ask().catch(() => undefined), 90_000);
     await wait().finally(() => clearInterval(asking));
   };
-  const patchDelta = (operations: readonly { op: string; field: string; value?: unknown }[]) =>
-    kubectl(
-      'patch',
-      'consortium',
-      CONSORTIUM,
-      '--type=json',
-      '-p',
-      JSON.stringify(
-        operations.map(({ field, ...one }) => ({ ...one, path: `/spec/organizations/${DELTA}/${field}` })),
-      ),
-    );
+  const patchJurisdictions = (op: 'add' | 'remove', value?: string[]) => {
+    const patch = [{ op, path: `/spec/organizations/${DELTA}/jurisdictions`, value }];
+    return kubectl('patch', 'consortium', CONSORTIUM, '--type=json', '-p', JSON.stringify(patch));
+  };
   const regionOf = (value: string) =>
     kubectl('label', 'node', machine, `topology.kubernetes.io/region=${value}`, '--overwrite');
 
@@ -133,13 +126,8 @@ describe.skipIf(!hasCluster())('the checklist of the example on a real cluster',
     directory = await mkdtemp(join(tmpdir(), 'checklist-'));
     const pod = ['get', 'pod', 'delta-validator-0', '-n', DELTA_NAMESPACE, '-o'];
     machine = await kubectl(...pod, 'jsonpath={.spec.nodeName}');
-    region = await kubectl(
-      'get',
-      'node',
-      machine,
-      '-o',
-      'jsonpath={.metadata.labels.topology\\.kubernetes\\.io/region}',
-    );
+    const label = 'jsonpath={.metadata.labels.topology\\.kubernetes\\.io/region}';
+    region = await kubectl('get', 'node', machine, '-o', label);
   }, 900_000);
 
   // Whatever a test left broken must not be found by the next scenario.
@@ -170,8 +158,8 @@ describe.skipIf(!hasCluster())('the checklist of the example on a real cluster',
   }, 440_000);
 
   test('faults: each is seen at its object within a minute, with its reason; and after the repair it is gone', async () => {
-    await patchDelta([{ op: 'add', field: 'jurisdictions', value: [region] }]);
-    repairs.push(() => patchDelta([{ op: 'remove', field: 'jurisdictions' }]));
+    await patchJurisdictions('add', [region]);
+    repairs.push(() => patchJurisdictions('remove'));
     const attest = (attestations: object[] | null) =>
       kubectl('patch', 'consortium', CONSORTIUM, '--type=merge', '-p', JSON.stringify({ spec: { attestations } }));
     await attest([ALERTS_HEARD]);
@@ -284,19 +272,8 @@ describe.skipIf(!hasCluster())('the checklist of the example on a real cluster',
       const page = file('page.html');
       const door = ['--url', `https://${address}:8443`, '--tls-server-name', `alpha-validator.${ALPHA}.svc`];
       const who = ['--ca-file', file('ca.crt'), '--token-file', file('token')];
-      const made = await quorumInside(
-        cluster,
-        directory,
-        'checklist',
-        CONSORTIUM,
-        '-o',
-        'html',
-        '--to',
-        page,
-        '--sign',
-        ...door,
-        ...who,
-      );
+      const signed = ['-o', 'html', '--to', page, '--sign'];
+      const made = await quorumInside(cluster, directory, 'checklist', CONSORTIUM, ...signed, ...door, ...who);
       expect(made.code, made.stderr).toBe(0);
 
       const key = await kubectl(
@@ -329,11 +306,6 @@ function withoutHistory(list: string): string {
 async function addDebugContainer(cluster: Cluster, image: string): Promise<void> {
   const target = ['debug', 'pod/bravo-member-0', '-n', BRAVO, '-c', 'e2e-debugger', '--profile=restricted'];
   const program = ['--', 'node', '-e', 'setTimeout(() => {}, 600_000)'];
-  await cluster.kubectl([
-    ...target,
-    `--image=${image}`,
-    '--image-pull-policy=IfNotPresent',
-    ...BREAK_GLASS,
-    ...program,
-  ]);
+  const from = [`--image=${image}`, '--image-pull-policy=IfNotPresent'];
+  await cluster.kubectl([...target, ...from, ...BREAK_GLASS, ...program]);
 }
