@@ -18,14 +18,17 @@ WORKDIR /src
 # Headers of the Node in the image, so that native modules are built without fetching any.
 ENV npm_config_nodedir=/usr/local
 COPY package.json package-lock.json ./
+COPY common/package.json common/
 COPY operator/package.json operator/
 COPY signer-sidecar/package.json signer-sidecar/
 COPY cli/package.json cli/
+COPY tools/package.json tools/
 COPY e2e/package.json e2e/
 RUN --mount=type=secret,id=npmrc,target=/root/.npmrc --mount=type=secret,id=ca,target=/run/ca.crt \
     --mount=type=cache,target=/root/.npm \
     export NODE_EXTRA_CA_CERTS=/run/ca.crt && npm ci --no-audit --no-fund
 COPY scripts/bundle.mjs scripts/
+COPY common/src common/src
 COPY operator/src operator/src
 COPY signer-sidecar/src signer-sidecar/src
 COPY cli/src cli/src
@@ -37,7 +40,7 @@ COPY dist /src/dist
 
 FROM ${PROGRAMS} AS programs
 
-# Node, and a name for each user id of ours (operator/src/names.ts), because some libraries look their own user up.
+# Node, and a name for each user id of ours (common/src/base/names.ts), because some libraries look their own user up.
 FROM ${NODE_IMAGE} AS node-runtime
 RUN for user in operator:10000 geth:10001 tessera:10002 sidecar:10003 client:10005; do \
       name=${user%:*} id=${user#*:}; \
@@ -142,7 +145,7 @@ RUN apt-get update && apt-get install -y --no-install-recommends aide && apt-get
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/*.bin
 ENTRYPOINT ["/usr/bin/aide"]
 
-# Around a vault server that tests build from its Go modules (e2e/src/cluster/tools.ts).
+# Around a vault server that tests build from its Go modules (common/test/programs/tools.ts).
 FROM node-runtime AS fixture-vault
 LABEL org.opencontainers.image.title="A vault with one key in it (tests only)"
 COPY vault/vault /usr/local/bin/vault
@@ -158,7 +161,7 @@ RUN chmod 0755 /usr/local/bin/geth && echo "geth:x:10001:10001::/nonexistent:/us
 USER 10001:10001
 ENTRYPOINT ["/usr/local/bin/geth"]
 
-# Around CloudNativePG's operator, which tests build from its Go modules (e2e/src/cluster/tools.ts). It copies itself into the pods of its databases, and looks
+# Around CloudNativePG's operator, which tests build from its Go modules (common/test/programs/tools.ts). It copies itself into the pods of its databases, and looks
 # for that under the name of their processor.
 FROM ${DEBIAN_IMAGE} AS fixture-cloudnative-pg
 LABEL org.opencontainers.image.title="CloudNativePG's operator (tests only)"

@@ -1,6 +1,6 @@
 // Runs a TypeScript program of this repository with the pinned Node, after setting up what it needs. Plain JavaScript,
 // since it is started by whatever Node (20 or newer) the machine has:
-//   node scripts/run.mjs e2e/src/demo/main.ts [arguments]
+//   node scripts/run.mjs tools/src/demo/main.ts [arguments]
 import { spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';

@@ -1,17 +1,17 @@
 import { createReadStream } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import type { HsmSigner } from '@quorum-operator/operator/api/hsm-signer.ts';
-import { HSMSIGNERS } from '@quorum-operator/operator/api/resources.ts';
-import type { KubeClient } from '@quorum-operator/operator/kube/client.ts';
-import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
-import { type Anchor, findAnchors } from '@quorum-operator/signer-sidecar/audit/anchor-data.ts';
-import type { SignedCheckpoint } from '@quorum-operator/signer-sidecar/audit/chain.ts';
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
+import { type Anchor, findAnchors } from '@quorum-operator/common/formats/audit/anchor-data.ts';
+import type { SignedCheckpoint } from '@quorum-operator/common/formats/audit/chain.ts';
 import {
   type AuditReport,
   type Fault,
   isSignedCheckpoint,
   verifyAudit,
-} from '@quorum-operator/signer-sidecar/audit/verify.ts';
+} from '@quorum-operator/common/formats/audit/verify.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 
 export interface VerifyArguments {
   /** An export, `-` for standard input. */

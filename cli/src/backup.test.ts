@@ -1,4 +1,4 @@
-import type { QuorumBackup } from '@quorum-operator/operator/api/backup.ts';
+import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import { expect, it } from 'vitest';
 import { isCurrent, isProved, renderBackups } from './backup.ts';
 

@@ -1,11 +1,11 @@
 /** `kubectl quorum backup`: one at once, and what there is. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { QuorumBackup } from '@quorum-operator/operator/api/backup.ts';
-import type { Condition } from '@quorum-operator/operator/api/common.ts';
-import { QUORUMBACKUPS } from '@quorum-operator/operator/api/resources.ts';
-import { REQUEST_ANNOTATION } from '@quorum-operator/operator/backup/decide.ts';
-import type { KubeClient } from '@quorum-operator/operator/kube/client.ts';
-import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
+import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
+import { REQUEST_ANNOTATION } from '@quorum-operator/common/api/backup.ts';
+import type { Condition } from '@quorum-operator/common/api/common.ts';
+import { QUORUMBACKUPS } from '@quorum-operator/common/api/resources.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { command, type Runnable } from './command-line.ts';
 import { readFreshness, renderFreshness, warnIfStale } from './freshness.ts';
 import { cluster, clusterOptions, outputOption } from './options.ts';

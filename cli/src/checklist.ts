@@ -1,8 +1,8 @@
 import { readFile, writeFile } from 'node:fs/promises';
-import type { ChecklistReport } from '@quorum-operator/operator/api/checklist-report.ts';
-import { CHECKLISTREPORTS, CONSORTIUMS } from '@quorum-operator/operator/api/resources.ts';
-import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
-import type { SignedReport } from '@quorum-operator/signer-sidecar/audit/report.ts';
+import type { ChecklistReport } from '@quorum-operator/common/api/checklist-report.ts';
+import { CHECKLISTREPORTS, CONSORTIUMS } from '@quorum-operator/common/api/resources.ts';
+import type { SignedReport } from '@quorum-operator/common/formats/audit/report.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { keysOfSigner } from './audit.ts';
 import { renderHtml } from './checklist/html.ts';
 import { renderVerified, sha256, signed, unsigned, verifyPage } from './checklist/signature.ts';

@@ -1,11 +1,11 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Consortium } from '@quorum-operator/operator/api/consortium.ts';
-import type { QuorumNode } from '@quorum-operator/operator/api/quorum-node.ts';
-import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/operator/api/resources.ts';
-import { decodeGenesisFile, storedGenesis } from '@quorum-operator/operator/consensus/genesis-file.ts';
-import { CONFIGMAPS } from '@quorum-operator/operator/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import { decodeGenesisFile, storedGenesis } from '@quorum-operator/common/ethereum/genesis-file.ts';
+import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { command, INCOMPLETE, type Runnable, type ValuesOf } from './command-line.ts';
 import { exportAccounts } from './export/accounts.ts';
 import { besuGenesis } from './export/besu-genesis.ts';

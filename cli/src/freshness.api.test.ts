@@ -3,18 +3,22 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import { LEASE_NAME } from '@quorum-operator/common/base/names.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { LEASES } from '@quorum-operator/common/kube/resources.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { testNamespace } from '@quorum-operator/common/test/api-testing.ts';
+import { clusterCommands } from '@quorum-operator/common/test/programs/cluster-commands.ts';
+import { readyFrom } from '@quorum-operator/operator/runtime/conditions.ts';
+import { LeaderElector } from '@quorum-operator/operator/runtime/lease.ts';
+import { StatusWriter } from '@quorum-operator/operator/runtime/status.ts';
+import {
+  prepareCluster,
+  testConsortium,
+  testMember,
+} from '@quorum-operator/operator/test/workload/operator-testing.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { clusterCommands } from '../../e2e/src/cluster/commands.ts';
-import { apiServer } from '../../e2e/src/cluster/worker-api-server.ts';
-import { CONSORTIUMS, QUORUMNODES } from '../../operator/src/api/resources.ts';
-import { testNamespace } from '../../operator/src/kube/api-testing.ts';
-import type { KubeClient } from '../../operator/src/kube/client.ts';
-import { readyFrom } from '../../operator/src/kube/conditions.ts';
-import { LeaderElector } from '../../operator/src/kube/lease.ts';
-import { LEASES } from '../../operator/src/kube/resources.ts';
-import { StatusWriter } from '../../operator/src/kube/status.ts';
-import { LEASE_NAME } from '../../operator/src/names.ts';
-import { prepareCluster, testConsortium, testMember } from '../../operator/src/workload/operator-testing.ts';
 
 const consortium = `fresh${Date.now().toString(36)}`;
 const operatorNamespace = `${consortium}-ops`;

@@ -1,4 +1,4 @@
-import { KubeApiError, type KubeClient } from '@quorum-operator/operator/kube/client.ts';
+import { KubeApiError, type KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { expect, test } from 'vitest';
 import { freshnessOf, renderFreshness } from './freshness.ts';
 import { operatorState } from './operator-lease.ts';

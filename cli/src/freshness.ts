@@ -1,5 +1,5 @@
-import type { Condition } from '@quorum-operator/operator/api/common.ts';
-import type { KubeClient } from '@quorum-operator/operator/kube/client.ts';
+import type { Condition } from '@quorum-operator/common/api/common.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { type OperatorState, operatorState } from './operator-lease.ts';
 
 /** A custom resource with the status that the operator stored. */

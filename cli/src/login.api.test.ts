@@ -7,11 +7,11 @@ import { type AddressInfo, connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { clusterAccess } from '@quorum-operator/operator/kube/credentials.ts';
-import { SERVICEACCOUNTS } from '@quorum-operator/operator/kube/resources.ts';
+import { clusterAccess } from '@quorum-operator/common/kube/credentials.ts';
+import { SERVICEACCOUNTS } from '@quorum-operator/common/kube/resources.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
-import { apiServer } from '../../e2e/src/cluster/worker-api-server.ts';
 import { LogStreams } from './logs/stream.ts';
 import { cluster } from './options.ts';
 

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { KubeClient } from '@quorum-operator/operator/kube/client.ts';
-import { LEASES } from '@quorum-operator/operator/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
-import { LEASE_NAME } from '@quorum-operator/operator/names.ts';
+import { LEASE_NAME } from '@quorum-operator/common/base/names.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { LEASES } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { missingRight } from './rights.ts';
 import { age } from './table.ts';
 

@@ -1,5 +1,5 @@
-import { KubeClient } from '@quorum-operator/operator/kube/client.ts';
-import { type AccessSource, clusterAccess } from '@quorum-operator/operator/kube/credentials.ts';
+import { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { type AccessSource, clusterAccess } from '@quorum-operator/common/kube/credentials.ts';
 import { environmentProxy } from './proxy.ts';
 
 export const clusterOptions = {

@@ -1,4 +1,4 @@
-import { type Answer, QUESTIONS, type Question } from '@quorum-operator/signer-sidecar/ledger/queries.ts';
+import { type Answer, QUESTIONS, type Question } from '@quorum-operator/common/contracts/ledger-queries.ts';
 import { command, type Runnable } from './command-line.ts';
 import { outputOption } from './options.ts';
 import { SignerDoor } from './signer-door.ts';

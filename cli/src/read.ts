@@ -1,17 +1,17 @@
-import type { ChecklistReport } from '@quorum-operator/operator/api/checklist-report.ts';
-import type { Consortium } from '@quorum-operator/operator/api/consortium.ts';
-import type { HsmSigner } from '@quorum-operator/operator/api/hsm-signer.ts';
-import type { QuorumNode } from '@quorum-operator/operator/api/quorum-node.ts';
+import type { ChecklistReport } from '@quorum-operator/common/api/checklist-report.ts';
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import {
   CHECKLISTREPORTS,
   CONSORTIUMS,
   HSMSIGNERS,
   QUORUMNODES,
   TESSERANODES,
-} from '@quorum-operator/operator/api/resources.ts';
-import type { TesseraNode } from '@quorum-operator/operator/api/tessera-node.ts';
-import type { KubeClient } from '@quorum-operator/operator/kube/client.ts';
-import type { KubeObject, ResourceType } from '@quorum-operator/operator/kube/types.ts';
+} from '@quorum-operator/common/api/resources.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { type MissingRight, missingRight } from './rights.ts';
 
 /** A network as it was read; any part may be empty. */

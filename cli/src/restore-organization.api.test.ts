@@ -2,25 +2,25 @@ import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/operator/api/resources.ts';
-import { eventually } from '@quorum-operator/operator/kube/api-testing.ts';
-import type { KubeClient } from '@quorum-operator/operator/kube/client.ts';
-import { CONFIGMAPS, SECRETS, STATEFULSETS } from '@quorum-operator/operator/kube/resources.ts';
-import type { KubeObject, ResourceType } from '@quorum-operator/operator/kube/types.ts';
-import { quorumNodeController } from '@quorum-operator/operator/quorum-node/controller.ts';
+import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import { ARCHIVE_FILE, type ArchiveFile, bytes, writeArchive } from '@quorum-operator/common/formats/backup/archive.ts';
+import { store } from '@quorum-operator/common/formats/backup/destination.ts';
+import { VolumeDestination } from '@quorum-operator/common/formats/backup/volume.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { CONFIGMAPS, SECRETS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { quorumNodeController } from '@quorum-operator/operator/controllers/quorum-node/controller.ts';
 import {
   prepareCluster,
   startOperator,
   type TestOperator,
   testConsortium,
   testMember,
-} from '@quorum-operator/operator/workload/operator-testing.ts';
-import { ARCHIVE_FILE, type ArchiveFile, bytes, writeArchive } from '@quorum-operator/signer-sidecar/backup/archive.ts';
-import { store } from '@quorum-operator/signer-sidecar/backup/destination.ts';
-import { VolumeDestination } from '@quorum-operator/signer-sidecar/backup/volume.ts';
+} from '@quorum-operator/operator/test/workload/operator-testing.ts';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { apiServer } from '../../e2e/src/cluster/worker-api-server.ts';
 import { restore } from './restore.ts';
 
 const unique = Date.now().toString(36);

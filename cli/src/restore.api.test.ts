@@ -11,15 +11,15 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { connect, type KubeClient } from '@quorum-operator/operator/kube/client.ts';
-import { CONFIGMAPS, NAMESPACES, SECRETS } from '@quorum-operator/operator/kube/resources.ts';
-import { ARCHIVE_FILE, type ArchiveFile, bytes, writeArchive } from '@quorum-operator/signer-sidecar/backup/archive.ts';
-import { type ChainCopy, copyChain } from '@quorum-operator/signer-sidecar/backup/chain.ts';
-import { store } from '@quorum-operator/signer-sidecar/backup/destination.ts';
-import { VolumeDestination } from '@quorum-operator/signer-sidecar/backup/volume.ts';
+import { ARCHIVE_FILE, type ArchiveFile, bytes, writeArchive } from '@quorum-operator/common/formats/backup/archive.ts';
+import { type ChainCopy, copyChain } from '@quorum-operator/common/formats/backup/chain.ts';
+import { store } from '@quorum-operator/common/formats/backup/destination.ts';
+import { VolumeDestination } from '@quorum-operator/common/formats/backup/volume.ts';
+import { connect, type KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { CONFIGMAPS, NAMESPACES, SECRETS } from '@quorum-operator/common/kube/resources.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { apiServer } from '../../e2e/src/cluster/worker-api-server.ts';
 import { restore } from './restore.ts';
 
 const namespace = `restore-${Date.now().toString(36)}`;

@@ -3,12 +3,12 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { installCrds } from '@quorum-operator/common/test/api-fixture.ts';
+import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { clusterCommands } from '@quorum-operator/common/test/programs/cluster-commands.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { ApiClient } from '../../e2e/src/chart/api-client.ts';
-import { clusterCommands } from '../../e2e/src/cluster/commands.ts';
-import { apiServer } from '../../e2e/src/cluster/worker-api-server.ts';
-import { installCrds } from '../../operator/src/api/testing.ts';
-import { report } from './checklist/testing.ts';
+import { report } from '../test/checklist/testing.ts';
 
 const unique = `cli-${Date.now().toString(36)}`;
 const folder = mkdtempSync(join(tmpdir(), 'kubectl-quorum-'));

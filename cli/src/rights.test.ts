@@ -1,4 +1,4 @@
-import { KubeApiError } from '@quorum-operator/operator/kube/errors.ts';
+import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { expect, test } from 'vitest';
 import { explain, tellRight } from './rights.ts';
 

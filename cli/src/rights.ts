@@ -1,4 +1,4 @@
-import { KubeApiError, KubeConnectionError } from '@quorum-operator/operator/kube/client.ts';
+import { KubeApiError, KubeConnectionError } from '@quorum-operator/common/kube/client.ts';
 
 /** A right that the API server says is missing. */
 export interface MissingRight {

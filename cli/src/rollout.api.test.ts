@@ -1,11 +1,11 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { installCrds } from '@quorum-operator/common/test/api-fixture.ts';
+import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { testConsortium, testMember } from '@quorum-operator/operator/test/workload/operator-testing.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { ApiClient } from '../../e2e/src/chart/api-client.ts';
-import { apiServer } from '../../e2e/src/cluster/worker-api-server.ts';
-import { installCrds } from '../../operator/src/api/testing.ts';
-import { testConsortium, testMember } from '../../operator/src/workload/operator-testing.ts';
 
 const consortium = `rollout-${Date.now().toString(36)}`;
 const program = join(import.meta.dirname, '../bin/kubectl-quorum.mjs');

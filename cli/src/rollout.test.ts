@@ -1,5 +1,5 @@
-import type { Consortium } from '@quorum-operator/operator/api/consortium.ts';
-import type { QuorumNode } from '@quorum-operator/operator/api/quorum-node.ts';
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { expect, test } from 'vitest';
 import { isBroken, type RolloutState, renderRollout } from './rollout.ts';
 

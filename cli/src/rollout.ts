@@ -1,9 +1,9 @@
-import type { Condition } from '@quorum-operator/operator/api/common.ts';
-import type { Consortium } from '@quorum-operator/operator/api/consortium.ts';
-import type { QuorumNode } from '@quorum-operator/operator/api/quorum-node.ts';
-import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/operator/api/resources.ts';
-import type { KubeClient } from '@quorum-operator/operator/kube/client.ts';
-import type { KubeObject, ResourceType } from '@quorum-operator/operator/kube/types.ts';
+import type { Condition } from '@quorum-operator/common/api/common.ts';
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { command, type Runnable } from './command-line.ts';
 import { type Freshness, isOutdated, readFreshness, renderFreshness } from './freshness.ts';
 import { cluster, clusterOptions, outputOption } from './options.ts';

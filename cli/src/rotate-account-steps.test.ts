@@ -1,4 +1,4 @@
-import type { HsmSigner } from '@quorum-operator/operator/api/hsm-signer.ts';
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { describe, expect, it } from 'vitest';
 import { isComplete, type Rotation, rotationSteps } from './rotate-account-steps.ts';
 

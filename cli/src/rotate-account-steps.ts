@@ -1,5 +1,5 @@
 /** How far an account's rotation is, decided from what is declared and what is reported. Pure. */
-import type { HsmSigner } from '@quorum-operator/operator/api/hsm-signer.ts';
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 
 export interface Rotation {
   /** Names in spec.keys. */

@@ -3,12 +3,16 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { HsmSigner } from '@quorum-operator/operator/api/hsm-signer.ts';
-import { HSMSIGNERS } from '@quorum-operator/operator/api/resources.ts';
-import { KubeClient } from '@quorum-operator/operator/kube/client.ts';
-import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
-import { prepareCluster } from '@quorum-operator/operator/workload/operator-testing.ts';
-import { MemoryHsm } from '@quorum-operator/signer-sidecar/accounts/memory-hsm-fixture.ts';
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
+import { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { prepareCluster } from '@quorum-operator/operator/test/workload/operator-testing.ts';
+import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
+import { createLogger } from '@quorum-operator/signer-sidecar/base/log.ts';
+import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
 import {
   makeIssuer,
   post,
@@ -17,12 +21,8 @@ import {
   TestPki,
   testConfig,
   testSigner,
-} from '@quorum-operator/signer-sidecar/gateway/door-fixture.ts';
-import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/gateway/run.ts';
-import { createLogger } from '@quorum-operator/signer-sidecar/ops/log.ts';
-import { EmbeddedStore } from '@quorum-operator/signer-sidecar/store/embedded.ts';
+} from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { apiServer } from '../../e2e/src/cluster/worker-api-server.ts';
 import { rotate } from './rotate.ts';
 
 const namespace = `rotate-${Date.now().toString(36)}`;

@@ -1,8 +1,8 @@
-import type { HsmSigner } from '@quorum-operator/operator/api/hsm-signer.ts';
-import { HSMSIGNERS } from '@quorum-operator/operator/api/resources.ts';
-import type { KubeClient } from '@quorum-operator/operator/kube/client.ts';
-import { KubeApiError } from '@quorum-operator/operator/kube/errors.ts';
-import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { command, type Runnable } from './command-line.ts';
 import { warnIfStale } from './freshness.ts';
 import { cluster, outputOption } from './options.ts';

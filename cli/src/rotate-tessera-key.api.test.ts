@@ -1,10 +1,10 @@
 /** The command against a real API server; the operator's part, status, is written by the test. */
 
-import { TESSERANODES } from '@quorum-operator/operator/api/resources.ts';
-import type { KubeClient } from '@quorum-operator/operator/kube/client.ts';
-import { prepareCluster } from '@quorum-operator/operator/workload/operator-testing.ts';
+import { TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { prepareCluster } from '@quorum-operator/operator/test/workload/operator-testing.ts';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { apiServer } from '../../e2e/src/cluster/worker-api-server.ts';
 import { rotate } from './rotate.ts';
 
 const namespace = `rotate-tm-${Date.now().toString(36)}`;

@@ -1,4 +1,4 @@
-import type { TesseraNode } from '@quorum-operator/operator/api/tessera-node.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { expect, test } from 'vitest';
 import { newKeys, renderKeys, rotationValue } from './rotate-tessera-key.ts';
 

@@ -1,8 +1,12 @@
-import { TESSERANODES } from '@quorum-operator/operator/api/resources.ts';
-import type { TesseraNode } from '@quorum-operator/operator/api/tessera-node.ts';
-import type { KubeClient } from '@quorum-operator/operator/kube/client.ts';
-import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
-import { generationOf, isRotatable, ROTATE_KEY_ANNOTATION } from '@quorum-operator/operator/tessera-node/lineage.ts';
+import { TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import {
+  generationOf,
+  isRotatable,
+  ROTATE_KEY_ANNOTATION,
+} from '@quorum-operator/operator/domain/tessera/key-names.ts';
 import { command, type Runnable } from './command-line.ts';
 import { warnIfStale } from './freshness.ts';
 import { cluster, clusterOptions, outputOption } from './options.ts';

@@ -1,9 +1,9 @@
-import type { HsmSigner } from '@quorum-operator/operator/api/hsm-signer.ts';
-import { type TesseraNode, tesseraKeyName } from '@quorum-operator/operator/api/tessera-node.ts';
-import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
-import { sealedKeySecret } from '@quorum-operator/operator/tessera-node/build/secrets.ts';
-import type { TesseraKey } from '@quorum-operator/operator/tessera-node/keys.ts';
-import { baseSecretName } from '@quorum-operator/operator/tessera-node/lineage.ts';
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import { type TesseraNode, tesseraKeyName } from '@quorum-operator/common/api/tessera-node.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { baseSecretName } from '@quorum-operator/operator/domain/tessera/key-names.ts';
+import type { TesseraKey } from '@quorum-operator/operator/domain/tessera/keys.ts';
+import { sealedKeySecret } from '@quorum-operator/operator/domain/tessera/secrets.ts';
 
 export interface SealTarget {
   /** Name of the TesseraNode. */

@@ -3,12 +3,12 @@ import { generateKeyPairSync, privateDecrypt } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { secretText } from '@quorum-operator/operator/pki/secrets.ts';
-import { readKeySecrets } from '@quorum-operator/operator/tessera-node/gather-keys.ts';
-import { generateTesseraKey } from '@quorum-operator/operator/tessera-node/keys.ts';
-import { PUBLIC_KEY, tesseraNode } from '@quorum-operator/operator/tessera-node/testing.ts';
-import { savedAs, unlockedKeyFile } from '@quorum-operator/signer-sidecar/unsealing/key-file-fixture.ts';
-import { OAEP_HASH, openKey, sealedKeySchema } from '@quorum-operator/signer-sidecar/unsealing/sealed-key.ts';
+import { OAEP_HASH, openKey, sealedKeySchema } from '@quorum-operator/common/formats/sealed-key.ts';
+import { savedAs, unlockedKeyFile } from '@quorum-operator/common/test/key-file-fixture.ts';
+import { secretText } from '@quorum-operator/operator/domain/pki/secrets.ts';
+import { readKeySecrets } from '@quorum-operator/operator/domain/tessera/gather-keys.ts';
+import { generateTesseraKey } from '@quorum-operator/operator/domain/tessera/keys.ts';
+import { PUBLIC_KEY, tesseraNode } from '@quorum-operator/operator/test/tessera-node/testing.ts';
 import { afterAll, beforeEach, expect, test, vi } from 'vitest';
 import { seal } from './seal.ts';
 

@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises';
-import type { HsmSigner } from '@quorum-operator/operator/api/hsm-signer.ts';
-import { HSMSIGNERS, TESSERANODES } from '@quorum-operator/operator/api/resources.ts';
-import type { TesseraNode } from '@quorum-operator/operator/api/tessera-node.ts';
-import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
-import { parseKeyPair } from '@quorum-operator/signer-sidecar/unsealing/key-file.ts';
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import { HSMSIGNERS, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import { parseKeyPair } from '@quorum-operator/common/formats/key-file.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { command, type Runnable } from './command-line.ts';
 import { cluster, clusterOptions } from './options.ts';
 import { sealTesseraKey } from './seal-tessera-key.ts';

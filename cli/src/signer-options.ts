@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
-import type { HsmSigner } from '@quorum-operator/operator/api/hsm-signer.ts';
-import { HSMSIGNERS } from '@quorum-operator/operator/api/resources.ts';
-import { CONFIGMAPS, SECRETS } from '@quorum-operator/operator/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
+import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { ValuesOf } from './command-line.ts';
 import { cluster, clusterOptions, outputOption } from './options.ts';
 import { readSecret } from './secrets.ts';

@@ -1,4 +1,4 @@
-import type { QuorumNode } from '@quorum-operator/operator/api/quorum-node.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { expect, test } from 'vitest';
 import type { NetworkState } from './read.ts';
 import { isHealthy, renderStatus } from './status.ts';

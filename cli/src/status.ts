@@ -1,8 +1,8 @@
-import type { Condition } from '@quorum-operator/operator/api/common.ts';
-import type { Consortium } from '@quorum-operator/operator/api/consortium.ts';
-import type { HsmSigner } from '@quorum-operator/operator/api/hsm-signer.ts';
-import type { QuorumNode } from '@quorum-operator/operator/api/quorum-node.ts';
-import type { TesseraNode } from '@quorum-operator/operator/api/tessera-node.ts';
+import type { Condition } from '@quorum-operator/common/api/common.ts';
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { RELAXED } from './checklist/text.ts';
 import { staleness } from './checklist/view.ts';
 import { type Freshness, renderFreshness } from './freshness.ts';

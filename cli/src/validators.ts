@@ -1,5 +1,5 @@
-import type { Consortium } from '@quorum-operator/operator/api/consortium.ts';
-import type { QuorumNode } from '@quorum-operator/operator/api/quorum-node.ts';
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { command, type Runnable } from './command-line.ts';
 import { readFreshness, renderFreshness } from './freshness.ts';
 import { cluster, clusterOptions, outputOption } from './options.ts';

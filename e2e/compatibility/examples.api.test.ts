@@ -1,7 +1,7 @@
-import { installCrds } from '@quorum-operator/operator/api/testing.ts';
+import { installCrds } from '@quorum-operator/common/test/api-fixture.ts';
+import { ApiClient, type Manifest } from '@quorum-operator/common/test/api-server/api-client.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { expect, onTestFinished, test } from 'vitest';
-import { ApiClient, type Manifest } from '../src/chart/api-client.ts';
-import { apiServer } from '../src/cluster/worker-api-server.ts';
 import { useStored } from './release-fixture.ts';
 
 const stored = useStored();

@@ -1,4 +1,4 @@
-import type { TokenFile } from '@quorum-operator/signer-sidecar/token/types.ts';
+import type { TokenFile } from '@quorum-operator/common/contracts/token-file.ts';
 import { expect, test } from 'vitest';
 import { cli, type Facts, useStored } from './release-fixture.ts';
 

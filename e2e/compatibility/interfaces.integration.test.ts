@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
-import { backupMetrics } from '@quorum-operator/operator/backup/metrics.ts';
-import { checklistMetrics } from '@quorum-operator/operator/checklist/metrics.ts';
-import { KubeMetrics } from '@quorum-operator/operator/kube/metrics.ts';
-import { resourceMetrics } from '@quorum-operator/operator/monitoring/resource-metrics.ts';
-import { certificateMetrics } from '@quorum-operator/operator/pki/metrics.ts';
-import { reasonsByKind } from '@quorum-operator/operator/runbooks.ts';
-import { transitionMetrics } from '@quorum-operator/operator/transitions/metrics.ts';
-import { stateMetrics, tesseraMetrics, upMetric } from '@quorum-operator/signer-sidecar/companion/metrics.ts';
-import { LOCAL_METHODS, PASSED_METHODS, PRIVATE_METHODS } from '@quorum-operator/signer-sidecar/gateway/methods.ts';
+import { KubeMetrics } from '@quorum-operator/common/kube/metrics.ts';
+import { backupMetrics } from '@quorum-operator/operator/controllers/backup/metrics.ts';
+import { checklistMetrics } from '@quorum-operator/operator/controllers/checklist/metrics.ts';
+import { transitionMetrics } from '@quorum-operator/operator/controllers/consortium/transitions/metrics.ts';
+import { resourceMetrics } from '@quorum-operator/operator/domain/monitoring/resource-metrics.ts';
+import { certificateMetrics } from '@quorum-operator/operator/domain/pki/metrics.ts';
+import { LOCAL_METHODS, PASSED_METHODS, PRIVATE_METHODS } from '@quorum-operator/signer-sidecar/base/methods.ts';
+import { stateMetrics, tesseraMetrics, upMetric } from '@quorum-operator/signer-sidecar/server/companion/metrics.ts';
+import { reasonsByKind } from '@quorum-operator/tools/generate/runbooks.ts';
 import { expect, test } from 'vitest';
 import { cli, metricsOf, missing, released, sidecar } from './release-fixture.ts';
 

@@ -4,8 +4,8 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { type RunResult, run } from '@quorum-operator/common/test/programs/process.ts';
 import { afterAll, beforeAll } from 'vitest';
-import { type RunResult, run } from '../src/cluster/process.ts';
 
 const INTERFACES = new URL('./0.1.0/interfaces.txt', import.meta.url);
 const STORED = fileURLToPath(new URL('./0.1.0/stored.tar.gz', import.meta.url));

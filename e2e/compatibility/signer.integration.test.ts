@@ -1,5 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
-import { postgresClient } from '@quorum-operator/signer-sidecar/backup/postgres.ts';
+import type { TokenFile, TokenRecord } from '@quorum-operator/common/contracts/token-file.ts';
+import { postgresClient } from '@quorum-operator/signer-sidecar/domain/backup/postgres.ts';
+import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
 import {
   makeIssuer,
   OPERATOR_URI,
@@ -10,11 +12,9 @@ import {
   TestChain,
   TestPki,
   testConfig,
-} from '@quorum-operator/signer-sidecar/gateway/door-fixture.ts';
-import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/gateway/run.ts';
-import { postgresBinaries, TestPostgres } from '@quorum-operator/signer-sidecar/store/postgres-fixture.ts';
-import { SOFTHSM_MODULE } from '@quorum-operator/signer-sidecar/token/softhsm-fixture.ts';
-import type { TokenFile, TokenRecord } from '@quorum-operator/signer-sidecar/token/types.ts';
+} from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import { postgresBinaries, TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
+import { SOFTHSM_MODULE } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import { hexlify, toUtf8Bytes, verifyMessage } from 'ethers';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';

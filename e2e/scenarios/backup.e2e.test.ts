@@ -1,13 +1,13 @@
 import { cp, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { LOOK_ANNOTATION } from '@quorum-operator/operator/controllers/checklist/observe/backup-looks.ts';
+import { applyManifests, REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
+import { CONSORTIUM, organizationNamespace, waitReady } from '@quorum-operator/tools/demo/network.ts';
+import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { LOOK_ANNOTATION } from '../../operator/src/checklist/observe/backup-looks.ts';
-import type { Cluster } from '../src/cluster/provider.ts';
-import { applyManifests, REPOSITORY } from '../src/demo/install.ts';
-import { CONSORTIUM, organizationNamespace, waitReady } from '../src/demo/network.ts';
-import { consoleOutput } from '../src/demo/output.ts';
 import { BREAK_GLASS, declareEmergency, endEmergency } from '../src/scenario/break-glass.ts';
 import { Bucket } from '../src/scenario/bucket.ts';
 import { askGeth } from '../src/scenario/consensus.ts';

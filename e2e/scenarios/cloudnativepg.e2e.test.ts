@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { type Images, imageOf } from '@quorum-operator/tools/demo/install.ts';
+import { CONSORTIUM } from '@quorum-operator/tools/demo/network.ts';
+import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
+import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
+import { buildImages } from '@quorum-operator/tools/images/build.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Cluster } from '../src/cluster/provider.ts';
-import { type Images, imageOf } from '../src/demo/install.ts';
-import { CONSORTIUM } from '../src/demo/network.ts';
-import { consoleOutput } from '../src/demo/output.ts';
-import type { Issuer } from '../src/demo/users.ts';
-import { buildImages } from '../src/images/build.ts';
 import { backdateSecret } from '../src/scenario/backdate.ts';
 import { BackupPlace } from '../src/scenario/backup-place.ts';
 import {

@@ -1,8 +1,8 @@
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { applyManifests, type Images, imageOf } from '@quorum-operator/tools/demo/install.ts';
+import { CONSORTIUM } from '@quorum-operator/tools/demo/network.ts';
+import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Cluster } from '../src/cluster/provider.ts';
-import { applyManifests, type Images, imageOf } from '../src/demo/install.ts';
-import { CONSORTIUM } from '../src/demo/network.ts';
-import { consoleOutput } from '../src/demo/output.ts';
 import { type Clouds, removeClouds, startClouds } from '../src/scenario/clouds.ts';
 import { conditionOf, type Manager, statusOf } from '../src/scenario/managers.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';

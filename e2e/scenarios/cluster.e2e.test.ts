@@ -1,13 +1,15 @@
 import { access, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { readAuditLog, WRITE_VERBS } from '@quorum-operator/common/test/api-server/audit.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { until } from '@quorum-operator/common/test/programs/process.ts';
+import { ensureSystemPrograms } from '@quorum-operator/common/test/programs/system-programs.ts';
+import { findCluster } from '@quorum-operator/tools/cluster/find.ts';
+import { writeImageArchive } from '@quorum-operator/tools/cluster/image-archive.ts';
+import { localObstacle } from '@quorum-operator/tools/cluster/local/cluster.ts';
+import { openCluster } from '@quorum-operator/tools/cluster/provider.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { readAuditLog, WRITE_VERBS } from '../src/cluster/audit.ts';
-import { writeImageArchive } from '../src/cluster/image-archive.ts';
-import { localObstacle } from '../src/cluster/local/cluster.ts';
-import { until } from '../src/cluster/process.ts';
-import { type Cluster, findCluster, openCluster } from '../src/cluster/provider.ts';
-import { ensureSystemPrograms } from '../src/cluster/system-programs.ts';
 import { lookupsDuring } from '../src/scenario/lookups.ts';
 
 // The cluster itself, before anything of the product runs in it: what other scenarios rely on is shown here.

@@ -1,10 +1,10 @@
 import { basename } from 'node:path';
-import { generateNodeKey } from '@quorum-operator/operator/consensus/node-key.ts';
+import { generateNodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { until } from '@quorum-operator/common/test/programs/process.ts';
+import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
+import { CHAIN_ID, LocalNetwork, type LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { until } from '../src/cluster/process.ts';
-import type { Cluster } from '../src/cluster/provider.ts';
-import { applyManifests } from '../src/demo/install.ts';
-import { CHAIN_ID, LocalNetwork, type LocalNode } from '../src/goquorum/local-network.ts';
 import { bringData } from '../src/scenario/old-node.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
 import {

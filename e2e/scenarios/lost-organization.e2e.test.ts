@@ -1,11 +1,11 @@
 import { join } from 'node:path';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { applyManifests, type Images } from '@quorum-operator/tools/demo/install.ts';
+import { CONSORTIUM, organizationNamespace, usersOf, waitReady } from '@quorum-operator/tools/demo/network.ts';
+import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
+import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
+import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Cluster } from '../src/cluster/provider.ts';
-import { applyManifests, type Images } from '../src/demo/install.ts';
-import { CONSORTIUM, organizationNamespace, usersOf, waitReady } from '../src/demo/network.ts';
-import { consoleOutput } from '../src/demo/output.ts';
-import { sendTransactions } from '../src/demo/transact.ts';
-import type { Issuer } from '../src/demo/users.ts';
 import { BackupPlace } from '../src/scenario/backup-place.ts';
 import { declareEmergency, endEmergency } from '../src/scenario/break-glass.ts';
 import { askGeth } from '../src/scenario/consensus.ts';

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import type { Images } from '@quorum-operator/tools/demo/install.ts';
+import { organizationNamespace, waitReady } from '@quorum-operator/tools/demo/network.ts';
+import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
+import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
+import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Cluster } from '../src/cluster/provider.ts';
-import type { Images } from '../src/demo/install.ts';
-import { organizationNamespace, waitReady } from '../src/demo/network.ts';
-import { consoleOutput } from '../src/demo/output.ts';
-import { sendTransactions } from '../src/demo/transact.ts';
-import type { Issuer } from '../src/demo/users.ts';
 import { BackupPlace } from '../src/scenario/backup-place.ts';
 import { applyRestored, identityOf, loseNamespace } from '../src/scenario/lost-organization.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';

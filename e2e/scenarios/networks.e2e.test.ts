@@ -1,13 +1,24 @@
-import { createAuthority, issueCertificate } from '@quorum-operator/operator/pki/x509.ts';
+import { labels, MANAGED_BY } from '@quorum-operator/common/base/names.ts';
+import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { childLabels } from '@quorum-operator/operator/domain/workload/labels.ts';
+import {
+  applyManifests,
+  type Images,
+  imageOf,
+  namespace,
+  OPERATOR_NAMESPACE,
+} from '@quorum-operator/tools/demo/install.ts';
+import {
+  CLIENT_NAMESPACE,
+  CONSORTIUM,
+  organizationCa,
+  organizationNamespace,
+  waitReady,
+} from '@quorum-operator/tools/demo/network.ts';
+import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
+import { STRANGER_NAMESPACE } from '@quorum-operator/tools/demo/refusals.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { labels, MANAGED_BY } from '../../operator/src/names.ts';
-import { childLabels } from '../../operator/src/workload/labels.ts';
-import type { Cluster } from '../src/cluster/provider.ts';
-import { applyManifests, type Images, imageOf, namespace, OPERATOR_NAMESPACE } from '../src/demo/install.ts';
-import { CLIENT_NAMESPACE, CONSORTIUM, organizationNamespace, waitReady } from '../src/demo/network.ts';
-import { consoleOutput } from '../src/demo/output.ts';
-import { STRANGER_NAMESPACE } from '../src/demo/refusals.ts';
-import { organizationCa } from '../src/demo/transact.ts';
 import { onlyExample } from '../src/scenario/only-example.ts';
 import { OUTSIDE, type Outside, openOutside } from '../src/scenario/outside.ts';
 import { expectedAnswers, type Prober, probeAll } from '../src/scenario/reach.ts';

@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto';
+import { rotateAccount } from '@quorum-operator/cli/rotate-account.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { applyManifests, type Images } from '@quorum-operator/tools/demo/install.ts';
+import { CLIENT_NAMESPACE, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
+import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
+import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { rotateAccount } from '../../cli/src/rotate-account.ts';
-import type { Cluster } from '../src/cluster/provider.ts';
-import { applyManifests, type Images } from '../src/demo/install.ts';
-import { CLIENT_NAMESPACE, organizationNamespace } from '../src/demo/network.ts';
-import { sendTransactions } from '../src/demo/transact.ts';
-import type { Issuer } from '../src/demo/users.ts';
 import { searchPods } from '../src/scenario/canary.ts';
 import { startDoorLoad } from '../src/scenario/door-load.ts';
 import { onlyExample } from '../src/scenario/only-example.ts';

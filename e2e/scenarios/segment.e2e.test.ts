@@ -1,14 +1,13 @@
 import { randomBytes } from 'node:crypto';
-import { createAuthority, issueCertificate } from '@quorum-operator/operator/pki/x509.ts';
+import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { applyManifests, type Images, imageOf } from '@quorum-operator/tools/demo/install.ts';
+import { applyExample, CONSORTIUM, organizationCa, waitReady } from '@quorum-operator/tools/demo/network.ts';
+import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
+import type { Parts } from '@quorum-operator/tools/demo/parts.ts';
+import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
+import { buildImages } from '@quorum-operator/tools/images/build.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Cluster } from '../src/cluster/provider.ts';
-import { applyManifests, type Images, imageOf } from '../src/demo/install.ts';
-import { applyExample, CONSORTIUM, waitReady } from '../src/demo/network.ts';
-import { consoleOutput } from '../src/demo/output.ts';
-import type { Parts } from '../src/demo/parts.ts';
-import { organizationCa } from '../src/demo/transact.ts';
-import type { Issuer } from '../src/demo/users.ts';
-import { buildImages } from '../src/images/build.ts';
 import { confirmDeletion } from '../src/scenario/consent.ts';
 import { late, liveReport, unmet, type Wanted } from '../src/scenario/live-checklist.ts';
 import {

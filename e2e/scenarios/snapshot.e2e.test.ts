@@ -1,11 +1,11 @@
 import { join } from 'node:path';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { layout } from '@quorum-operator/tools/cluster/local/layout.ts';
+import { SnapshotDriver } from '@quorum-operator/tools/cluster/local/snapshots.ts';
+import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
+import { organizationNamespace, waitReady } from '@quorum-operator/tools/demo/network.ts';
+import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { layout } from '../src/cluster/local/layout.ts';
-import { SnapshotDriver } from '../src/cluster/local/snapshots.ts';
-import type { Cluster } from '../src/cluster/provider.ts';
-import { applyManifests } from '../src/demo/install.ts';
-import { organizationNamespace, waitReady } from '../src/demo/network.ts';
-import { consoleOutput } from '../src/demo/output.ts';
 import { BackupPlace } from '../src/scenario/backup-place.ts';
 import { askGeth } from '../src/scenario/consensus.ts';
 import { lightExample } from '../src/scenario/light-example.ts';

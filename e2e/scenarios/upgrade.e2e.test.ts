@@ -1,10 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { parseAllDocuments } from 'yaml';
-import type { Attempt } from '../fixtures/client/stream.ts';
-import { type Cluster, findCluster, openCluster } from '../src/cluster/provider.ts';
-import { enrolUsers } from '../src/demo/enrolment.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { findCluster } from '@quorum-operator/tools/cluster/find.ts';
+import { openCluster } from '@quorum-operator/tools/cluster/provider.ts';
+import { enrolUsers } from '@quorum-operator/tools/demo/enrolment.ts';
 import {
   applyManifests,
   type Images,
@@ -13,13 +12,23 @@ import {
   namespace,
   OPERATOR_NAMESPACE,
   REPOSITORY,
-} from '../src/demo/install.ts';
-import { jobManifests, jsonLines, removeJobs } from '../src/demo/jobs.ts';
-import { applyExample, CLIENT_NAMESPACE, ORGANIZATIONS, waitReady } from '../src/demo/network.ts';
-import { consoleOutput } from '../src/demo/output.ts';
-import type { Parts } from '../src/demo/parts.ts';
-import { doorUrl, organizationCa, sendTransactions } from '../src/demo/transact.ts';
-import { type Issuer, USER_SCOPE } from '../src/demo/users.ts';
+} from '@quorum-operator/tools/demo/install.ts';
+import { jobManifests, jsonLines, removeJobs } from '@quorum-operator/tools/demo/jobs.ts';
+import {
+  applyExample,
+  CLIENT_NAMESPACE,
+  doorUrl,
+  ORGANIZATIONS,
+  organizationCa,
+  waitReady,
+} from '@quorum-operator/tools/demo/network.ts';
+import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
+import type { Parts } from '@quorum-operator/tools/demo/parts.ts';
+import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
+import { type Issuer, USER_SCOPE } from '@quorum-operator/tools/demo/users.ts';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { parseAllDocuments } from 'yaml';
+import type { Attempt } from '../fixtures/client/stream.ts';
 import { BackupPlace } from '../src/scenario/backup-place.ts';
 import { askGeth, askGethAll } from '../src/scenario/consensus.ts';
 import { quorum } from '../src/scenario/kubectl-quorum.ts';

@@ -1,9 +1,9 @@
+import { ORGANIZATION_CLUSTER_ROLE } from '@quorum-operator/common/base/names.ts';
+import { type AuditEntry, readAuditLog } from '@quorum-operator/common/test/api-server/audit.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { render } from '@quorum-operator/tools/chart/helm.ts';
+import { OPERATOR_NAMESPACE } from '@quorum-operator/tools/demo/install.ts';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { ORGANIZATION_CLUSTER_ROLE } from '../../operator/src/names.ts';
-import { render } from '../src/chart/helm.ts';
-import { type AuditEntry, readAuditLog } from '../src/cluster/audit.ts';
-import type { Cluster } from '../src/cluster/provider.ts';
-import { OPERATOR_NAMESPACE } from '../src/demo/install.ts';
 import { type Grant, grantName, grantsOf, unusedOf, usesOf } from '../src/rbac/grants.ts';
 import { unexplainedRefusals } from '../src/rbac/refusals.ts';
 import { podFacts } from '../src/scenario/evidence.ts';

@@ -1,34 +1,40 @@
 import process from 'node:process';
+import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
+import {
+  CONSORTIUMS,
+  HSMSIGNERS,
+  QUORUMBACKUPS,
+  QUORUMNODES,
+  TESSERANODES,
+} from '@quorum-operator/common/api/resources.ts';
+import { FIELD_MANAGER, LEASE_NAME, STATUS_FIELD_MANAGER } from '@quorum-operator/common/base/names.ts';
+import { connect, type KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { Logger } from 'pino';
-import type { QuorumBackup } from './api/backup.ts';
-import { CONSORTIUMS, HSMSIGNERS, QUORUMBACKUPS, QUORUMNODES, TESSERANODES } from './api/resources.ts';
-import { quorumBackupController } from './backup/controller.ts';
-import { backupMetrics } from './backup/metrics.ts';
-import { checklistController } from './checklist/controller.ts';
-import { type OperatorConfig, readConfig } from './config.ts';
-import { consortiumController } from './consortium/controller.ts';
-import type { ControllerDeps } from './deps.ts';
-import { DoorClient } from './door/client.ts';
-import { operatorCredentials } from './door/credentials.ts';
-import { hsmSignerController } from './hsm-signer/controller.ts';
-import { Informers } from './informers.ts';
-import { Applier } from './kube/apply.ts';
-import { connect, type KubeClient } from './kube/client.ts';
-import { EventRecorder } from './kube/events.ts';
-import { serveHealth } from './kube/health.ts';
-import { LeaderElector } from './kube/lease.ts';
-import { StatusWriter } from './kube/status.ts';
-import { createLogger } from './log.ts';
-import { resourceMetrics } from './monitoring/resource-metrics.ts';
-import { FIELD_MANAGER, LEASE_NAME, STATUS_FIELD_MANAGER } from './names.ts';
-import { protectionController } from './protection/controller.ts';
-import { quorumNodeController } from './quorum-node/controller.ts';
-import { recoveryController } from './recovery/controller.ts';
-import { ConsortiumLock } from './rollout/consortium-lock.ts';
-import { PairedStops } from './rollout/paired-stops.ts';
-import { tesseraNodeController } from './tessera-node/controller.ts';
-import { VotesElsewhere, validatorsController } from './validators/controller.ts';
-import { RemovalLock } from './validators/removal-lock.ts';
+import { type OperatorConfig, readConfig } from './base/config.ts';
+import { createLogger } from './base/log.ts';
+import { quorumBackupController } from './controllers/backup/controller.ts';
+import { backupMetrics } from './controllers/backup/metrics.ts';
+import { checklistController } from './controllers/checklist/controller.ts';
+import { consortiumController } from './controllers/consortium/controller.ts';
+import { VotesElsewhere, validatorsController } from './controllers/consortium/validators/controller.ts';
+import { hsmSignerController } from './controllers/hsm-signer/controller.ts';
+import { protectionController } from './controllers/protection/controller.ts';
+import { quorumNodeController } from './controllers/quorum-node/controller.ts';
+import { recoveryController } from './controllers/quorum-node/recovery/controller.ts';
+import { tesseraNodeController } from './controllers/tessera-node/controller.ts';
+import type { ControllerDeps } from './domain/deps.ts';
+import { DoorClient } from './domain/gateway-client/client.ts';
+import { operatorCredentials } from './domain/gateway-client/credentials.ts';
+import { Informers } from './domain/informers.ts';
+import { resourceMetrics } from './domain/monitoring/resource-metrics.ts';
+import { ConsortiumLock } from './domain/rollout/consortium-lock.ts';
+import { PairedStops } from './domain/rollout/paired-stops.ts';
+import { RemovalLock } from './domain/voting/removal-lock.ts';
+import { Applier } from './runtime/apply.ts';
+import { EventRecorder } from './runtime/events.ts';
+import { serveHealth } from './runtime/health.ts';
+import { LeaderElector } from './runtime/lease.ts';
+import { StatusWriter } from './runtime/status.ts';
 
 /** Reconciles under way get this long to end after SIGTERM; the pod's grace period is 30 s. */
 const STOP_MS = 20_000;

@@ -1,6 +1,6 @@
 /** The sidecar's one program. Each subcommand loads only what it needs. */
 import { parseArgs } from 'node:util';
-import type { BackupStep } from './backup/run.ts';
+import type { BackupStep } from '@quorum-operator/common/contracts/backup-config.ts';
 
 const usage = `usage: signer-sidecar <subcommand>
   door --config FILE        the door of a node (HTTPS, ops port, probes), and its signer
@@ -20,36 +20,36 @@ const usage = `usage: signer-sidecar <subcommand>
 
 async function run(argv: string[]): Promise<void> {
   const [subcommand, ...rest] = argv;
-  if (subcommand === 'hsm-worker') return (await import('./hsm/worker.ts')).runHsmWorker();
-  if (subcommand === 'hsm-kdf') return (await import('./credentials/kdf-thread.ts')).runKdfThread();
+  if (subcommand === 'hsm-worker') return (await import('./adapters/hsm/worker.ts')).runHsmWorker();
+  if (subcommand === 'hsm-kdf') return (await import('./adapters/sealing/kdf-thread.ts')).runKdfThread();
   if (subcommand === 'outsider') {
-    return (await import('./evidence/outsider.ts')).runOutsider(process.env.OUTSIDER_TARGETS ?? '');
+    return (await import('./programs/outsider.ts')).runOutsider(process.env.OUTSIDER_TARGETS ?? '');
   }
   if (subcommand === 'backup-look') {
-    return (await import('./backup/look.ts')).runLook(process.env.BACKUP_DESTINATION ?? '');
+    return (await import('./programs/backup-look.ts')).runLook(process.env.BACKUP_DESTINATION ?? '');
   }
   const { values } = parseArgs({ args: rest, options: { config: { type: 'string' } } });
   const { config } = values;
   if (config === undefined) throw new Error(`--config FILE is missing\n${usage}`);
   switch (subcommand) {
     case 'door':
-      (await import('./gateway/heap.ts')).tuneHeap();
-      return (await import('./gateway/run.ts')).runDoor(config);
+      (await import('./programs/heap.ts')).tuneHeap();
+      return (await import('./programs/door.ts')).runDoor(config);
     case 'companion':
-      return (await import('./companion/run.ts')).runCompanion(config);
+      return (await import('./programs/companion.ts')).runCompanion(config);
     case 'tessera-keys':
-      return (await import('./unsealing/run.ts')).runTesseraKeys(config);
+      return (await import('./programs/tessera-keys.ts')).runTesseraKeys(config);
     case 'log-export':
-      return (await import('./logs/export-run.ts')).runLogExport(config);
+      return (await import('./programs/log-export.ts')).runLogExport(config);
     case 'backup-copy':
     case 'backup-write':
     case 'backup-unpack':
     case 'backup-prove':
-      return (await import('./backup/run.ts')).runBackup(subcommand.slice('backup-'.length) as BackupStep, config);
+      return (await import('./programs/backup.ts')).runBackup(subcommand.slice('backup-'.length) as BackupStep, config);
     case 'load-database':
-      return void (await (await import('./backup/load-run.ts')).runLoadDatabase(config));
+      return void (await (await import('./programs/load-database.ts')).runLoadDatabase(config));
     case 'token-init':
-      return (await import('./token/run.ts')).runTokenInit(config);
+      return (await import('./programs/token-init.ts')).runTokenInit(config);
     default:
       throw new Error(`unknown subcommand ${subcommand}\n${usage}`);
   }

@@ -1,10 +1,10 @@
 import { createPublicKey } from 'node:crypto';
-import { type ReportStatement, reportDigest } from '@quorum-operator/signer-sidecar/audit/report.ts';
+import { type ReportStatement, reportDigest } from '@quorum-operator/common/formats/audit/report.ts';
 import { computeAddress, SigningKey } from 'ethers';
 import { describe, expect, test } from 'vitest';
+import { report, scope, WRITTEN } from '../../test/checklist/testing.ts';
 import { renderHtml } from './html.ts';
 import { sha256, signed, unsigned, verifyPage } from './signature.ts';
-import { report, scope, WRITTEN } from './testing.ts';
 import { renderMarkdown, renderText } from './text.ts';
 import { holds, viewOf } from './view.ts';
 

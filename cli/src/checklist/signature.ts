@@ -1,6 +1,6 @@
 import { createHash, createPublicKey } from 'node:crypto';
-import { canonicalJson } from '@quorum-operator/signer-sidecar/audit/canonical.ts';
-import { reportFault, type SignedReport } from '@quorum-operator/signer-sidecar/audit/report.ts';
+import { canonicalJson } from '@quorum-operator/common/base/canonical-json.ts';
+import { reportFault, type SignedReport } from '@quorum-operator/common/formats/audit/report.ts';
 import { escapeHtml } from './html.ts';
 
 const MARK = '<footer id="signature">\n';

@@ -3,7 +3,7 @@ import type {
   ControlReport,
   ScopeVerdict,
   VerdictName,
-} from '@quorum-operator/operator/api/checklist-report.ts';
+} from '@quorum-operator/common/api/checklist-report.ts';
 
 /** How late a report may be before it counts as left alone, beyond what it says itself. Seconds. */
 const GRACE_SECONDS = 60;

@@ -1,4 +1,4 @@
-import { blockRlp, type RpcBlock } from '@quorum-operator/operator/consensus/block-rlp.ts';
+import { blockRlp, type RpcBlock } from '@quorum-operator/common/ethereum/block-rlp.ts';
 import type { ExportFolder } from './folder.ts';
 import type { Source } from './source.ts';
 

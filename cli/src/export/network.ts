@@ -1,4 +1,4 @@
-import { validatorsInExtraData } from '@quorum-operator/operator/consensus/import.ts';
+import { validatorsInExtraData } from '@quorum-operator/common/ethereum/import.ts';
 import { blockLines } from './accounts.ts';
 import type { ExportFolder } from './folder.ts';
 import { RpcFailure, type Source } from './source.ts';

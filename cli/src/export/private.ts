@@ -1,4 +1,4 @@
-import { rootOfProof } from '@quorum-operator/operator/consensus/trie.ts';
+import { rootOfProof } from '@quorum-operator/common/ethereum/trie.ts';
 import { blockLines } from './accounts.ts';
 import type { BlockLine } from './chain.ts';
 import type { ExportFolder } from './folder.ts';

@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { basename } from 'node:path';
 import { createInterface } from 'node:readline';
-import { accountLeaf, type StateAccount, trieRoot } from '@quorum-operator/operator/consensus/trie.ts';
+import { accountLeaf, type StateAccount, trieRoot } from '@quorum-operator/common/ethereum/trie.ts';
 
 /** States after a block: a line with block and root, then a line an account. */
 export const PUBLIC_STATE = 'state.jsonl';

@@ -1,18 +1,19 @@
 /** The genesis for the manifests: the given file if it matches the running nodes, or one rebuilt from RPC. */
+
+import { configurationDifferences } from '@quorum-operator/common/ethereum/configuration-differences.ts';
 import {
   effectiveConfiguration,
   withoutTesseraRequirement,
-} from '@quorum-operator/operator/consensus/effective-configuration.ts';
-import { decodeGenesisFile } from '@quorum-operator/operator/consensus/genesis-file.ts';
+} from '@quorum-operator/common/ethereum/effective-configuration.ts';
+import { decodeGenesisFile } from '@quorum-operator/common/ethereum/genesis-file.ts';
 import {
   DEFAULT_GAS_LIMIT,
   decodeGenesis,
   type GenesisDocument,
-} from '@quorum-operator/operator/consensus/genesis-schema.ts';
-import { type ImportedGenesis, parseImportedGenesis } from '@quorum-operator/operator/consensus/import.ts';
-import { type JsonObject, member } from '@quorum-operator/operator/consensus/json-members.ts';
-import { accountLeaf, trieRoot } from '@quorum-operator/operator/consensus/trie.ts';
-import { configurationDifferences } from '@quorum-operator/operator/quorum-node/health-configuration.ts';
+} from '@quorum-operator/common/ethereum/genesis-schema.ts';
+import { type ImportedGenesis, parseImportedGenesis } from '@quorum-operator/common/ethereum/import.ts';
+import { type JsonObject, member } from '@quorum-operator/common/ethereum/json-members.ts';
+import { accountLeaf, trieRoot } from '@quorum-operator/common/ethereum/trie.ts';
 import { blocker, type Finding, unseen, warning } from './finding.ts';
 import type { BlockZero, Observation } from './observe.ts';
 

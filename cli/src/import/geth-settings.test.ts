@@ -1,5 +1,5 @@
-import { effectiveConfiguration } from '@quorum-operator/operator/consensus/effective-configuration.ts';
-import type { JsonObject } from '@quorum-operator/operator/consensus/json-members.ts';
+import { effectiveConfiguration } from '@quorum-operator/common/ethereum/effective-configuration.ts';
+import type { JsonObject } from '@quorum-operator/common/ethereum/json-members.ts';
 import { expect, test } from 'vitest';
 import { parseCommandLine } from './command-line.ts';
 import { gethSettings } from './geth-settings.ts';

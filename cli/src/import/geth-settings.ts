@@ -1,9 +1,9 @@
 /** `spec.geth` of the Consortium: from the command line where it tells, otherwise from blocks. */
-import type { GethSettings } from '@quorum-operator/operator/api/geth.ts';
+import type { GethSettings } from '@quorum-operator/common/api/geth.ts';
 import {
   consensusChanges,
   type EffectiveConfiguration,
-} from '@quorum-operator/operator/consensus/effective-configuration.ts';
+} from '@quorum-operator/common/ethereum/effective-configuration.ts';
 import { type CommandLine, integerFlag, isSet } from './command-line.ts';
 import { type Finding, unseen, warning } from './finding.ts';
 import { type Block, RECENT_BLOCKS } from './observe.ts';

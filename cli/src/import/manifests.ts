@@ -1,8 +1,8 @@
-import type { GethSettings } from '@quorum-operator/operator/api/geth.ts';
-import { genesisContent } from '@quorum-operator/operator/consensus/genesis-file.ts';
-import type { ImportedGenesis } from '@quorum-operator/operator/consensus/import.ts';
-import { GROUP, labels, VERSION } from '@quorum-operator/operator/names.ts';
-import { NO_PRUNE_MARKS } from '@quorum-operator/operator/protection/marks.ts';
+import type { GethSettings } from '@quorum-operator/common/api/geth.ts';
+import { NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
+import { GROUP, labels, VERSION } from '@quorum-operator/common/base/names.ts';
+import { genesisContent } from '@quorum-operator/common/ethereum/genesis-file.ts';
+import type { ImportedGenesis } from '@quorum-operator/common/ethereum/import.ts';
 import type { MovingNode, PlacedNode, Placement } from './placement.ts';
 
 /** Where the network goes. */

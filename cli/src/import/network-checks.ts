@@ -1,12 +1,9 @@
 /** Whether the running network is supported and healthy enough to stop a validator. */
-import {
-  effectiveConfiguration,
-  type SettingsFrom,
-} from '@quorum-operator/operator/consensus/effective-configuration.ts';
-import { ISTANBUL_MIX_HASH } from '@quorum-operator/operator/consensus/genesis.ts';
-import { type ImportedGenesis, validatorsInExtraData } from '@quorum-operator/operator/consensus/import.ts';
-import { UNSUPPORTED } from '@quorum-operator/operator/consensus/import-verdicts.ts';
-import { quorumSize } from '@quorum-operator/operator/consensus/quorum.ts';
+import { effectiveConfiguration, type SettingsFrom } from '@quorum-operator/common/ethereum/effective-configuration.ts';
+import { ISTANBUL_MIX_HASH } from '@quorum-operator/common/ethereum/genesis.ts';
+import { type ImportedGenesis, validatorsInExtraData } from '@quorum-operator/common/ethereum/import.ts';
+import { UNSUPPORTED } from '@quorum-operator/common/ethereum/import-verdicts.ts';
+import { quorumSize } from '@quorum-operator/common/ethereum/quorum.ts';
 import { type CommandLine, integerFlag, isSet } from './command-line.ts';
 import { blocker, type Finding, unseen, warning } from './finding.ts';
 import type { Observation } from './observe.ts';

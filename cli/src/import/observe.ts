@@ -1,4 +1,4 @@
-import type { JsonObject } from '@quorum-operator/operator/consensus/json-members.ts';
+import type { JsonObject } from '@quorum-operator/common/ethereum/json-members.ts';
 import { z } from 'zod';
 import { call, type RpcEndpoint } from './rpc.ts';
 

@@ -6,9 +6,9 @@ import {
   dnsLabel,
   NAME_LENGTH,
   ORGANIZATION_NAME_LENGTH,
-} from '@quorum-operator/operator/api/common.ts';
-import { decodeText } from '@quorum-operator/operator/consensus/genesis-file.ts';
-import { identityOfPublicKey, parseEnode } from '@quorum-operator/operator/consensus/node-key.ts';
+} from '@quorum-operator/common/api/common.ts';
+import { decodeText } from '@quorum-operator/common/ethereum/genesis-file.ts';
+import { identityOfPublicKey, parseEnode } from '@quorum-operator/common/ethereum/node-key.ts';
 import { oneOf, type ValuesOf } from '../command-line.ts';
 import { outputOption } from '../options.ts';
 import { parseCommandLine } from './command-line.ts';

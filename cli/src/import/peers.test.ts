@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { NODES } from '../../test/import/stand-in-node.ts';
 import type { Observation } from './observe.ts';
 import { type PeerOptions, resolvePeers } from './peers.ts';
-import { NODES } from './stand-in-node.ts';
 
 const [self, other] = [NODES[0]!, NODES[1]!];
 const at = (endpoint: string): string => `enode://${other.publicKey}@${endpoint}`;

@@ -1,7 +1,7 @@
 /** Where moved nodes can dial the nodes that still run outside the cluster. */
 import { isIP } from 'node:net';
-import { enodeUrl, identityOfPublicKey, parseEnode } from '@quorum-operator/operator/consensus/node-key.ts';
-import { ports } from '@quorum-operator/operator/names.ts';
+import { ports } from '@quorum-operator/common/base/names.ts';
+import { enodeUrl, identityOfPublicKey, parseEnode } from '@quorum-operator/common/ethereum/node-key.ts';
 import type { Observation } from './observe.ts';
 
 export interface PeerOptions {

@@ -1,6 +1,6 @@
 /** Which nodes move, in which order, and what could disconnect the others. */
 import { isIP } from 'node:net';
-import { ORGANIZATION_NAME_LENGTH } from '@quorum-operator/operator/api/common.ts';
+import { ORGANIZATION_NAME_LENGTH } from '@quorum-operator/common/api/common.ts';
 import { blocker, type Finding, unseen, warning } from './finding.ts';
 import type { Peer, PeerOptions } from './peers.ts';
 

@@ -1,8 +1,8 @@
-import { consortiumSpec } from '@quorum-operator/operator/api/consortium.ts';
-import { quorumNodeSpec } from '@quorum-operator/operator/api/quorum-node.ts';
-import { type ImportedGenesis, parseImportedGenesis } from '@quorum-operator/operator/consensus/import.ts';
-import { identityOfPublicKey, parseEnode } from '@quorum-operator/operator/consensus/node-key.ts';
-import { turnsAlike } from '@quorum-operator/operator/consensus/turns.ts';
+import { consortiumSpec } from '@quorum-operator/common/api/consortium.ts';
+import { quorumNodeSpec } from '@quorum-operator/common/api/quorum-node.ts';
+import { type ImportedGenesis, parseImportedGenesis } from '@quorum-operator/common/ethereum/import.ts';
+import { identityOfPublicKey, parseEnode } from '@quorum-operator/common/ethereum/node-key.ts';
+import { turnsAlike } from '@quorum-operator/common/ethereum/turns.ts';
 import { type CommandLine, integerFlag, isSet } from './command-line.ts';
 import { blocker, type Finding, warning } from './finding.ts';
 import { extraArgs, flagFindings } from './flags.ts';

@@ -1,4 +1,4 @@
-import { objectNames } from '@quorum-operator/operator/names.ts';
+import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { table } from '../table.ts';
 import type { Finding } from './finding.ts';
 import { fileOf, namespaceOf, type Target } from './manifests.ts';

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { objectNames, uids } from '@quorum-operator/operator/names.ts';
+import { objectNames, uids } from '@quorum-operator/common/base/names.ts';
 import { FIRST_FILE, fileOf, namespaceOf, type Target } from './manifests.ts';
 import type { MovingNode } from './placement.ts';
 import type { Plan } from './plan.ts';

@@ -1,6 +1,6 @@
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { sha256Hex } from '@quorum-operator/operator/consensus/canonical-json.ts';
+import { sha256Hex } from '@quorum-operator/common/ethereum/genesis-json.ts';
 import { stringify } from 'yaml';
 import type { ManifestFile } from './manifests.ts';
 

@@ -1,7 +1,7 @@
-import type { KubeClient } from '@quorum-operator/operator/kube/client.ts';
-import { PODS } from '@quorum-operator/operator/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
-import { labels } from '@quorum-operator/operator/names.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { PODS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 
 /** Which containers are asked for. */
 export interface Target {

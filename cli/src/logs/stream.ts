@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline';
-import { apiError } from '@quorum-operator/operator/kube/refusal.ts';
-import { Transport } from '@quorum-operator/operator/kube/transport.ts';
+import { apiError } from '@quorum-operator/common/kube/refusal.ts';
+import { Transport } from '@quorum-operator/common/kube/transport.ts';
 import { accessOf } from '../options.ts';
 import type { Source } from './pods.ts';
 

@@ -1,5 +1,5 @@
-import type { LogReport } from '@quorum-operator/signer-sidecar/logs/verify.ts';
-import { type SealReport, verifyLogs } from '@quorum-operator/signer-sidecar/logs/verify-files.ts';
+import type { LogReport } from '@quorum-operator/common/formats/logs/verify.ts';
+import { type SealReport, verifyLogs } from '@quorum-operator/common/formats/logs/verify-files.ts';
 import { command, type Runnable } from '../command-line.ts';
 import { outputOption } from '../options.ts';
 

@@ -1,27 +1,28 @@
 import type { AddressInfo } from 'node:net';
 import { connect as connectTls, createServer } from 'node:tls';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { parse } from 'yaml';
-import type { Consortium } from '../../../operator/src/api/consortium.ts';
-import { CONSORTIUMS, QUORUMNODES } from '../../../operator/src/api/resources.ts';
-import { CERTIFICATES } from '../../../operator/src/cert-manager/issuer.ts';
-import { eventually, shortenRequeues } from '../../../operator/src/kube/api-testing.ts';
-import type { KubeClient } from '../../../operator/src/kube/client.ts';
-import { CONFIGMAPS, CUSTOMRESOURCEDEFINITIONS, NAMESPACES, SECRETS } from '../../../operator/src/kube/resources.ts';
-import type { KubeObject, ResourceType } from '../../../operator/src/kube/types.ts';
-import { certificatesOf, inspect, issuedBy } from '../../../operator/src/pki/inspect.ts';
-import { secretData, secretText } from '../../../operator/src/pki/secrets.ts';
-import { type Authority, createAuthority } from '../../../operator/src/pki/x509.ts';
-import { quorumNodeController } from '../../../operator/src/quorum-node/controller.ts';
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import { type Authority, createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { CONFIGMAPS, CUSTOMRESOURCEDEFINITIONS, NAMESPACES, SECRETS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { type ApiServer, startApiServer } from '@quorum-operator/common/test/api-server/api-server.ts';
+import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { findCertManager } from '@quorum-operator/common/test/programs/cert-manager.ts';
+import { quorumNodeController } from '@quorum-operator/operator/controllers/quorum-node/controller.ts';
+import { CERTIFICATES } from '@quorum-operator/operator/domain/pki/cert-manager/issuer.ts';
+import { certificatesOf, inspect, issuedBy } from '@quorum-operator/operator/domain/pki/inspect.ts';
+import { secretData, secretText } from '@quorum-operator/operator/domain/pki/secrets.ts';
+import { shortenRequeues } from '@quorum-operator/operator/test/kube/requeues.ts';
 import {
   prepareCluster,
   startOperator,
   type TestOperator,
   testConsortium,
   testMember,
-} from '../../../operator/src/workload/operator-testing.ts';
-import { type ApiServer, startApiServer } from '../cluster/api-server.ts';
-import { findCertManager } from './controller.ts';
+} from '@quorum-operator/operator/test/workload/operator-testing.ts';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
 
 const certManager = await findCertManager((line) => process.stderr.write(`${line}\n`));
 const missing = 'missing' in certManager ? certManager.missing : undefined;

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { repository } from '@quorum-operator/operator/api/generate.ts';
+import { ApiClient, type Call, type Manifest, objectPath } from '@quorum-operator/common/test/api-server/api-client.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { repository } from '@quorum-operator/common/test/programs/repository.ts';
+import { findHelm, render } from '@quorum-operator/tools/chart/helm.ts';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { parse } from 'yaml';
-import { apiServer } from '../cluster/worker-api-server.ts';
-import { ApiClient, type Call, type Manifest, objectPath } from './api-client.ts';
-import { findHelm, render } from './helm.ts';
 import { DIGEST, loosePod, message, openPolicy, organizationPolicies } from './organization-policies.ts';
 import { waysAround } from './ways-around.ts';
 

@@ -1,11 +1,17 @@
+import { CONFIRM_DELETION } from '@quorum-operator/common/api/marks.ts';
+import {
+  ApiClient,
+  type Call,
+  collectionPath,
+  type Manifest,
+  objectPath,
+} from '@quorum-operator/common/test/api-server/api-client.ts';
+import { type ApiServer, startApiServer } from '@quorum-operator/common/test/api-server/api-server.ts';
+import { run } from '@quorum-operator/common/test/programs/process.ts';
+import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
+import { testConsortium, testMember } from '@quorum-operator/operator/test/workload/operator-testing.ts';
+import { findHelm, render } from '@quorum-operator/tools/chart/helm.ts';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { CONFIRM_DELETION } from '../../../operator/src/protection/marks.ts';
-import { testConsortium, testMember } from '../../../operator/src/workload/operator-testing.ts';
-import { type ApiServer, startApiServer } from '../cluster/api-server.ts';
-import { run } from '../cluster/process.ts';
-import { ensurePrograms } from '../cluster/tools.ts';
-import { ApiClient, type Call, collectionPath, type Manifest, objectPath } from './api-client.ts';
-import { findHelm, render } from './helm.ts';
 
 const HOME = 'net-alpha';
 const object = (kind: string, name: string, namespace: string, rest: object): Manifest => ({

@@ -1,6 +1,12 @@
-import { VOTE_OUT_FINALIZER } from '@quorum-operator/operator/quorum-node/removal.ts';
+import {
+  type ApiClient,
+  type Call,
+  collectionPath,
+  type Manifest,
+  objectPath,
+} from '@quorum-operator/common/test/api-server/api-client.ts';
+import { VOTE_OUT_FINALIZER } from '@quorum-operator/operator/domain/voting/voters.ts';
 import { describe, expect, test } from 'vitest';
-import { type ApiClient, type Call, collectionPath, type Manifest, objectPath } from './api-client.ts';
 
 /** What tests of the policies for organizations' namespaces act with. */
 export interface PolicyWorld {

@@ -1,7 +1,12 @@
+import {
+  ApiClient,
+  collectionPath,
+  type Manifest,
+  objectPath,
+} from '@quorum-operator/common/test/api-server/api-client.ts';
+import { type ApiServer, startApiServer } from '@quorum-operator/common/test/api-server/api-server.ts';
+import { CHART, findHelm, helm, REQUIRED, render, set } from '@quorum-operator/tools/chart/helm.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type ApiServer, startApiServer } from '../cluster/api-server.ts';
-import { ApiClient, collectionPath, type Manifest, objectPath } from './api-client.ts';
-import { CHART, findHelm, helm, REQUIRED, render, set } from './helm.ts';
 
 const namespace = 'quorum-system';
 const crds = { apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition', metadata: {} };

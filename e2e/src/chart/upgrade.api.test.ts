@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { ApiClient, type Manifest, objectPath } from '@quorum-operator/common/test/api-server/api-client.ts';
+import { type ApiServer, startApiServer } from '@quorum-operator/common/test/api-server/api-server.ts';
+import { run } from '@quorum-operator/common/test/programs/process.ts';
+import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
+import { CHART, findHelm, helm, REQUIRED, render, set } from '@quorum-operator/tools/chart/helm.ts';
+import { INSTALL_YAML, installYaml } from '@quorum-operator/tools/generate/install-yaml.ts';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
-import { type ApiServer, startApiServer } from '../cluster/api-server.ts';
-import { run } from '../cluster/process.ts';
-import { ensurePrograms } from '../cluster/tools.ts';
-import { ApiClient, type Manifest, objectPath } from './api-client.ts';
-import { CHART, findHelm, helm, REQUIRED, render, set } from './helm.ts';
-import { INSTALL_YAML, installYaml } from './install-yaml.ts';
 
 /** The chart as it was released first: what an upgrade starts from. */
 const FIRST = join(import.meta.dirname, 'releases', '0.1.0', 'quorum-operator-0.1.0.tgz');

@@ -1,5 +1,5 @@
+import { type Call, type Manifest, objectPath } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type Call, type Manifest, objectPath } from './api-client.ts';
 import {
   CLIENT,
   controller,

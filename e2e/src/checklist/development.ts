@@ -48,7 +48,7 @@ const notPatched = (reason: string): Failing[] =>
 const rowsOf = (all: readonly Failing[]): FailingRow[] =>
   all.flatMap(({ id, at, reason }) => at.map((name) => ({ id, name, reason })));
 
-/** What environment Development lets go on examples/consortium.yaml, by the words of the report. Why it does: operator/src/checklist/relaxed.ts. */
+/** What environment Development lets go on examples/consortium.yaml, by the words of the report. Why it does: operator/src/controllers/checklist/relaxed.ts. */
 export function relaxedInDevelopment({ goQuorum }: { readonly goQuorum: boolean }): FailingRow[] {
   return rowsOf([
     { id: 'consortium.bft', at: ['demo'], reason: 'more than f validators are with one machine, zone' },

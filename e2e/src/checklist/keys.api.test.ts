@@ -1,19 +1,19 @@
 /** Truth of controls about where keys are kept: real Secrets and TesseraNodes at a real API server, read as the operator reads them. */
 
-import { TESSERANODES } from '@quorum-operator/operator/api/resources.ts';
-import type { TesseraNode } from '@quorum-operator/operator/api/tessera-node.ts';
-import type { TesseraSeen } from '@quorum-operator/operator/checklist/observations.ts';
-import { observeLeftKeys } from '@quorum-operator/operator/checklist/observe/left-keys.ts';
-import { observeManagerKeys } from '@quorum-operator/operator/checklist/observe/manager-keys.ts';
-import { Readings } from '@quorum-operator/operator/checklist/observe/readings.ts';
-import { observeCredentials } from '@quorum-operator/operator/checklist/observe/vault-credentials.ts';
-import type { KubeClient } from '@quorum-operator/operator/kube/client.ts';
-import { NAMESPACES, SECRETS } from '@quorum-operator/operator/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
-import { generateTesseraKey } from '@quorum-operator/operator/tessera-node/keys.ts';
-import { prepareCluster } from '@quorum-operator/operator/workload/operator-testing.ts';
+import { TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { NAMESPACES, SECRETS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import type { TesseraSeen } from '@quorum-operator/operator/controllers/checklist/observations.ts';
+import { observeLeftKeys } from '@quorum-operator/operator/controllers/checklist/observe/left-keys.ts';
+import { observeManagerKeys } from '@quorum-operator/operator/controllers/checklist/observe/manager-keys.ts';
+import { Readings } from '@quorum-operator/operator/controllers/checklist/observe/readings.ts';
+import { observeCredentials } from '@quorum-operator/operator/controllers/checklist/observe/vault-credentials.ts';
+import { generateTesseraKey } from '@quorum-operator/operator/domain/tessera/keys.ts';
+import { prepareCluster } from '@quorum-operator/operator/test/workload/operator-testing.ts';
 import { afterAll, beforeAll, test } from 'vitest';
-import { apiServer } from '../cluster/worker-api-server.ts';
 import { becomes, node, now, pod, seen } from './world.ts';
 
 const unique = Date.now().toString(36);

@@ -2,8 +2,8 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { freePort } from '@quorum-operator/signer-sidecar/free-port-fixture.ts';
-import { postgresBinaries, type TestPostgres } from '@quorum-operator/signer-sidecar/store/postgres-fixture.ts';
+import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
+import { postgresBinaries, type TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 
 export class Replica {
   readonly #of: TestPostgres;

@@ -1,18 +1,18 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ScopeKind } from '@quorum-operator/operator/api/checklist-report.ts';
-import type { Verdict } from '@quorum-operator/operator/checklist/control.ts';
-import { CONTROLS } from '@quorum-operator/operator/checklist/controls/index.ts';
-import { evaluate } from '@quorum-operator/operator/checklist/evaluate.ts';
+import type { ScopeKind } from '@quorum-operator/common/api/checklist-report.ts';
+import type { Verdict } from '@quorum-operator/operator/controllers/checklist/control.ts';
+import { CONTROLS } from '@quorum-operator/operator/controllers/checklist/controls/index.ts';
+import { evaluate } from '@quorum-operator/operator/controllers/checklist/evaluate.ts';
 import type {
   ClusterSeen,
   NodeSeen,
   OrganizationSeen,
   PodSeen,
-  Reading,
   Seen,
   SignerSeen,
   TesseraSeen,
-} from '@quorum-operator/operator/checklist/observations.ts';
+} from '@quorum-operator/operator/controllers/checklist/observations.ts';
+import type { Reading } from '@quorum-operator/operator/domain/backup/looks.ts';
 import { expect } from 'vitest';
 
 /** What was just seen. */

@@ -1,8 +1,8 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
 import { expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { NO_PRUNE_MARKS } from '../../../operator/src/protection/marks.ts';
 
 const repository = join(import.meta.dirname, '..', '..', '..');
 const read = (file: string): string => readFileSync(join(repository, file), 'utf8');

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
+import { kindDefinitions } from '@quorum-operator/common/api/crd.ts';
 import { describe, expect, test } from 'vitest';
-import { kindDefinitions } from '../../../operator/src/api/crd.ts';
 
 const repository = join(import.meta.dirname, '..', '..', '..');
 const docs = join(repository, 'docs');

@@ -1,6 +1,6 @@
-import { readyFrom, type Verdict } from '../../../operator/src/kube/conditions.ts';
-import type { Kstatus } from './kstatus.ts';
-import type { Health } from './lua.ts';
+import { readyFrom, type Verdict } from '@quorum-operator/operator/runtime/conditions.ts';
+import type { Kstatus } from '@quorum-operator/tools/chart/kstatus.ts';
+import type { Health } from '@quorum-operator/tools/chart/lua.ts';
 
 /** One state of a resource, and what the tools must say of it. */
 export interface Case {

@@ -1,26 +1,26 @@
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES, TESSERANODES } from '../../../operator/src/api/resources.ts';
-import { hsmSignerController } from '../../../operator/src/hsm-signer/controller.ts';
-import { eventually } from '../../../operator/src/kube/api-testing.ts';
-import type { KubeClient } from '../../../operator/src/kube/client.ts';
-import { PODS, STATEFULSETS } from '../../../operator/src/kube/resources.ts';
-import type { Condition, KubeObject, ResourceType } from '../../../operator/src/kube/types.ts';
-import { STATUS_FIELD_MANAGER } from '../../../operator/src/names.ts';
-import { quorumNodeController } from '../../../operator/src/quorum-node/controller.ts';
-import { tesseraNodeController } from '../../../operator/src/tessera-node/controller.ts';
+import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import { STATUS_FIELD_MANAGER } from '@quorum-operator/common/base/names.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
+import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { type ApiServer, startApiServer } from '@quorum-operator/common/test/api-server/api-server.ts';
+import { readAuditLog, writes } from '@quorum-operator/common/test/api-server/audit.ts';
+import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { type RunResult, run } from '@quorum-operator/common/test/programs/process.ts';
+import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
+import { hsmSignerController } from '@quorum-operator/operator/controllers/hsm-signer/controller.ts';
+import { quorumNodeController } from '@quorum-operator/operator/controllers/quorum-node/controller.ts';
+import { tesseraNodeController } from '@quorum-operator/operator/controllers/tessera-node/controller.ts';
 import {
   podOf,
   prepareCluster,
   startOperator,
   type TestOperator,
-} from '../../../operator/src/workload/operator-testing.ts';
-import { type ApiServer, startApiServer } from '../cluster/api-server.ts';
-import { readAuditLog, writes } from '../cluster/audit.ts';
-import { type RunResult, run } from '../cluster/process.ts';
-import { ensurePrograms } from '../cluster/tools.ts';
-import { ensureKstatus, type Kstatus, kstatusIsAvailable, kstatusOf } from './kstatus.ts';
-import { findLua, type Health, healthOf } from './lua.ts';
+} from '@quorum-operator/operator/test/workload/operator-testing.ts';
+import { ensureKstatus, type Kstatus, kstatusIsAvailable, kstatusOf } from '@quorum-operator/tools/chart/kstatus.ts';
+import { findLua, type Health, healthOf } from '@quorum-operator/tools/chart/lua.ts';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 
 const EXAMPLE = join(import.meta.dirname, '..', '..', '..', 'examples', 'consortium.yaml');
 const KINDS = [CONSORTIUMS, QUORUMNODES, TESSERANODES, HSMSIGNERS];

@@ -1,22 +1,22 @@
 import { writeFile } from 'node:fs/promises';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { HSMSIGNERS } from '../../../operator/src/api/resources.ts';
-import { connect, type KubeClient } from '../../../operator/src/kube/client.ts';
-import { NAMESPACES, PERSISTENTVOLUMECLAIMS, SECRETS } from '../../../operator/src/kube/resources.ts';
-import type { KubeObject, ResourceType } from '../../../operator/src/kube/types.ts';
-import { protectionController } from '../../../operator/src/protection/controller.ts';
-import { ARGO_SYNC_OPTIONS, FLUX_PRUNE, NO_PRUNE_MARKS } from '../../../operator/src/protection/marks.ts';
+import { ARGO_SYNC_OPTIONS, FLUX_PRUNE, NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
+import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
+import { connect, type KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { NAMESPACES, PERSISTENTVOLUMECLAIMS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { ApiClient, type Manifest } from '@quorum-operator/common/test/api-server/api-client.ts';
+import { type ApiServer, startApiServer } from '@quorum-operator/common/test/api-server/api-server.ts';
+import { run } from '@quorum-operator/common/test/programs/process.ts';
+import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
+import { protectionController } from '@quorum-operator/operator/controllers/protection/controller.ts';
 import {
   startOperator,
   type TestOperator,
   testConsortium,
   testMember,
-} from '../../../operator/src/workload/operator-testing.ts';
-import { ApiClient, type Manifest } from '../chart/api-client.ts';
-import { findHelm, render } from '../chart/helm.ts';
-import { type ApiServer, startApiServer } from '../cluster/api-server.ts';
-import { run } from '../cluster/process.ts';
-import { ensurePrograms } from '../cluster/tools.ts';
+} from '@quorum-operator/operator/test/workload/operator-testing.ts';
+import { findHelm, render } from '@quorum-operator/tools/chart/helm.ts';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 const namespace = 'net-alpha';
 const ours = (instance: string): object => ({

@@ -1,23 +1,23 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { CONSORTIUMS, QUORUMNODES, TESSERANODES } from '../../../operator/src/api/resources.ts';
-import type { KubeClient } from '../../../operator/src/kube/client.ts';
-import { SECRETS } from '../../../operator/src/kube/resources.ts';
-import type { Condition, KubeObject, ResourceType } from '../../../operator/src/kube/types.ts';
-import { quorumNodeController } from '../../../operator/src/quorum-node/controller.ts';
-import { tesseraNodeController } from '../../../operator/src/tessera-node/controller.ts';
+import { CONSORTIUMS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
+import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { run } from '@quorum-operator/common/test/programs/process.ts';
+import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
+import { quorumNodeController } from '@quorum-operator/operator/controllers/quorum-node/controller.ts';
+import { tesseraNodeController } from '@quorum-operator/operator/controllers/tessera-node/controller.ts';
 import {
   prepareCluster,
   startOperator,
   type TestOperator,
   testConsortium,
   testMember,
-} from '../../../operator/src/workload/operator-testing.ts';
-import { run } from '../cluster/process.ts';
-import { ensurePrograms } from '../cluster/tools.ts';
-import { apiServer } from '../cluster/worker-api-server.ts';
+} from '@quorum-operator/operator/test/workload/operator-testing.ts';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
 // docs/runbooks/KeyLost.md: what it says to do brings a lost key back.
 

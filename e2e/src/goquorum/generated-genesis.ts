@@ -1,6 +1,6 @@
 /** Generates genesis files for a single validator: mostly valid ones in many spellings, some with a mistake. */
-import { extraData, ISTANBUL_MIX_HASH } from '@quorum-operator/operator/consensus/genesis.ts';
-import { nodeIdentity } from '@quorum-operator/operator/consensus/node-key.ts';
+import { extraData, ISTANBUL_MIX_HASH } from '@quorum-operator/common/ethereum/genesis.ts';
+import { nodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
 import fc from 'fast-check';
 
 export const VALIDATOR_KEY = '11'.repeat(32);

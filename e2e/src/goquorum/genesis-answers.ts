@@ -1,6 +1,7 @@
 /** Asks a real GoQuorum what it does with a genesis file. */
-import type { DataReport } from '@quorum-operator/operator/adoption/decide.ts';
-import type { JsonObject } from '@quorum-operator/operator/consensus/json-members.ts';
+
+import type { JsonObject } from '@quorum-operator/common/ethereum/json-members.ts';
+import type { DataReport } from '@quorum-operator/operator/domain/chain-data/report.ts';
 import { vi } from 'vitest';
 import { VALIDATOR_KEY } from './generated-genesis.ts';
 import { PlainNode } from './plain-node.ts';

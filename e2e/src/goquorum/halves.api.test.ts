@@ -1,21 +1,21 @@
-import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/operator/api/resources.ts';
-import { generateNodeKey, type NodeKey, nodeIdentity } from '@quorum-operator/operator/consensus/node-key.ts';
-import { nodeKeySecret } from '@quorum-operator/operator/consortium/build/node-key-secret.ts';
-import { eventually } from '@quorum-operator/operator/kube/api-testing.ts';
-import type { KubeClient } from '@quorum-operator/operator/kube/client.ts';
-import { CONFIGMAPS, NAMESPACES, SECRETS } from '@quorum-operator/operator/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/operator/kube/types.ts';
-import { GROUP } from '@quorum-operator/operator/names.ts';
-import { secretText } from '@quorum-operator/operator/pki/secrets.ts';
-import { quorumNodeController } from '@quorum-operator/operator/quorum-node/controller.ts';
+import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import { GROUP } from '@quorum-operator/common/base/names.ts';
+import { generateNodeKey, type NodeKey, nodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { CONFIGMAPS, NAMESPACES, SECRETS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { quorumNodeController } from '@quorum-operator/operator/controllers/quorum-node/controller.ts';
+import { nodeKeySecret } from '@quorum-operator/operator/domain/directory/node-key-secret.ts';
+import { secretText } from '@quorum-operator/operator/domain/pki/secrets.ts';
 import {
   prepareCluster,
   startOperator,
   type TestOperator,
-} from '@quorum-operator/operator/workload/operator-testing.ts';
+} from '@quorum-operator/operator/test/workload/operator-testing.ts';
+import { CHAIN_ID, LocalNetwork } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { apiServer } from '../cluster/worker-api-server.ts';
-import { CHAIN_ID, LocalNetwork } from './local-network.ts';
 
 const unique = Date.now().toString(36);
 const binary = process.env.GOQUORUM_BIN;

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createAuthority } from '@quorum-operator/operator/pki/x509.ts';
-import { freePort } from '@quorum-operator/signer-sidecar/free-port-fixture.ts';
+import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
 import { managerCertificate } from '../../fixtures/tessera/certificate.ts';
 import { type RunningTessera, runTessera } from '../../fixtures/tessera/run.ts';
 

@@ -4,10 +4,10 @@ import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writ
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { type DataReport, parseReport } from '@quorum-operator/operator/adoption/decide.ts';
-import { ADOPTION_SCRIPT } from '@quorum-operator/operator/adoption/script.ts';
-import { enodeUrl, type NodeKey, nodeIdentity } from '@quorum-operator/operator/consensus/node-key.ts';
-import { freePort } from '@quorum-operator/signer-sidecar/free-port-fixture.ts';
+import { enodeUrl, type NodeKey, nodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
+import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
+import { type DataReport, parseReport } from '@quorum-operator/operator/domain/chain-data/report.ts';
+import { ADOPTION_SCRIPT } from '@quorum-operator/operator/domain/chain-data/script.ts';
 
 const run = promisify(execFile);
 

@@ -1,4 +1,4 @@
-import type { AuditEntry } from '../cluster/audit.ts';
+import type { AuditEntry } from '@quorum-operator/common/test/api-server/audit.ts';
 
 /** One verb on one resource that a role gives, and where. */
 export interface Grant {

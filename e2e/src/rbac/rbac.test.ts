@@ -1,5 +1,5 @@
+import type { AuditEntry } from '@quorum-operator/common/test/api-server/audit.ts';
 import { describe, expect, test } from 'vitest';
-import type { AuditEntry } from '../cluster/audit.ts';
 import { covers, type Grant, grantName, grantsOf, unusedOf, usesOf } from './grants.ts';
 import { unexplainedRefusals } from './refusals.ts';
 

@@ -1,5 +1,5 @@
-import { NOBODY } from '../../../operator/src/checklist/observe/cluster.ts';
-import type { AuditEntry } from '../cluster/audit.ts';
+import type { AuditEntry } from '@quorum-operator/common/test/api-server/audit.ts';
+import { NOBODY } from '@quorum-operator/operator/controllers/checklist/observe/cluster.ts';
 
 /** Rights in a namespace settle within this time after the binding there was made or taken away. */
 const SETTLING_MS = 30_000;

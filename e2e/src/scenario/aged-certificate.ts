@@ -1,8 +1,8 @@
-import { type CertificateFacts, inspect, renewalTime } from '@quorum-operator/operator/pki/inspect.ts';
-import { secretData } from '@quorum-operator/operator/pki/secrets.ts';
-import { issueCertificate } from '@quorum-operator/operator/pki/x509.ts';
-import type { Cluster } from '../cluster/provider.ts';
-import { applyManifests } from '../demo/install.ts';
+import { issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { type CertificateFacts, inspect, renewalTime } from '@quorum-operator/operator/domain/pki/inspect.ts';
+import { secretData } from '@quorum-operator/operator/domain/pki/secrets.ts';
+import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
 import { secretTexts } from './manager-calls.ts';
 
 const DAY_MS = 86_400_000;

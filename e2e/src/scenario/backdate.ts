@@ -1,7 +1,7 @@
-import { localStatus } from '../cluster/local/cluster.ts';
-import { NETWORK } from '../cluster/local/layout.ts';
-import { run } from '../cluster/process.ts';
-import type { Cluster } from '../cluster/provider.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { run } from '@quorum-operator/common/test/programs/process.ts';
+import { localStatus } from '@quorum-operator/tools/cluster/local/cluster.ts';
+import { NETWORK } from '@quorum-operator/tools/cluster/local/layout.ts';
 
 /** Puts what it reads into etcd, from inside the cluster's network. */
 const PROGRAM = `

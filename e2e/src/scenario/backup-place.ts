@@ -1,11 +1,11 @@
 import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { until } from '@quorum-operator/common/test/programs/process.ts';
+import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
+import { CONSORTIUM, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
-import { until } from '../cluster/process.ts';
-import type { Cluster } from '../cluster/provider.ts';
-import { applyManifests } from '../demo/install.ts';
-import { CONSORTIUM, organizationNamespace } from '../demo/network.ts';
 import { quorum } from './kubectl-quorum.ts';
 
 const CLAIM = 'backups';

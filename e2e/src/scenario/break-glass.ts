@@ -1,4 +1,4 @@
-import type { Cluster } from '../cluster/provider.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 
 const USER = 'e2e-emergency';
 

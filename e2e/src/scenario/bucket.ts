@@ -2,12 +2,12 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createAuthority, issueCertificate } from '@quorum-operator/operator/pki/x509.ts';
-import { hostProgram, PROGRAM_MOUNT, programVolume } from '../cluster/local/addons.ts';
-import type { Cluster } from '../cluster/provider.ts';
-import { ensurePrograms } from '../cluster/tools.ts';
-import { applyManifests, namespace } from '../demo/install.ts';
-import { consoleOutput } from '../demo/output.ts';
+import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
+import { hostProgram, PROGRAM_MOUNT, programVolume } from '@quorum-operator/tools/cluster/local/addons.ts';
+import { applyManifests, namespace } from '@quorum-operator/tools/demo/install.ts';
+import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { quorumInside } from './kubectl-quorum.ts';
 
 /** Of somebody else's storage. */

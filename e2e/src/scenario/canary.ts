@@ -1,7 +1,7 @@
 import { lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Found, searchBytes } from '../../../signer-sidecar/src/credentials/canary-fixture.ts';
-import type { Cluster } from '../cluster/provider.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { type Found, searchBytes } from '@quorum-operator/signer-sidecar/test/credentials/canary-fixture.ts';
 import { processesOf } from './evidence.ts';
 
 /** What was looked through, and where a secret stood. */

@@ -1,5 +1,5 @@
+import { KEY_LABEL } from '@quorum-operator/operator/domain/tessera/key-names.ts';
 import { expect, test } from 'vitest';
-import { KEY_LABEL } from '../../../operator/src/tessera-node/lineage.ts';
 import { type Child, comparable } from './children.ts';
 
 const object = (kind: string, name: string, instance: string, labels: Record<string, string> = {}): Child => ({

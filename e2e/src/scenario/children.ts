@@ -1,5 +1,5 @@
-import { KEY_LABEL } from '../../../operator/src/tessera-node/lineage.ts';
-import type { Cluster } from '../cluster/provider.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { KEY_LABEL } from '@quorum-operator/operator/domain/tessera/key-names.ts';
 
 const KINDS = [
   'statefulsets',

@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { cloudNativePgManifest, ensurePrograms, programPath } from '@quorum-operator/common/test/programs/tools.ts';
+import { applyManifests, installChart, REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
+import { buildImages } from '@quorum-operator/tools/images/build.ts';
 import { parseAllDocuments } from 'yaml';
-import type { Cluster } from '../cluster/provider.ts';
-import { cloudNativePgManifest, ensurePrograms, programPath } from '../cluster/tools.ts';
-import { applyManifests, installChart, REPOSITORY } from '../demo/install.ts';
-import { buildImages } from '../images/build.ts';
 
 const EXAMPLE = join(REPOSITORY, 'examples', 'tessera-cloudnativepg.yaml');
 const NAMESPACE = 'cnpg-system';

@@ -2,12 +2,12 @@ import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createAuthority, issueCertificate } from '@quorum-operator/operator/pki/x509.ts';
+import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { applyManifests, namespace, REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
+import { buildImages, REPOSITORY as IMAGES } from '@quorum-operator/tools/images/build.ts';
+import { findEngine, run } from '@quorum-operator/tools/images/engine.ts';
 import type { CloudsSetup } from '../../fixtures/clouds/run.ts';
-import type { Cluster } from '../cluster/provider.ts';
-import { applyManifests, namespace, REPOSITORY } from '../demo/install.ts';
-import { buildImages, REPOSITORY as IMAGES } from '../images/build.ts';
-import { findEngine, run } from '../images/engine.ts';
 import { restrictedContainer, restrictedPod } from './restricted-pod.ts';
 
 /** The vaults of AWS and Azure, played by one pod in a namespace of somebody else's. */

@@ -1,5 +1,5 @@
-import { CONFIRM_DELETION } from '../../../operator/src/protection/marks.ts';
-import type { Cluster } from '../cluster/provider.ts';
+import { CONFIRM_DELETION } from '@quorum-operator/common/api/marks.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 
 /**
  * Consents to the deletion of an object that is in use.

@@ -1,8 +1,7 @@
 import { randomBytes } from 'node:crypto';
-import type { Cluster } from '../cluster/provider.ts';
-import { applyManifests } from '../demo/install.ts';
-import { organizationNamespace } from '../demo/network.ts';
-import { organizationCa } from '../demo/transact.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
+import { organizationCa, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { DATABASE_NAMESPACE, serverFiles, serverPod } from './payload-database.ts';
 
 const NAME = 'payloads';

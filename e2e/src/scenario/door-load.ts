@@ -1,10 +1,9 @@
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { applyManifests, type Images, imageOf } from '@quorum-operator/tools/demo/install.ts';
+import { type ClientJob, jobManifests, jsonLines, removeJobs } from '@quorum-operator/tools/demo/jobs.ts';
+import { CLIENT_NAMESPACE, doorUrl, organizationCa } from '@quorum-operator/tools/demo/network.ts';
+import { type Issuer, USER_SCOPE } from '@quorum-operator/tools/demo/users.ts';
 import type { LoadReport } from '../../fixtures/client/load.ts';
-import type { Cluster } from '../cluster/provider.ts';
-import { applyManifests, type Images, imageOf } from '../demo/install.ts';
-import { type ClientJob, jobManifests, jsonLines, removeJobs } from '../demo/jobs.ts';
-import { CLIENT_NAMESPACE } from '../demo/network.ts';
-import { doorUrl, organizationCa } from '../demo/transact.ts';
-import { type Issuer, USER_SCOPE } from '../demo/users.ts';
 
 /** An application that asks a door without pause until it is stopped. */
 export interface DoorLoad {

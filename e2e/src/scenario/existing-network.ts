@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { generateNodeKey } from '@quorum-operator/operator/consensus/node-key.ts';
+import { generateNodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
 import { Wallet } from 'ethers';
 import { PlainNode } from '../goquorum/plain-node.ts';
 import { askInside, type Call } from './consensus.ts';

@@ -2,8 +2,8 @@
  * AIDE on every machine, as an intrusion detection of the host that needs no driver in its kernel: it tells which files of the machine's were
  * changed since it looked before.
  */
-import type { Cluster } from '../cluster/provider.ts';
-import { applyManifests } from '../demo/install.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
 import type { Watchers } from './watchers.ts';
 
 const NAMESPACE = 'intrusion-detection';

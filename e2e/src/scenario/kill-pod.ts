@@ -1,5 +1,5 @@
-import { until } from '../cluster/process.ts';
-import type { Cluster } from '../cluster/provider.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { until } from '@quorum-operator/common/test/programs/process.ts';
 import { processesOf } from './evidence.ts';
 import { isLocal } from './stage.ts';
 

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { until } from '../cluster/process.ts';
-import type { Cluster } from '../cluster/provider.ts';
-import type { Images } from '../demo/install.ts';
-import { CLIENT_NAMESPACE, organizationNamespace } from '../demo/network.ts';
-import { sendTransactions } from '../demo/transact.ts';
-import type { Issuer } from '../demo/users.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { until } from '@quorum-operator/common/test/programs/process.ts';
+import type { Images } from '@quorum-operator/tools/demo/install.ts';
+import { CLIENT_NAMESPACE, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
+import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
+import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { askGeth } from './consensus.ts';
 import { getPod, isReplaced, killPod } from './kill-pod.ts';
 import { longestGapBetween } from './roll-out.ts';

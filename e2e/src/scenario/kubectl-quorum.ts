@@ -2,9 +2,9 @@ import { execFile } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { localStatus } from '../cluster/local/cluster.ts';
-import type { Cluster } from '../cluster/provider.ts';
-import { REPOSITORY } from '../demo/install.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { localStatus } from '@quorum-operator/tools/cluster/local/cluster.ts';
+import { REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
 
 const PROGRAM = join(REPOSITORY, 'cli', 'src', 'main.ts');
 

@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { applyManifests, EXAMPLE } from '@quorum-operator/tools/demo/install.ts';
+import { KINDS, ORGANIZATIONS, readiness } from '@quorum-operator/tools/demo/network.ts';
+import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { parseAllDocuments } from 'yaml';
-import type { Cluster } from '../cluster/provider.ts';
-import { applyManifests, EXAMPLE } from '../demo/install.ts';
-import { KINDS, ORGANIZATIONS, readiness } from '../demo/network.ts';
-import type { Issuer } from '../demo/users.ts';
 
 interface Manifest {
   kind: string;

@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { EXAMPLE } from '@quorum-operator/tools/demo/install.ts';
+import { applyExample, waitReady } from '@quorum-operator/tools/demo/network.ts';
+import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
+import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { parseAllDocuments } from 'yaml';
-import type { Cluster } from '../cluster/provider.ts';
-import { EXAMPLE } from '../demo/install.ts';
-import { applyExample, waitReady } from '../demo/network.ts';
-import { consoleOutput } from '../demo/output.ts';
-import type { Issuer } from '../demo/users.ts';
 import { removeNetworks } from './only-example.ts';
 
 interface Manifest {

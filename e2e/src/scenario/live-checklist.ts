@@ -1,5 +1,5 @@
-import type { ChecklistReport, ScopeVerdict } from '../../../operator/src/api/checklist-report.ts';
-import type { Cluster } from '../cluster/provider.ts';
+import type { ChecklistReport, ScopeVerdict } from '@quorum-operator/common/api/checklist-report.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 
 /** What a row of the report has to say. */
 export interface Wanted {

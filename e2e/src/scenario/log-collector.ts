@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { furtherNodes, layout } from '../cluster/local/layout.ts';
-import type { Cluster } from '../cluster/provider.ts';
-import { REPOSITORY } from '../demo/install.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { furtherNodes, layout } from '@quorum-operator/tools/cluster/local/layout.ts';
+import { REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
 import { MACHINES } from './production.ts';
 import type { Watchers } from './watchers.ts';
 

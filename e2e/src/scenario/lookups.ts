@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
-import { NETWORK } from '../cluster/local/layout.ts';
-import type { Cluster } from '../cluster/provider.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { NETWORK } from '@quorum-operator/tools/cluster/local/layout.ts';
 import { processesIn } from './evidence.ts';
 
 /**

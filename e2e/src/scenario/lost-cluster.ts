@@ -1,10 +1,19 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Cluster, findCluster, openCluster } from '../cluster/provider.ts';
-import { applyManifests, type Images, imageOf, installOperator, namespace, REPOSITORY } from '../demo/install.ts';
-import { CLIENT_NAMESPACE, organizationNamespace } from '../demo/network.ts';
-import { consoleOutput } from '../demo/output.ts';
-import type { Parts } from '../demo/parts.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { findCluster } from '@quorum-operator/tools/cluster/find.ts';
+import { openCluster } from '@quorum-operator/tools/cluster/provider.ts';
+import {
+  applyManifests,
+  type Images,
+  imageOf,
+  installOperator,
+  namespace,
+  REPOSITORY,
+} from '@quorum-operator/tools/demo/install.ts';
+import { CLIENT_NAMESPACE, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
+import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
+import type { Parts } from '@quorum-operator/tools/demo/parts.ts';
 
 const NAMESPACE = organizationNamespace('alpha');
 const OLD_CHAIN = join(REPOSITORY, 'examples', 'old-chain.yaml');

@@ -1,10 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { until } from '../cluster/process.ts';
-import type { Cluster } from '../cluster/provider.ts';
-import { type Images, imageOf, REPOSITORY } from '../demo/install.ts';
-import { organizationNamespace } from '../demo/network.ts';
-import { organizationCa } from '../demo/transact.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { until } from '@quorum-operator/common/test/programs/process.ts';
+import { type Images, imageOf, REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
+import { organizationCa, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { BREAK_GLASS } from './break-glass.ts';
 import { confirmDeletion } from './consent.ts';
 

@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { labels } from '../../../operator/src/names.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { until } from '@quorum-operator/common/test/programs/process.ts';
+import { applyManifests, type Images, imageOf } from '@quorum-operator/tools/demo/install.ts';
+import { type ClientJob, jobManifests, jsonLines, removeJobs } from '@quorum-operator/tools/demo/jobs.ts';
+import { CONSORTIUM, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import type { HandshakeCase } from '../../fixtures/client/handshakes.ts';
-import { until } from '../cluster/process.ts';
-import type { Cluster } from '../cluster/provider.ts';
-import { applyManifests, type Images, imageOf } from '../demo/install.ts';
-import { type ClientJob, jobManifests, jsonLines, removeJobs } from '../demo/jobs.ts';
-import { CONSORTIUM, organizationNamespace } from '../demo/network.ts';
 import { BREAK_GLASS, declareEmergency, endEmergency } from './break-glass.ts';
 
 /** kube-proxy writes its rules once a second. */

@@ -1,4 +1,4 @@
-import type { Cluster } from '../cluster/provider.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { BREAK_GLASS, declareEmergency, endEmergency } from './break-glass.ts';
 import type { Manager } from './managers.ts';
 

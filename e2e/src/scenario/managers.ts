@@ -1,6 +1,6 @@
-import type { TesseraNodeStatus } from '@quorum-operator/operator/api/tessera-node.ts';
-import type { Cluster } from '../cluster/provider.ts';
-import { CONSORTIUM, organizationNamespace } from '../demo/network.ts';
+import type { TesseraNodeStatus } from '@quorum-operator/common/api/tessera-node.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { CONSORTIUM, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { databaseSpec, passwordSpec } from './payload-database.ts';
 import type { Vault } from './vault.ts';
 

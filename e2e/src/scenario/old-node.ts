@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { run } from '../cluster/process.ts';
-import type { Cluster } from '../cluster/provider.ts';
-import { applyManifests } from '../demo/install.ts';
-import type { LocalNode } from '../goquorum/local-network.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { run } from '@quorum-operator/common/test/programs/process.ts';
+import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
+import type { LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { bringKey, namespaceOf, type SmallNetwork } from './small-network.ts';
 
 /** The folder of a node that ran on this machine becomes a volume, and its key a Secret, as docs/import.md says. */

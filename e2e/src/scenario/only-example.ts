@@ -1,7 +1,7 @@
-import type { Cluster } from '../cluster/provider.ts';
-import { applyExample, CONSORTIUM, waitReady } from '../demo/network.ts';
-import { consoleOutput } from '../demo/output.ts';
-import type { Issuer } from '../demo/users.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { applyExample, CONSORTIUM, waitReady } from '@quorum-operator/tools/demo/network.ts';
+import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
+import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { confirmDeletion } from './consent.ts';
 import { deleteNamespaces } from './lifecycle.ts';
 

@@ -1,6 +1,6 @@
-import { identify, isAlive, run, until } from '../cluster/process.ts';
-import type { Cluster } from '../cluster/provider.ts';
-import { OPERATOR_NAMESPACE } from '../demo/install.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { identify, isAlive, run, until } from '@quorum-operator/common/test/programs/process.ts';
+import { OPERATOR_NAMESPACE } from '@quorum-operator/tools/demo/install.ts';
 import { processesIn } from './evidence.ts';
 import { killPod, signal } from './kill-pod.ts';
 

@@ -2,9 +2,9 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { localStatus } from '../cluster/local/cluster.ts';
-import { run } from '../cluster/process.ts';
-import type { Cluster } from '../cluster/provider.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { run } from '@quorum-operator/common/test/programs/process.ts';
+import { localStatus } from '@quorum-operator/tools/cluster/local/cluster.ts';
 
 /** Addresses of documentation (RFC 5737): nobody else's, and no route leads to them but the one made here. */
 const GATEWAY = '192.0.2.1';

@@ -1,17 +1,16 @@
 import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { applyManifests, EXAMPLE, type Images, imageOf } from '@quorum-operator/tools/demo/install.ts';
+import { jsonLines, removeJobs, runJobs } from '@quorum-operator/tools/demo/jobs.ts';
+import { applyExample, organizationCa, organizationNamespace, usersOf } from '@quorum-operator/tools/demo/network.ts';
+import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
+import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
+import { buildImages } from '@quorum-operator/tools/images/build.ts';
 import { parseAllDocuments } from 'yaml';
 import { REMOTE_HSM, remoteHsmImage } from '../../fixtures/remote-hsm/module.ts';
 import { makeRemoteTokens, type RemoteTokens } from '../../fixtures/remote-hsm/tokens.ts';
-import type { Cluster } from '../cluster/provider.ts';
-import { applyManifests, EXAMPLE, type Images, imageOf } from '../demo/install.ts';
-import { jsonLines, removeJobs, runJobs } from '../demo/jobs.ts';
-import { applyExample, organizationNamespace, usersOf } from '../demo/network.ts';
-import { consoleOutput } from '../demo/output.ts';
-import { organizationCa } from '../demo/transact.ts';
-import type { Issuer } from '../demo/users.ts';
-import { buildImages } from '../images/build.ts';
 import {
   addDatabase,
   DATABASE_HOST,

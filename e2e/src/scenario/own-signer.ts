@@ -1,4 +1,4 @@
-import { CLIENT_NAMESPACE, CONSORTIUM, organizationNamespace } from '../demo/network.ts';
+import { CLIENT_NAMESPACE, CONSORTIUM, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 
 /** A second signer of organization alpha, in pods of its own. */
 export const OWN_SIGNER = 'alpha-desk';

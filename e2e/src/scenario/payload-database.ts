@@ -1,6 +1,6 @@
-import { createAuthority, issueCertificate } from '@quorum-operator/operator/pki/x509.ts';
-import type { Cluster } from '../cluster/provider.ts';
-import { applyManifests, namespace } from '../demo/install.ts';
+import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { applyManifests, namespace } from '@quorum-operator/tools/demo/install.ts';
 import { restrictedContainer, restrictedPod } from './restricted-pod.ts';
 
 /** A Postgres server of somebody else's, outside the organization's namespace: a server certificate of its own authority, clients by certificate only. */

@@ -1,10 +1,9 @@
-import type { Cluster } from '../cluster/provider.ts';
-import { enrolUsers } from '../demo/enrolment.ts';
-import { type Images, imageOf } from '../demo/install.ts';
-import { type ClientJob, jsonLines, runJobs } from '../demo/jobs.ts';
-import { CLIENT_NAMESPACE } from '../demo/network.ts';
-import { doorUrl, organizationCa } from '../demo/transact.ts';
-import { type Issuer, USER_SCOPE } from '../demo/users.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { enrolUsers } from '@quorum-operator/tools/demo/enrolment.ts';
+import { type Images, imageOf } from '@quorum-operator/tools/demo/install.ts';
+import { type ClientJob, jsonLines, runJobs } from '@quorum-operator/tools/demo/jobs.ts';
+import { CLIENT_NAMESPACE, doorUrl, organizationCa } from '@quorum-operator/tools/demo/network.ts';
+import { type Issuer, USER_SCOPE } from '@quorum-operator/tools/demo/users.ts';
 
 export interface SentPayload {
   readonly sent: string;

@@ -2,21 +2,29 @@
  * The cluster of the scenario in Production: as many machines as its network asks for, everything by digest, and the network on it. What a cluster that was
  * kept has already is taken as it is.
  */
+
+import { REQUEST_ANNOTATION } from '@quorum-operator/common/api/backup.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import type { Cluster, ImageFile } from '@quorum-operator/common/test/programs/cluster.ts';
+import { ensureSystemPrograms } from '@quorum-operator/common/test/programs/system-programs.ts';
+import { localPinImages, localStatus } from '@quorum-operator/tools/cluster/local/cluster.ts';
+import { REGION } from '@quorum-operator/tools/cluster/local/layout.ts';
+import { openCluster } from '@quorum-operator/tools/cluster/provider.ts';
+import { applyManifests, installChart, namespace } from '@quorum-operator/tools/demo/install.ts';
+import {
+  applyLogins,
+  CONSORTIUM,
+  ORGANIZATIONS,
+  organizationCa,
+  organizationNamespace,
+  waitReady,
+} from '@quorum-operator/tools/demo/network.ts';
+import type { Output } from '@quorum-operator/tools/demo/output.ts';
+import { buildImages, type ImageTarget } from '@quorum-operator/tools/images/build.ts';
+import { collectorImage } from '@quorum-operator/tools/monitoring/collector/otelcol.ts';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
-import { REQUEST_ANNOTATION } from '../../../operator/src/backup/decide.ts';
-import { labels } from '../../../operator/src/names.ts';
-import { collectorImage } from '../../fixtures/collector/otelcol.ts';
 import { remoteHsmImage } from '../../fixtures/remote-hsm/module.ts';
 import { makeRemoteTokens } from '../../fixtures/remote-hsm/tokens.ts';
-import { localPinImages, localStatus } from '../cluster/local/cluster.ts';
-import { REGION } from '../cluster/local/layout.ts';
-import { type Cluster, type ImageFile, openCluster } from '../cluster/provider.ts';
-import { ensureSystemPrograms } from '../cluster/system-programs.ts';
-import { applyManifests, installChart, namespace } from '../demo/install.ts';
-import { applyLogins, CONSORTIUM, ORGANIZATIONS, organizationNamespace, waitReady } from '../demo/network.ts';
-import type { Output } from '../demo/output.ts';
-import { organizationCa } from '../demo/transact.ts';
-import { buildImages, type ImageTarget } from '../images/build.ts';
 import { SENSOR_VALUES, startSensors } from './intrusion-sensors.ts';
 import { COLLECTOR_VALUES, startCollectors } from './log-collector.ts';
 import { addDatabase, DATABASE_NAMESPACE, startPayloadDatabase } from './payload-database.ts';

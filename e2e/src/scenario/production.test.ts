@@ -1,10 +1,10 @@
+import { quorumBackupSpec } from '@quorum-operator/common/api/backup.ts';
+import { consortiumSpec } from '@quorum-operator/common/api/consortium.ts';
+import { hsmSignerSpec } from '@quorum-operator/common/api/hsm-signer.ts';
+import { quorumNodeSpec } from '@quorum-operator/common/api/quorum-node.ts';
+import { tesseraNodeSpec } from '@quorum-operator/common/api/tessera-node.ts';
+import { ORGANIZATIONS } from '@quorum-operator/tools/demo/network.ts';
 import { expect, test } from 'vitest';
-import { quorumBackupSpec } from '../../../operator/src/api/backup.ts';
-import { consortiumSpec } from '../../../operator/src/api/consortium.ts';
-import { hsmSignerSpec } from '../../../operator/src/api/hsm-signer.ts';
-import { quorumNodeSpec } from '../../../operator/src/api/quorum-node.ts';
-import { tesseraNodeSpec } from '../../../operator/src/api/tessera-node.ts';
-import { ORGANIZATIONS } from '../demo/network.ts';
 import { APART, consortium, workloads } from './production.ts';
 
 const SCHEMAS = {

@@ -2,8 +2,14 @@
  * A network of four organizations that is declared `Production`, as manifests: every organization with a validator and a signer on a remote HSM,
  * databases of somebody else's, everything attested that people have to attest. Alpha has a member with its transaction manager besides.
  */
+
+import {
+  CLIENT_NAMESPACE,
+  CONSORTIUM,
+  ORGANIZATIONS,
+  organizationNamespace,
+} from '@quorum-operator/tools/demo/network.ts';
 import { REMOTE_HSM } from '../../fixtures/remote-hsm/module.ts';
-import { CLIENT_NAMESPACE, CONSORTIUM, ORGANIZATIONS, organizationNamespace } from '../demo/network.ts';
 import { labelledSpec } from './payload-database.ts';
 
 /** Images by digest. */

@@ -1,5 +1,5 @@
-import type { Cluster } from '../cluster/provider.ts';
-import { jsonLines, removeJobs, runJobs } from '../demo/jobs.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { jsonLines, removeJobs, runJobs } from '@quorum-operator/tools/demo/jobs.ts';
 import { BREAK_GLASS, declareEmergency, endEmergency } from './break-glass.ts';
 
 /** A pod that connects to all targets: where it stands, and as what. */

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { cacheDirectory } from '../cluster/cache.ts';
-import { run } from '../cluster/process.ts';
-import type { BuiltImage } from '../images/build.ts';
+import { cacheDirectory } from '@quorum-operator/common/test/programs/cache.ts';
+import { run } from '@quorum-operator/common/test/programs/process.ts';
+import type { BuiltImage } from '@quorum-operator/tools/images/build.ts';
 
 /** The commit of release 0.1.0. */
 const COMMIT = '67c9a0d577c756fe28b4b33b582ded611a59322d';

@@ -1,7 +1,7 @@
-import { createAuthority, type IssuedCertificate, issueCertificate } from '@quorum-operator/operator/pki/x509.ts';
-import { until } from '../cluster/process.ts';
-import type { Cluster } from '../cluster/provider.ts';
-import { CONSORTIUM, organizationNamespace } from '../demo/network.ts';
+import { createAuthority, type IssuedCertificate, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { until } from '@quorum-operator/common/test/programs/process.ts';
+import { CONSORTIUM, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { OUTSIDE } from './outside.ts';
 
 /** The member that runs elsewhere. */

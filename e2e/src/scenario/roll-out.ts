@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Cluster } from '../cluster/provider.ts';
-import type { Images } from '../demo/install.ts';
-import { CONSORTIUM, ORGANIZATIONS, organizationNamespace } from '../demo/network.ts';
-import { type Receipt, sendTransactions } from '../demo/transact.ts';
-import type { Issuer } from '../demo/users.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import type { Images } from '@quorum-operator/tools/demo/install.ts';
+import { CONSORTIUM, ORGANIZATIONS, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
+import { type Receipt, sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
+import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { askGeth } from './consensus.ts';
 
 interface PodState {

@@ -1,9 +1,11 @@
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { findCluster } from '@quorum-operator/tools/cluster/find.ts';
+import { openCluster, possibleProvider } from '@quorum-operator/tools/cluster/provider.ts';
+import { installOperator, loadNetworkImages } from '@quorum-operator/tools/demo/install.ts';
+import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
+import { findParts, type Parts, partsNotice } from '@quorum-operator/tools/demo/parts.ts';
+import type { BuiltImage, ImageTarget } from '@quorum-operator/tools/images/build.ts';
 import type { TestProject } from 'vitest/node';
-import { type Cluster, findCluster, openCluster, possibleProvider } from '../cluster/provider.ts';
-import { installOperator, loadNetworkImages } from '../demo/install.ts';
-import { consoleOutput } from '../demo/output.ts';
-import { findParts, type Parts, partsNotice } from '../demo/parts.ts';
-import type { BuiltImage, ImageTarget } from '../images/build.ts';
 
 /** What scenarios find when they start: a cluster with the operator installed, or why there is none. */
 export type Stage =

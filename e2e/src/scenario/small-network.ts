@@ -1,5 +1,5 @@
-import type { Cluster } from '../cluster/provider.ts';
-import { applyManifests } from '../demo/install.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
 import { askGeth } from './consensus.ts';
 
 /** Consortium with one organization hosted here, in namespace `<name>-<organization>`. */

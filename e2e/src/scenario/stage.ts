@@ -1,7 +1,8 @@
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { findCluster } from '@quorum-operator/tools/cluster/find.ts';
+import type { Images } from '@quorum-operator/tools/demo/install.ts';
+import type { Parts } from '@quorum-operator/tools/demo/parts.ts';
 import { inject } from 'vitest';
-import { type Cluster, findCluster } from '../cluster/provider.ts';
-import type { Images } from '../demo/install.ts';
-import type { Parts } from '../demo/parts.ts';
 import type { Stage } from './setup.ts';
 
 function available(): Extract<Stage, { available: true }> | undefined {

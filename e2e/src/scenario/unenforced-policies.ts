@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
-import { localStatus } from '../cluster/local/cluster.ts';
-import { inside } from '../cluster/local/namespaces.ts';
-import type { Cluster } from '../cluster/provider.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { localStatus } from '@quorum-operator/tools/cluster/local/cluster.ts';
+import { inside } from '@quorum-operator/tools/cluster/local/namespaces.ts';
 
 /**
  * Makes the single node of a local cluster ignore NetworkPolicies, as a CNI does without its policy agent. No API object changes.

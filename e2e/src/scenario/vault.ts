@@ -1,14 +1,14 @@
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { labels } from '@quorum-operator/operator/names.ts';
-import { trustStore } from '@quorum-operator/operator/pki/trust-store.ts';
-import { createAuthority, issueCertificate } from '@quorum-operator/operator/pki/x509.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { ensurePrograms, programPath } from '@quorum-operator/common/test/programs/tools.ts';
+import { trustStore } from '@quorum-operator/operator/domain/pki/trust-store.ts';
+import { applyManifests, namespace } from '@quorum-operator/tools/demo/install.ts';
+import { loadVaultVariant, type Parts } from '@quorum-operator/tools/demo/parts.ts';
+import { buildImages } from '@quorum-operator/tools/images/build.ts';
 import type { VaultSetup } from '../../fixtures/vault/run.ts';
-import type { Cluster } from '../cluster/provider.ts';
-import { ensurePrograms, programPath } from '../cluster/tools.ts';
-import { applyManifests, namespace } from '../demo/install.ts';
-import { loadVaultVariant, type Parts } from '../demo/parts.ts';
-import { buildImages } from '../images/build.ts';
 import { restrictedContainer, restrictedPod } from './restricted-pod.ts';
 
 /** A vault of somebody else's, with one organization's key of a transaction manager in it. */

@@ -1,4 +1,4 @@
-import type { Cluster } from '../cluster/provider.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 
 /** What the platform runs on every machine: its DaemonSet, and the labels of its pods as the chart's values name them. */
 export interface Watchers {

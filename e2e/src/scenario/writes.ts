@@ -1,4 +1,4 @@
-import { type AuditEntry, readAuditLog, WRITE_VERBS } from '../cluster/audit.ts';
+import { type AuditEntry, readAuditLog, WRITE_VERBS } from '@quorum-operator/common/test/api-server/audit.ts';
 
 /** Writes of one user since `since`, as the API server logged them: counted where they arrive, not where they are sent. */
 export async function writesSince(auditLog: string, username: string, since: Date): Promise<AuditEntry[]> {

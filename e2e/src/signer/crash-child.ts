@@ -4,17 +4,17 @@
  * Requests come and answers go over the channel to the parent.
  */
 import { appendFileSync } from 'node:fs';
-import { MemoryHsm } from '@quorum-operator/signer-sidecar/accounts/memory-hsm-fixture.ts';
-import type { DatabaseConfig } from '@quorum-operator/signer-sidecar/config.ts';
-import { Nodes } from '@quorum-operator/signer-sidecar/forward/nodes.ts';
-import { PrivateRoute } from '@quorum-operator/signer-sidecar/forward/private-route.ts';
-import type { Identity } from '@quorum-operator/signer-sidecar/gateway/identity.ts';
-import { Scopes } from '@quorum-operator/signer-sidecar/gateway/scopes.ts';
-import type { ChainClient } from '@quorum-operator/signer-sidecar/gateway/upstream.ts';
-import { PostgresStore } from '@quorum-operator/signer-sidecar/store/postgres.ts';
-import type { Queries, Store, Transaction } from '@quorum-operator/signer-sidecar/store/store.ts';
-import { TesseraClient } from '@quorum-operator/signer-sidecar/tessera/client.ts';
-import { Signer } from '@quorum-operator/signer-sidecar/transactions/signer.ts';
+import type { DatabaseConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { ChainClient } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
+import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
+import type { Queries, Store, Transaction } from '@quorum-operator/signer-sidecar/adapters/store/store.ts';
+import { TesseraClient } from '@quorum-operator/signer-sidecar/adapters/tessera/client.ts';
+import type { Identity } from '@quorum-operator/signer-sidecar/base/identity.ts';
+import { Scopes } from '@quorum-operator/signer-sidecar/base/scopes.ts';
+import { Nodes } from '@quorum-operator/signer-sidecar/domain/forward/nodes.ts';
+import { PrivateRoute } from '@quorum-operator/signer-sidecar/domain/forward/private-route.ts';
+import { Signer } from '@quorum-operator/signer-sidecar/domain/signing/transactions/signer.ts';
+import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
 import { pino } from 'pino';
 
 export interface CrashConfig {

@@ -1,13 +1,18 @@
 /** One organization on loopback: a validator, two members with a Tessera each, and gateways that share one signer. */
 import { writeFileSync } from 'node:fs';
-import { MemoryHsm } from '@quorum-operator/signer-sidecar/accounts/memory-hsm-fixture.ts';
-import { freePort } from '@quorum-operator/signer-sidecar/free-port-fixture.ts';
-import { makeIssuer, TestPki, testConfig, testSigner } from '@quorum-operator/signer-sidecar/gateway/door-fixture.ts';
-import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/gateway/run.ts';
-import { EmbeddedStore } from '@quorum-operator/signer-sidecar/store/embedded.ts';
+import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
+import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
+import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
+import {
+  makeIssuer,
+  TestPki,
+  testConfig,
+  testSigner,
+} from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import { LocalNetwork } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { pino } from 'pino';
 import { TestNetwork } from '../../fixtures/quorum/test-network.ts';
-import { LocalNetwork } from '../goquorum/local-network.ts';
 import { LocalTessera } from '../goquorum/local-tessera.ts';
 
 /** In the order of the nodes; `deployment` has none. */

@@ -8,20 +8,25 @@ import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ports } from '@quorum-operator/operator/names.ts';
-import { type Authority, createAuthority, issueCertificate } from '@quorum-operator/operator/pki/x509.ts';
-import { configSecret } from '@quorum-operator/operator/tessera-node/build/config.ts';
-import { tesseraContainer } from '@quorum-operator/operator/tessera-node/build/containers.ts';
-import { THIRD_PARTY_SOCKET, tesseraPaths } from '@quorum-operator/operator/tessera-node/build/paths.ts';
-import type { TesseraPodPlan } from '@quorum-operator/operator/tessera-node/build/stateful-set.ts';
-import type { TesseraPlan } from '@quorum-operator/operator/tessera-node/build/tessera-config.ts';
-import { hostNames, peerUrl, type TesseraFrame } from '@quorum-operator/operator/tessera-node/frame.ts';
-import { type Ask, managerBySocket, otherManager, ownManager } from '@quorum-operator/signer-sidecar/companion/ask.ts';
-import { Introductions } from '@quorum-operator/signer-sidecar/companion/introductions.ts';
-import { P2p } from '@quorum-operator/signer-sidecar/companion/p2p.ts';
-import { Tessera } from '@quorum-operator/signer-sidecar/companion/tessera.ts';
-import { freePort } from '@quorum-operator/signer-sidecar/free-port-fixture.ts';
-import { encryptProperty } from '@quorum-operator/signer-sidecar/unsealing/jasypt.ts';
+import { ports } from '@quorum-operator/common/base/names.ts';
+import { type Authority, createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
+import { configSecret } from '@quorum-operator/operator/controllers/tessera-node/build/config.ts';
+import { tesseraContainer } from '@quorum-operator/operator/controllers/tessera-node/build/containers.ts';
+import { THIRD_PARTY_SOCKET, tesseraPaths } from '@quorum-operator/operator/controllers/tessera-node/build/paths.ts';
+import type { TesseraPodPlan } from '@quorum-operator/operator/controllers/tessera-node/build/pod-plan.ts';
+import type { TesseraPlan } from '@quorum-operator/operator/controllers/tessera-node/build/tessera-config.ts';
+import { hostNames, peerUrl, type TesseraFrame } from '@quorum-operator/operator/domain/tessera/frame.ts';
+import { encryptProperty } from '@quorum-operator/signer-sidecar/domain/unsealing/jasypt.ts';
+import {
+  type Ask,
+  managerBySocket,
+  otherManager,
+  ownManager,
+} from '@quorum-operator/signer-sidecar/server/companion/ask.ts';
+import { Introductions } from '@quorum-operator/signer-sidecar/server/companion/introductions.ts';
+import { P2p } from '@quorum-operator/signer-sidecar/server/companion/p2p.ts';
+import { Tessera } from '@quorum-operator/signer-sidecar/server/companion/tessera.ts';
 import { pino } from 'pino';
 
 const now = new Date();

@@ -1,0 +1,149 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { request } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { storageRoot } from '@quorum-operator/common/ethereum/trie.ts';
+import { TestChain } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import { keccak256, toBeHex } from 'ethers';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { ExportFolder, verifyFolder } from './folder.ts';
+import { openPayloadDoor } from './payload-door.ts';
+import { replay } from './replay.ts';
+import { type DumpedAccount, PRIVATE_STATE, PUBLIC_STATE, stateLines } from './state.ts';
+
+/** A contract and two that it made, as GoQuorum 24.4.1 dumped them, and the root that its node proved. */
+const root = '0x4e7d96dd0eb9fa5de9f2b75835f7157464aeb7c4ae9bcbbe6c9e0000cd8a469d';
+const [first, second] = ['0x92a3a1cddc68b1897424bcc7c8ccd9e5c2b20f5c', '0x3cb2f1ad640366a1eb482630f619ce9ea3e04310'];
+const child = { balance: '0', nonce: 1, code: '01', storage: { [toBeHex(0, 32)]: '07' } };
+const accounts: readonly DumpedAccount[] = [
+  {
+    address: '0x36e9c3b1bbd9706dc5ea729565347991f320a68c',
+    balance: '0',
+    nonce: 3,
+    code: '436000355500',
+    storage: {
+      [toBeHex(1, 32)]: second!.slice(2),
+      [toBeHex(5, 32)]: '05',
+      '0x9ac6af7f1d890f146a7f774dd74b75ecd1e272e768b41636f292baadb6dfcd80': first!.slice(2),
+    },
+  },
+  { address: second!, ...child },
+  { address: first!, ...child },
+];
+
+let path: string;
+let folder: ExportFolder;
+beforeEach(async () => {
+  path = mkdtempSync(join(tmpdir(), 'export-private-state-'));
+  folder = await ExportFolder.open(path, { chainId: 5, genesisHash: '0x00' });
+});
+afterEach(() => rmSync(path, { recursive: true, force: true }));
+
+async function* each<T>(items: readonly T[]): AsyncIterable<T> {
+  yield* items;
+}
+const write = (dumped: readonly DumpedAccount[]) =>
+  folder.write(PRIVATE_STATE, stateLines({ block: 5, root }, each(dumped)));
+
+it('is written when it has the root of the exported node, and is not when a contract is missing or has other storage', async () => {
+  await expect(write(accounts.slice(1))).rejects.toThrow(`at the exported node it had ${root}`);
+  const [parent, ...others] = accounts;
+  await expect(write([{ ...parent!, storage: {} }, ...others])).rejects.toThrow('has root');
+  expect(folder.files).toEqual([]);
+  await write(accounts);
+  expect((await verifyFolder(path)).problems).toEqual([]);
+});
+
+it('is told from one that was changed together with its checksum', async () => {
+  await write(accounts);
+  const changed = readFileSync(join(path, PRIVATE_STATE), 'utf8').replace(toBeHex(7, 32), toBeHex(8, 32));
+  await folder.write(PRIVATE_STATE, [changed]);
+  expect((await verifyFolder(path)).problems).toEqual([expect.stringContaining(`not ${root}`)]);
+});
+
+it('reckons roots of storage as nodes do', async () => {
+  const chain = await TestChain.start('london');
+  try {
+    const address = `0x${'0c'.repeat(20)}`;
+    const storage: Record<string, string> = {};
+    for (let number = 0; number < 300; number += 1) {
+      const [slot, value] = [
+        toBeHex(number, 32),
+        number % 2 === 0 ? toBeHex(number + 1, 32) : keccak256(toBeHex(number)),
+      ];
+      storage[slot] = value;
+      await chain.rpc('anvil_setStorageAt', [address, slot, value]);
+    }
+    await chain.rpc('evm_mine', []);
+    const { storageHash } = (await chain.rpc('eth_getProof', [address, [], 'latest'])) as { storageHash: string };
+    expect(storageRoot(storage)).toBe(storageHash);
+  } finally {
+    await chain.stop();
+  }
+});
+
+it('comes of payloads that geth is given by their digests, and of no others', async () => {
+  const digest = (byte: string) => `0x${byte.repeat(64)}`;
+  const lines = [
+    { digest: digest('bb') },
+    { digest: digest('fb'), payload: '0x6001' },
+    { digest: digest('aa'), payload: '0x02' },
+  ];
+  await folder.write(
+    'private.jsonl',
+    lines.map((line) => `${JSON.stringify(line)}\n`),
+  );
+  const door = await openPayloadDoor(join(path, 'private.jsonl'));
+  const ask = async (byte: string) => {
+    const key = encodeURIComponent(Buffer.from(byte.repeat(64), 'hex').toString('base64'));
+    const answer = await new Promise<{ status: number | undefined; body: string }>((resolve, reject) => {
+      const asked = request({ socketPath: door.socket, path: `/transaction/${key}?isRaw=false` }, async (response) =>
+        resolve({ status: response.statusCode, body: await text(response) }),
+      );
+      asked.once('error', reject).end();
+    });
+    return answer.status === 200 ? (JSON.parse(answer.body) as { payload: string }).payload : answer.status;
+  };
+  try {
+    expect(await Promise.all(['bb', 'fb', 'aa', 'cc'].map(ask))).toEqual([404, 'YAE=', 'Ag==', 404]);
+  } finally {
+    await door.close();
+  }
+});
+
+/** A program that says what geth says when it dumps; the console knows the private state alone. */
+function standIn(dumped: readonly DumpedAccount[]): string {
+  const file = join(path, 'geth');
+  const lines = [{ root }, { nonce: 0, balance: '0', key: '0x00' }, ...dumped].map((line) => JSON.stringify(line));
+  const says = `case "$PRIVATE_CONFIG $*" in "ignore "*" dump "*|/*" console") cat <<'END'\n${lines.join('\n')}\nEND\nesac`;
+  writeFileSync(file, `#!/bin/sh\n${says}\n`, { mode: 0o755 });
+  return file;
+}
+
+it('is that of every account and contract, also where no payloads were exported', async () => {
+  const options = { geth: standIn(accounts), datadir: join(path, 'data'), tell: () => undefined };
+  await folder.reached({ number: 0, hash: '0x00' });
+  await expect(replay(path, options)).rejects.toThrow('has no blocks');
+  const line = JSON.stringify({ block: { number: '0x5', stateRoot: root, transactions: [] }, receipts: [] });
+  await folder.write('blocks-0000000001-0000000004.jsonl', ['not read: a chain is long'], () => ({ from: 1, to: 4 }));
+  await folder.write('blocks-0000000005-0000000005.jsonl', [line], () => ({ from: 5, to: 5 }));
+  await folder.reached({ number: 5, hash: '0x05' });
+  expect(await replay(path, options)).toEqual([PUBLIC_STATE]);
+  const [head, ...written] = readFileSync(join(path, PUBLIC_STATE), 'utf8').trim().split('\n');
+  expect(JSON.parse(head!)).toEqual({ block: 5, root });
+  expect(written.map((one) => JSON.parse(one).address)).toEqual(accounts.map(({ address }) => address));
+  expect((await verifyFolder(path)).problems).toEqual([]);
+  await expect(replay(path, { ...options, geth: standIn(accounts.slice(1)) })).rejects.toThrow('has root');
+});
+
+it('says what a replay lacks', async () => {
+  const options = { geth: join(path, 'no-geth'), datadir: join(path, 'data'), tell: () => undefined };
+  await folder.reached({ number: 5, hash: '0x05' });
+  await folder.write('private.jsonl', []);
+  const tell = (block: number) => folder.write('private-root.json', [JSON.stringify({ block, root })]);
+  await tell(4);
+  await expect(replay(path, options)).rejects.toThrow('payloads are there up to block 4, blocks up to 5');
+  await tell(5);
+  await expect(replay(path, options)).rejects.toThrow('ENOENT');
+});

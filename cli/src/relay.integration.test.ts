@@ -1,0 +1,64 @@
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import type { AddressInfo, Server } from 'node:net';
+import { createServer } from 'node:tls';
+import { fileURLToPath } from 'node:url';
+import { TestPki } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { startRelay } from './relay.ts';
+import { SignerDoor } from './signer-door.ts';
+
+let pki: TestPki;
+let relay: Server;
+const door = createServer();
+
+beforeAll(async () => {
+  pki = await TestPki.create();
+  const read = (name: string) => readFileSync(pki.file(name), 'utf8');
+  door.setSecureContext({ cert: read('tls.crt'), key: read('tls.key') });
+  door.on('secureConnection', (socket) =>
+    socket.once('data', () => socket.end('HTTP/1.1 200 OK\r\ncontent-length: 11\r\n\r\n{"users":0}')),
+  );
+  door.listen(0, '127.0.0.1');
+  await once(door, 'listening');
+  relay = await startRelay({ host: '127.0.0.1', port: (door.address() as AddressInfo).port }, 0);
+});
+
+afterAll(() => {
+  relay.close();
+  door.close();
+  pki.remove();
+});
+
+const through = (serverName: string, port = (relay.address() as AddressInfo).port) =>
+  new SignerDoor({
+    url: `https://127.0.0.1:${port}`,
+    ca: readFileSync(pki.file('organization-ca.crt'), 'utf8'),
+    token: 't',
+    serverName,
+  }).call('GET', '/v1/users');
+
+test('a door is reached through it, and its certificate is checked as ever', async () => {
+  expect(await through('localhost')).toEqual({ users: 0 });
+  await expect(through('somebody.else.svc')).rejects.toThrow(/is for another name: give that as --tls-server-name/);
+});
+
+test('a door that is not reached is said, with the way to it', async () => {
+  const closed = await startRelay({ host: '127.0.0.1', port: 9 }, 0);
+  const { port } = closed.address() as AddressInfo;
+  // the relay is there, the door behind it is not
+  await expect(through('localhost', port)).rejects.toThrow(/cannot be reached: .*kubectl quorum relay --help/);
+  closed.close();
+  await once(closed, 'close');
+  await expect(through('localhost', port)).rejects.toThrow(/ECONNREFUSED.*spec\.rpc\.clients/);
+});
+
+test('as a program it says where it leads, and ends when it is told to', async () => {
+  const main = fileURLToPath(new URL('./main.ts', import.meta.url));
+  const child = execFile(process.execPath, [main, 'relay', '--to', 'door.example:8443', '--listen', '0']);
+  const [line] = await once(child.stdout!, 'data');
+  expect(line).toMatch(/^127\.0\.0\.1:\d+ leads to door\.example:8443\n$/);
+  child.kill('SIGTERM');
+  expect(await once(child, 'exit')).toEqual([0, null]);
+});

@@ -1,0 +1,209 @@
+/** The program itself, against a real door with a real token: what people type, and what they get back. */
+import { execFile } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { fileURLToPath } from 'node:url';
+import { createLogger } from '@quorum-operator/signer-sidecar/base/log.ts';
+import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import {
+  makeIssuer,
+  post,
+  rpc,
+  TestPki,
+  testConfig,
+  tokenSigner,
+} from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import { makeTestToken, type TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { readNewSecret, readSecret } from './secrets.ts';
+import { signer } from './signer.ts';
+
+const program = fileURLToPath(new URL('./main.ts', import.meta.url));
+const folder = mkdtempSync(join(tmpdir(), 'quorum-signer-cli-'));
+let pki: TestPki;
+let token: TestToken;
+let door: RunningDoor;
+let issuer: Awaited<ReturnType<typeof makeIssuer>>;
+let bearer: string;
+
+function file(name: string, text: string): string {
+  writeFileSync(join(folder, name), text);
+  return join(folder, name);
+}
+
+interface Output {
+  code: number;
+  stdout: string;
+  stderr: string;
+}
+
+function quorum(args: string[], input = ''): Promise<Output> {
+  return new Promise((resolve) => {
+    const child = execFile(process.execPath, [program, ...args], (error, stdout, stderr) => {
+      resolve({ code: typeof error?.code === 'number' ? error.code : 0, stdout, stderr });
+    });
+    child.stdin!.end(input);
+  });
+}
+
+/** `kubectl quorum signer …` as one of the users, in this process: starting another takes seconds. */
+async function as(user: string, ...args: string[]): Promise<Output> {
+  let stdout = '';
+  const write = vi.spyOn(process.stdout, 'write').mockImplementation((text) => {
+    stdout += text;
+    return true;
+  });
+  try {
+    const code = await signer([
+      ...args,
+      ...['--url', `https://127.0.0.1:${door.ports.door}`, '--tls-server-name', 'localhost'],
+      ...['--ca-file', pki.file('organization-ca.crt'), '--token-file', join(folder, `${user}.jwt`)],
+    ]);
+    return { code, stdout, stderr: '' };
+  } catch (error) {
+    return { code: 1, stdout, stderr: (error as Error).message };
+  } finally {
+    write.mockRestore();
+  }
+}
+
+beforeAll(async () => {
+  [pki, token, issuer] = await Promise.all([TestPki.create(), makeTestToken(), makeIssuer()]);
+  const config = testConfig(pki, {
+    issuers: issuer.config,
+    signer: tokenSigner(token),
+  });
+  door = await startDoor(config, createLogger('silent', 'door'));
+  file('admin.jwt', await issuer.token('admin', 'rpc://eth_* signer:admin'));
+  bearer = await issuer.token('alice', 'rpc://eth_*');
+  file('alice.jwt', bearer);
+  file('admin.password', 'the administrator’s words\n');
+  file('alice.password', 'the words of alice\n');
+});
+
+afterAll(async () => {
+  await door?.stop();
+  pki?.remove();
+  for (const each of [folder, token?.directory]) if (each) rmSync(each, { recursive: true, force: true });
+});
+
+const signing = (session: string) =>
+  post(
+    door.ports.door,
+    pki,
+    rpc('eth_signTransaction', [{ from: token.record.keys[0]!.address, to: `0x${'33'.repeat(20)}`, nonce: '0x0' }]),
+    { token: bearer, headers: { 'quorum-session': session } },
+  );
+
+describe('the life of a user', () => {
+  const password = (user: string) => ['--password-file', join(folder, `${user}.password`)];
+  const fresh = (user: string) => ['--new-password-file', join(folder, `${user}.password`)];
+
+  test('init, invite, enrol, session: and the session signs', async () => {
+    await vi.waitFor(
+      async () => {
+        const begun = await as('admin', 'init', ...fresh('admin'), '--pin-file', token.pinFile);
+        expect(begun).toMatchObject({ code: 0, stderr: '' });
+      },
+      { timeout: 120_000, interval: 500 },
+    );
+    const code = join(folder, 'alice.code');
+    const invited = await as('admin', 'invite', 'alice', ...password('admin'), '--code-file', code);
+    expect(invited).toMatchObject({ code: 0, stderr: '' });
+    expect(statSync(code).mode & 0o777).toBe(0o600);
+    expect(invited.stdout).not.toContain(readFileSync(code, 'utf8').trim());
+    const enrolled = await as('alice', 'enrol', '--code-file', code, ...fresh('alice'));
+    expect(enrolled.stdout).toBe('alice is enrolled as user. Next: kubectl quorum signer session.\n');
+    const secret = join(folder, 'alice.session');
+    expect(await as('alice', 'session', ...password('alice'), '--secret-file', secret)).toMatchObject({ code: 0 });
+    const session = readFileSync(secret, 'utf8').trim();
+    // the node is not there: what comes after the session has been accepted is said
+    expect((await signing(session)).body.error.data.reason).toBe('node_unavailable');
+    expect((await signing('x'.repeat(43))).body.error.data.reason).toBe('session_invalid');
+    expect((await as('alice', 'sessions')).stdout).toContain('alice');
+    expect(await as('alice', 'session', 'close', '--session-file', secret)).toMatchObject({ code: 0 });
+    expect((await signing(session)).body.error.data.reason).toBe('session_invalid');
+  });
+
+  test('pin rotate with the session of an administrator, and all that needs no password', async () => {
+    const secret = join(folder, 'admin.session');
+    await as('admin', 'session', ...password('admin'), '--secret-file', secret);
+    const rotated = await as('admin', 'pin', 'rotate', '--session-file', secret);
+    expect(rotated.stdout).toContain('credential 2 is in force');
+    const { stdout } = await as('admin', 'users', '-o', 'json');
+    const { users } = JSON.parse(stdout) as { users: { subject: string; state: string }[] };
+    expect(users.map(({ subject, state }) => [subject, state])).toEqual([
+      ['admin', 'active'],
+      ['alice', 'active'],
+    ]);
+    expect((await as('admin', 'disable', 'alice')).stdout).toBe('alice is disabled; sessions have ended.\n');
+    const refused = await as('alice', 'session', ...password('alice'));
+    expect(refused).toMatchObject({ code: 1, stdout: '' });
+    expect(refused.stderr).toContain('the password is wrong, or this user is not enrolled here or is disabled');
+    expect((await as('admin', 'enable', 'alice')).code).toBe(0);
+    expect((await as('alice', 'session', ...password('alice'), '-o', 'json')).stdout).toContain('"secret"');
+    file('alice.next', 'other words of alice\n');
+    const changed = ['--new-password-file', join(folder, 'alice.next')];
+    expect((await as('alice', 'password', ...password('alice'), ...changed)).code).toBe(0);
+    expect((await as('alice', 'session', ...password('alice'))).code).toBe(1);
+    expect((await as('alice', 'session', '--password-file', join(folder, 'alice.next'))).code).toBe(0);
+    expect((await as('admin', 'delete', 'admin')).stderr).toContain('last administrator');
+  });
+
+  test('without the scope, administration is refused with the scope to ask for', async () => {
+    expect((await as('alice', 'users')).stderr).toContain('signer:admin');
+  });
+});
+
+test('what is missing is said, and secrets are no arguments', async () => {
+  await expect(signer(['session'])).rejects.toThrow('--token-file FILE is missing');
+  await expect(signer(['session', '--token-file', join(folder, 'alice.jwt')])).rejects.toThrow('which door?');
+  await expect(signer(['nothing'])).rejects.toThrow('unknown command signer nothing');
+  const argument = await quorum(['signer', 'session', '--password', 'x']);
+  expect(argument).toMatchObject({ code: 1, stdout: '' });
+  expect(argument.stderr).toContain("Unknown option '--password'");
+  const noTerminal = await as('alice', 'session');
+  expect(noTerminal.stderr).toContain('no terminal to ask at (your password): give it with --password-file FILE');
+  const stranger = signer([
+    ...['sessions', '--url', `https://127.0.0.1:${door.ports.door}`],
+    ...['--ca-file', pki.file('operator-ca.crt'), '--token-file', join(folder, 'alice.jwt')],
+  ]);
+  await expect(stranger).rejects.toThrow('cannot be reached');
+});
+
+describe('at a terminal', () => {
+  function terminal() {
+    const raw: boolean[] = [];
+    const input = Object.assign(new PassThrough(), { isTTY: true, setRawMode: (mode: boolean) => raw.push(mode) });
+    const output = new PassThrough();
+    return { input, output, raw, shown: () => String(output.read() ?? '') };
+  }
+
+  test('a password is not shown while it is typed, and can be corrected', async () => {
+    const { input, output, raw, shown } = terminal();
+    const reading = readSecret({ prompt: 'your password', option: '--password-file' }, input, output);
+    input.write('secrex\u007ft wörds\r');
+    expect(await reading).toBe('secret wörds');
+    expect(shown()).toBe('your password: \n');
+    expect(raw).toEqual([true, false]);
+  });
+
+  test('a new one is typed twice', async () => {
+    const { input, output } = terminal();
+    const source = { prompt: 'new', option: '--new-password-file' };
+    const reading = readNewSecret(source, input, output);
+    input.write('first\r');
+    setTimeout(() => input.write('second\r'), 20);
+    await expect(reading).rejects.toThrow('not the same');
+  });
+
+  test('Ctrl-C stops', async () => {
+    const { input, output, raw } = terminal();
+    const reading = readSecret({ prompt: 'your password', option: '--password-file' }, input, output);
+    input.write('abc\u0003');
+    await expect(reading).rejects.toThrow('stopped');
+    expect(raw).toEqual([true, false]);
+  });
+});

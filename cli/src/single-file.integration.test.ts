@@ -1,0 +1,113 @@
+import { spawnSync } from 'node:child_process';
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import packageFile from '../package.json' with { type: 'json' };
+import { report } from '../test/checklist/testing.ts';
+import { renderHtml } from './checklist/html.ts';
+import { unsigned } from './checklist/signature.ts';
+import { viewOf } from './checklist/view.ts';
+import { commands } from './commands.ts';
+
+const root = join(import.meta.dirname, '../..');
+const folder = mkdtempSync(join(tmpdir(), 'kubectl-quorum-'));
+const made = join(folder, 'kubectl-quorum');
+/** As somebody has it: the file alone, in a folder without modules. */
+const file = join(folder, 'bin', 'kubectl-quorum');
+
+function execute(program: string, ...args: string[]) {
+  const { status, stdout, stderr } = spawnSync(program, args, {
+    encoding: 'utf8',
+    cwd: folder,
+    env: { PATH: `${join(process.execPath, '..')}:${process.env.PATH}`, HOME: folder },
+  });
+  return { status, stdout, stderr };
+}
+
+const run = (...args: string[]) => execute(file, ...args);
+
+beforeAll(() => {
+  const built = spawnSync(process.execPath, [join(root, 'scripts/bundle.mjs'), '--out', folder, 'kubectl-quorum'], {
+    encoding: 'utf8',
+  });
+  expect(built.status, built.stderr).toBe(0);
+  mkdirSync(join(folder, 'bin'));
+  copyFileSync(join(made, 'kubectl-quorum'), file);
+});
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+test('it runs by itself, and has its version built in', () => {
+  expect(run('--version')).toMatchObject({ status: 0, stdout: `kubectl-quorum ${packageFile.version}\n` });
+});
+
+test('as an npm package it installs without a registry, and needs nothing besides', () => {
+  const { dependencies, scripts, engines } = JSON.parse(readFileSync(join(made, 'package.json'), 'utf8'));
+  expect({ dependencies, scripts }).toEqual({});
+  const packed = execute('npm', 'pack', made, '--silent');
+  expect(packed, packed.stderr).toMatchObject({ status: 0 });
+  const prefix = join(folder, 'prefix');
+  const installed = execute('npm', 'install', '--global', '--offline', '--prefix', prefix, `./${packed.stdout.trim()}`);
+  expect(installed, installed.stderr).toMatchObject({ status: 0 });
+  const files = readdirSync(join(prefix, 'lib/node_modules/kubectl-quorum')).sort();
+  expect(files).toEqual(['LICENSE', 'README.md', 'THIRD-PARTY-LICENSES', 'kubectl-quorum', 'package.json']);
+  const program = join(prefix, 'bin/kubectl-quorum');
+  expect(execute(program, '--version').stdout).toBe(`kubectl-quorum ${packageFile.version}\n`);
+  expect(execute(program, 'audit', 'verify', '--help').stdout).toContain('--public-key');
+  expect(readFileSync(join(root, 'cli/README.md'), 'utf8')).toContain(`Node ${engines.node.slice(2, -2)} or newer`);
+});
+
+test('help names every command, and each has help of its own', () => {
+  const { stdout } = run('--help');
+  for (const { name } of commands) expect(stdout).toMatch(new RegExp(`^  ${name} `, 'm'));
+  for (const { name } of commands) {
+    const help = run(name, '--help');
+    expect(help.status, `${name}: ${help.stderr}`).toBe(0);
+    expect(help.stdout).toContain(`kubectl quorum ${name}`);
+  }
+});
+
+test('kubectl completes commands and what follows them', () => {
+  expect(run('__complete', 'ch').stdout).toMatch(/^checklist\t[^\n]+\n:4\n$/);
+  expect(run('__complete', 'checklist', 'v').stdout).toBe('verify\n:4\n');
+  expect(run('completion').stdout).toContain('kubectl-quorum __complete "$@"');
+});
+
+test('what is wrong is told in a line and by the exit code', () => {
+  expect(run('statsu')).toMatchObject({ status: 1, stderr: expect.stringContaining('unknown command statsu') });
+  for (const args of [[], ['rotate', 'account'], ['export']])
+    expect(run(...args)).toMatchObject({ status: 2, stdout: expect.stringContaining('Usage:') });
+  expect(run('status', '--nmespace', 'a').stderr).toBe(
+    "kubectl quorum: Unknown option '--nmespace'; kubectl quorum status --help lists the options\n",
+  );
+  expect(run('status').stderr).toContain('There is no kubeconfig');
+  expect(run('audit', 'verify', 'none', '--public-key', '0x04').stderr).toMatch(
+    /^kubectl quorum: not a public key[^\n]+\n$/,
+  );
+  expect(run('checklist', '--output', 'pdf').stderr).toContain('--output pdf: write text, json, markdown, html');
+});
+
+test.each([
+  ['checklist verify page --signer alpha-signer', 'go together'],
+  ['backup nightly -n demo-alpha --timeout soon', '--timeout soon: write a number of seconds'],
+  ['rollout status -o yaml', '--output yaml: write text, json'],
+  ['restore last', '--from PLACE is missing'],
+  ['restore last --to --apply', '--to needs a value'],
+  ['signer session --password=secret', "Unknown option '--password';"],
+  ['logs -n demo verify --tail=-2', '--tail -2: write a number'],
+  ['relay --to alpha-signer', '--to alpha-signer: write HOST:PORT'],
+  ['relay --to alpha-signer:8443 --listen 99999', '--listen 99999: write the number of a port'],
+  ['signer users --token-file LICENSE', '--token-file LICENSE: no token is in it'],
+])('%s: it says what to write', (command, told) => {
+  copyFileSync(join(root, 'LICENSE'), join(folder, 'LICENSE'));
+  expect(run(...command.split(' '))).toMatchObject({ status: 1, stderr: expect.stringContaining(told) });
+});
+
+test('a page is checked without a cluster', () => {
+  const page = join(folder, 'page.html');
+  writeFileSync(page, renderHtml(viewOf(report(), new Date())) + unsigned);
+  expect(run('checklist', 'verify', page)).toMatchObject({
+    status: 1,
+    stdout: 'What is wrong:\n  the page is not signed\n',
+  });
+});

@@ -1,0 +1,158 @@
+import { GROUP, VERSION } from '../base/names.ts';
+import { quorumBackupDefinition } from './backup.ts';
+import { checklistReportDefinition } from './checklist-report.ts';
+import { consortiumDefinition } from './consortium.ts';
+import type { KindDefinition, PrinterColumn, ReportDefinition } from './definition.ts';
+import { hsmSignerDefinition } from './hsm-signer.ts';
+import { quorumNodeDefinition } from './quorum-node.ts';
+import { type StructuralSchema, structuralSchema } from './structural.ts';
+import { tesseraNodeDefinition } from './tessera-node.ts';
+
+/** Category of all kinds: `kubectl get quorum -A`. */
+const CATEGORY = 'quorum';
+
+export const kindDefinitions: readonly KindDefinition[] = [
+  consortiumDefinition,
+  quorumNodeDefinition,
+  tesseraNodeDefinition,
+  hsmSignerDefinition,
+  quorumBackupDefinition,
+];
+
+/** Kinds that the operator alone writes: no spec and no status. */
+export const reportDefinitions: readonly ReportDefinition[] = [checklistReportDefinition];
+
+/** A CustomResourceDefinition manifest. */
+export interface CustomResourceDefinition {
+  apiVersion: 'apiextensions.k8s.io/v1';
+  kind: 'CustomResourceDefinition';
+  metadata: { name: string };
+  spec: {
+    group: string;
+    scope: 'Cluster' | 'Namespaced';
+    names: {
+      kind: string;
+      listKind: string;
+      plural: string;
+      singular: string;
+      shortNames: string[];
+      categories: string[];
+    };
+    versions: {
+      name: string;
+      served: boolean;
+      storage: boolean;
+      subresources?: { status: object };
+      additionalPrinterColumns: PrinterColumn[];
+      schema: { openAPIV3Schema: object };
+    }[];
+  };
+}
+
+/** The CRD of one kind. Pure: equal definitions give equal manifests. */
+export function customResourceDefinition(definition: KindDefinition): CustomResourceDefinition {
+  return manifest(definition, {
+    name: VERSION,
+    served: true,
+    storage: true,
+    subresources: { status: {} },
+    additionalPrinterColumns: printerColumns(definition.columns),
+    schema: { openAPIV3Schema: objectSchema(definition) },
+  });
+}
+
+/** The CRD of a kind that only reports: its content stands beside metadata, and the operator writes it as a whole. */
+export function reportResourceDefinition(definition: ReportDefinition): CustomResourceDefinition {
+  const { resource, description, columns } = definition;
+  const { properties, required = [] } = reportSchema(definition);
+  return manifest(definition, {
+    name: VERSION,
+    served: true,
+    storage: true,
+    additionalPrinterColumns: [...columns, { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' }],
+    schema: {
+      openAPIV3Schema: {
+        description,
+        type: 'object',
+        required,
+        properties: { ...objectProperties(resource.kind), ...properties },
+      },
+    },
+  });
+}
+
+/** The structural schema of what a report holds. */
+export function reportSchema({ resource, content }: ReportDefinition): StructuralSchema {
+  return structuralSchema(content, resource.kind);
+}
+
+function manifest(
+  { resource, shortName }: Pick<KindDefinition, 'resource' | 'shortName'>,
+  version: CustomResourceDefinition['spec']['versions'][number],
+): CustomResourceDefinition {
+  return {
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
+    metadata: { name: `${resource.plural}.${GROUP}` },
+    spec: {
+      group: GROUP,
+      scope: resource.namespaced ? 'Namespaced' : 'Cluster',
+      names: {
+        kind: resource.kind,
+        listKind: `${resource.kind}List`,
+        plural: resource.plural,
+        singular: resource.kind.toLowerCase(),
+        shortNames: [shortName],
+        categories: [CATEGORY],
+      },
+      versions: [version],
+    },
+  };
+}
+
+function objectProperties(kind: string): object {
+  return {
+    apiVersion: { description: `Always ${GROUP}/${VERSION}.`, type: 'string' },
+    kind: { description: `Always ${kind}.`, type: 'string' },
+    metadata: { type: 'object' },
+  };
+}
+
+function objectSchema(definition: KindDefinition): object {
+  const { spec, status } = schemas(definition);
+  return {
+    description: definition.description,
+    type: 'object',
+    required: ['spec'],
+    properties: {
+      ...objectProperties(definition.resource.kind),
+      spec,
+      // The default tells kstatus (Flux, Helm, kpt) that a resource the operator has not seen yet is not ready.
+      status: { ...status, default: { observedGeneration: -1 } },
+    },
+    'x-kubernetes-validations': definition.rules,
+  };
+}
+
+/** The structural schemas of spec and status, with their descriptions. */
+export function schemas(definition: KindDefinition): { spec: StructuralSchema; status: StructuralSchema } {
+  const kind = definition.resource.kind;
+  return {
+    spec: { description: `What the ${kind} should be.`, ...structuralSchema(definition.spec, `${kind}.spec`) },
+    status: {
+      description: `What the ${kind} is, as last observed. Written by the operator.`,
+      ...structuralSchema(definition.status, `${kind}.status`),
+    },
+  };
+}
+
+function printerColumns(own: readonly PrinterColumn[]): PrinterColumn[] {
+  const ready = '.status.conditions[?(@.type=="Ready")]';
+  return [
+    { name: 'Ready', type: 'string', jsonPath: `${ready}.status`, description: 'Whether it does what it should.' },
+    { name: 'Reason', type: 'string', jsonPath: `${ready}.reason`, description: 'Why, in one word.' },
+    ...own,
+    { name: 'Message', type: 'string', jsonPath: `${ready}.message`, description: 'Why, in a sentence.', priority: 1 },
+    { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
+  ];
+}

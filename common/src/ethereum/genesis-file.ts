@@ -1,0 +1,91 @@
+/** A genesis.json as users save it and as a ConfigMap stores it. */
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { memoize } from '../base/memoize.ts';
+import type { KubeObject } from '../kube/types.ts';
+
+const GENESIS_KEY = 'genesis.json';
+export const COMPRESSED_GENESIS_KEY = 'genesis.json.gz';
+
+export const MAX_GENESIS_BYTES = 8 * 1024 * 1024;
+/** A ConfigMap holds 1 MiB, of which `configHash` takes 64 bytes. */
+const MAX_PLAIN_BYTES = 1024 * 1024 - 64;
+/** Leaves room for transitions. */
+const MAX_COMPRESSED_BYTES = 1000 * 1024;
+const TOO_LARGE = 'the genesis is too large: the limits are 8 MiB of JSON and 1000 KiB after gzip -9';
+
+const compress = memoize((text) => gzipSync(text, { level: 9 }), 8);
+
+/** Decodes UTF-8 or UTF-16, with or without a byte order mark. The text must start with an ASCII character. */
+export function decodeText(bytes: Uint8Array): string {
+  const [first, second] = bytes;
+  const encoding = first === 0xff || second === 0 ? 'utf-16le' : first === 0xfe || first === 0 ? 'utf-16be' : 'utf-8';
+  return new TextDecoder(encoding).decode(bytes);
+}
+
+/**
+ * The text of a genesis file, which may be compressed with gzip.
+ * @throws Error when the file is damaged or exceeds a limit
+ */
+export function decodeGenesisFile(file: Uint8Array): string {
+  const text = decodeText(file[0] === 0x1f && file[1] === 0x8b ? decompress(file) : file);
+  const size = Buffer.byteLength(text);
+  if (size > MAX_GENESIS_BYTES || (size > MAX_PLAIN_BYTES && compress(text).length > MAX_COMPRESSED_BYTES))
+    throw new Error(TOO_LARGE);
+  return text;
+}
+
+function decompress(file: Uint8Array): Buffer {
+  try {
+    // UTF-16 takes two bytes per character.
+    return gunzipSync(file, { maxOutputLength: 2 * MAX_GENESIS_BYTES + 2 });
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    throw new Error(
+      code === 'ERR_BUFFER_TOO_LARGE'
+        ? TOO_LARGE
+        : `the gzip file is damaged (${message}); compress genesis.json again`,
+    );
+  }
+}
+
+/** Removes a byte order mark, which geth rejects, and text after the JSON value, which geth ignores. */
+export function cleanGenesis(text: string): string {
+  const json = text.replace(/^\uFEFF+/, '');
+  try {
+    JSON.parse(json);
+  } catch (error) {
+    const end = /after JSON at position (\d+)/.exec((error as Error).message)?.[1];
+    if (end !== undefined) return json.slice(0, Number(end));
+  }
+  return json;
+}
+
+/** The bytes under a key of a ConfigMap, or under that key with `.gz`. kubectl puts files that are not UTF-8 in `binaryData`. */
+export function configMapFile(configMap: KubeObject, key: string): Buffer | undefined {
+  const text: unknown = configMap.data?.[key];
+  if (typeof text === 'string') return Buffer.from(text);
+  const binary: unknown = configMap.binaryData?.[key] ?? configMap.binaryData?.[`${key}.gz`];
+  return typeof binary === 'string' ? Buffer.from(binary, 'base64') : undefined;
+}
+
+/** The genesis in a ConfigMap that the operator wrote; undefined when it is missing or damaged. */
+export function storedGenesis(configMap: KubeObject | undefined): string | undefined {
+  const text: unknown = configMap?.data?.[GENESIS_KEY];
+  if (typeof text === 'string') return text;
+  const file = configMap && configMapFile(configMap, COMPRESSED_GENESIS_KEY);
+  try {
+    return file && decompress(file).toString();
+  } catch {
+    return undefined;
+  }
+}
+
+/** The content of a ConfigMap with these files. genesis.json is compressed when it has more than `maxPlainBytes`. */
+export function genesisContent(
+  files: Readonly<Record<string, string>>,
+  maxPlainBytes: number = MAX_PLAIN_BYTES,
+): { data: Record<string, string>; binaryData?: Record<string, string> } {
+  const { [GENESIS_KEY]: text = '', ...data } = files;
+  if (Buffer.byteLength(text) <= maxPlainBytes) return { data: files };
+  return { data, binaryData: { [COMPRESSED_GENESIS_KEY]: compress(text).toString('base64') } };
+}

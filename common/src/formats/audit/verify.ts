@@ -1,0 +1,249 @@
+/**
+ * Verifies an export of the audit log by itself: no database, no network, one line at a time. It finds entries that were
+ * changed, removed, moved or doubled, checkpoints that are broken or forged, and, with the last checkpoint that somebody
+ * kept elsewhere, an end that was cut off.
+ */
+
+import { canonicalJson } from '../../base/canonical-json.ts';
+import type { Anchor } from './anchor-data.ts';
+import { checkpointDigest, GENESIS, type Head, type SignedCheckpoint, sha256 } from './chain.ts';
+import { parsePublicKey, signerOf } from './verify-keys.ts';
+import { type EntryLine, parseLine } from './verify-lines.ts';
+
+export { isSignedCheckpoint } from './verify-lines.ts';
+
+export interface VerifyOptions {
+  /** Of the keys that sign checkpoints: 0x04 and 128 hex digits each. Several after a change of keys. */
+  publicKey: string | readonly string[];
+  /** The last checkpoint that is known from elsewhere (a log, an earlier export): all that it covers must be there. */
+  lastCheckpoint?: SignedCheckpoint | undefined;
+  /** Checkpoints that transactions on the chain name: each must be in the export, and the export must not end before. */
+  anchors?: readonly Anchor[] | undefined;
+  /** The export begins after this checkpoint, which is known from elsewhere. */
+  since?: SignedCheckpoint | undefined;
+  /** Faults that are kept; the rest is only counted. */
+  maxFaults?: number;
+}
+
+/** One thing that is wrong, and where. */
+export interface Fault {
+  /** Of the export, from 1; absent for what is missing at the end or wrong with the options. */
+  line?: number;
+  writer?: string;
+  sequence?: number;
+  checkpoint?: number;
+  what: string;
+}
+
+export interface AuditReport {
+  ok: boolean;
+  faults: Fault[];
+  faultsTotal: number;
+  entries: number;
+  checkpoints: number;
+  /** The last checkpoint of the export whose signature is good. */
+  last: { number: number; time: string; hash: string } | undefined;
+  /** Anchors whose checkpoints were found; those before the export's beginning are not looked for. */
+  anchors: number;
+  /** Entries after it: their end could be cut off, or made anew, without a trace in this file. */
+  uncovered: number;
+  heads: Head[];
+}
+
+/** @throws Error when a public key of the options is none */
+export async function verifyAudit(
+  lines: Iterable<string> | AsyncIterable<string>,
+  options: VerifyOptions,
+): Promise<AuditReport> {
+  const verifier = new AuditVerifier(options);
+  for await (const line of lines) verifier.line(line);
+  return verifier.end();
+}
+
+/** Takes the lines of an export one after the other, without their newlines, and keeps none. */
+export class AuditVerifier {
+  readonly #keys: string[];
+  readonly #options: VerifyOptions;
+  readonly #heads = new Map<string, Head>();
+  readonly #faults: Fault[] = [];
+  #faultsTotal = 0;
+  #line = 0;
+  #entries = 0;
+  #checkpoints = 0;
+  #uncovered = 0;
+  #last: AuditReport['last'];
+  /** Of the checkpoint line before, good or not, so that one fault is told once. */
+  #previous = { number: 0, hash: GENESIS };
+  #writer: string | undefined;
+  #seenLast = false;
+  /** Not found yet, by number. */
+  readonly #anchors = new Map<number, Set<string>>();
+  #anchored = 0;
+
+  /** @throws Error when a public key of the options is none */
+  constructor(options: VerifyOptions) {
+    this.#options = options;
+    const keys = typeof options.publicKey === 'string' ? [options.publicKey] : options.publicKey;
+    this.#keys = keys.map(parsePublicKey);
+    for (const [name, given] of [
+      ['since', options.since] as const,
+      ['lastCheckpoint', options.lastCheckpoint] as const,
+    ]) {
+      if (given === undefined) continue;
+      const what = this.#checkSigned(given);
+      if (what !== undefined) this.#fault({ checkpoint: given.checkpoint?.number, what: `${name}: ${what}` });
+    }
+    this.#begin(options);
+  }
+
+  #begin({ since, lastCheckpoint, anchors = [] }: VerifyOptions): void {
+    for (const { number, hash } of anchors) {
+      if (number <= (since?.checkpoint.number ?? 0)) continue;
+      this.#anchors.set(number, (this.#anchors.get(number) ?? new Set()).add(hash));
+    }
+    if (since !== undefined) {
+      const { number, heads } = since.checkpoint;
+      this.#previous = { number, hash: since.hash };
+      for (const head of heads) this.#heads.set(head.writer, head);
+    }
+    this.#seenLast = lastCheckpoint === undefined || lastCheckpoint.hash === since?.hash;
+  }
+
+  line(text: string): void {
+    this.#line += 1;
+    const value = parseLine(text);
+    if (typeof value === 'string') this.#fault({ what: value });
+    else if ('checkpoint' in value) this.#checkpoint(value);
+    else this.#entry(value);
+  }
+
+  #entry({ head, previous, computed }: EntryLine): void {
+    this.#entries += 1;
+    this.#uncovered += 1;
+    const { writer, sequence, hash } = head;
+    const where = { writer, sequence };
+    const before = this.#heads.get(writer) ?? { writer, sequence: 0, hash: GENESIS };
+    if (computed !== hash) this.#fault({ ...where, what: 'changed: its hash is not the one of its text' });
+    if (this.#writer !== undefined && writer < this.#writer) {
+      this.#fault({ ...where, what: `moved: it stands behind entries of ${this.#writer}` });
+    }
+    this.#writer = writer;
+    if (sequence <= before.sequence) {
+      this.#fault({ ...where, what: `doubled or moved: it stands behind entry ${before.sequence}` });
+      return;
+    }
+    if (sequence > before.sequence + 1) {
+      this.#fault({ ...where, what: `missing before it: ${range(before.sequence + 1, sequence - 1)}` });
+    } else if (previous !== before.hash) {
+      this.#fault({ ...where, what: `changed: it does not continue entry ${before.sequence}` });
+    }
+    this.#heads.set(writer, head);
+  }
+
+  #checkpoint(signed: SignedCheckpoint): void {
+    this.#checkpoints += 1;
+    this.#writer = undefined;
+    const { number, previous, heads } = signed.checkpoint;
+    const fault = (what: string, more: Partial<Fault> = {}) => this.#fault({ checkpoint: number, what, ...more });
+    const broken = this.#checkSigned(signed);
+    if (broken !== undefined) fault(broken);
+    const expected = this.#previous.number + 1;
+    if (number < expected) fault(`doubled or moved: it stands behind checkpoint ${expected - 1}`);
+    else if (number > expected) fault(`missing before it: checkpoint ${range(expected, number - 1)}`);
+    else if (previous !== this.#previous.hash) fault(`changed: it does not continue checkpoint ${number - 1}`);
+    this.#previous = { number, hash: signed.hash };
+    if (broken === undefined) {
+      for (const difference of this.#differences(heads)) fault(difference.what, difference);
+      // what a good checkpoint says is the truth from here on: one fault is told once
+      this.#heads.clear();
+      for (const head of heads) this.#heads.set(head.writer, head);
+      this.#last = { number, time: signed.checkpoint.time, hash: signed.hash };
+      this.#uncovered = 0;
+    }
+    this.#compareWithLast(signed);
+    this.#compareWithAnchors(signed);
+  }
+
+  #compareWithAnchors({ checkpoint: { number }, hash }: SignedCheckpoint): void {
+    const anchors = this.#anchors.get(number);
+    if (anchors === undefined) return;
+    this.#anchors.delete(number);
+    this.#anchored += 1;
+    if (anchors.size === 1 && anchors.has(hash)) return;
+    this.#fault({ checkpoint: number, what: 'it is another one than the checkpoint that is anchored on the chain' });
+  }
+
+  #compareWithLast({ checkpoint, hash }: SignedCheckpoint): void {
+    const known = this.#options.lastCheckpoint;
+    if (known === undefined || checkpoint.number !== known.checkpoint.number) return;
+    this.#seenLast = true;
+    if (hash !== known.hash) {
+      this.#fault({ checkpoint: checkpoint.number, what: 'it is another one than the checkpoint that is known' });
+    }
+  }
+
+  /** Between what a checkpoint says and the entries before it. */
+  #differences(heads: Head[]): { writer: string; sequence: number; what: string }[] {
+    const found: { writer: string; sequence: number; what: string }[] = [];
+    const named = new Set(heads.map(({ writer }) => writer));
+    for (const { writer, sequence, hash } of heads) {
+      const ours = this.#heads.get(writer);
+      const at = ours?.sequence ?? 0;
+      if (at < sequence) found.push({ writer, sequence, what: `missing: ${range(at + 1, sequence)}` });
+      else if (at > sequence)
+        found.push({ writer, sequence: at, what: `behind entry ${sequence}, the last it covers` });
+      else if (ours!.hash !== hash) found.push({ writer, sequence, what: 'changed: it covers another entry here' });
+    }
+    for (const { writer, sequence } of this.#heads.values()) {
+      if (!named.has(writer)) found.push({ writer, sequence, what: 'before it, though it does not cover this writer' });
+    }
+    return found;
+  }
+
+  /** @returns what is wrong with hash or signature */
+  #checkSigned({ checkpoint, hash, signature }: SignedCheckpoint): string | undefined {
+    if (sha256(canonicalJson(checkpoint)) !== hash) return 'changed: its hash is not the one of its text';
+    const key = signerOf(checkpointDigest(checkpoint), signature);
+    if (key !== undefined && this.#keys.includes(key)) return undefined;
+    return 'forged or of another key: its signature is not of the given public key';
+  }
+
+  end(): AuditReport {
+    const known = this.#options.lastCheckpoint;
+    if (!this.#seenLast && known !== undefined) {
+      const { number, heads } = known.checkpoint;
+      this.#fault({ checkpoint: number, what: `cut off: the export ends before the known checkpoint ${number}` });
+      for (const { writer, sequence } of heads) {
+        const at = this.#heads.get(writer)?.sequence ?? 0;
+        if (at < sequence) this.#fault({ writer, sequence, what: `cut off: ${range(at + 1, sequence)}` });
+      }
+    }
+    for (const number of [...this.#anchors.keys()].sort((a, b) => a - b)) {
+      this.#fault({ checkpoint: number, what: 'cut off: it is anchored on the chain, and the export ends before it' });
+    }
+    if (this.#checkpoints === 0 && this.#options.since === undefined) {
+      this.#fault({ what: 'there is no checkpoint: nothing proves these entries' });
+    }
+    return {
+      ok: this.#faultsTotal === 0,
+      faults: this.#faults,
+      faultsTotal: this.#faultsTotal,
+      entries: this.#entries,
+      checkpoints: this.#checkpoints,
+      last: this.#last,
+      anchors: this.#anchored,
+      uncovered: this.#uncovered,
+      heads: [...this.#heads.values()],
+    };
+  }
+
+  #fault(fault: Fault): void {
+    this.#faultsTotal += 1;
+    if (this.#faults.length >= (this.#options.maxFaults ?? 100)) return;
+    this.#faults.push(this.#line === 0 ? fault : { line: this.#line, ...fault });
+  }
+}
+
+function range(from: number, to: number): string {
+  return from === to ? `${from}` : `${from} to ${to}`;
+}

@@ -1,0 +1,98 @@
+/** Reads files, and folders of backups, for LogVerifier: line by line, so that memory does not grow with the log. */
+import { createHash } from 'node:crypto';
+import { createReadStream, existsSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { SigningKey } from 'ethers';
+import { canonicalJson } from '../../base/canonical-json.ts';
+import { GENESIS } from './chain.ts';
+import { MANIFEST, readManifest, type SealedSegment, segmentDigest, segmentHash } from './seal.ts';
+import { type LogReport, LogVerifier, type LogVerifyOptions } from './verify.ts';
+
+/** Pieces of a folder of backups. */
+export interface SealReport {
+  segments: number;
+  /** Oldest ones that were removed because they are not kept so long. */
+  removed: number;
+}
+
+/**
+ * @param paths files of lines, in the order in which they were written, or folders that the exporter made
+ * @throws Error when a path cannot be read, or a public key is none
+ */
+export async function verifyLogs(paths: readonly string[], options: LogVerifyOptions): Promise<LogReport & SealReport> {
+  const verifier = new LogVerifier(options);
+  let [segments, removed, files] = [0, 0, 0];
+  for (const path of paths) {
+    if (!statSync(path).isDirectory()) {
+      await readLines(path, path, verifier);
+      files += 1;
+      continue;
+    }
+    if (!existsSync(join(path, MANIFEST)))
+      throw new Error(`${path} has no ${MANIFEST}: give files, or a folder that the export made`);
+    for (const { sealed, present } of checkManifest(path, options.publicKeys, verifier)) {
+      segments += 1;
+      if (!present) removed += 1;
+      else await readLines(join(path, sealed.segment.file), sealed.segment.file, verifier, sealed);
+    }
+  }
+  // a sealed piece is signed as a whole; other files are proven by checkpoints alone, and without one anybody could have made them
+  const isSealed = files === 0 && segments > removed;
+  if (!isSealed && !verifier.end().writers.some(({ covered }) => covered > 0)) {
+    const what =
+      'nothing is proven: no checkpoint of a given public key covers a line; give the log up to its next checkpoint, or a sealed export';
+    verifier.fault({ file: paths.join(', '), line: 0, what });
+  }
+  return { ...verifier.end(), segments, removed };
+}
+
+/** Entries one after the other: each continues the one before, and is signed. Those of removed pieces at the beginning are no fault. */
+function* checkManifest(
+  folder: string,
+  publicKeys: readonly string[],
+  verifier: LogVerifier,
+): Generator<{ sealed: SealedSegment; present: boolean }> {
+  let [previous, number] = [GENESIS, 0];
+  let begun = false;
+  const keys = publicKeys.map((key) => key.toLowerCase());
+  for (const [index, sealed] of readManifest(folder).entries()) {
+    const { segment, hash, signature } = sealed;
+    const fault = (what: string) => verifier.fault({ file: MANIFEST, line: index + 1, what });
+    if (segmentHash(segment) !== hash) fault('changed: the entry’s hash is not the one of its text');
+    if (segment.number !== number + 1) fault(`missing or moved: entry ${number + 1}`);
+    else if (segment.previous !== previous) fault(`changed: it does not continue entry ${number}`);
+    if (!keys.includes(signerOf(sealed))) fault('its signature is not of a given public key');
+    [previous, number] = [hash, segment.number];
+    const present = existsSync(join(folder, segment.file));
+    if (present) begun = true;
+    else if (begun) fault(`missing: ${segment.file}`);
+    yield { sealed: { segment, hash, signature }, present };
+  }
+}
+
+function signerOf({ segment, signature }: SealedSegment): string {
+  try {
+    canonicalJson(segment);
+    return SigningKey.recoverPublicKey(segmentDigest(segment), signature).toLowerCase();
+  } catch {
+    return '';
+  }
+}
+
+async function readLines(path: string, name: string, verifier: LogVerifier, sealed?: SealedSegment): Promise<void> {
+  const input = createReadStream(path);
+  const digest = createHash('sha256');
+  input.on('data', (chunk) => digest.update(chunk));
+  let number = 0;
+  for await (const line of createInterface({ input, crlfDelay: 0 })) {
+    number += 1;
+    verifier.line(name, number, line);
+  }
+  if (sealed === undefined) return;
+  const { sha256, lines } = sealed.segment;
+  if (digest.digest('hex') !== sha256)
+    verifier.fault({ file: name, line: number, what: 'changed: the file is not the one that was sealed' });
+  if (number !== lines)
+    verifier.fault({ file: name, line: number, what: `it has ${number} lines; ${lines} were sealed` });
+}

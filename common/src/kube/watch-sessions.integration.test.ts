@@ -1,0 +1,195 @@
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { createSecureServer, type Http2Server, type ServerHttp2Session, type ServerHttp2Stream } from 'node:http2';
+import { createServer as createHttpsServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { eventually } from '../../test/api-testing.ts';
+import { KubeClient, KubeConnectionError } from './client.ts';
+import { CONFIGMAPS } from './resources.ts';
+import { WatchSessions } from './watch-sessions.ts';
+
+let folder: string;
+let pair: { key: Buffer; cert: Buffer };
+
+beforeAll(() => {
+  folder = mkdtempSync(join(tmpdir(), 'watch-sessions-'));
+  const names = ['-subj', '/CN=localhost', '-addext', 'subjectAltName=IP:127.0.0.1'];
+  const files = ['-keyout', 'key', '-out', 'cert'];
+  const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-noenc'];
+  execFileSync('openssl', ['req', '-x509', '-days', '2', ...key, ...names, ...files], { cwd: folder, stdio: 'ignore' });
+  pair = { key: readFileSync(join(folder, 'key')), cert: readFileSync(join(folder, 'cert')) };
+});
+
+afterAll(() => rmSync(folder, { recursive: true }));
+
+/** An API server that answers each watch and then says only what the test lets it say. */
+async function server(maxConcurrentStreams = 250) {
+  const sessions = new Set<ServerHttp2Session>();
+  const streams: ServerHttp2Stream[] = [];
+  const http: Http2Server = createSecureServer({ ...pair, settings: { maxConcurrentStreams } });
+  http.on('session', (session) => {
+    sessions.add(session);
+    session.on('error', () => {});
+    session.on('close', () => sessions.delete(session));
+  });
+  http.on('stream', (stream, headers) => {
+    stream.on('error', () => {});
+    streams.push(stream);
+    stream.respond({
+      ':status': headers[':path']?.includes('refused') ? 403 : 200,
+      'content-type': 'application/json',
+    });
+    if (headers[':path']?.includes('refused')) stream.end('{"kind":"Status","reason":"Forbidden","message":"no"}');
+  });
+  await new Promise<void>((resolve) => http.listen(0, '127.0.0.1', resolve));
+  onTestFinished(() => {
+    for (const session of sessions) session.destroy();
+    http.close();
+  });
+  return { access: accessTo(http.address() as AddressInfo), sessions, streams };
+}
+
+const accessTo = ({ port }: AddressInfo) => ({
+  server: `https://127.0.0.1:${port}`,
+  headers: {},
+  tls: { ca: pair.cert },
+});
+
+function watches(access: ReturnType<typeof accessTo>): WatchSessions {
+  const opened = new WatchSessions(access);
+  onTestFinished(() => opened.destroy());
+  return opened;
+}
+
+const never = new AbortController().signal;
+const open = (sessions: WatchSessions, count: number) =>
+  Promise.all(Array.from({ length: count }, () => sessions.open('/api', {}, never)));
+
+describe('watches by HTTP/2', () => {
+  it('share a connection, a hundred at most, however many are opened at once', async () => {
+    const { access, sessions } = await server();
+    const opened = watches(access);
+    const answers = await open(opened, 250);
+    expect(answers.every((answer) => answer?.statusCode === 200)).toBe(true);
+    expect([sessions.size, opened.connections]).toEqual([3, 3]);
+  });
+
+  it('take no more of a connection than the server allows, and use the room of those that ended', async () => {
+    const { access, sessions, streams } = await server(4);
+    const opened = watches(access);
+    const answers = await open(opened, 8);
+    expect(sessions.size).toBe(2);
+    for (const answer of answers.slice(0, 4)) answer!.body.destroy();
+    await eventually(async () => streams.filter(({ closed }) => closed).length === 4, 'the server has heard of it');
+    await open(opened, 4);
+    expect(sessions.size).toBe(2);
+  });
+
+  it('go over a new connection once theirs is gone, or is to go', async () => {
+    const { access, sessions } = await server();
+    const opened = watches(access);
+    const [first] = await open(opened, 1);
+    const ended = new Promise((resolve) => first!.body.once('close', resolve));
+    first!.body.on('error', () => {});
+    for (const session of sessions) session.destroy();
+    await ended;
+    await open(opened, 1);
+    for (const session of sessions) {
+      session.goaway(0);
+      // an answer comes after what was sent before the question was read
+      await new Promise((resolve) => session.ping(resolve));
+    }
+    const [after] = await open(opened, 1);
+    expect(after?.statusCode).toBe(200);
+    // The one that is to go keeps the watch that it has.
+    expect(sessions.size).toBe(2);
+  });
+
+  it('end with their signal, also before the answer', async () => {
+    const { access, streams } = await server();
+    const opened = watches(access);
+    const stop = new AbortController();
+    const answer = await opened.open('/api', {}, stop.signal);
+    answer!.body.on('error', () => {});
+    stop.abort();
+    await eventually(() => streams[0]!.destroyed, 'the stream ends at the server');
+    await expect(opened.open('/api', {}, AbortSignal.abort())).rejects.toThrow();
+    await open(opened, 1);
+    expect(opened.connections).toBe(1);
+  });
+
+  it('are left to others where HTTP/2 is not spoken', async () => {
+    const http = createHttpsServer(pair, (_, response) => response.end());
+    await new Promise<void>((resolve) => http.listen(0, '127.0.0.1', resolve));
+    onTestFinished(() => void http.close());
+    expect(await watches(accessTo(http.address() as AddressInfo)).open('/api', {}, never)).toBeUndefined();
+    const plain = { server: 'http://127.0.0.1:1', headers: {}, tls: { ca: pair.cert } };
+    expect(await watches(plain).open('/api', {}, never)).toBeUndefined();
+  });
+
+  it('fail where the server is not who it should be', async () => {
+    const { access } = await server();
+    await expect(watches({ ...access, tls: { ca: Buffer.from('') } }).open('/api', {}, never)).rejects.toThrow();
+  });
+});
+
+describe('KubeClient over HTTP/2', () => {
+  async function setup() {
+    const { access, streams } = await server();
+    const client = new KubeClient({ current: async () => access });
+    onTestFinished(() => client.close());
+    const watch = (namespace: string, idleMs?: number) =>
+      client.watch(CONFIGMAPS, {
+        namespace,
+        resourceVersion: '1',
+        timeoutSeconds: 60,
+        ...(idleMs === undefined ? {} : { idleMs }),
+      });
+    return { streams, watch };
+  }
+
+  it('yields events as they come, in whatever pieces', async () => {
+    const { streams, watch } = await setup();
+    const events = watch('a');
+    const next = events.next();
+    await eventually(() => streams.length > 0, 'the watch arrives');
+    const line = `${JSON.stringify({ type: 'ADDED', object: { metadata: { name: 'zoë' } } })}\n`;
+    const bytes = Buffer.from(line + line);
+    const cut = bytes.indexOf(0xc3) + 1;
+    streams[0]!.write(bytes.subarray(0, cut));
+    await new Promise((resolve) => setTimeout(resolve, 20));
+    streams[0]!.write(bytes.subarray(cut));
+    expect((await next).value).toMatchObject({ type: 'ADDED', object: { metadata: { name: 'zoë' } } });
+    expect((await events.next()).value).toMatchObject({ type: 'ADDED' });
+    streams[0]!.end();
+    expect((await events.next()).done).toBe(true);
+  });
+
+  it('says what the server refused, and ends a watch on which nothing is heard', async () => {
+    const { streams, watch } = await setup();
+    await expect(watch('refused').next()).rejects.toMatchObject({ code: 403, reason: 'Forbidden' });
+    expect(await watch('quiet', 1_000).next()).toEqual({ done: true, value: undefined });
+    await eventually(() => streams[1]!.closed, 'the server is told');
+  });
+
+  it.each([
+    ['the session', (stream: ServerHttp2Stream) => stream.session!.destroy()],
+    ['the connection', (stream: ServerHttp2Stream) => stream.session!.socket.destroy()],
+  ])('is over with %s, so that the reflector opens the next one from where it was', async (_, cut) => {
+    const { streams, watch } = await setup();
+    const next = watch('a').next();
+    await eventually(() => streams.length > 0, 'the watch arrives');
+    cut(streams[0]!);
+    const ended = await next.catch((error: unknown) => error);
+    expect(ended instanceof KubeConnectionError || (ended as IteratorResult<unknown>).done).toBe(true);
+    await eventually(async () => {
+      void watch('b')
+        .next()
+        .catch(() => {});
+      return streams.length > 1;
+    }, 'the next watch arrives');
+  });
+});

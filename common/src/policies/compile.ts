@@ -1,0 +1,91 @@
+/** Policies in the form in which they are evaluated. */
+import type { Policy } from '../api/policies.ts';
+import { canonicalJson } from '../base/canonical-json.ts';
+import { keccak256 } from '../ethereum/keccak.ts';
+import { PoliciesInvalidError, policiesHash } from './document.ts';
+import { localTime, minutes, type Window } from './local-time.ts';
+
+export interface CompiledPolicy {
+  name: string;
+  /** Names of accounts, or `*`. */
+  accounts: ReadonlySet<string>;
+  everyone: boolean;
+  users: readonly { subject: string; issuer?: string | undefined }[];
+  roles: ReadonlySet<string>;
+  methods: ReadonlySet<string>;
+  /** Lower case. */
+  receivers?: ReadonlySet<string> | undefined;
+  /** 0x and 8 hex digits, or `0x` for no data. */
+  selectors?: ReadonlySet<string> | undefined;
+  contractCreation: boolean;
+  privateTransactions: boolean;
+  /** Lower case. */
+  verifyingContracts?: ReadonlySet<string> | undefined;
+  maxValuePerTransaction?: bigint | undefined;
+  maxValuePerDay?: bigint | undefined;
+  maxValuePerUserAndDay?: bigint | undefined;
+  hours?: readonly Window[] | undefined;
+  /** The hours as they were written, for messages. */
+  hoursText: string;
+  timeZone: string;
+}
+
+/** All policies of one moment. */
+export interface PolicySnapshot {
+  /** SHA-256 of the policies, hex. */
+  hash: string;
+  /** The policies as they were declared, canonical JSON: what `hash` is of. */
+  document: string;
+  policies: readonly CompiledPolicy[];
+}
+
+/** @throws PoliciesInvalidError for what only shows here: a time zone that does not exist */
+export function compilePolicies(list: readonly Policy[]): PolicySnapshot {
+  return { hash: policiesHash(list), document: canonicalJson(list), policies: list.map(compile) };
+}
+
+function compile(policy: Policy): CompiledPolicy {
+  const { name, timeZone, hours = [], maxValuePerTransaction, maxValuePerDay, maxValuePerUserAndDay } = policy;
+  try {
+    localTime(new Date(0), timeZone);
+  } catch {
+    throw new PoliciesInvalidError(
+      `policy ${name}: timeZone ${timeZone} does not exist; write one of the IANA database, for example Europe/Berlin or UTC`,
+    );
+  }
+  return {
+    name,
+    accounts: new Set(policy.accounts),
+    everyone: policy.everyone === true,
+    users: policy.users ?? [],
+    roles: new Set(policy.roles),
+    methods: new Set(policy.methods),
+    receivers: lowered(policy.receivers),
+    selectors: policy.selectors && new Set(policy.selectors.map(selectorOf)),
+    contractCreation: policy.contractCreation,
+    privateTransactions: policy.privateTransactions,
+    verifyingContracts: lowered(policy.verifyingContracts),
+    maxValuePerTransaction: wei(maxValuePerTransaction),
+    maxValuePerDay: wei(maxValuePerDay),
+    maxValuePerUserAndDay: wei(maxValuePerUserAndDay),
+    hours:
+      policy.hours &&
+      hours.map(({ days, from, to }) => ({ days: new Set(days), from: minutes(from), to: minutes(to) })),
+    hoursText: hours.map(({ days, from, to }) => `${days.join(',')} ${from}-${to}`).join('; '),
+    timeZone,
+  };
+}
+
+/** Of a function's signature, or of a selector itself. */
+function selectorOf(text: string): string {
+  if (text.startsWith('0x')) return text;
+  return `0x${Buffer.from(keccak256(Buffer.from(text)).subarray(0, 4)).toString('hex')}`;
+}
+
+function lowered(addresses: readonly string[] | undefined): ReadonlySet<string> | undefined {
+  return addresses && new Set(addresses.map((address) => address.toLowerCase()));
+}
+
+function wei(text: string | undefined): bigint | undefined {
+  return text === undefined ? undefined : BigInt(text);
+}

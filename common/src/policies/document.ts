@@ -1,0 +1,38 @@
+/** policies.json: what the operator writes into ConfigMap `<signer>-policies` and the signing sidecars read. */
+import { hash } from 'node:crypto';
+import { z } from 'zod';
+import { type Policy, policies } from '../api/policies.ts';
+import { canonicalJson } from '../base/canonical-json.ts';
+
+export const POLICIES_FILE = 'policies.json';
+
+const documentSchema = z.strictObject({ version: z.literal(1), policies });
+
+/** SHA-256 of the canonical JSON of policies, hex: the same at operator and doors. */
+export function policiesHash(list: readonly Policy[]): string {
+  return hash('sha256', canonicalJson(list), 'hex');
+}
+
+/** Content of policies.json. */
+export function policiesDocument(list: readonly Policy[]): string {
+  return `${canonicalJson({ version: 1, policies: list })}\n`;
+}
+
+/** policies.json cannot be used. The message says where and why. */
+export class PoliciesInvalidError extends Error {
+  override name = 'PoliciesInvalidError';
+}
+
+/** @throws PoliciesInvalidError */
+export function parsePolicies(text: string): Policy[] {
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch {
+    throw new PoliciesInvalidError(`${POLICIES_FILE} is not JSON`);
+  }
+  const parsed = documentSchema.safeParse(value);
+  if (parsed.success) return parsed.data.policies;
+  const faults = parsed.error.issues.map(({ path, message }) => `${path.join('.') || '(top level)'}: ${message}`);
+  throw new PoliciesInvalidError(`${POLICIES_FILE} is not valid: ${faults.join('; ').slice(0, 900)}`);
+}

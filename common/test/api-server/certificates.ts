@@ -1,0 +1,63 @@
+import { generateKeyPairSync, type KeyPairKeyObjectResult } from 'node:crypto';
+import { DAY_MS, USAGE_OID } from '../../src/formats/x509.ts';
+import {
+  authorityExtensions,
+  type CertificateFields,
+  distinguishedName,
+  leafExtensions,
+  publicKeyInfo,
+  signCertificate,
+} from '../../src/formats/x509-encode.ts';
+
+/** A certificate with its private key, both PEM. */
+export interface Credential {
+  certificate: string;
+  key: string;
+}
+
+export interface Subject {
+  commonName: string;
+  /** Kubernetes reads the organizations of a client certificate as groups. */
+  organizations?: string[];
+}
+
+export interface Request {
+  subject: Subject;
+  usage: 'client' | 'server';
+  dns?: string[];
+  /** IPv4 addresses. */
+  ips?: string[];
+}
+
+/** A certificate authority of one throw-away cluster; P-256, valid one year. */
+export interface Authority extends Credential {
+  issue(request: Request): Credential;
+}
+
+export function createAuthority(commonName: string): Authority {
+  const newKeys = (): KeyPairKeyObjectResult => generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const own = newKeys();
+  const issuer = distinguishedName(commonName);
+  const certify = (
+    keys: KeyPairKeyObjectResult,
+    fields: Pick<CertificateFields, 'subject' | 'extensions'>,
+  ): Credential => ({
+    certificate: signCertificate(
+      { ...fields, issuer, subjectPublicKeyInfo: publicKeyInfo(keys.publicKey) },
+      { notBefore: new Date(Date.now() - DAY_MS), notAfter: new Date(Date.now() + 365 * DAY_MS) },
+      own.privateKey,
+    ),
+    key: keys.privateKey.export({ type: 'pkcs8', format: 'pem' }) as string,
+  });
+  return {
+    ...certify(own, { subject: issuer, extensions: authorityExtensions() }),
+    issue: ({ subject: { commonName, organizations = [] }, usage, dns, ips }) =>
+      certify(newKeys(), {
+        subject: distinguishedName(
+          commonName,
+          organizations.map((organization) => ['O', organization]),
+        ),
+        extensions: leafExtensions([USAGE_OID[usage]], { dnsNames: dns, ipAddresses: ips }),
+      }),
+  };
+}

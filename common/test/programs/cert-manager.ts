@@ -1,0 +1,53 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { access, constants, readdir, readFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { findProgram } from './process.ts';
+import { certManagerCrds, ensurePrograms, type Log, programPath } from './tools.ts';
+
+/** A real cert-manager beside an API server. */
+export interface CertManager {
+  /** Its CRDs, YAML texts. */
+  readonly crds: readonly string[];
+  /** Starts its controller; the CRDs must be served. */
+  start(kubeconfig: string): Promise<{ stop(): Promise<void>; log(): string }>;
+}
+
+/**
+ * cert-manager's controller, built from its Go module the first time and kept in the cache.
+ * @returns why it cannot be had, where there is no Go and it is not built already
+ */
+export async function findCertManager(log: Log = () => {}): Promise<CertManager | { readonly missing: string }> {
+  const where = dirname(programPath('cert-manager'));
+  const there = (await isThere(programPath('cert-manager'))) && (await isThere(join(where, 'crds')));
+  if (!there && (await findProgram('go')) === undefined)
+    return { missing: `cert-manager is not in ${where}, and there is no Go in PATH to build it with` };
+  const program = (await ensurePrograms(['cert-manager'], log))['cert-manager'];
+  const folder = await certManagerCrds();
+  const files = (await readdir(folder)).filter((name) => name.endsWith('.yaml'));
+  const crds = await Promise.all(files.map((name) => readFile(join(folder, name), 'utf8')));
+  return { crds, start: (kubeconfig) => start(program, kubeconfig) };
+}
+
+async function isThere(path: string): Promise<boolean> {
+  return access(path, constants.X_OK).then(
+    () => true,
+    () => false,
+  );
+}
+
+async function start(program: string, kubeconfig: string): Promise<{ stop(): Promise<void>; log(): string }> {
+  const child: ChildProcess = spawn(program, ['--kubeconfig', kubeconfig], { stdio: ['ignore', 'pipe', 'pipe'] });
+  let output = '';
+  for (const stream of [child.stdout!, child.stderr!]) stream.on('data', (chunk) => (output += chunk));
+  await once(child, 'spawn');
+  return {
+    log: () => output,
+    async stop() {
+      if (child.exitCode !== null) return;
+      const ended = once(child, 'exit');
+      child.kill('SIGTERM');
+      await ended;
+    },
+  };
+}

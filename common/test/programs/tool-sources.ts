@@ -1,0 +1,266 @@
+import { POLICY_QUEUE } from './policy-queue.ts';
+
+const COREDNS_PLUGINS = [
+  'bind',
+  'cache',
+  'errors',
+  'forward',
+  'health',
+  'hosts',
+  'kubernetes',
+  'loadbalance',
+  'log',
+  'metrics',
+  'ready',
+  'reload',
+];
+
+/** The main package of a CoreDNS with only the plugins that a cluster needs. */
+export const COREDNS_MAIN = `package main
+
+import (
+${COREDNS_PLUGINS.map((name) => `\t_ "github.com/coredns/coredns/plugin/${name}"`).join('\n')}
+\t"github.com/coredns/coredns/coremain"
+)
+
+func main() { coremain.Run() }
+`;
+
+const CERT_MANAGER_CONTROLLERS = [
+  'controller/certificaterequests/approver',
+  'controller/certificaterequests/ca',
+  'controller/certificaterequests/selfsigned',
+  'controller/certificates/issuing',
+  'controller/certificates/keymanager',
+  'controller/certificates/readiness',
+  'controller/certificates/requestmanager',
+  'controller/certificates/revisionmanager',
+  'controller/certificates/trigger',
+  'controller/clusterissuers',
+  'controller/issuers',
+  'issuer/ca',
+  'issuer/selfsigned',
+];
+
+/**
+ * cert-manager's controller: its own control loops for CA issuers, under a main function of ours. The program that it releases is a module that
+ * is not published, and draws in the clients of all clouds.
+ */
+export const CERT_MANAGER_MAIN = `package main
+
+import (
+\t"context"
+\t"flag"
+\t"os"
+\t"os/signal"
+\t"sync"
+\t"syscall"
+\t"time"
+
+\t"github.com/cert-manager/cert-manager/pkg/controller"
+${CERT_MANAGER_CONTROLLERS.map((name) => `\t_ "github.com/cert-manager/cert-manager/pkg/${name}"`).join('\n')}
+\t"k8s.io/klog/v2"
+)
+
+func main() {
+\tkubeconfig := flag.String("kubeconfig", "", "file of the cluster")
+\tnamespace := flag.String("cluster-resource-namespace", "cert-manager", "where the Secrets of ClusterIssuers are")
+\tflag.Parse()
+\tctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
+\tdefer stop()
+\tfactory, err := controller.NewContextFactory(ctx, controller.ContextOptions{
+\t\tKubeconfig:         *kubeconfig,
+\t\tKubernetesAPIQPS:   50,
+\t\tKubernetesAPIBurst: 100,
+\t\tIssuerOptions:      controller.IssuerOptions{ClusterResourceNamespace: *namespace},
+\t\tCertificateOptions: controller.CertificateOptions{
+\t\t\tCopiedAnnotationPrefixes:                 []string{"*", "-kubectl.kubernetes.io/"},
+\t\t\tCertificateRequestMinimumBackoffDuration: time.Hour,
+\t\t\tCertificateRequestMaximumBackoffDuration: 32 * time.Hour,
+\t\t},
+\t})
+\tif err != nil {
+\t\tklog.Fatal(err)
+\t}
+\tshared, err := factory.Build()
+\tif err != nil {
+\t\tklog.Fatal(err)
+\t}
+\tvar running sync.WaitGroup
+\tfor name, construct := range controller.Known() {
+\t\tloop, err := construct(factory)
+\t\tif err != nil {
+\t\t\tklog.Fatalf("%s: %v", name, err)
+\t\t}
+\t\trunning.Add(1)
+\t\tgo func() {
+\t\t\tdefer running.Done()
+\t\t\tif err := loop.Run(5, ctx); err != nil {
+\t\t\t\tklog.Errorf("%s: %v", name, err)
+\t\t\t\tos.Exit(1)
+\t\t\t}
+\t\t}()
+\t}
+\tshared.SharedInformerFactory.Start(ctx.Done())
+\tshared.KubeSharedInformerFactory.Start(ctx.Done())
+\trunning.Wait()
+}
+`;
+
+/**
+ * HashiCorp's vault in memory, with the key/value engine and AppRole alone, under a main function of ours: the program that it releases draws in
+ * the clients of all clouds and databases. It is built for tests where they run, and is part of nothing that is released.
+ */
+export const VAULT_MAIN = `package main
+
+import (
+\t"crypto/tls"
+\t"flag"
+\t"net/http"
+\t"os"
+
+\t"github.com/hashicorp/go-hclog"
+\tkv "github.com/hashicorp/vault-plugin-secrets-kv"
+\t"github.com/hashicorp/vault/builtin/credential/approle"
+\t"github.com/hashicorp/vault/command/server"
+\tvaulthttp "github.com/hashicorp/vault/http"
+\t"github.com/hashicorp/vault/internalshared/configutil"
+\t"github.com/hashicorp/vault/sdk/helper/consts"
+\t"github.com/hashicorp/vault/sdk/logical"
+\t"github.com/hashicorp/vault/sdk/physical/inmem"
+\t"github.com/hashicorp/vault/vault"
+)
+
+type builtins struct{}
+
+func (builtins) find(name string, kind consts.PluginType) (logical.Factory, bool) {
+\tswitch {
+\tcase kind == consts.PluginTypeSecrets && name == "kv":
+\t\treturn kv.Factory, true
+\tcase kind == consts.PluginTypeCredential && name == "approle":
+\t\treturn approle.Factory, true
+\t}
+\treturn nil, false
+}
+
+func (b builtins) Contains(name string, kind consts.PluginType) bool {
+\t_, ok := b.find(name, kind)
+\treturn ok
+}
+
+func (b builtins) Get(name string, kind consts.PluginType) (func() (interface{}, error), bool) {
+\tfactory, ok := b.find(name, kind)
+\treturn func() (interface{}, error) { return factory, nil }, ok
+}
+
+func (builtins) Keys(kind consts.PluginType) []string {
+\tswitch kind {
+\tcase consts.PluginTypeSecrets:
+\t\treturn []string{"kv"}
+\tcase consts.PluginTypeCredential:
+\t\treturn []string{"approle"}
+\t}
+\treturn nil
+}
+
+func (b builtins) DeprecationStatus(name string, kind consts.PluginType) (consts.DeprecationStatus, bool) {
+\treturn consts.Supported, b.Contains(name, kind)
+}
+
+func (builtins) IsBuiltinEntPlugin(string, consts.PluginType) bool { return false }
+
+func main() {
+\taddress := flag.String("address", ":8200", "")
+\tcertificate := flag.String("tls-cert", "", "")
+\tkey := flag.String("tls-key", "", "")
+\tflag.Parse()
+\tlogger := hclog.New(&hclog.LoggerOptions{Name: "vault", Output: os.Stdout})
+\tfail := func(err error) {
+\t\tif err != nil {
+\t\t\tlogger.Error(err.Error())
+\t\t\tos.Exit(1)
+\t\t}
+\t}
+\tstorage, err := inmem.NewInmem(nil, logger)
+\tfail(err)
+\tlistener := &configutil.Listener{Type: "tcp", Address: *address}
+\tcore, err := vault.NewCore(&vault.CoreConfig{
+\t\tRawConfig:          &server.Config{SharedConfig: &configutil.SharedConfig{Listeners: []*configutil.Listener{listener}}},
+\t\tPhysical:           storage,
+\t\tLogger:             logger,
+\t\tDisableMlock:       true,
+\t\tBuiltinRegistry:    builtins{},
+\t\tLogicalBackends:    map[string]logical.Factory{"kv": kv.Factory},
+\t\tCredentialBackends: map[string]logical.Factory{"approle": approle.Factory},
+\t})
+\tfail(err)
+\tfront := &http.Server{
+\t\tAddr:      *address,
+\t\tHandler:   vaulthttp.Handler.Handler(&vault.HandlerProperties{Core: core, ListenerConfig: listener}),
+\t\tTLSConfig: &tls.Config{MinVersion: tls.VersionTLS12},
+\t}
+\tfail(front.ListenAndServeTLS(*certificate, *key))
+}
+`;
+
+/**
+ * The network policy agent: the controller of kube-network-policies under a main function of ours, for the sake of the table's name. At every change of
+ * a pod the controller makes its nftables rules anew, and Linux drops whatever waits in a queue when a hook is taken away: a DNS question of any pod is
+ * lost, and asked again only after 5 s. What sends packets to the agent is here another's (`divertPolicyTraffic`), so the table has a name that
+ * Linux refuses, and no hook ever comes or goes.
+ */
+export const NETWORK_POLICIES_MAIN = `package main
+
+import (
+\t"context"
+\t"os"
+\t"os/signal"
+\t"strings"
+\t"syscall"
+
+\t"k8s.io/client-go/informers"
+\t"k8s.io/client-go/kubernetes"
+\t"k8s.io/client-go/rest"
+\t"sigs.k8s.io/kube-network-policies/pkg/networkpolicy"
+)
+
+// longer than the kernel's NFT_TABLE_MAXNAMELEN
+var refusedName = strings.Repeat("unused", 50)
+
+func fail(err error) {
+\tif err != nil {
+\t\tpanic(err)
+\t}
+}
+
+func main() {
+\tctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+\tdefer stop()
+\tconfig, err := rest.InClusterConfig()
+\tfail(err)
+\tclient, err := kubernetes.NewForConfig(config)
+\tfail(err)
+\tfactory := informers.NewSharedInformerFactory(client, 0)
+\tcontroller, err := networkpolicy.NewController(
+\t\tclient,
+\t\tfactory.Networking().V1().NetworkPolicies(),
+\t\tfactory.Core().V1().Namespaces(),
+\t\tfactory.Core().V1().Pods(),
+\t\tnil, nil, nil, nil,
+\t\tnetworkpolicy.Config{NodeName: os.Getenv("NODE"), QueueID: ${POLICY_QUEUE}, NFTableName: refusedName},
+\t)
+\tfail(err)
+\tfactory.Start(ctx.Done())
+\tfail(controller.Run(ctx))
+}
+`;
+
+/**
+ * The module of kube-network-policies has no record in Go's checksum database, so its sums are pinned here; the sum of
+ * the zip was compared with the git tag v0.8.0, and network-policy-api's comes from its own go.sum.
+ */
+export const NETWORK_POLICIES_SUMS = `sigs.k8s.io/kube-network-policies v0.8.0 h1:dzecRNzdmg+VmHEQWTIjxnCgf412J+8CKHqbKgCiWkk=
+sigs.k8s.io/kube-network-policies v0.8.0/go.mod h1:QNAmb/exAiL032oNq0/QhfYl5H+jEFFDF0qVXpIOkeI=
+sigs.k8s.io/network-policy-api v0.1.6-0.20250401132235-45061d10895e h1:b5Vm5aa0I37gToQmFhQ+gQMZVsPsxSiJzxZWtSCs99w=
+sigs.k8s.io/network-policy-api v0.1.6-0.20250401132235-45061d10895e/go.mod h1:8J+z3UB9HgeqbmYprl6OKIobEDv27A3KRHPcteJ61rw=
+`;

@@ -1,0 +1,372 @@
+/** Truth of controls that rest on what a door does: a real door, broken for real, and asked by the operator's certificate. */
+import crypto, { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer as createNode } from 'node:http';
+import { createServer, type Server } from 'node:https';
+import { syncBuiltinESMExports } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import type { DoorConfigInput } from '@quorum-operator/common/contracts/door-config.ts';
+import type { Evidence } from '@quorum-operator/common/contracts/evidence.ts';
+import { ChainedLog } from '@quorum-operator/common/formats/logs/chain.ts';
+import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import type { DoorSeen, SignerSeen } from '@quorum-operator/operator/controllers/checklist/observations.ts';
+import { metricsSeen } from '@quorum-operator/operator/controllers/checklist/observe/metrics-text.ts';
+import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
+import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
+import { readTlsFiles } from '@quorum-operator/signer-sidecar/base/tls-files.ts';
+import {
+  accountCheckpointKey,
+  Checkpointer,
+  type CheckpointKey,
+  defaultCheckpoints,
+} from '@quorum-operator/signer-sidecar/domain/audit/checkpoints.ts';
+import { auditEntry, ownOrigin } from '@quorum-operator/signer-sidecar/domain/audit/entry.ts';
+import { AuditLog } from '@quorum-operator/signer-sidecar/domain/audit/log.ts';
+import { AuditCheck } from '@quorum-operator/signer-sidecar/domain/ledger/audit-check.ts';
+import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { CANARY } from '@quorum-operator/signer-sidecar/server/evidence/canary.ts';
+import { tryDoor } from '@quorum-operator/signer-sidecar/server/evidence/door.ts';
+import { tryListener } from '@quorum-operator/signer-sidecar/server/evidence/handshake.ts';
+import { runSelfTests } from '@quorum-operator/signer-sidecar/server/evidence/self-tests.ts';
+import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
+import {
+  makeIssuer,
+  nodeUri,
+  OPERATOR_URI,
+  post,
+  TestChain,
+  TestPki,
+  testConfig,
+} from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import { pino } from 'pino';
+import { Registry } from 'prom-client';
+import { afterAll, beforeAll, describe, test, vi } from 'vitest';
+import { becomes, node, now, pod, seen } from './world.ts';
+
+const log = pino({ level: 'silent' });
+const ORIGIN = 'https://app.example';
+const LIMITS = { requestsPerSecond: 200, burst: 400, concurrency: 256, maxBodyBytes: 5_242_880, maxBatch: 100 };
+let pki: TestPki;
+let chain: TestChain;
+let issuers: DoorConfigInput['issuers'];
+
+beforeAll(async () => {
+  pki = await TestPki.create();
+  chain = await TestChain.start('istanbul');
+  issuers = (await makeIssuer()).config;
+  // one that lives longer than the three days that a certificate has to hold
+  const now = new Date();
+  Object.assign(pki, { organization: await createAuthority({ commonName: 'organization', now, days: 60 }) });
+  writeFileSync(pki.file('organization-ca.crt'), pki.organization.certificatePem);
+  await renew();
+});
+
+/** Puts a certificate of an authority in the place of the door's. */
+async function renew(authority = pki.organization): Promise<void> {
+  const { certificatePem, keyPem } = await issueCertificate({
+    authority,
+    now: new Date(),
+    days: 30,
+    commonName: 'test',
+    dnsNames: ['localhost'],
+    ipAddresses: ['127.0.0.1'],
+    uris: [nodeUri('node')],
+    usages: ['client', 'server'],
+  });
+  writeFileSync(pki.file('tls.key'), keyPem);
+  writeFileSync(pki.file('tls.crt'), certificatePem);
+}
+afterAll(async () => {
+  await chain?.stop();
+  pki?.remove();
+});
+
+async function open(changes: Partial<DoorConfigInput> = {}): Promise<RunningDoor> {
+  const config = testConfig(pki, { issuers, upstream: { http: chain.url }, cors: { origins: [ORIGIN] }, ...changes });
+  return startDoor(config, log, { tlsPollMs: 200 });
+}
+
+async function evidenceOf(door: RunningDoor): Promise<Evidence> {
+  const client = await pki.issue(pki.operator, OPERATOR_URI);
+  const reply = await post(door.ports.ops, pki, undefined, { method: 'GET', path: '/evidence', client });
+  if (reply.status !== 200) throw new Error(`/evidence answered ${reply.status}`);
+  return reply.body as Evidence;
+}
+
+const spec = { rpc: { cors: [ORIGIN], clients: [], limits: LIMITS } };
+/** What the operator would see of this door. */
+const look = (door: () => RunningDoor) => async () =>
+  seen({ nodes: [node({ spec, pod: now(pod()), evidence: now(await evidenceOf(door())) })] });
+
+test('client.tls: a certificate of another authority turns it, and the right one turns it back', async () => {
+  const door = await open();
+  const files = readTlsFiles(pki.tls);
+  const evidence = await evidenceOf(door);
+  const lookAtTls = async () => {
+    // as the door's own collector does it, without its cache of some seconds
+    const own = readTlsFiles(pki.tls);
+    const listeners = await Promise.all([
+      tryListener({ name: 'door', port: door.ports.door, mutual: false }, own),
+      tryListener({ name: 'ops', port: door.ports.ops, mutual: true }, { ...own, cert: files.cert, key: files.key }),
+    ]);
+    return seen({ nodes: [node({ evidence: now({ ...evidence, listeners }) })] });
+  };
+  try {
+    await becomes('client.tls', lookAtTls, 'Pass', /TLS 1\.2 or later/);
+    await renew(await createAuthority({ commonName: 'stranger', now: new Date(), days: 60 }));
+    await becomes(
+      'client.tls',
+      lookAtTls,
+      'Fail',
+      /door (is not from the organization's authority|has no TLS handshake)/,
+    );
+    await renew();
+    await becomes('client.tls', lookAtTls, 'Pass', /TLS 1\.2 or later/);
+  } finally {
+    await renew();
+    await door.stop();
+  }
+}, 120_000);
+
+test('client.cors: a door that runs with one more origin turns it, and one that runs as declared turns it back', async () => {
+  let door = await open();
+  const lookAtDoor = look(() => door);
+  await becomes('client.cors', lookAtDoor, 'Pass', /only listed web origins/);
+  await door.stop();
+  door = await open({ cors: { origins: [ORIGIN, 'https://evil.example'] } });
+  await becomes('client.cors', lookAtDoor, 'Fail', /the door admits other origins than spec\.rpc\.cors/);
+  await door.stop();
+  door = await open();
+  await becomes('client.cors', lookAtDoor, 'Pass', /only listed web origins/);
+  await door.stop();
+});
+
+test('host.dos: a door without the declared limits turns it, and one with them turns it back', async () => {
+  let door = await open();
+  const lookAtDoor = look(() => door);
+  await becomes('host.dos', lookAtDoor, 'Pass', /a burst is refused while others are served/);
+  await door.stop();
+  door = await open({ limits: { ...LIMITS, burst: 5_000, concurrency: 5_000 } });
+  await becomes(
+    'host.dos',
+    lookAtDoor,
+    'Fail',
+    /the door goes by other limits than spec\.rpc\.limits \(burst, concurrency\)/,
+  );
+  await door.stop();
+  door = await open();
+  await becomes('host.dos', lookAtDoor, 'Pass', /a burst is refused/);
+  await door.stop();
+}, 180_000);
+
+test('client.authorization, hsm.trust: a program that answers everybody in place of the door turns them', async () => {
+  const door = await open();
+  const files = readTlsFiles(pki.tls);
+  const lax: Server = createServer({ cert: files.cert, key: files.key }, (request, response) => {
+    request
+      .resume()
+      .on('end', () =>
+        response.setHeader('content-type', 'application/json').end('{"jsonrpc":"2.0","id":1,"result":"0x1"}'),
+      );
+  });
+  lax.listen(0, '127.0.0.1');
+  await once(lax, 'listening');
+  let port = door.ports.door;
+  const config = testConfig(pki, { issuers, upstream: { http: chain.url }, cors: { origins: [ORIGIN] } });
+  const none = { call: async () => [] } as never;
+  const lookAtPort = async () => {
+    const tried = await tryDoor({ config, port: () => port, tls: () => files, chain: none } as never);
+    const evidence = now({ ...(await evidenceOf(door)), door: tried });
+    return seen({ nodes: [node({ spec, evidence })], signers: [signer([{ name: 'alpha-member', evidence }])] });
+  };
+  try {
+    await becomes('client.authorization', lookAtPort, 'Pass', /calls without token, without scope/);
+    await becomes('hsm.trust', lookAtPort, 'Pass', /tokens of others are refused/);
+    port = (lax.address() as { port: number }).port;
+    await becomes('client.authorization', lookAtPort, 'Fail', /a call without token is not refused/);
+    await becomes('hsm.trust', lookAtPort, 'Fail', /a door takes the token of a stranger/);
+    port = door.ports.door;
+    await becomes('hsm.trust', lookAtPort, 'Pass', /tokens of others are refused/);
+    await becomes('client.authorization', lookAtPort, 'Pass', /calls without token, without scope/);
+  } finally {
+    lax.closeAllConnections();
+    lax.close();
+    await door.stop();
+  }
+});
+
+describe('a door that signs', () => {
+  let store: EmbeddedStore;
+  const hsm = new MemoryHsm(31);
+  const honest = { key: accountCheckpointKey(hsm, hsm.account) };
+  let parts: { key: CheckpointKey } = honest;
+  /** The node in front of the chain calls everybody rich. */
+  let lies = false;
+  const geth = createNode(async (request, response) => {
+    const body = await text(request);
+    const { id, method } = JSON.parse(body);
+    const headers = { 'content-type': 'application/json' };
+    const answer =
+      lies && method === 'eth_getBalance'
+        ? JSON.stringify({ jsonrpc: '2.0', id, result: '0xde0b6b3a7640000' })
+        : await (await fetch(chain.url, { method: 'POST', headers, body })).text();
+    response.writeHead(200, headers).end(answer);
+  });
+  let upstream: Upstream;
+  let run = runSelfTests;
+  const folder = mkdtempSync(join(tmpdir(), 'door-'));
+  let written = { log: new ChainedLog({ write: () => true }, 'door', CANARY), folder };
+
+  beforeAll(async () => {
+    geth.listen(0, '127.0.0.1');
+    await once(geth, 'listening');
+    upstream = new Upstream(`http://127.0.0.1:${(geth.address() as { port: number }).port}`);
+    store = new EmbeddedStore('memory://', log);
+    await store.whenReady();
+  });
+  afterAll(async () => {
+    await upstream?.close();
+    geth.close();
+    await store.close();
+    rmSync(folder, { recursive: true });
+  });
+
+  /** What its self-tests find with the chain and the HSM that it has now. */
+  const look = async () => {
+    const audit = new AuditLog({ store, node: 'alpha-member', organization: 'alpha' });
+    const selfTests = await run({ organization: 'alpha', queries: store, audit, written, chain: upstream, ...parts });
+    const evidence = now({ ...emptyEvidence, door: { ...emptyDoor, selfTests } });
+    return seen({ nodes: [node({ evidence })], signers: [signer([{ name: 'alpha-member', evidence }])] });
+  };
+
+  test('user.passwords: a password that stands in the database turns it, and taking it out turns it back', async () => {
+    await becomes('user.passwords', look, 'Pass', /nothing that is stored, logged or shown/);
+    await becomes('hsm.user-secrets', look, 'Pass', /a wrong password is told/);
+    await store.query('INSERT INTO credential_failures (key, failures, last_at) VALUES ($1, 1, now())', [
+      `alice typed ${CANARY}`,
+    ]);
+    await becomes('user.passwords', look, 'Fail', /the self-test of a door failed/);
+    await store.query('DELETE FROM credential_failures', []);
+    await becomes('user.passwords', look, 'Pass', /nothing that is stored/);
+  }, 120_000);
+
+  test('user.passwords: one that the door has logged turns it, or written to a file', async () => {
+    written.log.write(`{"msg":"alice typed ${CANARY}"}\n`);
+    await becomes('user.passwords', look, 'Fail', /the self-test of a door failed/);
+    // a log is of one process
+    written = { log: new ChainedLog({ write: () => true }, 'door', CANARY), folder };
+    await becomes('user.passwords', look, 'Pass', /nothing that is stored/);
+    writeFileSync(join(folder, 'core'), `alice typed ${CANARY}`);
+    await becomes('user.passwords', look, 'Fail', /the self-test of a door failed/);
+    rmSync(join(folder, 'core'));
+    await becomes('user.passwords', look, 'Pass', /nothing that is stored/);
+  }, 120_000);
+
+  test('hsm.user-secrets: a library that derives one key from every password turns it, and the right one turns it back', async () => {
+    await becomes('hsm.user-secrets', look, 'Pass', /a wrong password is told/);
+    const { pbkdf2 } = crypto;
+    /** The door's code, as it starts where the machine has this library. */
+    const startWith = async (library: typeof pbkdf2) => {
+      Object.assign(crypto, { pbkdf2: library });
+      syncBuiltinESMExports();
+      vi.resetModules();
+      ({ runSelfTests: run } = await import('@quorum-operator/signer-sidecar/server/evidence/self-tests.ts'));
+    };
+    try {
+      await startWith((_, ...rest) => pbkdf2('', ...rest));
+      await becomes('hsm.user-secrets', look, 'Fail', /the self-test of a door failed/);
+    } finally {
+      await startWith(pbkdf2);
+    }
+    await becomes('hsm.user-secrets', look, 'Pass', /a wrong password is told/);
+  }, 120_000);
+
+  test('logs.backup: an entry of the audit log that somebody changes turns it, and what it was turns it back', async () => {
+    const { key } = honest;
+    const registry = new Registry();
+    const check = new AuditCheck({ store, publicKeys: () => [key.name()!.publicKey], registry, log });
+    const audit = new AuditLog({ store, node: 'alpha-member', organization: 'alpha' });
+    const options = { ...defaultCheckpoints, everyEntries: 1 };
+    const checkpoints = new Checkpointer({ store, audit, key, organization: 'alpha', chainId: 1, log, options });
+    const sign = async (rule: string) => {
+      const origin = ownOrigin('alpha-member', 'self-test', rule);
+      await audit.commit([auditEntry(origin, key.name()!, randomBytes(32), { kind: 'self-test', signatures: 1 })]);
+      await checkpoints.look();
+    };
+    /** As somebody does who owns the database. */
+    const change = async (from: string, to: string) => {
+      await store.query('ALTER TABLE audit DISABLE TRIGGER ALL');
+      await store.query('UPDATE audit SET entry = replace(entry, $1, $2)', [from, to]);
+      await store.query('ALTER TABLE audit ENABLE TRIGGER ALL');
+    };
+    const time = new Date().toISOString();
+    const newest = { name: 'nightly-1', time, verified: true, contents: ['AuditLog'] };
+    const backup = { name: 'nightly', store: now({ newest, damaged: [] }) };
+    const lookAtLog = async () => {
+      await check.look();
+      await check.lookBack();
+      const metrics = now(metricsSeen(await registry.metrics()));
+      return seen({ organization: { backups: now([backup]) }, signers: [signer([{ name: 'alpha-member', metrics }])] });
+    };
+    await sign('the first');
+    await becomes('logs.backup', lookAtLog, 'Pass', /the audit log is whole/);
+    await sign('for alice');
+    await change('for alice', 'for malice');
+    await becomes('logs.backup', lookAtLog, 'Fail', /the audit log was changed/);
+    await change('for malice', 'for alice');
+    await becomes('logs.backup', lookAtLog, 'Pass', /the audit log is whole/);
+    // an entry that was verified long ago
+    await change('the first', 'the last');
+    await becomes('logs.backup', lookAtLog, 'Fail', /the audit log was changed/);
+    await change('the last', 'the first');
+    await becomes('logs.backup', lookAtLog, 'Pass', /the audit log is whole/);
+  }, 120_000);
+
+  test('hsm.funds: a node that calls everybody rich turns it, and one that does not turns it back', async () => {
+    await becomes('hsm.funds', look, 'Pass', /a transfer without funds is refused/);
+    lies = true;
+    await becomes('hsm.funds', look, 'Fail', /the self-test of a door failed/);
+    lies = false;
+    await becomes('hsm.funds', look, 'Pass', /a transfer without funds is refused/);
+  }, 120_000);
+
+  test('hsm.low-s: signatures that are let through with a high s turn it, and low ones turn it back', async () => {
+    await becomes('hsm.low-s', look, 'Pass', /signatures of the HSM have low s/);
+    const sign = async (digest: Uint8Array) => {
+      const { s, ...rest } = await honest.key.sign(digest);
+      return { ...rest, s: `0x${(CURVE_ORDER - BigInt(s)).toString(16)}` as const };
+    };
+    parts = { key: { ...honest.key, sign } };
+    await becomes('hsm.low-s', look, 'Fail', /the self-test of a door failed/);
+    parts = honest;
+    await becomes('hsm.low-s', look, 'Pass', /signatures of the HSM have low s/);
+  }, 120_000);
+});
+
+/** Of secp256k1: with s, this minus s is a signature, too. */
+const CURVE_ORDER = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
+
+const signer = (doors: readonly DoorSeen[]): SignerSeen => ({
+  kind: 'HsmSigner',
+  namespace: 'demo-alpha',
+  name: 'alpha-signer',
+  organization: 'alpha',
+  declared: { metadata: { name: 'alpha-signer' }, spec: {}, status: {} } as never,
+  doors,
+});
+
+const emptyEvidence: Evidence = {
+  time: new Date().toISOString(),
+  own: { uid: 10003, gid: 10003, readOnlyRoot: true },
+  processes: [],
+  missing: [],
+} as never;
+const emptyDoor = {
+  time: new Date().toISOString(),
+  limits: LIMITS,
+  origins: [],
+  neverExposed: [],
+} as never as NonNullable<Evidence['door']>;

@@ -1,0 +1,211 @@
+/** Truth of controls about GoQuorum itself: the real one, started wrongly and then as the operator starts it. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
+import { StatusPoller } from '@quorum-operator/signer-sidecar/adapters/geth/status-poller.ts';
+import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
+import { readEvidence } from '@quorum-operator/signer-sidecar/server/evidence/read.ts';
+import { TestChain } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import { LocalNetwork, type LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
+import { Wallet } from 'ethers';
+import { afterAll, beforeAll, describe, test } from 'vitest';
+import { becomes, node, now, pod, seen } from './world.ts';
+
+const binary = process.env.GOQUORUM_BIN;
+
+describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'truth-'));
+  let good: LocalNetwork;
+  let unlocked: LocalNetwork;
+
+  beforeAll(async () => {
+    const wallet = Wallet.createRandom();
+    const keystore = join(folder, 'keystore');
+    mkdirSync(keystore);
+    writeFileSync(join(keystore, 'UTC--key'), wallet.encryptSync('secret'));
+    writeFileSync(join(folder, 'password'), 'secret');
+    good = await LocalNetwork.start(binary!, { validators: 1 });
+    unlocked = await LocalNetwork.start(binary!, {
+      validators: 1,
+      unlocked: { keystore, address: wallet.address, passwordFile: join(folder, 'password') },
+    });
+  });
+  afterAll(async () => {
+    await Promise.all([good?.remove(), unlocked?.remove()]);
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  const look = (network: () => LocalNetwork) => async () => {
+    const [first] = network().nodes;
+    const ask = <T>(method: string) => network().call<T>(first!, method);
+    const command = first!.folder;
+    const [accounts, modules, validators, clientVersion] = await Promise.all([
+      ask<string[]>('eth_accounts'),
+      ask<Record<string, string>>('rpc_modules'),
+      ask<string[]>('istanbul_getValidators'),
+      ask<string>('web3_clientVersion'),
+    ]);
+    const processes = readEvidence([{ container: 'geth', uid: process.getuid!(), command }]);
+    const door = { accounts, modules: Object.keys(modules), limits: {}, origins: [], neverExposed: [] };
+    return seen({
+      nodes: [
+        node({
+          pod: now(pod()),
+          evidence: now({ ...processes, door }) as never,
+          status: now({ time: '', reachable: true, validators, clientVersion }) as never,
+        }),
+      ],
+    });
+  };
+
+  test('client.no-unlocked-accounts: a node that unlocks an account turns it, and one of ours turns it back', async () => {
+    await becomes(
+      'client.no-unlocked-accounts',
+      look(() => good),
+      'Pass',
+      /geth has no accounts/,
+    );
+    await becomes(
+      'client.no-unlocked-accounts',
+      look(() => unlocked),
+      'Fail',
+      /geth runs with .*--unlock/,
+    );
+    await becomes(
+      'client.no-unlocked-accounts',
+      look(() => good),
+      'Pass',
+      /geth has no accounts/,
+    );
+  });
+
+  test('consortium.members-known, client.discovery: a stranger who connects turns them, and his going turns them back', async () => {
+    // both nodes let each other in; the first alone is one of the consortium's
+    const network = await LocalNetwork.start(binary!, { validators: 1, members: 1 });
+    const [known, stranger] = network.nodes as [LocalNode, LocalNode];
+    const lookAtPeers = async () => {
+      const peers = await network.call<{ enode: string }[]>(known, 'admin_peers');
+      const peerIds = peers.map(({ enode }) => /^enode:\/\/([0-9a-f]{128})@/.exec(enode)![1]!);
+      const processes = readEvidence([{ container: 'geth', uid: process.getuid!(), command: known.folder }]);
+      const status = now({ time: '', reachable: true, peerIds, enodeId: known.key.publicKey }) as never;
+      return seen({ nodes: [node({ evidence: now(processes) as never, status })] });
+    };
+    try {
+      await becomes('consortium.members-known', lookAtPeers, 'Fail', /a peer is no member/);
+      await becomes('client.discovery', lookAtPeers, 'Fail', /a peer is no member/);
+      await network.stop(stranger, 'SIGTERM');
+      await becomes('consortium.members-known', lookAtPeers, 'Pass', /all peers are members/);
+      await becomes('client.discovery', lookAtPeers, 'Pass', /peers are found as agreed/);
+      await network.run(stranger);
+      await becomes('consortium.members-known', lookAtPeers, 'Fail', /a peer is no member/);
+    } finally {
+      await network.remove();
+    }
+  }, 300_000);
+
+  test('consortium.bft: a validator that is voted out of four turns it, and his return turns it back', async () => {
+    const network = await LocalNetwork.start(binary!, { validators: 4 });
+    const [first, ...others] = network.nodes as [LocalNode, ...LocalNode[]];
+    const lookAtAll = async () => {
+      const nodes = network.nodes.map(async ({ key, ...rest }, at) => {
+        const validators = await network.call<string[]>({ key, ...rest }, 'istanbul_getValidators');
+        const address = key.address.toLowerCase();
+        const status = { reachable: true, address, validators, genesisHash: '0x1', configHash: 'a' };
+        const name = `node-${at}`;
+        // each organization has a machine of its own, as Production places them
+        return node({ name, organization: name, pod: now(pod({ machine: name })), status: now(status) as never });
+      });
+      const machines = network.nodes.map((_, at) => ({ name: `node-${at}`, zone: `zone-${at}` }));
+      return seen({ nodes: await Promise.all(nodes), cluster: { machines: now(machines) } });
+    };
+    const vote = (into: boolean) =>
+      Promise.all(others.map((one) => network.call(one, 'istanbul_propose', [first.key.address, into])));
+    try {
+      await becomes('consortium.bft', lookAtAll, 'Pass', /nobody holds more than f of the validators/);
+      await vote(false);
+      await becomes('consortium.bft', lookAtAll, 'Fail', /no faulty validator is tolerated/);
+      await vote(true);
+      await becomes('consortium.bft', lookAtAll, 'Pass', /nobody holds more than f of the validators/);
+    } finally {
+      await network.remove();
+    }
+  }, 300_000);
+
+  test('consortium.sla: a validator that is killed turns it while the network is young, and its return turns it back', async () => {
+    const network = await LocalNetwork.start(binary!, { validators: 4 });
+    const [first, second] = network.nodes as [LocalNode, LocalNode];
+    const upstream = new Upstream(`http://127.0.0.1:${second.httpPort}`);
+    const status = new StatusPoller(upstream, 'a', () => undefined);
+    const { address } = first.key;
+    const spec = { validators: [{ organization: 'alpha', address }] };
+    const declared = { name: 'alpha', hosted: true, sla: { availability: '70' } } as never;
+    const look = async () =>
+      seen({ spec, organization: { declared }, nodes: [node({ status: now(await status.get()) })] });
+    try {
+      await becomes('consortium.sla', look, 'Pass', /its validators seal at least 70 %/);
+      await network.stop(first, 'SIGKILL');
+      await becomes('consortium.sla', look, 'Fail', /validators seal less than the promised 70 %/);
+      await network.run(first);
+      await becomes('consortium.sla', look, 'Pass', /its validators seal at least 70 %/);
+    } finally {
+      await upstream.close();
+      await network.remove();
+    }
+  }, 300_000);
+
+  test('client.no-raft: a real node that runs Raft turns it, and one of ours turns it back', async () => {
+    const raft = await LocalNetwork.start(binary!, { validators: 1, raftPort: await freePort() });
+    /** As the door's status has it: whoever runs Raft has no istanbul API. */
+    const consensus = (network: LocalNetwork) => async () => {
+      const [only] = network.nodes as [LocalNode];
+      const clientVersion = await network.call<string>(only, 'web3_clientVersion');
+      const validators = await network.call<string[]>(only, 'istanbul_getValidators').catch(() => undefined);
+      const processes = readEvidence([{ container: 'geth', uid: process.getuid!(), command: only.folder }]);
+      const status = now({ time: '', reachable: true, clientVersion, ...(validators && { validators }) }) as never;
+      return seen({ nodes: [node({ evidence: now(processes) as never, status })] });
+    };
+    try {
+      await becomes('client.no-raft', consensus(good), 'Pass', /the node reports QBFT or IBFT/);
+      await becomes('client.no-raft', consensus(raft), 'Fail', /geth runs with --raft/);
+      await becomes('client.no-raft', consensus(good), 'Pass', /the node reports QBFT or IBFT/);
+    } finally {
+      await raft.remove();
+    }
+  });
+
+  test('host.patched, client.patched: another client in the place of GoQuorum turns them, and GoQuorum turns them back', async () => {
+    const other = await TestChain.start('istanbul');
+    const [first] = good.nodes as [LocalNode];
+    const attested = ['host.patched', 'client.patched'].map((control) => ({
+      control,
+      subject: 'alpha',
+      by: 'somebody',
+      url: '',
+      sha256: '',
+      date: '2026-01-01',
+      expires: '2999-12-31',
+    }));
+    const geth = { name: 'geth', image: '', digest: `sha256:${'a'.repeat(64)}`, running: true };
+    const lookAt = (version: () => Promise<unknown>) => async () => {
+      const status = now({ time: '', reachable: true, clientVersion: await version() }) as never;
+      return seen({
+        spec: { attestations: attested },
+        nodes: [node({ pod: now(pod({ containers: [geth] })), status })],
+      });
+    };
+    const ours = lookAt(() => good.call(first, 'web3_clientVersion'));
+    const strange = lookAt(() => other.rpc('web3_clientVersion'));
+    try {
+      // that a release past its support was looked through, people say
+      await becomes('host.patched', ours, 'Attested', /the unsupported release was looked through/);
+      await becomes('client.patched', ours, 'Attested', /the unsupported release was looked through/);
+      await becomes('host.patched', strange, 'Fail', /the version is none that this operator knows/);
+      await becomes('client.patched', strange, 'Fail', /the version is none that this operator knows/);
+      await becomes('host.patched', ours, 'Attested', /the unsupported release was looked through/);
+      await becomes('client.patched', ours, 'Attested', /the unsupported release was looked through/);
+    } finally {
+      await other.stop();
+    }
+  });
+});

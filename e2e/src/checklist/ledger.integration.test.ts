@@ -1,0 +1,134 @@
+/** Truth of the queries over the ledger: a real chain, a real door and a real observer, stopped and started again. */
+import { once } from 'node:events';
+import { createServer, type Server } from 'node:http';
+import type { SignerSeen } from '@quorum-operator/operator/controllers/checklist/observations.ts';
+import { metricsSeen } from '@quorum-operator/operator/controllers/checklist/observe/metrics-text.ts';
+import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
+import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { OPERATOR_URI, post, TestPki, testConfig } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import { ManualChain, observe, silent } from '@quorum-operator/signer-sidecar/test/ledger/ledger-fixture.ts';
+import { afterAll, beforeAll, describe, test } from 'vitest';
+import { becomes, node, now, seen } from './world.ts';
+
+/** Whose doors observe. */
+const signer: SignerSeen = {
+  kind: 'HsmSigner',
+  namespace: 'demo-alpha',
+  name: 'alpha-signer',
+  organization: 'alpha',
+  declared: { metadata: { name: 'alpha-signer' }, spec: {} } as never,
+  doors: [],
+};
+
+let chain: ManualChain;
+
+beforeAll(async () => {
+  chain = await ManualChain.start();
+}, 60_000);
+afterAll(async () => {
+  await chain?.stop();
+});
+
+describe('the observer', () => {
+  let store: EmbeddedStore;
+  let observing: ReturnType<typeof observe>;
+  const start = () => {
+    observing = observe(chain.client, store, { holder: `alpha-member-0/${Date.now()}` });
+    observing.observer.start();
+  };
+
+  beforeAll(async () => {
+    store = new EmbeddedStore('memory://', silent);
+    await store.whenReady();
+    await chain.send(ManualChain.account(1), ManualChain.account(2));
+    await chain.mine(2);
+    start();
+  }, 60_000);
+  afterAll(async () => {
+    await observing?.observer.stop();
+    await store?.close();
+  });
+
+  test.each(['logs.accounts', 'logs.rates', 'logs.contracts', 'logs.consensus'])(
+    '%s: an observer that ends turns it, and the next one turns it back',
+    async (id) => {
+      const look = async () =>
+        seen({ nodes: [node({ metrics: now(metricsSeen(await observing.registry.metrics())) })], signers: [signer] });
+      await becomes(id, look, 'Pass', /the query \w+ is answered/);
+      await observing.observer.stop();
+      await becomes(id, look, 'Fail', /no door of the organization observes the ledger/);
+      start();
+      // another observer goes on where the one before stopped, and counts from there
+      await chain.send(ManualChain.account(1), ManualChain.account(2));
+      await chain.mine();
+      await becomes(id, look, 'Pass', /the query \w+ is answered/);
+    },
+    180_000,
+  );
+});
+
+describe('a door without signer', () => {
+  let pki: TestPki;
+  let door: RunningDoor;
+  let geth: Server;
+  let answers = true;
+
+  beforeAll(async () => {
+    pki = await TestPki.create();
+    geth = gethBefore(chain.anvil.url, () => answers);
+    geth.listen(0, '127.0.0.1');
+    await once(geth, 'listening');
+    const { port } = geth.address() as { port: number };
+    door = await startDoor(testConfig(pki, { upstream: { http: `http://127.0.0.1:${port}` } }), silent);
+    await chain.mine();
+  }, 60_000);
+  afterAll(async () => {
+    await door?.stop();
+    geth?.closeAllConnections();
+    geth?.close();
+    pki?.remove();
+  });
+
+  /** As Prometheus and the operator scrape it. */
+  const look = async () => {
+    const client = await pki.issue(pki.operator, OPERATOR_URI);
+    const { text } = await post(door.ports.ops, pki, undefined, { method: 'GET', path: '/metrics', client });
+    return seen({ nodes: [node({ metrics: now(metricsSeen(text)) })] });
+  };
+
+  test.each([
+    ['logs.nodes', /the query nodes is answered/, /the query nodes has no answer/],
+    ['logs.connections', /the query connections is answered/, /the query connections has no answer/],
+    ['client.metrics', /a scrape returns a recent head/, /the metrics do not tell the head of the chain/],
+  ] as const)(
+    '%s: a geth that does not answer turns it, and one that does turns it back',
+    async (id, good, bad) => {
+      await chain.mine();
+      await becomes(id, look, 'Pass', good);
+      answers = false;
+      await becomes(id, look, 'Fail', bad);
+      answers = true;
+      await chain.mine();
+      await becomes(id, look, 'Pass', good);
+    },
+    200_000,
+  );
+});
+
+/** The chain as GoQuorum answers for it: anvil has no peers to tell of. */
+function gethBefore(url: string, answers: () => boolean): Server {
+  return createServer(async (request, response) => {
+    const chunks: Buffer[] = [];
+    for await (const chunk of request) chunks.push(chunk as Buffer);
+    if (!answers()) return void response.destroy();
+    const asked = JSON.parse(Buffer.concat(chunks).toString());
+    const own = { admin_peers: [], admin_nodeInfo: { enode: `enode://${'a'.repeat(128)}@127.0.0.1:30303` } };
+    const reply = async (call: { id: unknown; method: string }) => {
+      if (call.method in own) return { jsonrpc: '2.0', id: call.id, result: own[call.method as keyof typeof own] };
+      const headers = { 'content-type': 'application/json' };
+      return (await fetch(url, { method: 'POST', headers, body: JSON.stringify(call) })).json();
+    };
+    const answer = Array.isArray(asked) ? await Promise.all(asked.map(reply)) : await reply(asked);
+    response.setHeader('content-type', 'application/json').end(JSON.stringify(answer));
+  });
+}

@@ -1,0 +1,179 @@
+/** Truth of controls that rest on what the kernel says: real processes with real limits, ids, capabilities and filters. */
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { readEvidence } from '@quorum-operator/signer-sidecar/server/evidence/read.ts';
+import { listeningSockets } from '@quorum-operator/signer-sidecar/server/evidence/sockets.ts';
+import { afterEach, describe, test, vi } from 'vitest';
+import { becomes, node, now, pod, seen } from './world.ts';
+
+/** As in a pod: no root, no capabilities, no new privileges, a filter of system calls, nothing to write to; then sleeps. */
+const confined = `
+import ctypes, os, sys
+libc = ctypes.CDLL(None, use_errno=True)
+nnp, seccomp, uid, seconds = sys.argv[1:5]
+class Filter(ctypes.Structure):
+    _fields_ = [('code', ctypes.c_ushort), ('jt', ctypes.c_ubyte), ('jf', ctypes.c_ubyte), ('k', ctypes.c_uint)]
+class Program(ctypes.Structure):
+    _fields_ = [('len', ctypes.c_ushort), ('filter', ctypes.POINTER(Filter))]
+if nnp == '1' and libc.prctl(38, 1, 0, 0, 0): sys.exit('no new privileges')
+if seccomp == '1':
+    allow = (Filter * 1)(Filter(0x06, 0, 0, 0x7fff0000))
+    program = Program(1, allow)
+    if libc.prctl(22, 2, ctypes.byref(program), 0, 0): sys.exit('seccomp')
+if uid != '0':
+    os.setgroups([]); os.setgid(int(uid)); os.setuid(int(uid))
+os.execvp('sleep', ['sleep', seconds])
+`;
+
+interface Shape {
+  uid?: number;
+  noNewPrivileges?: boolean;
+  seccomp?: boolean;
+  readOnlyRoot?: boolean;
+  coreLimit?: string;
+  coredumpFilter?: string;
+}
+
+vi.setConfig({ testTimeout: 200_000 });
+
+const UID = 10_001;
+let serial = 0;
+const running: ChildProcess[] = [];
+const pods: string[] = [];
+afterEach(() => {
+  for (const child of running.splice(0)) child.kill('SIGKILL');
+  for (const folder of pods.splice(0)) rmSync(folder, { recursive: true });
+});
+
+/** Starts a process in a mount namespace of its own. */
+function start({
+  uid = UID,
+  noNewPrivileges = true,
+  seccomp = true,
+  readOnlyRoot = true,
+  coreLimit = '0',
+  coredumpFilter = '0',
+}: Shape): ChildProcess {
+  serial += 1;
+  const seconds = `86${process.pid}.${serial}`;
+  const setup = [
+    `ulimit -c ${coreLimit}`,
+    `echo ${coredumpFilter} > /proc/self/coredump_filter`,
+    ...(readOnlyRoot ? ['mount --make-rprivate /', 'mount -o remount,ro,bind /'] : []),
+  ];
+  const args = [noNewPrivileges, seccomp].map((on) => (on ? '1' : '0'));
+  const script = `${setup.join(' && ')} && exec python3 -c "$CONFINED" ${args.join(' ')} ${uid} ${seconds}`;
+  const child = spawn('unshare', ['-m', 'sh', '-c', script], {
+    env: { ...process.env, CONFINED: confined },
+    stdio: 'ignore',
+  });
+  running.push(child);
+  return child;
+}
+
+/** What the door of a pod sees in which these processes run, and no other of this machine. */
+function look(...processes: readonly ChildProcess[]) {
+  const proc = mkdtempSync(join(tmpdir(), 'pod-'));
+  pods.push(proc);
+  for (const { pid } of processes) symlinkSync(`/proc/${pid}`, join(proc, `${pid}`));
+  const wanted = [{ container: 'geth', uid: UID, command: 'sleep' }];
+  return () => {
+    const evidence = readEvidence(wanted, { proc, root: '/', now: () => new Date() });
+    return seen({ nodes: [node({ evidence: now(evidence), pod: now(pod()) })] });
+  };
+}
+
+function obstacle(): string | undefined {
+  if (process.getuid?.() !== 0) return 'needs root, to become another user';
+  if (spawnSync('python3', ['-c', '0']).status !== 0) return 'needs python3, to install a seccomp filter';
+  const mounted = spawnSync('unshare', ['-m', 'sh', '-c', 'mount --make-rprivate / && mount -o remount,ro,bind /']);
+  return mounted.status === 0 ? undefined : 'needs a mount namespace';
+}
+
+describe.skipIf(obstacle() !== undefined)(`real processes${obstacle() === undefined ? '' : ` (${obstacle()})`}`, () => {
+  test.each<[string, Shape, RegExp]>([
+    ['may gain privileges', { noNewPrivileges: false }, /geth: may gain privileges/],
+    ['has no seccomp filter', { seccomp: false }, /geth: has no seccomp filter/],
+    ['may write to its root file system', { readOnlyRoot: false }, /geth: may write to its root file system/],
+  ])('host.hardened: a process that %s turns it, and one that does not turns it back', async (_, wrong, reason) => {
+    const good = look(start({}));
+    await becomes('host.hardened', good, 'Pass', /no process has more rights than it needs/);
+    await becomes('host.hardened', look(start(wrong)), 'Fail', reason);
+    await becomes('host.hardened', good, 'Pass', /no process has more rights/);
+  });
+
+  test.each<[string, Shape]>([
+    ['as root', { uid: 0 }],
+    ['as another user, of a container that was injected', { uid: 12_345 }],
+  ])('host.hardened: a process beside that of the pod, %s, turns it', async (_, beside) => {
+    const own = start({});
+    await becomes('host.hardened', look(own), 'Pass', /no process has more rights/);
+    await becomes('host.hardened', look(own, start(beside)), 'Fail', /a process runs in the pod that is none of its/);
+    await becomes('host.hardened', look(own), 'Pass', /no process has more rights/);
+  });
+
+  test('host.hardened: a capability that came by another route turns it', async () => {
+    const good = look(start({}));
+    await becomes('host.hardened', good, 'Pass', /no process has more rights/);
+    serial += 1;
+    const seconds = `86${process.pid}.${serial}`;
+    const gain = [
+      '--reuid',
+      `${UID}`,
+      '--regid',
+      `${UID}`,
+      '--clear-groups',
+      '--inh-caps',
+      '+net_raw',
+      '--ambient-caps',
+      '+net_raw',
+    ];
+    const gained = spawn('setpriv', [...gain, 'sleep', seconds], { stdio: 'ignore' });
+    running.push(gained);
+    await becomes('host.hardened', look(gained), 'Fail', /geth: has capabilities/);
+    await becomes('host.hardened', good, 'Pass', /no process has more rights/);
+  });
+
+  test.each<[string, Shape, RegExp]>([
+    ['a core limit', { coreLimit: 'unlimited' }, /RLIMIT_CORE is not 0/],
+    ['a dump filter', { coredumpFilter: '0x33' }, /coredump_filter is not 0/],
+  ])('tessera.core-dumps: %s turns it, and the process without turns it back', async (_, wrong, reason) => {
+    const good = look(start({}));
+    await becomes('tessera.core-dumps', good, 'Pass', /no process leaves a core/);
+    await becomes('tessera.core-dumps', look(start(wrong)), 'Fail', reason);
+    await becomes('tessera.core-dumps', good, 'Pass', /no process leaves a core/);
+  });
+
+  test('a process that ended is not one that passes', async () => {
+    const alone = look(start({}));
+    await becomes('host.hardened', alone, 'Pass', /no process has more rights/);
+    for (const child of running.splice(0)) child.kill('SIGKILL');
+    await becomes('host.hardened', alone, 'Fail', /no process of container geth was found/);
+  });
+});
+
+test('host.rpc-firewall: a port that somebody opens in the pod turns it, and closing it turns it back', async () => {
+  const before = new Set((listeningSockets() ?? []).map(({ address, port }) => `${address}:${port}`));
+  const outsider = now({
+    from: 'outsider',
+    control: { what: 'dns', target: 'dns', port: 53, outcome: 'open' as const },
+    tries: [{ what: '8443 of alpha-member', target: 'x', port: 8443, outcome: 'filtered' as const }],
+  });
+  // what other programs of this machine listen on is no port of the pod
+  const own = () => (listeningSockets() ?? []).filter(({ address, port }) => !before.has(`${address}:${port}`));
+  const server = createServer();
+  const mine = () => {
+    const address = server.address();
+    return own().filter(({ port }) => typeof address === 'object' && port === address?.port);
+  };
+  const lookAtPorts = () =>
+    seen({ nodes: [node({ evidence: now({ ...readEvidence([]), listening: mine() }), outsider })] });
+  await becomes('host.rpc-firewall', lookAtPorts, 'Pass', /strangers get no connection/);
+  await new Promise<void>((resolve) => server.listen(0, '0.0.0.0', resolve));
+  await becomes('host.rpc-firewall', lookAtPorts, 'Fail', /a port is open in the pod that nobody declared/);
+  await new Promise((resolve) => server.close(resolve));
+  await becomes('host.rpc-firewall', lookAtPorts, 'Pass', /strangers get no connection/);
+});

@@ -1,0 +1,211 @@
+/** Truth of controls about what signing doors rest on: real doors, a real database, and the stand-in for a network HSM. */
+import { existsSync } from 'node:fs';
+import { cp, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { findProgram } from '@quorum-operator/common/test/programs/process.ts';
+import type { DoorSeen } from '@quorum-operator/operator/controllers/checklist/observations.ts';
+import { metricsSeen } from '@quorum-operator/operator/controllers/checklist/observe/metrics-text.ts';
+import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
+import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { lookAtReplication } from '@quorum-operator/signer-sidecar/server/ops/replication.ts';
+import {
+  makeIssuer,
+  OPERATOR_URI,
+  post,
+  TestChain,
+  TestPki,
+  testConfig,
+} from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import { NetworkHsm } from '@quorum-operator/signer-sidecar/test/network-hsm/network-hsm.ts';
+import { postgresBinaries, TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
+import { makeNetworkKeys } from '@quorum-operator/signer-sidecar/test/token/network-fixture.ts';
+import { pino } from 'pino';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { Replica } from './replica.ts';
+import { becomes, node, now, seen } from './world.ts';
+
+const log = pino({ level: 'silent' });
+const TOKEN = { label: 'accounts', serial: '0042', pin: 'crypto-user:secret' };
+const possible = postgresBinaries() !== undefined && (await findProgram('gcc')) !== undefined;
+
+const DAY_MS = 86_400_000;
+const day = (days: number) => new Date(Date.now() + days * DAY_MS).toISOString().slice(0, 10);
+/** A backup from an hour ago and an attestation of the HSM. Built for each check, because readings expire after 60 s. */
+const redundant = () => ({
+  organization: {
+    backups: now([
+      {
+        name: 'nightly',
+        store: now({
+          newest: {
+            name: 'nightly-1',
+            time: new Date(Date.now() - 3_600_000).toISOString(),
+            verified: true,
+            contents: ['SignerDatabase'],
+          },
+          damaged: [],
+        }),
+      },
+    ]),
+  },
+  spec: {
+    attestations: [
+      {
+        control: 'hsm.redundancy',
+        subject: 'alpha',
+        by: 'somebody',
+        url: '',
+        sha256: '',
+        date: day(-1),
+        expires: day(9),
+      },
+    ],
+  },
+});
+
+describe.skipIf(!possible)('two doors that sign (Postgres, gcc)', () => {
+  let pki: TestPki;
+  let chain: TestChain;
+  let database: TestPostgres;
+  let replica: Replica;
+  let device: NetworkHsm;
+  /** The same keys at a device of its own, so that one door can lose it and the other not. */
+  let twin: string;
+  const doors: RunningDoor[] = [];
+
+  beforeAll(async () => {
+    [pki, chain, database, device] = await Promise.all([
+      TestPki.create(),
+      TestChain.start('istanbul'),
+      TestPostgres.start(),
+      NetworkHsm.create([TOKEN]),
+    ]);
+    replica = await Replica.of(database);
+    const [key] = await makeNetworkKeys(device, TOKEN, ['default']);
+    twin = `${device.directory}-twin`;
+    await cp(device.directory, twin, { recursive: true });
+    const { config: issuers } = await makeIssuer();
+    for (const directory of [device.directory, twin]) {
+      const { pinFile: _, ...hsm } = device.options(TOKEN, { environment: { STAND_IN_HSM: directory } });
+      const config = testConfig(pki, {
+        issuers,
+        upstream: { http: chain.url },
+        signer: {
+          name: 'alpha-signer',
+          accounts: [{ name: 'default', address: key!.address, keyId: key!.id }],
+          hsm: { ...hsm, environment: { STAND_IN_HSM: directory } },
+          database: database.config,
+        },
+      });
+      const hsmTuning = { healthIntervalMs: 2_000, restartMaxMs: 2_000 };
+      doors.push(await startDoor(config, log, { replicationMs: 1_000, hsmTuning }));
+    }
+  }, 120_000);
+  afterAll(async () => {
+    await Promise.all(doors.map((door) => door.stop()));
+    await replica?.stop();
+    await Promise.all([database?.stop(), chain?.stop()]);
+    if (twin && existsSync(twin)) await rm(twin, { recursive: true });
+    device?.remove();
+    pki?.remove();
+  });
+
+  const look = async () => {
+    const client = await pki.issue(pki.operator, OPERATOR_URI);
+    const ask = async (door: RunningDoor, path: string) =>
+      post(door.ports.ops, pki, undefined, { method: 'GET', path, client });
+    const told = await Promise.all(
+      doors.map(async (door, at): Promise<DoorSeen> => {
+        const [status, metrics, evidence] = await Promise.all([
+          ask(door, '/status'),
+          ask(door, '/metrics'),
+          ask(door, '/evidence'),
+        ]);
+        const seen = {
+          status: now(status.body),
+          metrics: now(metricsSeen(metrics.text)),
+          evidence: now(evidence.body),
+        };
+        return { name: `door-${at}`, ...seen };
+      }),
+    );
+    const declared = {
+      metadata: { name: 'alpha-signer' },
+      spec: { token: { label: TOKEN.label }, database: { postgres: { host: database.config.host } } },
+    };
+    const signer = { kind: 'HsmSigner', namespace: 'demo-alpha', name: 'alpha-signer', organization: 'alpha' } as const;
+    return seen({
+      nodes: [node()],
+      ...redundant(),
+      signers: [{ ...signer, declared: declared as never, doors: told }],
+    });
+  };
+
+  test('hsm.concurrent-account, hsm.redundancy: a database that is down turns them, and its return turns them back', async () => {
+    await becomes('hsm.concurrent-account', look, 'Pass', /every nonce that was given out/);
+    await becomes('hsm.redundancy', look, 'Pass', /database and HSM are redundant/);
+    await database.kill();
+    await becomes('hsm.concurrent-account', look, 'Fail', /a door does not reach the database/);
+    await becomes('hsm.redundancy', look, 'Fail', /a door does not reach the database/);
+    await database.run();
+    await becomes('hsm.redundancy', look, 'Pass', /database and HSM are redundant/);
+    await becomes('hsm.concurrent-account', look, 'Pass', /every nonce that was given out/);
+  }, 200_000);
+
+  test('hsm.redundancy: without the replica nobody but people can say that the database is redundant', async () => {
+    const unattested = async () => {
+      const { consortium, ...rest } = await look();
+      const { metadata, spec } = consortium.declared;
+      const declared = { metadata, spec: { ...spec, attestations: [] } } as never;
+      return { ...rest, consortium: { ...consortium, declared } };
+    };
+    await becomes('hsm.redundancy', look, 'Pass', /database and HSM are redundant/);
+    await becomes('hsm.redundancy', unattested, 'Fail', /nobody attests that the HSM is/);
+    await replica.stop();
+    await becomes('hsm.redundancy', unattested, 'Fail', /nobody attests that database and HSM are/);
+    await replica.start();
+    await becomes('hsm.redundancy', look, 'Pass', /database and HSM are redundant/);
+  }, 200_000);
+
+  test('a door whose user may not see how far replicas are does not say that they follow', async () => {
+    const store = new PostgresStore(database.config, log);
+    await store.whenReady();
+    const asPlainRole = () =>
+      store.transaction(async (queries) => {
+        await queries.query('CREATE ROLE plain');
+        await queries.query('SET LOCAL ROLE plain');
+        const seen = await lookAtReplication(queries);
+        await queries.query('RESET ROLE');
+        await queries.query('DROP ROLE plain');
+        return seen;
+      });
+    try {
+      await vi.waitFor(async () => expect(await lookAtReplication(store)).toMatchObject({ following: 1 }), 30_000);
+      const { time: _, ...seen } = await asPlainRole();
+      expect(seen).toEqual({ connected: 1, following: 0 });
+    } finally {
+      await store.close();
+    }
+  }, 60_000);
+
+  test('hsm.any-node: one of two doors that loses its HSM turns it, and its return turns it back', async () => {
+    const removed = (value: number) => writeFile(join(twin, 'control'), `removed ${value}\n`);
+    await becomes('hsm.any-node', look, 'Pass', /two or more doors are ready/);
+    await removed(1);
+    await becomes('hsm.any-node', look, 'Fail', /fewer than two doors are ready/);
+    await removed(0);
+    await becomes('hsm.any-node', look, 'Pass', /two or more doors are ready/);
+  }, 200_000);
+
+  test('hsm.token-lookup: a token that no door finds turns it, and its return turns it back', async () => {
+    const removed = async (value: 0 | 1) => {
+      device.control({ removed: value });
+      await writeFile(join(twin, 'control'), `removed ${value}\n`);
+    };
+    await becomes('hsm.token-lookup', look, 'Pass', /the token is found/);
+    await removed(1);
+    await becomes('hsm.token-lookup', look, 'Fail', /no door finds the token/);
+    await removed(0);
+    await becomes('hsm.token-lookup', look, 'Pass', /the token is found/);
+  }, 200_000);
+});

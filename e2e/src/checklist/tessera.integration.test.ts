@@ -1,0 +1,273 @@
+/**
+ * Truth of controls about transaction managers, with the stand-in for Tessera: its configuration, its TLS ports and its keys are as the
+ * operator makes them, and the real companion looks at it. What Tessera's own code does is not shown.
+ */
+
+import { spawn } from 'node:child_process';
+import { generateKeyPairSync } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { companionConfigSchema } from '@quorum-operator/common/contracts/companion-config.ts';
+import { type Authority, createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
+import { managerBySocket } from '@quorum-operator/signer-sidecar/server/companion/ask.ts';
+import { startCompanion } from '@quorum-operator/signer-sidecar/server/companion/server.ts';
+import { Tessera } from '@quorum-operator/signer-sidecar/server/companion/tessera.ts';
+import { type DatabaseToTry, tryDatabase } from '@quorum-operator/signer-sidecar/server/evidence/database.ts';
+import { tryListener, tryUnixSocket } from '@quorum-operator/signer-sidecar/server/evidence/handshake.ts';
+import { readEvidence } from '@quorum-operator/signer-sidecar/server/evidence/read.ts';
+import { listeningSockets } from '@quorum-operator/signer-sidecar/server/evidence/sockets.ts';
+import { postgresBinaries, TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
+import { pino } from 'pino';
+import { afterAll, afterEach, beforeAll, test } from 'vitest';
+import { type RunningTessera, runTessera } from '../../fixtures/tessera/run.ts';
+import { becomes, now, pod, seen } from './world.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'truth-tessera-'));
+const file = (name: string) => join(folder, name);
+const read = (name: string) => readFileSync(file(name), 'utf8');
+const today = new Date();
+/** Certificates of `members` are the managers' and their companions'; Q2T takes those of `nodes` alone. */
+const authorities = {} as { members: Authority; nodes: Authority };
+const ports = {} as { p2p: number; q2t: number; undeclared: number };
+const publicKeys: string[] = [];
+let running: RunningTessera | undefined;
+
+beforeAll(async () => {
+  for (const name of ['members', 'nodes'] as const) {
+    authorities[name] = await createAuthority({ commonName: name, now: today, days: 30 });
+    writeFileSync(file(`${name}.crt`), authorities[name].certificatePem);
+  }
+  const names = { commonName: 'tessera', dnsNames: ['localhost'], ipAddresses: ['127.0.0.1'] };
+  const own = await issueCertificate({
+    ...names,
+    authority: authorities.members,
+    now: today,
+    days: 20,
+    uris: ['quorum-operator://demo/alpha/tessera/alpha-tessera'],
+    usages: ['server', 'client'],
+    keyKind: 'rsa',
+  });
+  writeFileSync(file('tls.crt'), own.certificatePem);
+  writeFileSync(file('tls.key'), own.keyPem);
+  for (const name of ['old', 'new']) {
+    const { d = '', x = '' } = generateKeyPairSync('x25519').privateKey.export({ format: 'jwk' });
+    const base64 = (text: string) => Buffer.from(text, 'base64url').toString('base64');
+    writeFileSync(file(`${name}.key`), JSON.stringify({ type: 'unlocked', data: { bytes: base64(d) } }));
+    writeFileSync(file(`${name}.pub`), base64(x));
+    publicKeys.push(base64(x));
+  }
+  Object.assign(ports, { p2p: await freePort(), q2t: await freePort(), undeclared: await freePort() });
+}, 60_000);
+afterEach(() => running?.stop());
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+interface Faults {
+  /** Authorities whose certificates Q2T takes. */
+  readonly q2t?: readonly string[];
+  readonly keys?: readonly string[];
+  /** ThirdParty listens on a port, as Tessera's documentation has it. */
+  readonly thirdPartyPort?: boolean;
+}
+
+/** The manager started anew, with what is wrong in its configuration. */
+async function restart({ q2t = ['nodes'], keys = ['old', 'new'], thirdPartyPort = false }: Faults = {}): Promise<void> {
+  running?.stop();
+  const server = {
+    tls: 'STRICT',
+    serverTrustMode: 'CA',
+    serverTlsKeyPath: file('tls.key'),
+    serverTlsCertificatePath: file('tls.crt'),
+  };
+  const members = [file('members.crt')];
+  const client = {
+    clientTrustMode: 'CA',
+    clientTlsKeyPath: file('tls.key'),
+    clientTlsCertificatePath: file('tls.crt'),
+    clientTrustCertificates: members,
+  };
+  const at = (port: number) => ({ communicationType: 'REST', serverAddress: `https://127.0.0.1:${port}` });
+  const config = {
+    useWhiteList: false,
+    disablePeerDiscovery: true,
+    features: { enableRemoteKeyValidation: true },
+    jdbc: { url: `jdbc:h2:${file('h2')}/tessera;MODE=Oracle`, username: 'sa', password: 'x', autoCreateTables: true },
+    serverConfigs: [
+      {
+        app: 'P2P',
+        ...at(ports.p2p),
+        sslConfig: {
+          ...server,
+          ...client,
+          sslConfigType: 'SERVER_AND_CLIENT',
+          serverTrustCertificates: members,
+        },
+      },
+      {
+        app: 'Q2T',
+        ...at(ports.q2t),
+        sslConfig: {
+          ...server,
+          sslConfigType: 'SERVER_ONLY',
+          serverTrustCertificates: q2t.map((name) => file(`${name}.crt`)),
+        },
+      },
+      {
+        app: 'ThirdParty',
+        communicationType: 'REST',
+        serverAddress: thirdPartyPort ? `http://127.0.0.1:${ports.undeclared}` : `unix:${file('tessera.sock')}`,
+      },
+    ],
+    peer: [],
+    keys: {
+      keyData: keys.map((name) => ({ privateKeyPath: file(`${name}.key`), publicKeyPath: file(`${name}.pub`) })),
+    },
+    alwaysSendTo: [],
+  };
+  writeFileSync(file('config.json'), JSON.stringify(config));
+  running = await runTessera(['-configfile', file('config.json')], () => undefined);
+}
+
+/** What the companion beside it finds. @param database the Postgres server that it uses; the stand-in's own file otherwise */
+async function look(database?: DatabaseToTry) {
+  const tls = {
+    certFile: file('tls.crt'),
+    keyFile: file('tls.key'),
+    organizationCaFile: file('members.crt'),
+    operatorCaFile: file('members.crt'),
+  };
+  const config = companionConfigSchema.parse({
+    node: { name: 'alpha-tessera', namespace: 'demo-alpha', organization: 'alpha', consortium: 'demo' },
+    listen: { ops: { host: '127.0.0.1', port: 0 }, probes: { host: '127.0.0.1', port: 0 } },
+    tls,
+    tessera: {
+      thirdParty: file('tessera.sock'),
+      p2p: `https://127.0.0.1:${ports.p2p}`,
+      publicKeys,
+    },
+  });
+  const companion = await startCompanion(config, pino({ level: 'silent' }));
+  try {
+    const { certificatePem: organizationCa } = authorities.members;
+    const own = { organizationCa, cert: read('tls.crt'), key: read('tls.key') };
+    const listeners = await Promise.all([
+      tryListener({ name: 'P2P', port: ports.p2p, mutual: true }, own),
+      tryListener({ name: 'Q2T', port: ports.q2t, mutual: true, foreign: true }, own),
+      tryListener({ name: 'ops', port: companion.opsPort, mutual: true }, own),
+    ]);
+    // what else listens on this machine is no port of the pod
+    const listening = listeningSockets()?.filter(({ port }) => port === ports.undeclared);
+    const unixSockets = [await tryUnixSocket({ name: 'ThirdParty', path: config.tessera.thirdParty })];
+    const { publicKeys: served } = await new Tessera(managerBySocket(config.tessera.thirdParty)).facts();
+    const keys = publicKeys.map((publicKey, at) => ({
+      name: ['old', 'new'][at]!,
+      publicKey,
+      createdAt: today.toISOString(),
+    }));
+    return seen({
+      tesseras: [
+        {
+          kind: 'TesseraNode',
+          namespace: 'demo-alpha',
+          name: 'alpha-tessera',
+          organization: 'alpha',
+          declared: {
+            metadata: { name: 'alpha-tessera' },
+            spec: { keys: [], database: database ? { postgres: database } : { embedded: {} } },
+          } as never,
+          keys: now(keys),
+          pods: [
+            {
+              name: 'alpha-tessera-0',
+              pod: now(pod()),
+              evidence: now({
+                ...readEvidence([{ container: 'tessera', uid: process.getuid!(), command: folder }]),
+                ...(database && { database: await tryDatabase(database) }),
+                listeners,
+                unixSockets,
+                listening,
+              }) as never,
+              status: now({ publicKeys: served }) as never,
+            },
+          ],
+        },
+      ],
+    });
+  } finally {
+    await companion.stop();
+  }
+}
+
+test('tessera.mtls (stand-in): a port for nodes that trusts another authority, too, turns it, and one of ours turns it back', async () => {
+  await restart();
+  await becomes('tessera.mtls', look, 'Pass', /every port asks for a certificate of the consortium/);
+  await restart({ q2t: ['nodes', 'members'] });
+  await becomes('tessera.mtls', look, 'Fail', /Q2T admits a certificate of another authority/);
+  await restart();
+  await becomes('tessera.mtls', look, 'Pass', /every port asks for a certificate of the consortium/);
+  await restart({ thirdPartyPort: true });
+  await becomes('tessera.mtls', look, 'Fail', /a port is open with which no handshake was tried/);
+}, 200_000);
+
+test('tessera.key-rotation (stand-in): an old key that is served no more turns it, and its return turns it back', async () => {
+  await restart();
+  await becomes('tessera.key-rotation', look, 'Pass', /every old one is served/);
+  await restart({ keys: ['new'] });
+  await becomes('tessera.key-rotation', look, 'Fail', /the manager does not serve key old/);
+  await restart();
+  await becomes('tessera.key-rotation', look, 'Pass', /every old one is served/);
+}, 200_000);
+
+test('tessera.no-plaintext-connection: a password among the arguments of its process turns it, and one without turns it back', async () => {
+  await restart();
+  await becomes('tessera.no-plaintext-connection', look, 'Pass', /no argument holds a credential/);
+  const child = spawn(process.execPath, [
+    '-e',
+    'setInterval(() => undefined, 1_000)',
+    folder,
+    '--jdbc.password=secret',
+  ]);
+  try {
+    await becomes('tessera.no-plaintext-connection', look, 'Fail', /a credential is among the arguments/);
+  } finally {
+    child.kill('SIGKILL');
+  }
+  await becomes('tessera.no-plaintext-connection', look, 'Pass', /no argument holds a credential/);
+}, 200_000);
+
+test.skipIf(postgresBinaries() === undefined)(
+  'tessera.mtls, tessera.no-plaintext-connection: a real Postgres that takes who has a password turns them, and one that asks for a certificate turns them back',
+  async () => {
+    const postgres = await TestPostgres.start();
+    const { host, port, database: name, user, directory } = { ...postgres.config, directory: postgres.directory };
+    const rules = join(directory, 'hba.conf');
+    const byCertificate = readFileSync(rules, 'utf8');
+    const takes = async (rule: string) => {
+      writeFileSync(rules, rule);
+      await postgres.kill();
+      await postgres.run();
+    };
+    const lookAtBoth = async () => look({ host, port, name, user });
+    try {
+      await restart();
+      await becomes('tessera.mtls', lookAtBoth, 'Pass', /every port asks for a certificate/);
+      await takes('hostssl all all 127.0.0.1/32 scram-sha-256\n');
+      await becomes('tessera.mtls', lookAtBoth, 'Fail', /its database takes whoever shows no certificate/);
+      await becomes('tessera.no-plaintext-connection', lookAtBoth, 'Pass', /no database is connected to in the clear/);
+      await takes('host all all 127.0.0.1/32 scram-sha-256\n');
+      await becomes(
+        'tessera.no-plaintext-connection',
+        lookAtBoth,
+        'Fail',
+        /its database takes connections without TLS/,
+      );
+      await takes(byCertificate);
+      await becomes('tessera.mtls', lookAtBoth, 'Pass', /every port asks for a certificate/);
+      await becomes('tessera.no-plaintext-connection', lookAtBoth, 'Pass', /no database is connected to in the clear/);
+    } finally {
+      await postgres.stop();
+    }
+  },
+  200_000,
+);

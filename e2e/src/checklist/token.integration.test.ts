@@ -1,0 +1,87 @@
+/** Truth of controls about tokens: real ones, in which another program makes a key that may leave, or which two organizations use. */
+import { existsSync, rmSync } from 'node:fs';
+import { startHsm } from '@quorum-operator/signer-sidecar/adapters/hsm/client.ts';
+import { findSlot, login, openModule } from '@quorum-operator/signer-sidecar/adapters/hsm/module.ts';
+import type { HsmClient } from '@quorum-operator/signer-sidecar/adapters/hsm/types.ts';
+import { ensureKeys } from '@quorum-operator/signer-sidecar/domain/token/ensure-keys.ts';
+import { withObserved } from '@quorum-operator/signer-sidecar/server/ops/signer-status.ts';
+import {
+  makeLooseKey,
+  makeTestToken,
+  removeKeys,
+  SOFTHSM_MODULE,
+  type TestToken,
+} from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
+import { pino } from 'pino';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { becomes, node, now, seen } from './world.ts';
+
+describe.skipIf(!existsSync(SOFTHSM_MODULE))('a token (SoftHSM)', () => {
+  let token: TestToken;
+  let other: TestToken;
+  let module: ReturnType<typeof openModule>;
+  let session: ReturnType<typeof login>;
+  let hsm: HsmClient | undefined;
+
+  beforeAll(async () => {
+    other = await makeTestToken();
+    token = await makeTestToken();
+    module = openModule(SOFTHSM_MODULE);
+    session = login(
+      await findSlot(module, { label: token.record.label, serial: token.record.serial }, 3, 1),
+      '48151623',
+    );
+  }, 60_000);
+  afterAll(async () => {
+    await hsm?.stop();
+    module?.finalize();
+    module?.close();
+    for (const one of [token, other]) if (one) rmSync(one.directory, { recursive: true });
+  });
+
+  test('hsm.keys-in-hsm: a key that another program made extractable turns it while a door is logged in, and one of ours turns it back', async () => {
+    let made = token.record.keys;
+    const look = () => {
+      const accounts = made.map(({ id, name, address }) => ({ name, address, keyId: id, ready: true }));
+      const status = { ready: true, hsmReady: true, databaseReady: true, loggedIn: true, accounts };
+      const told = withObserved(status, { hsm: hsm!, database: { kind: 'embedded', directory: '' } });
+      const declared = { metadata: { name: 'alpha-signer' }, spec: {} } as never;
+      const doors = [{ name: 'alpha-member', status: now({ reachable: true, signer: told }) as never }];
+      const named = { namespace: 'demo-alpha', name: 'alpha-signer', organization: 'alpha' };
+      return seen({ nodes: [node()], signers: [{ kind: 'HsmSigner', ...named, declared, doors }] });
+    };
+    // the door's HSM process at the token itself
+    const { softhsm: _, ...options } = token.options;
+    const environment = { SOFTHSM2_CONF: process.env.SOFTHSM2_CONF! };
+    hsm = await startHsm({ ...options, environment }, pino({ level: 'silent' }), { healthIntervalMs: 1_000 });
+    await vi.waitFor(() => expect(hsm?.ready()).toBe(true), 30_000);
+    await becomes('hsm.keys-in-hsm', look, 'Pass', /all keys were made in the token/);
+    removeKeys(session);
+    makeLooseKey(session, 'default', Buffer.from(made[0]!.id, 'hex'));
+    await becomes('hsm.keys-in-hsm', look, 'Fail', /key default can be shown or exported/);
+    removeKeys(session);
+    made = ensureKeys(session, [{ name: 'default', label: 'default' }], [], true).keys;
+    await becomes('hsm.keys-in-hsm', look, 'Pass', /all keys were made in the token/);
+  }, 200_000);
+
+  test('tessera.single-tenancy: a token that two organizations use turns it, and one of its own turns it back', async () => {
+    const signer = (organization: string, { record }: TestToken) => ({
+      kind: 'HsmSigner' as const,
+      namespace: `demo-${organization}`,
+      name: `${organization}-signer`,
+      organization,
+      declared: { spec: {} } as never,
+      // as a door tells that works with the token
+      doors: [
+        { name: organization, evidence: now({ door: { token: record, serviceToken: record.service } }) as never },
+      ],
+    });
+    let bravo = other;
+    const look = () => seen({ nodes: [node()], signers: [signer('alpha', token), signer('bravo', bravo)] });
+    await becomes('tessera.single-tenancy', look, 'Pass', /no vault path, credential or token is shared/);
+    bravo = token;
+    await becomes('tessera.single-tenancy', look, 'Fail', /organizations share token/);
+    bravo = other;
+    await becomes('tessera.single-tenancy', look, 'Pass', /no vault path, credential or token is shared/);
+  }, 120_000);
+});

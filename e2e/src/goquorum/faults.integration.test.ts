@@ -1,0 +1,211 @@
+import { spawnSync } from 'node:child_process';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
+import { PeerReminder } from '@quorum-operator/operator/controllers/quorum-node/peer-reminder.ts';
+import { readSeals, silentValidators } from '@quorum-operator/operator/domain/rollout/seals.ts';
+import { Load } from '@quorum-operator/tools/goquorum/load.ts';
+import { LocalNetwork, type LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
+import { oneAway } from '@quorum-operator/tools/goquorum/one-away.ts';
+import { longestGap } from '@quorum-operator/tools/goquorum/roll-out.ts';
+import { pino } from 'pino';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { faultLine } from '../scenario/fault-line.ts';
+import { moveClock, movesClocks } from './clock.ts';
+
+const binary = process.env.GOQUORUM_BIN;
+/** Only root may mount a small file system. */
+const mounts = process.getuid?.() === 0 && spawnSync('mount', ['--version']).status === 0;
+
+describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of one node', () => {
+  let network: LocalNetwork;
+  let validators: LocalNode[];
+  let member: LocalNode;
+  const peers = async (node: LocalNode) =>
+    (await network.call<{ enode: string }[]>(node, 'admin_peers')).map(
+      ({ enode }) => /^enode:\/\/([0-9a-f]{128})/.exec(enode)![1]!,
+    );
+  const goesOn = async (blocks: number, node = validators[0]!) => {
+    const before = await network.blockNumber(node);
+    await network.until(`${blocks} blocks`, 120, async () => (await network.blockNumber(node)) >= before + blocks);
+  };
+
+  /**
+   * Has something happen under a transaction a second, and prints what it cost the chain.
+   * @param happening returns how many seconds the node took to serve again when the fault was over
+   */
+  const costs = async (id: string, happening: () => Promise<number>) => {
+    const [witness] = validators;
+    const load = new Load(network, 1);
+    const from = await network.blockNumber(witness!);
+    load.start();
+    try {
+      const recovery = await happening();
+      await load.stop();
+      const lost = (await load.lost()).length;
+      const gap = await longestGap(network, witness!, from, await network.blockNumber(witness!));
+      console.log(faultLine({ id, gap, lost, recovery }));
+      expect(lost).toBe(0);
+    } finally {
+      await load.stop();
+    }
+  };
+  /** Starts a node, and waits for what shows that it serves again. @returns seconds */
+  const returns = async (node: LocalNode, what: string, serves: () => Promise<boolean>) => {
+    const started = performance.now();
+    await network.run(node);
+    await network.until(what, 120, serves);
+    return (performance.now() - started) / 1000;
+  };
+
+  /** Validators that proposed none of the last blocks. */
+  const silent = async () => {
+    const doors = {
+      consensus: (_: unknown, method: string, params: readonly unknown[] = []) =>
+        network.call<unknown>(validators[0]!, method, params),
+    };
+    return silentValidators(await readSeals(doors as never, {} as never));
+  };
+
+  beforeAll(async () => {
+    network = await LocalNetwork.start(binary as string, { validators: 4, members: 1 });
+    validators = [...network.validators];
+    member = network.nodes[4]!;
+    await network.until('block 4 at the member', 120, async () => (await network.blockNumber(member)) >= 4);
+  }, 180_000);
+  afterAll(() => network?.remove());
+
+  test('a peer taken out of permissioned-nodes.json is kept out, and let in again, without a restart', async () => {
+    const list = (node: LocalNode) => join(node.folder, 'permissioned-nodes.json');
+    const before = validators.map((node) => readFileSync(list(node), 'utf8'));
+    const pids = validators.map(({ process }) => process!.pid);
+    const enode = `enode://${member.key.publicKey}@127.0.0.1:${member.peerPort}?discport=0`;
+    for (const [index, node] of validators.entries()) {
+      const others = (JSON.parse(before[index]!) as string[]).filter((one) => !one.includes(member.key.publicKey));
+      writeFileSync(list(node), JSON.stringify(others));
+      await network.call(node, 'admin_removePeer', [enode]);
+    }
+    await network.until('the member is alone', 60, async () => (await peers(member)).length === 0);
+    await sleep(35_000); // geth dials a static peer again within that time
+    expect(await peers(member)).toEqual([]);
+    for (const [index, node] of validators.entries()) writeFileSync(list(node), before[index]!);
+    await network.until('the member is back', 90, async () => (await peers(member)).length > 0);
+    expect(validators.map(({ process }) => process!.pid)).toEqual(pids);
+  }, 240_000);
+
+  test('a peer of another address is found again, though geth keeps the one that it knows', async () => {
+    const [asked] = validators as [LocalNode, ...LocalNode[]];
+    const { key } = member;
+    expect(await network.stop(member, 'SIGTERM')).toBe(0);
+    const lists = join(member.folder, 'static-nodes.json');
+    const before = readFileSync(lists, 'utf8');
+    writeFileSync(lists, '[]'); // it dials nobody, so it has to be found
+    const moved: LocalNode = { ...member, peerPort: await freePort() };
+    const enode = `enode://${key.publicKey}@127.0.0.1:${moved.peerPort}?discport=0`;
+    const entry = { name: 'member', role: 'Member', publicKey: key.publicKey, address: key.address, enode };
+    const doors = {
+      consensus: (_: unknown, method: string, params: readonly unknown[] = []) =>
+        network.call<unknown>(asked, method, params),
+    };
+    const reminder = new PeerReminder(doors, () => new Date());
+    try {
+      await network.run(moved);
+      await network.until('it answers', 60, async () => (await peers(moved)).length === 0);
+      await network.until('it is found', 60, async () => {
+        const peerIds = await peers(asked);
+        const directory = { organizations: [{ nodes: [entry] }] };
+        const observation = { door: { status: { reachable: true, peerIds } }, directory };
+        await reminder.remind('asked', observation as never, {} as never, pino({ level: 'silent' }));
+        return peerIds.includes(key.publicKey);
+      });
+    } finally {
+      await network.stop(moved, 'SIGTERM');
+      writeFileSync(lists, before);
+      await network.run(member);
+    }
+  }, 240_000);
+
+  test('a validator that is dead for a minute stops nobody, whatever transactions come', async () => {
+    const options = { network: { validators: 4 }, perSecond: 1, awaySeconds: 60, patienceSeconds: 120 };
+    const { blocks, gap, seconds, sent, lost } = await oneAway(binary as string, options);
+    console.log(faultLine({ id: 'validator-dead', gap, lost, recovery: seconds ?? Number.POSITIVE_INFINITY }));
+    // With geth's default --miner.recommit each transaction starts the time-out of the round again: one or two blocks, then none.
+    expect(blocks).toBeGreaterThan(10);
+    expect(seconds).toBeLessThan(120);
+    expect([sent > 50, lost]).toEqual([true, 0]);
+  }, 400_000);
+
+  test('a validator that seals nothing is told from those that do, and the chain goes on', async () => {
+    const lazy = validators[3]!;
+    await costs('validator-silent', async () => {
+      await network.stop(lazy, 'SIGTERM');
+      await network.run(lazy, ['--mine']);
+      await network.until('it follows', 90, async () => (await network.blockNumber(lazy)) > 0);
+      await goesOn(8);
+      expect(await silent()).toEqual([lazy.key.address.toLowerCase()]);
+      await network.stop(lazy, 'SIGTERM');
+      return returns(lazy, 'nobody is silent', async () => (await silent()).length === 0);
+    });
+  }, 300_000);
+
+  test.skipIf(!movesClocks).each([
+    ['clock-fast', 10],
+    ['clock-slow', -10],
+  ])(
+    'a validator whose clock is ten seconds off stops nobody: %s',
+    async (id, seconds) => {
+      const node = validators[1]!;
+      await costs(id, async () => {
+        moveClock(node.process!.pid!, seconds);
+        await goesOn(12);
+        expect(await silent()).toEqual([node.key.address.toLowerCase()]);
+        await network.stop(node, 'SIGTERM');
+        return returns(node, 'nobody is silent', async () => (await silent()).length === 0);
+      });
+    },
+    400_000,
+  );
+
+  test.skipIf(!mounts)(
+    'a disk that fills up: geth ends by itself in time, nothing is lost, and it goes on with more room',
+    async () => {
+      const node = validators[2]!;
+      expect(await network.stop(node, 'SIGTERM')).toBe(0);
+      const small = mkdtempSync(join(tmpdir(), 'goquorum-small-'));
+      const data = join(node.folder, 'geth');
+      const kept = join(small, 'kept');
+      mkdirSync(kept);
+      cpSync(data, kept, { recursive: true });
+      // geth stops below 512 MB of free space.
+      expect(spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=560m', 'tmpfs', data]).status).toBe(0);
+      try {
+        cpSync(kept, data, { recursive: true });
+        await network.run(node);
+        await network.until('it follows', 90, async () => (await network.blockNumber(node)) > 0);
+        await costs('disk-full', async () => {
+          writeFileSync(join(data, 'filler'), Buffer.alloc(60 * 1024 * 1024));
+          await network.until('geth has ended', 120, async () => node.process?.exitCode !== null);
+          expect(node.process?.exitCode).toBe(0);
+          const head = await network.blockNumber(validators[0]!);
+          await goesOn(3);
+          rmSync(join(data, 'filler'));
+          return returns(node, 'it has caught up', async () => (await network.blockNumber(node)) >= head + 3);
+        });
+        expect(await network.stop(node, 'SIGTERM')).toBe(0);
+        rmSync(kept, { recursive: true });
+        cpSync(data, kept, { recursive: true });
+      } finally {
+        await network.stop(node, 'SIGKILL');
+        spawnSync('umount', [data]);
+      }
+      cpSync(kept, data, { recursive: true });
+      rmSync(small, { recursive: true, force: true });
+      await network.run(node);
+      const last = await network.blockNumber(validators[0]!);
+      await network.until('it goes on', 120, async () => (await network.blockNumber(node)) >= last + 2);
+    },
+    400_000,
+  );
+});

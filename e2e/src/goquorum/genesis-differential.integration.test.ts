@@ -1,0 +1,84 @@
+/**
+ * Compares the operator's reading of generated genesis files with the behaviour of GoQuorum.
+ *
+ * - By default, GoQuorum's answers come from genesis-answers.jsonl.
+ * - With GOQUORUM_BIN, the binary is asked too, and must agree with the recording.
+ * - With GOQUORUM_BIN and GENESIS_RECORD=1, the recording is rewritten. Do that after a change to the generator.
+ * - With GOQUORUM_BIN and GENESIS_SEED=<integer>, the binary is asked about other files.
+ */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { effectiveConfiguration } from '@quorum-operator/common/ethereum/effective-configuration.ts';
+import { sha256Hex } from '@quorum-operator/common/ethereum/genesis-json.ts';
+import { validatorContract } from '@quorum-operator/common/ethereum/genesis-validators.ts';
+import { parseImportedGenesis } from '@quorum-operator/common/ethereum/import.ts';
+import { judge } from '@quorum-operator/operator/controllers/quorum-node/adoption/decide.ts';
+import { afterAll, describe, expect, test } from 'vitest';
+import { generateGenesisFiles } from './generated-genesis.ts';
+import { askGoQuorum, type GenesisAnswer, SEALED_BLOCK } from './genesis-answers.ts';
+
+const RECORDED_SEED = 1;
+const RECORDING = new URL('genesis-answers.jsonl', import.meta.url);
+
+const binary = process.env.GOQUORUM_BIN;
+const seed = Number(process.env.GENESIS_SEED ?? RECORDED_SEED);
+const recording = binary !== undefined && seed === RECORDED_SEED && process.env.GENESIS_RECORD === '1';
+
+const digest = (file: string): string => sha256Hex(file).slice(0, 12);
+const cases = (of: number) => generateGenesisFiles(of).map((file, index) => ({ file, index }));
+
+function recorded(file: string): GenesisAnswer {
+  const lines = readFileSync(RECORDING, 'utf8').trim().split('\n');
+  const line = lines.find((candidate) => candidate.startsWith(`["${digest(file)}"`));
+  if (!line) throw new Error('the generator has changed: run this test with GOQUORUM_BIN and GENESIS_RECORD=1');
+  return JSON.parse(line)[1] as GenesisAnswer;
+}
+
+function expectAgreement(file: string, answer: GenesisAnswer): void {
+  const genesis = parseImportedGenesis(file, { blockPeriodSeconds: 1 });
+  if (genesis.kind !== 'genesis') throw new Error(`${genesis.message}: ${file}`);
+  const { effective } = genesis;
+  const fatal = genesis.verdicts.filter(({ verdict }) => verdict === 'Fatal');
+  const context = `${answer.outcome}, Fatal: ${JSON.stringify(fatal)}, file: ${file}`;
+  if (answer.outcome === 'needs-tessera') {
+    expect(effective.requiresTessera, context).toBe(true);
+    return;
+  }
+  expect(fatal.length > 0, context).toBe(answer.outcome !== 'seals');
+  if (answer.outcome !== 'seals') return;
+
+  expect(effectiveConfiguration(answer.stored).config, context).toEqual(effective.config);
+  expect(effectiveConfiguration({ ...answer.stored, ...answer.reported }).config, context).toEqual(effective.config);
+  expect(judge({ ...answer.adoption, config: JSON.stringify(answer.stored) }, file).kind, context).toBe('fits');
+  const at = (block: number) => genesis.consensus.findLast((settings) => settings.block <= block)!;
+  expect(answer, context).toMatchObject({
+    algorithms: [genesis.algorithm, at(SEALED_BLOCK).algorithm ?? genesis.algorithm],
+    validators: validatorContract(effective.config, 0) ? expect.any(Array) : genesis.validators,
+    epochLength: at(0).epochLength,
+    gasLimit: genesis.gasLimit,
+  });
+  expect(effective.requiresTessera, context).toBe(false);
+  if (!answer.initializesAgain) expect(effective.initializesOnce, context).toBe(true);
+}
+
+describe.skipIf(recording)("the operator reads a genesis as GoQuorum's recorded answers say", () => {
+  test.each(cases(RECORDED_SEED))('file $index', ({ file }) => expectAgreement(file, recorded(file)));
+
+  test('the recording has every outcome', () => {
+    const outcomes = new Set(generateGenesisFiles(RECORDED_SEED).map((file) => recorded(file).outcome));
+    expect([...outcomes].sort()).toEqual(['exits', 'init-fails', 'needs-tessera', 'never-seals', 'seals']);
+  });
+});
+
+describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): the operator reads a genesis as it does', () => {
+  const lines: string[] = [];
+  afterAll(() => {
+    if (recording) writeFileSync(RECORDING, lines.join(''));
+  });
+
+  test.concurrent.each(cases(seed))(`seed ${seed}, file $index`, async ({ file, index }) => {
+    const answer = await askGoQuorum(binary!, file);
+    lines[index] = `${JSON.stringify([digest(file), answer])}\n`;
+    expectAgreement(file, answer);
+    if (seed === RECORDED_SEED && !recording) expect(answer).toEqual(recorded(file));
+  });
+});

@@ -1,0 +1,117 @@
+import { spawnSync } from 'node:child_process';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { NodeStatus } from '@quorum-operator/common/contracts/status.ts';
+import { SNAPSHOT_SCRIPT } from '@quorum-operator/operator/controllers/backup/build/snapshot-trial.ts';
+import { judgeSnapshot } from '@quorum-operator/operator/controllers/backup/snapshot-trial.ts';
+import { parseReport } from '@quorum-operator/operator/domain/chain-data/report.ts';
+import { StatusPoller } from '@quorum-operator/signer-sidecar/adapters/geth/status-poller.ts';
+import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
+import { Load } from '@quorum-operator/tools/goquorum/load.ts';
+import { LocalNetwork } from '@quorum-operator/tools/goquorum/local-network.ts';
+import { describe, expect, test } from 'vitest';
+
+const binary = process.env.GOQUORUM_BIN;
+const BLOCKS = 8;
+
+/** What the Job does that tries a snapshot, with a copy of the files: what a kill leaves is what a snapshot of a running node holds. */
+function trySnapshot(data: string) {
+  const folder = mkdtempSync(join(tmpdir(), 'goquorum-snapshot-'));
+  const [bin, copy, report] = ['bin', 'data', 'report'].map((name) => join(folder, name)) as [string, string, string];
+  try {
+    mkdirSync(bin);
+    symlinkSync(binary as string, join(bin, 'geth'));
+    cpSync(data, copy, { recursive: true });
+    const environment = { PRIVATE_CONFIG: 'ignore', DATA: copy, SCRATCH: folder, REPORT: report };
+    const { status, stderr } = spawnSync('/bin/sh', ['-c', SNAPSHOT_SCRIPT], {
+      env: { ...environment, PATH: `${bin}:${process.env.PATH}` },
+      encoding: 'utf8',
+    });
+    expect(status, stderr).toBe(0);
+    return parseReport(readFileSync(report, 'utf8'))!;
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+interface Killed {
+  /** Block that it had when it was killed. */
+  readonly before: number;
+  readonly snapshot: ReturnType<typeof trySnapshot>;
+  readonly status: () => Promise<NodeStatus>;
+  /** Ends geth in time, and starts it again. */
+  readonly restart: () => Promise<unknown>;
+  /** `there`, or with which words geth refuses. */
+  readonly stateOf: (block: number) => Promise<string>;
+  readonly until: (holds: () => Promise<boolean>) => Promise<void>;
+}
+
+/** A network with transactions in its blocks, whose last validator is killed while it seals, and started again. */
+async function afterKill(gcMode: 'Archive' | 'Full', look: (seen: Killed) => Promise<void>): Promise<void> {
+  const network = await LocalNetwork.start(binary as string, { validators: 4, gcMode });
+  const load = new Load(network, 4);
+  const node = network.nodes[3]!;
+  const chain = new Upstream(`http://127.0.0.1:${node.httpPort}`);
+  // a new one each time: it remembers its answer for two seconds
+  const status = () => new StatusPoller(chain, 'hash', () => undefined).get();
+  const until: Killed['until'] = (holds) => network.until('the node is back', 120, holds);
+  const answers = async () => (await status()).reachable;
+  try {
+    await network.until('the first block', 120, async () => (await network.blockNumber(node)) >= 1);
+    load.start();
+    await network.until('blocks', 120, async () => (await network.blockNumber(node)) > BLOCKS);
+    const before = await network.blockNumber(node);
+    await network.stop(node, 'SIGKILL');
+    const snapshot = trySnapshot(node.folder);
+    await network.run(node);
+    await until(answers);
+    const restart = async () => {
+      expect(await network.stop(node, 'SIGTERM')).toBe(0);
+      await network.run(node);
+      await until(answers);
+    };
+    const stateOf = (block: number) =>
+      network.call(node, 'eth_getProof', [`0x${'0'.repeat(40)}`, [], `0x${block.toString(16)}`]).then(
+        () => 'there',
+        (error: Error) => error.message,
+      );
+    await look({ before, snapshot, status, restart, stateOf, until });
+  } finally {
+    await load.stop();
+    await chain.close();
+    await network.remove();
+  }
+}
+
+describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): a validator that is killed while it seals', () => {
+  test('in archive mode has its blocks and their state at once, and so has a snapshot of it', async () => {
+    await afterKill('Archive', async ({ before, snapshot, status, stateOf }) => {
+      const { blockNumber, headState, genesisHash } = await status();
+      expect(blockNumber).toBeGreaterThanOrEqual(before);
+      expect(headState).toBe(true);
+      expect(await stateOf(before)).toBe('there');
+      const node = { spec: { gcMode: 'Archive' }, status: { genesisHash } } as never;
+      expect(judgeSnapshot(snapshot, node, before)).toEqual({
+        shown: expect.stringContaining(`at block ${snapshot.head}`),
+      });
+      const another = { spec: { gcMode: 'Archive' }, status: { genesisHash: `0x${'12'.repeat(32)}` } } as never;
+      expect(judgeSnapshot(snapshot, another, before)).toEqual({ refused: expect.stringContaining('block 0') });
+    });
+  }, 400_000);
+
+  test('in full mode has lost blocks and gets them again; a state that geth lacks is told', async () => {
+    await afterKill('Full', async ({ before, snapshot, status, restart, stateOf, until }) => {
+      expect(snapshot.head).toBeLessThan(before);
+      const node = { spec: { gcMode: 'Full' }, status: {} } as never;
+      expect(judgeSnapshot(snapshot, node, before)).toHaveProperty('shown');
+      await until(async () => {
+        const { blockNumber = 0, headState } = await status();
+        return blockNumber > before + 1 && headState === true;
+      });
+      await restart();
+      expect(await stateOf(before)).toContain('missing trie node');
+      expect(await status()).toMatchObject({ headState: true });
+    });
+  }, 400_000);
+});

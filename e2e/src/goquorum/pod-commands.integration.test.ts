@@ -1,0 +1,174 @@
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { extraData, ISTANBUL_MIX_HASH } from '@quorum-operator/common/ethereum/genesis.ts';
+import { parseImportedGenesis } from '@quorum-operator/common/ethereum/import.ts';
+import { generateNodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
+import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
+import {
+  type GethPlan,
+  genesisInit,
+  gethContainer,
+} from '@quorum-operator/operator/controllers/quorum-node/build/geth-containers.ts';
+import { gethPaths } from '@quorum-operator/operator/controllers/quorum-node/build/geth-flags.ts';
+import { rejectedBlocks } from '@quorum-operator/operator/controllers/quorum-node/health.ts';
+import { demoConsortium, observeServing } from '@quorum-operator/operator/test/quorum-node/testing.ts';
+import { Wallet } from 'ethers';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { PlainNode } from './plain-node.ts';
+
+const binary = process.env.GOQUORUM_BIN;
+const PATIENCE = { timeout: 90_000, interval: 250 };
+
+const genesisOf = (validator: PlainNode, config: object = {}) =>
+  JSON.stringify({
+    config: {
+      chainId: 1337,
+      homesteadBlock: 0,
+      eip150Block: 0,
+      eip155Block: 0,
+      eip158Block: 0,
+      byzantiumBlock: 0,
+      istanbul: { policy: 0 },
+      ...config,
+    },
+    gasLimit: '0x47b760',
+    difficulty: '0x1',
+    mixHash: ISTANBUL_MIX_HASH,
+    extraData: extraData('IBFT', [validator.key.address]),
+    alloc: {},
+  });
+
+async function plainNode(): Promise<PlainNode> {
+  const node = await PlainNode.create(binary!, generateNodeKey().nodekey);
+  onTestFinished(() => node.remove());
+  return node;
+}
+
+/** Runs the commands of a node's pod in the folder and on the ports of `node`. @returns a function that stops geth */
+async function runPod(
+  node: PlainNode,
+  files: { genesis: string; nodekey?: string; peers?: string[] },
+  change: Partial<GethPlan>,
+) {
+  const at = (path: string) => join(node.folder, path);
+  for (const path of [...Object.values(gethPaths), '/tmp']) mkdirSync(at(path), { recursive: true });
+  const [name, content] = change.compressedGenesis
+    ? ['genesis.json.gz', gzipSync(files.genesis)]
+    : ['genesis.json', files.genesis];
+  writeFileSync(at(`${gethPaths.genesis}/${name}`), content);
+  writeFileSync(at(`${gethPaths.nodekey}/nodekey`), files.nodekey ?? node.key.nodekey);
+  for (const list of ['static', 'permissioned'])
+    writeFileSync(at(`${gethPaths.peers}/${list}-nodes.json`), JSON.stringify(files.peers ?? []));
+  const bin = at(`bin-${await freePort()}`);
+  mkdirSync(bin);
+  symlinkSync(binary!, join(bin, 'geth'));
+  const ports: Record<string, number> = {
+    30303: node.peerPort,
+    8545: node.httpPort,
+    8546: await freePort(),
+    6060: await freePort(),
+  };
+  const argumentsOf = ({ command, args }: Record<string, unknown>) =>
+    [...(command as string[]).slice(1), ...(args as string[])].map(
+      (part) => ports[part]?.toString() ?? part.replace(/(?<=^| )\/(data|config|secrets|keystore|tmp)\b/g, at),
+    );
+  const plan: GethPlan = {
+    image: '',
+    environment: 'Development',
+    chainId: 1337,
+    gasLimit: '4700000',
+    verbosity: 3,
+    ...change,
+  };
+  const env = { PATH: `${bin}:${process.env.PATH}`, PRIVATE_CONFIG: 'ignore' };
+  const init = spawnSync('/bin/sh', argumentsOf(genesisInit(plan)), { env, encoding: 'utf8' });
+  expect(init.status, init.stderr).toBe(0);
+  const geth = spawn('/bin/sh', argumentsOf(gethContainer(plan)), { env, stdio: 'ignore' });
+  const ended = once(geth, 'exit');
+  const stop = async () => {
+    geth.kill();
+    await ended;
+  };
+  onTestFinished(stop);
+  return stop;
+}
+
+describe.skipIf(!binary)("the commands of a node's pod, with real GoQuorum (GOQUORUM_BIN)", () => {
+  it('start on a compressed genesis and a key with a byte order mark, and apply spec.geth', async () => {
+    const node = await plainNode();
+    const files = { genesis: genesisOf(node), nodekey: `\uFEFF\n${node.key.nodekey.toUpperCase()} \r\n\r\n` };
+    const settings = {
+      blockPeriodSeconds: 1,
+      gasLimit: '4698000',
+      revertReasons: true,
+      rpcGasCap: 60_000,
+      allowedFutureBlockTimeSeconds: 1,
+    };
+    await runPod(node, files, { compressedGenesis: true, cleanNodeKey: true, networkId: 10, settings });
+    await expect.poll(() => node.head(), PATIENCE).toBeGreaterThan(3);
+    expect(await node.call('net_version')).toBe('10');
+    expect(await node.call('eth_getBlockByNumber', 'latest', false)).toMatchObject({
+      gasLimit: `0x${(4_698_000).toString(16)}`,
+    });
+    // Returns the gas that is left.
+    expect(Number(await node.call('eth_call', { data: '0x5a60005260206000f3' }, 'latest'))).toBeLessThan(60_000);
+    // Reverts with the byte 0x2a.
+    const reverting = { data: '0x602a60005360016000fd', gasLimit: 100_000, gasPrice: 0, type: 0, chainId: 1337 };
+    const hash = await node.call('eth_sendRawTransaction', await Wallet.createRandom().signTransaction(reverting));
+    await expect
+      .poll(() => node.call('eth_getTransactionReceipt', hash), PATIENCE)
+      .toMatchObject({ revertReason: '0x2a' });
+  });
+
+  it('restart on a genesis with 2FPlus1Enabled, which geth init accepts only once', async () => {
+    const node = await plainNode();
+    const genesis = genesisOf(node, { transitions: [{ block: 1, '2FPlus1Enabled': true }] });
+    const plan = { initializesOnce: true, settings: { blockPeriodSeconds: 1 } };
+    const stop = await runPod(node, { genesis }, plan);
+    await expect.poll(() => node.head(), PATIENCE).toBeGreaterThan(2);
+    const head = await node.head();
+    await stop();
+    expect(await node.init(genesis)).toBe(false);
+    await runPod(node, { genesis }, plan);
+    await expect.poll(() => node.head(), PATIENCE).toBeGreaterThan(head + 1);
+  });
+
+  it('a member that lacks the block period of its network is diagnosed, and follows once it is declared', async () => {
+    const [validator, member] = [await plainNode(), await plainNode()];
+    const genesis = genesisOf(validator);
+    await validator.init(genesis);
+    validator.start(['--networkid', '1337', '--istanbul.blockperiod', '1']);
+    await expect.poll(() => validator.head(), PATIENCE).toBeGreaterThan(3);
+    const files = { genesis, peers: [validator.enode()] };
+    const stop = await runPod(member, files, {});
+    await expect.poll(() => member.head(), PATIENCE).toBeGreaterThanOrEqual(0);
+    const parsed = parseImportedGenesis(genesis);
+    if (parsed.kind !== 'genesis') throw new Error(parsed.message);
+    const consortium = {
+      ...demoConsortium(),
+      status: { genesis: { ...parsed, verdicts: [], consensus: [...parsed.consensus] } },
+    };
+    const diagnosis = async () => {
+      const { number, timestamp } = await member.call<Record<string, string>>('eth_getBlockByNumber', 'latest', false);
+      const [syncing, peers] = [
+        (await member.call('eth_syncing')) !== false,
+        Number(await member.call('net_peerCount')),
+      ];
+      const status = {
+        time: new Date().toISOString(),
+        blockNumber: Number(number),
+        blockTime: Number(timestamp),
+        syncing,
+        peers,
+      };
+      return rejectedBlocks(observeServing({ consortium, genesis: parsed }, status)) ?? '';
+    };
+    await expect.poll(diagnosis, PATIENCE).toMatch(/after block 1,.*5 seconds.*spec\.geth\.blockPeriodSeconds/);
+    await stop();
+    await runPod(member, files, { settings: { blockPeriodSeconds: 1 } });
+    await expect.poll(() => member.head(), PATIENCE).toBeGreaterThan(await validator.head());
+  });
+});

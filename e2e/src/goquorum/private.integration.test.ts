@@ -1,0 +1,355 @@
+/** Private payloads: what a real GoQuorum does with them, and that the door lets none of it happen. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { outcomeOf } from '@quorum-operator/signer-sidecar/adapters/geth/outcome.ts';
+import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
+import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
+import { transactionById } from '@quorum-operator/signer-sidecar/adapters/store/transaction-views.ts';
+import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
+import {
+  CHAIN_ID,
+  makeIssuer,
+  post,
+  rpc,
+  TestPki,
+  testConfig,
+  testSigner,
+  until,
+} from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import { LocalNetwork, type LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
+import { encryptKeystoreJsonSync, Transaction, Wallet } from 'ethers';
+import { pino } from 'pino';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { LocalTessera } from './local-tessera.ts';
+
+const binary = process.env.GOQUORUM_BIN;
+const log = pino({ level: 'silent' });
+const hex = (text: string) => Buffer.from(text).toString('hex');
+const receiver = `0x${'cc'.repeat(20)}`;
+/** Stores 42 at slot 0 when created; returns slot 0. */
+const CONTRACT = '0x602a6000556014601160003960146000f336600f5760005460005260206000f35b600080fd';
+
+describe.skipIf(binary === undefined)('private payloads at a real GoQuorum (GOQUORUM_BIN)', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'quorum-private-'));
+  const hsm = new MemoryHsm(90_210);
+  const { address } = hsm.account;
+  const wallet = new Wallet(`0x${'5e'.repeat(32)}`);
+  let tessera: LocalTessera;
+  /** Of another organization. */
+  let recipient: LocalTessera;
+  let network: LocalNetwork;
+  let node: LocalNode;
+  let pki: TestPki;
+  let store: EmbeddedStore;
+  let door: RunningDoor;
+  let bearer: string;
+
+  beforeAll(async () => {
+    mkdirSync(join(folder, 'keystore'));
+    writeFileSync(join(folder, 'password'), 'only-here');
+    const { address: unlocked, privateKey } = wallet;
+    const encrypted = encryptKeystoreJsonSync({ address: unlocked, privateKey }, 'only-here', { scrypt: { N: 2 } });
+    writeFileSync(
+      join(folder, 'keystore', `UTC--2026-01-01T00-00-00.000000000Z--${wallet.address.slice(2)}`),
+      encrypted,
+    );
+    [tessera, recipient] = await LocalTessera.pair(['alpha-tessera', 'bravo-tessera']);
+    network = await LocalNetwork.start(binary as string, {
+      validators: 1,
+      transactionManager: { url: tessera.url, folder: tessera.folder },
+      unlocked: {
+        keystore: join(folder, 'keystore'),
+        address: wallet.address,
+        passwordFile: join(folder, 'password'),
+      },
+    });
+    node = network.nodes[0]!;
+    await network.until('block 1', 60, async () => (await network.blockNumber(node)) >= 1);
+    pki = await TestPki.create();
+    const issuer = await makeIssuer();
+    bearer = await issuer.token('alice', 'rpc://*_*');
+    store = new EmbeddedStore('memory://', log);
+    await store.whenReady();
+    const config = testConfig(pki, {
+      issuers: issuer.config,
+      upstream: { http: `http://127.0.0.1:${node.httpPort}` },
+      tessera: { name: tessera.name, url: tessera.url, tls: tessera.tls },
+      signer: testSigner({ name: 'default', address, keyId: hsm.account.keyId }),
+    });
+    door = await startDoor(config, log, { hsm, store });
+    await until(async () => (await ask('eth_accounts')).result !== undefined, 30_000);
+    await until(
+      async () => (await ask('eth_signTransaction', [{ ...call('0x01'), nonce: '0x0' }])).result !== undefined,
+    );
+  }, 180_000);
+
+  afterAll(async () => {
+    await door?.stop();
+    await store?.close();
+    await network?.remove();
+    tessera?.remove();
+    recipient?.remove();
+    pki?.remove();
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  const ask = async (method: string, params: unknown[] = []) =>
+    (await post(door.ports.door, pki, rpc(method, params), { token: bearer })).body;
+  const call = (data: string, more: object = {}) => ({ from: address, to: receiver, data, gas: '0x186a0', ...more });
+
+  async function mined(hash: string): Promise<{ input: string; v: string; blockNumber: string; nonce: string }> {
+    const found = async () =>
+      await network.call<{ blockNumber: string | null } | null>(node, 'eth_getTransactionByHash', [hash]);
+    await network.until(
+      `${hash} mined`,
+      30,
+      async () => (await found())?.blockNumber !== undefined && (await found())!.blockNumber !== null,
+    );
+    return (await found()) as never;
+  }
+
+  /** Everything that anybody who has the chain can read. */
+  async function chainText(): Promise<string> {
+    const head = await network.blockNumber(node);
+    const blocks = [];
+    for (let number = 0; number <= head; number += 1) {
+      blocks.push(await network.call(node, 'eth_getBlockByNumber', [`0x${number.toString(16)}`, true]));
+    }
+    return JSON.stringify(blocks).toLowerCase();
+  }
+
+  test('the leak, at geth itself: a payload in `input`, or in both fields, is on the chain in plain text', async () => {
+    const send = (fields: object) =>
+      network.call<string>(node, 'eth_sendTransaction', [
+        { from: wallet.address, to: receiver, gas: '0x186a0', gasPrice: '0x0', privateFor: [], ...fields },
+      ]);
+    const [inData, inInput, inBoth] = ['payload in data', 'payload in input', 'payload in both'].map(
+      (text) => `0x${hex(text)}`,
+    ) as [string, string, string];
+    expect((await mined(await send({ data: inData }))).input).toHaveLength(2 + 128);
+    const leaked = await mined(await send({ input: inInput }));
+    expect(leaked.input).toBe(inInput);
+    expect(leaked.v).toMatch(/^0x2[56]$/);
+    expect((await mined(await send({ data: inBoth, input: inBoth }))).input).toBe(inBoth);
+    const filled = await network.call<{ tx: { input: string } }>(node, 'eth_fillTransaction', [
+      {
+        from: wallet.address,
+        to: receiver,
+        gas: '0x186a0',
+        gasPrice: '0x0',
+        nonce: '0x9',
+        privateFor: [],
+        input: inInput,
+      },
+    ]);
+    expect(filled.tx.input).toBe(inInput);
+  });
+
+  test.each([
+    ['data', (payload: string) => ({ data: payload })],
+    ['input', (payload: string) => ({ data: undefined, input: payload })],
+    ['both fields', (payload: string) => ({ data: payload, input: payload })],
+  ])(
+    'through the door: a payload in %s stays with its parties',
+    async (where, fields) => {
+      const secret = `secret through the door in ${where}`;
+      const { result, error } = await ask('eth_sendTransaction', [
+        { ...call('0x'), ...fields(`0x${hex(secret)}`), privateFor: [], privateFrom: tessera.publicKey },
+      ]);
+      expect(error).toBeUndefined();
+      const { input, v } = await mined(result);
+      expect(input).toHaveLength(2 + 128);
+      expect(v).toMatch(/^0x2[56]$/);
+      expect((await ask('eth_getQuorumPayload', [input])).result).toBe(`0x${hex(secret)}`);
+      expect(await chainText()).not.toContain(hex(secret));
+      const rows =
+        JSON.stringify(await store.query('SELECT * FROM transactions')) +
+        JSON.stringify(await store.query('SELECT * FROM audit'));
+      expect(rows).not.toContain(hex(secret));
+    },
+    60_000,
+  );
+
+  test('no other way in: nothing of a payload reaches geth', async () => {
+    const secret = `0x${hex('a secret that must not pass')}`;
+    const fields = {
+      from: wallet.address,
+      to: receiver,
+      gas: '0x186a0',
+      gasPrice: '0x0',
+      privateFor: [],
+      input: secret,
+    };
+    const raw = await wallet.signTransaction({
+      to: receiver,
+      data: secret,
+      gasLimit: 100_000,
+      gasPrice: 0,
+      nonce: 9,
+      chainId: 1,
+      type: 0,
+    });
+    for (const [method, params] of [
+      ['eth_fillTransaction', [fields]],
+      ['eth_sendTransactionAsync', [fields]],
+      ['eth_distributePrivateTransaction', [raw, { privateFor: [] }]],
+      ['personal_sendTransaction', [fields, 'only-here']],
+      ['personal_signTransaction', [fields, 'only-here']],
+      ['eth_resend', [fields]],
+      ['eth_call', [fields, 'latest']],
+      ['eth_estimateGas', [fields]],
+      ['eth_sendRawTransaction', [raw]],
+      ['eth_sendRawPrivateTransaction', [raw, { privateFor: [] }]],
+      ['eth_sendTransaction', [{ ...fields, from: address, data: '0x01' }]],
+      ['eth_sendTransaction', [{ ...fields, from: address, value: '0x1' }]],
+    ] as const) {
+      const { result, error } = await ask(method, [...params]);
+      expect([method, result, error?.data?.action]).toEqual([method, undefined, expect.any(String)]);
+    }
+    // 64 bytes that look like a digest, and are none
+    const plain = Transaction.from({
+      to: receiver,
+      data: `0x${hex('p'.repeat(64))}`,
+      gasLimit: 100_000n,
+      gasPrice: 0n,
+      nonce: 9,
+      chainId: 1n,
+      type: 0,
+    });
+    plain.signature = wallet.signingKey.sign(plain.unsignedHash);
+    const { error } = await ask('eth_sendRawPrivateTransaction', [plain.serialized, { privateFor: [] }]);
+    expect(error.message).toContain('knows no payload');
+    expect(await chainText()).not.toContain(hex('a secret that must not pass'));
+    expect(JSON.stringify(await network.call(node, 'txpool_content'))).not.toContain(hex('p'.repeat(64)));
+  });
+
+  test('a private contract: deployed without gas given, and its state is read by its party', async () => {
+    const { result, error } = await ask('eth_sendTransaction', [{ from: address, data: CONTRACT, privateFor: [] }]);
+    expect(error).toBeUndefined();
+    await mined(result);
+    const { contractAddress, status, gasUsed } = (await ask('eth_getTransactionReceipt', [result])).result;
+    expect([status, gasUsed]).toEqual(['0x1', '0x0']);
+    expect(BigInt((await ask('eth_call', [{ to: contractAddress }, 'latest'])).result)).toBe(42n);
+    await until(async () => (await transactionById(store, result))?.transaction.state === 'mined');
+    const view = (await transactionById(store, result))!;
+    expect(view.owner.subject).toBe('alice');
+    expect(view.transaction).toMatchObject({ private: true, receipt: { status: 'success', gasUsed: 0 } });
+    expect(view.transaction.history.map(({ state }) => state)).toEqual(['accepted', 'signed', 'sent', 'mined']);
+  });
+
+  test('the same Idempotency-Key: the same payload is the same transaction, another one a conflict', async () => {
+    const send = async (data: string) =>
+      (
+        await post(door.ports.door, pki, rpc('eth_sendTransaction', [call(data, { privateFor: [] })]), {
+          token: bearer,
+          headers: { 'idempotency-key': 'private-order-1' },
+        })
+      ).body;
+    const first = await send('0x11223344');
+    expect((await send('0x11223344')).result).toBe(first.result);
+    expect((await send('0x11223345')).error.data.reason).toBe('idempotency_conflict');
+    await mined(first.result);
+  });
+
+  test('given out but not in the pool, as a crash leaves it: the bytes are brought in all the same, once', async () => {
+    const nonce = await network.call<string>(node, 'eth_getTransactionCount', [address, 'pending']);
+    const fields = call(`0x${hex('half way')}`, { nonce, privateFor: [], gasPrice: '0x0' });
+    const raw = (await ask('eth_signTransaction', [fields])).result as string;
+    const digest = `0x${/b840([0-9a-f]{128})/.exec(raw)![1]}`;
+    await tessera.running!.manager.sendSigned(Buffer.from(digest.slice(2), 'hex').toString('base64'), []);
+    const atGeth = await network.call(node, 'eth_sendRawPrivateTransaction', [raw, { privateFor: [] }]).catch(String);
+    expect(atGeth).toContain('500');
+    const { result, error } = await ask('eth_sendRawPrivateTransaction', [raw, { privateFor: [] }]);
+    expect(error).toBeUndefined();
+    expect((await mined(result)).input).toBe(digest);
+    expect(await chainText()).not.toContain(hex('half way'));
+  });
+
+  test('to another organization: it has the payload; down, a clear error and no nonce used; back, it has the next one', async () => {
+    const send = (text: string) =>
+      ask('eth_sendTransaction', [call(`0x${hex(text)}`, { privateFor: [recipient.publicKey] })]);
+    const received = async (digest: string) => {
+      const kept = await recipient.running!.manager.receive(
+        Buffer.from(digest.slice(2), 'hex').toString('base64'),
+        false,
+      );
+      return Buffer.from(kept.payload, 'base64').toString();
+    };
+    await until(async () => (await send('to bravo, until its key is known')).result !== undefined, 30_000);
+    const first = (await send('to bravo')).result;
+    expect(await received((await mined(first)).input)).toBe('to bravo');
+    recipient.stop();
+    const before = await network.call<string>(node, 'eth_getTransactionCount', [address, 'pending']);
+    for (const words of ['410', 'Recipient not found for key']) {
+      const { error } = await send('nobody gets this');
+      expect(error.message).toContain(words);
+      expect(error.data).toMatchObject({ reason: 'recipient_unavailable', retryable: true });
+    }
+    expect(await network.call(node, 'eth_getTransactionCount', [address, 'pending'])).toBe(before);
+    await recipient.run();
+    let after: string | undefined;
+    await until(async () => {
+      after = (await send('back again')).result;
+      return after !== undefined;
+    }, 30_000);
+    const { input, nonce } = await mined(after!);
+    expect(await received(input)).toBe('back again');
+    expect(nonce).toBe(before);
+    expect(await chainText()).not.toContain(hex('bravo'));
+  });
+
+  test('privacyFlag without privacy enhancements: the error says how to enable them, and no nonce is used', async () => {
+    const nonce = await network.call<string>(node, 'eth_getTransactionCount', [address, 'pending']);
+    const fields = { from: address, data: CONTRACT, privateFor: [] };
+    const raw = (await ask('eth_signTransaction', [{ ...fields, nonce }])).result;
+    for (const { error } of [
+      await ask('eth_sendTransaction', [{ ...fields, privacyFlag: 1 }]),
+      await ask('eth_sendRawPrivateTransaction', [raw, { privateFor: [], privacyFlag: 3 }]),
+    ]) {
+      expect(error).toMatchObject({
+        message: expect.stringContaining('PrivacyEnhancements are disabled'),
+        data: { reason: 'rejected', action: expect.stringContaining('spec.genesis.create.privacyEnhancements') },
+      });
+    }
+    expect((await mined((await ask('eth_sendTransaction', [fields])).result)).nonce).toBe(nonce);
+  });
+
+  test("GoQuorum's own words are understood", async () => {
+    const upstream = new Upstream(`http://127.0.0.1:${node.httpPort}`);
+    const other = Wallet.createRandom();
+    const raw = (nonce: number, more: object = {}) =>
+      other.signTransaction({
+        to: receiver,
+        gasLimit: 30_000,
+        gasPrice: 0,
+        nonce,
+        chainId: CHAIN_ID,
+        type: 0,
+        ...more,
+      });
+    const send = async (signed: string) => {
+      const [answer] = await upstream.batch([{ method: 'eth_sendRawTransaction', params: [signed] }]);
+      return { ...outcomeOf(answer!), text: 'error' in answer! ? answer.error.message : '' };
+    };
+    const first = await raw(0);
+    expect((await send(first)).kind).toBe('accepted');
+    expect(await send(first)).toMatchObject({ kind: 'accepted', known: true, text: 'already known' });
+    expect(await send(await raw(0, { gasLimit: 31_000 }))).toMatchObject({
+      kind: 'taken',
+      text: expect.stringContaining('underpriced'),
+    });
+    await mined(Transaction.from(first).hash!);
+    expect(await send(first)).toMatchObject({ kind: 'taken', text: expect.stringContaining('nonce too low') });
+    expect(await send(await raw(1, { gasPrice: 1 }))).toMatchObject({ kind: 'refused' });
+    expect(await send(await raw(1, { gasLimit: 100 }))).toMatchObject({ kind: 'refused' });
+    expect(await send(await raw(1, { gasLimit: 4_000_000_000 }))).toMatchObject({ kind: 'refused' });
+    expect(await send(await raw(1, { value: 1 }))).toMatchObject({ kind: 'refused' });
+    expect(await send(await raw(1, { chainId: 5 }))).toMatchObject({ kind: 'refused' });
+    expect(await send(await raw(1, { data: `0x${'11'.repeat(130 * 1024)}`, gasLimit: 50_000_000 }))).toMatchObject({
+      kind: 'refused',
+    });
+    await upstream.close();
+  });
+});

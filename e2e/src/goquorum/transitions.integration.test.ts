@@ -1,0 +1,119 @@
+import { configurationDifferences } from '@quorum-operator/common/ethereum/configuration-differences.ts';
+import { type Fork, withForks } from '@quorum-operator/operator/domain/consensus/forks.ts';
+import { LocalNetwork, type LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+
+const binary = process.env.GOQUORUM_BIN;
+const fork = (block: number, change: Partial<Fork> = {}): Fork => ({
+  block,
+  blockPeriodSeconds: 1,
+  requestTimeoutSeconds: 4,
+  maxRequestTimeoutSeconds: 30,
+  ...change,
+});
+
+describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): geth init with transitions on a chain', () => {
+  let network: LocalNetwork;
+  let node: LocalNode;
+  let genesis: string;
+  const given = (...forks: Fork[]) => network.initialise(node, withForks(genesis, forks).text);
+
+  beforeAll(async () => {
+    network = await LocalNetwork.start(binary as string, { validators: 1 });
+    node = network.nodes[0]!;
+    genesis = network.genesis(node);
+    await network.until('block 6', 90, async () => (await network.blockNumber(node)) >= 6);
+    await network.stop(node, 'SIGTERM');
+  });
+  afterAll(() => network?.remove());
+
+  // In this order: each works on what the one before left.
+  test('takes the same genesis, and future transitions, which may be changed and taken back but for the last', () => {
+    expect(network.initialise(node, genesis)).toBeUndefined();
+    expect(given(fork(3), fork(1000))).toBeUndefined();
+    expect(given(fork(3), fork(900, { blockPeriodSeconds: 2 }))).toBeUndefined();
+    expect(given(fork(3))).toBeUndefined();
+    expect(network.initialise(node, genesis)).toMatch(/missing transitions information/);
+  });
+
+  test('does not mind one of the past where there was none, which is why the operator does', () => {
+    // Block 3 was made without it, see above: nothing was refused.
+    expect(given(fork(3))).toBeUndefined();
+  });
+
+  test('guards some settings of a passed one, and not all', () => {
+    expect(given(fork(3, { blockPeriodSeconds: 3 }))).toMatch(/BlockPeriodSeconds historical data does not match/);
+    expect(given(fork(3, { requestTimeoutSeconds: 6 }))).toMatch(
+      /RequestTimeoutSeconds historical data does not match/,
+    );
+    expect(given(fork(4))).toMatch(/historical data does not match/);
+    expect(given(fork(3), fork(5))).toMatch(/updating transitions for past/);
+    expect(given(fork(3, { maxRequestTimeoutSeconds: 90 }))).toBeUndefined();
+    expect(given(fork(3, { emptyBlockPeriodSeconds: 2 }))).toBeUndefined();
+  });
+
+  test('does not mind other settings in the genesis itself, which is why data is compared before it is adopted', () => {
+    const other = withForks(genesis.replace('"blockperiodseconds":2', '"blockperiodseconds":9'), [fork(3)]);
+    expect(other.text).toContain('"blockperiodseconds":9');
+    expect(network.initialise(node, other.text)).toBeUndefined();
+  });
+});
+
+describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): an IBFT network becomes a QBFT one', () => {
+  let network: LocalNetwork;
+  let genesis: string;
+  let first: LocalNode;
+  let late: LocalNode;
+  let at: number;
+  const reported = async (node: LocalNode) => {
+    const info = await network.call<{ protocols: { eth: { config: object } } }>(node, 'admin_nodeInfo');
+    return info.protocols.eth.config as never;
+  };
+  const target = () => withForks(genesis, [fork(at, { algorithm: 'QBFT' })]).text;
+  const settings = (text: string) => (JSON.parse(text) as { config: never }).config;
+  const restart = async (node: LocalNode) => {
+    expect(await network.stop(node, 'SIGTERM')).toBe(0);
+    expect(network.initialise(node, target())).toBeUndefined();
+    await network.run(node);
+  };
+
+  beforeAll(async () => {
+    network = await LocalNetwork.start(binary as string, { validators: 4, algorithm: 'IBFT' });
+    first = network.nodes[0]!;
+    late = network.nodes[3]!;
+    genesis = network.genesis(first);
+    await network.until('block 3', 120, async () => (await network.blockNumber(first)) >= 3);
+    at = (await network.blockNumber(first)) + 40;
+  }, 180_000);
+  afterAll(() => network?.remove());
+
+  test('node by node, each reports what it was given, and one that has it not yet does not pass for ready', async () => {
+    for (const node of network.nodes.slice(0, 3)) {
+      await restart(node);
+      const head = await network.blockNumber(late);
+      await network.until('it follows again', 90, async () => (await network.blockNumber(node)) >= head + 2);
+      expect(configurationDifferences(settings(target()), await reported(node))).toEqual([]);
+    }
+    expect(await network.blockNumber(first)).toBeLessThan(at);
+    expect(configurationDifferences(settings(target()), await reported(late))).toEqual(['transitions']);
+  }, 240_000);
+
+  test('the chain goes on by the new rules without the one that misses it', async () => {
+    await network.until('six blocks after it', 240, async () => (await network.blockNumber(first)) >= at + 6);
+    expect(await network.blockNumber(late)).toBe(at - 1);
+    const block = (number: number) =>
+      network.call<{ extraData: string }>(first, 'eth_getBlockByNumber', [`0x${number.toString(16)}`, false]);
+    // IBFT's extraData begins with 32 bytes of vanity, QBFT's is a list.
+    expect((await block(at - 1)).extraData).toMatch(/^0x[0-9a-e]/);
+    expect((await block(at)).extraData).toMatch(/^0xf9/);
+  }, 300_000);
+
+  test('which takes it at its restart, and catches up', async () => {
+    await restart(late);
+    const head = await network.blockNumber(first);
+    await network.until('it has caught up', 120, async () => (await network.blockNumber(late)) >= head);
+    const hash = async (node: LocalNode) =>
+      (await network.call<{ hash: string }>(node, 'eth_getBlockByNumber', [`0x${head.toString(16)}`, false])).hash;
+    expect(await hash(late)).toBe(await hash(first));
+  }, 180_000);
+});

@@ -1,0 +1,92 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { allNodes } from '@quorum-operator/operator/domain/directory/directory.ts';
+import type { DoorTarget } from '@quorum-operator/operator/domain/gateway-client/client.ts';
+import { type Party, VotingCluster } from '@quorum-operator/operator/test/validators/testing.ts';
+import { LocalNetwork } from '@quorum-operator/tools/goquorum/local-network.ts';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+
+const binary = process.env.GOQUORUM_BIN;
+const organizations = ['alpha', 'bravo', 'charlie', 'delta', 'echo'];
+
+describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): two clusters with two validators each', () => {
+  let network: LocalNetwork;
+  let parties: Party[];
+  let west: VotingCluster;
+  let east: VotingCluster;
+
+  /** In the place of the doors: the same calls, straight to the nodes' loopback ports. */
+  const doors = {
+    consensus: ({ servername }: DoorTarget, method: string, params: readonly unknown[] = []) => {
+      const index = organizations.findIndex((name) => servername === `validator.demo-${name}.svc`);
+      return network.call<unknown>(network.nodes[index]!, method, params);
+    },
+  };
+
+  const fifth = () => parties[4]!.identity;
+  const seated = () => network.call<string[]>(network.nodes[0]!, 'istanbul_getValidators');
+  const proposals = () =>
+    Promise.all(network.validators.map((node) => network.call<object>(node, 'istanbul_candidates')));
+  const lists = ({ directory }: VotingCluster) =>
+    allNodes(directory).some(({ publicKey }) => publicKey === fifth().publicKey);
+
+  /** Both operators look every two seconds, as long as it takes. */
+  async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
+    for (let round = 0; round < 90; round++) {
+      await Promise.all([west.look(), east.look()]);
+      if (await holds()) return;
+      await sleep(2_000); // a block period: proposals travel in blocks
+    }
+    throw new Error(`${what}: not yet; ${west.condition?.message}\n${await network.standing()}`);
+  }
+
+  beforeAll(async () => {
+    network = await LocalNetwork.start(binary as string, { validators: 4, members: 1 });
+    parties = network.nodes.map(({ key }, index) => ({ organization: organizations[index]!, identity: key }));
+    const four = parties.slice(0, 4);
+    west = new VotingCluster(parties.slice(0, 2), four, doors);
+    east = new VotingCluster(parties.slice(2, 4), four, doors);
+    await network.until('block 2 at every node', 90, async () => {
+      const heads = await Promise.all(network.nodes.map((node) => network.blockNumber(node)));
+      return heads.every((head) => head >= 2);
+    });
+  }, 180_000);
+
+  afterAll(() => network?.remove());
+
+  test('a fifth, declared in one, waits for the votes of the other, and is voted in once both declare it', async () => {
+    west.declare(parties);
+    await until('the votes of one cluster stand in blocks', async () => {
+      const { tally } = await network.call<{ tally: Record<string, { votes: number }> }>(
+        network.nodes[2]!,
+        'istanbul_getSnapshot',
+      );
+      return Object.values(tally).some(({ votes }) => votes === 2);
+    });
+    expect(west.condition).toMatchObject({
+      reason: 'VotesMissing',
+      message: `${fifth().address} of echo is not voted in yet: 2 votes of alpha, bravo where 3 are needed; none of charlie, delta`,
+    });
+    expect(east.condition).toBeUndefined();
+    expect(await seated()).toHaveLength(4);
+    east.declare(parties);
+    await until('voted in, and nobody holds a proposal', async () => {
+      return (await seated()).length === 5 && (await proposals()).every((one) => Object.keys(one).length === 0);
+    });
+    expect(west.condition).toBeUndefined();
+    expect(west.events.map(({ reason }) => reason)).toContain('VotedIn');
+  }, 300_000);
+
+  test('it is lost, and goes when both declare it no longer; until then it may come back', async () => {
+    await network.stop(network.nodes[4]!, 'SIGKILL');
+    west.declare(parties.slice(0, 4));
+    await until('the first cluster votes', async () => west.condition?.reason === 'VotesMissing');
+    expect(lists(west)).toBe(true);
+    east.declare(parties.slice(0, 4));
+    await until('voted out, and nobody holds a proposal', async () => {
+      return (await seated()).length === 4 && (await proposals()).every((one) => Object.keys(one).length === 0);
+    });
+    await until('out of both directories', async () => !lists(west) && !lists(east));
+    const head = await network.blockNumber(network.nodes[0]!);
+    await network.until('5 more blocks', 90, async () => (await network.blockNumber(network.nodes[0]!)) >= head + 5);
+  }, 300_000);
+});

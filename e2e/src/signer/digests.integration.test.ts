@@ -1,0 +1,131 @@
+/** Signatures over 10,000 random digests, as the signer gives them out, against the EVM itself: its own ecrecover. */
+import { randomBytes } from 'node:crypto';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { startHsm } from '@quorum-operator/signer-sidecar/adapters/hsm/client.ts';
+import type { HsmSignature } from '@quorum-operator/signer-sidecar/adapters/hsm/types.ts';
+import { makeTestToken, type TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
+import { inParallel } from '@quorum-operator/tools/bench/parallel.ts';
+import { LocalNetwork } from '@quorum-operator/tools/goquorum/local-network.ts';
+import { pino } from 'pino';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { Anvil } from '../../fixtures/quorum/anvil.ts';
+import type { Genesis } from '../../fixtures/quorum/genesis.ts';
+
+const COUNT = 10_000;
+/** As many to a call; code that makes a contract may have 48 KiB. */
+const AT_ONCE = 256;
+const HALF_ORDER = 0x7fffffffffffffffffffffffffffffff5d576e7357a4501ddfe92f46681b20a0n;
+
+type Call = (method: string, params: unknown[]) => Promise<unknown>;
+type Item = { digest: Buffer; signature: HsmSignature };
+
+let token: TestToken;
+let address: string;
+const items: Item[] = [];
+
+beforeAll(async () => {
+  token = await makeTestToken();
+  const hsm = await startHsm(token.options, pino({ level: 'silent' }));
+  try {
+    await vi.waitFor(() => expect(hsm.ready()).toBe(true), 30_000);
+    const key = hsm.keys()[0]!;
+    address = key.address.toLowerCase();
+    await inParallel(COUNT, 64, async () => {
+      const digest = randomBytes(32);
+      items.push({ digest, signature: await hsm.sign(key.id, digest) });
+    });
+  } finally {
+    await hsm.stop();
+  }
+});
+afterAll(() => rmSync(token.directory, { recursive: true, force: true }));
+
+test('all are low-s, and half of them have either parity', () => {
+  expect(items).toHaveLength(COUNT);
+  for (const { signature } of items) expect(BigInt(signature.s)).toBeLessThanOrEqual(HALF_ORDER);
+  const odd = items.filter(({ signature }) => signature.yParity === 1).length;
+  expect(Math.abs(odd - COUNT / 2)).toBeLessThan(300); // six standard deviations
+});
+
+test('the EVM recovers the account from each', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'quorum-digests-'));
+  const genesis = { config: { chainId: 83210 }, timestamp: 1, gasLimit: 60_000_000, alloc: {} } as unknown as Genesis;
+  const anvil = await Anvil.start(
+    genesis,
+    folder,
+    () => undefined,
+    () => undefined,
+  );
+  try {
+    await expectAccepted((method, params) => anvil.call(method, params));
+  } finally {
+    await anvil.stop();
+    rmSync(folder, { recursive: true, force: true });
+  }
+});
+
+const binary = process.env.GOQUORUM_BIN;
+describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
+  test('recovers the account from each', async () => {
+    const network = await LocalNetwork.start(binary!, { validators: 1 });
+    try {
+      const [node] = network.nodes;
+      await network.until('the first block', 60, async () => (await network.blockNumber(node!)) >= 1);
+      await expectAccepted((method, params) => network.call(node!, method, params as never));
+    } finally {
+      await network.remove();
+    }
+  }, 180_000);
+});
+
+async function expectAccepted(call: Call): Promise<void> {
+  const wrong: string[] = [];
+  for (let at = 0; at < items.length; at += AT_ONCE) {
+    const some = items.slice(at, at + AT_ONCE);
+    const recovered = await recover(call, some);
+    for (const [index, { digest }] of some.entries()) {
+      if (recovered[index] !== address) wrong.push(`0x${digest.toString('hex')} gave ${recovered[index]}`);
+    }
+  }
+  expect(wrong).toEqual([]);
+  // and the EVM would say so: another digest is another account
+  const [{ signature }] = items as [Item];
+  expect(await recover(call, [{ digest: randomBytes(32), signature }])).not.toEqual([address]);
+}
+
+/** Runs ecrecover (the precompiled contract 1) for each, in one call that makes a contract of the answers. */
+async function recover(call: Call, some: readonly Item[]): Promise<string[]> {
+  const data = `0x${Buffer.concat([loop(some.length), ...some.map(input)]).toString('hex')}`;
+  const answer = (await call('eth_call', [{ data, gas: '0x1c9c380' }, 'latest'])) as string;
+  const words = answer.slice(2).match(/.{64}/g) ?? [];
+  return words.map((word) => `0x${word.slice(24)}`);
+}
+
+function input({ digest, signature: { r, s, yParity } }: Item): Buffer {
+  const v = Buffer.alloc(32);
+  v[31] = 27 + yParity;
+  return Buffer.concat([digest, v, Buffer.from(r.slice(2), 'hex'), Buffer.from(s.slice(2), 'hex')]);
+}
+
+/** EVM code that copies what follows it to memory and calls contract 1 with each 128 bytes of it. */
+function loop(count: number): Buffer {
+  const three = (value: number) => value.toString(16).padStart(6, '0');
+  const two = (value: number) => value.toString(16).padStart(4, '0');
+  const length = count * 128;
+  const code = (size: number, start: number) =>
+    [
+      `62${three(length)} 61${two(size)} 6000 39`, // CODECOPY(0, size, length)
+      '6000 5b', // i = 0; JUMPDEST
+      `6020 81 6005 1b 62${three(length)} 01`, // 32 bytes of answer at length + 32 i
+      '6080 83 6007 1b', // 128 bytes of input at 128 i
+      '6001 5a fa 50', // STATICCALL(1)
+      `6001 01 80 61${two(count)} 11 60${start.toString(16).padStart(2, '0')} 57`, // while (count > ++i)
+      `62${three(count * 32)} 62${three(length)} f3`, // RETURN(length, 32 count)
+    ]
+      .join('')
+      .replaceAll(' ', '');
+  const size = code(0, 0).length / 2;
+  return Buffer.from(code(size, 12), 'hex'); // JUMPDEST is the byte behind 4 + 3 + 2 + 1 + 2
+}

@@ -1,0 +1,188 @@
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { quorumBackupSpec } from '@quorum-operator/common/api/backup.ts';
+import { type ArchiveFile, writeArchive } from '@quorum-operator/common/formats/backup/archive.ts';
+import { backupJob } from '@quorum-operator/operator/controllers/backup/build/job.ts';
+import type { BackupObservation } from '@quorum-operator/operator/controllers/backup/observation.ts';
+import { planOf } from '@quorum-operator/operator/controllers/backup/plan.ts';
+import { backupPaths } from '@quorum-operator/operator/domain/backup/destination.ts';
+import { frameOf } from '@quorum-operator/operator/domain/backup/frame.ts';
+import { judgeDatabase, unpackDatabases } from '@quorum-operator/signer-sidecar/domain/backup/embedded.ts';
+import { generateX25519Identity, identityToRecipient } from 'age-encryption';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { openStore } from '../../fixtures/tessera/store.ts';
+
+/** Path of H2's jar; Java has to be there, too. */
+const h2Jar = process.env.H2_JAR;
+const PASSWORD = 'a "password" \\ of H2';
+const ROWS = 3;
+
+const backup = {
+  apiVersion: 'quorum-operator.io/v1alpha1',
+  kind: 'QuorumBackup',
+  metadata: { name: 'nightly', namespace: 'demo-alpha', uid: 'u' },
+  spec: quorumBackupSpec.parse({
+    consortiumRef: { name: 'demo' },
+    organization: 'alpha',
+    environment: 'Development',
+    recipients: ['age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p'],
+    destination: { volume: { claimName: 'backups' } },
+  }),
+};
+const box = { metadata: { name: 'box', namespace: 'demo-alpha' }, spec: { database: { embedded: {} }, keys: [] } };
+const observation = {
+  backup,
+  operator: { sidecarImage: 'sidecar:1', defaultTesseraImage: 'tessera:1' },
+  nodes: [],
+  tesseras: [box],
+  signers: [],
+  sources: [],
+  jobs: [],
+} as unknown as BackupObservation;
+const job = (of: BackupObservation) =>
+  backupJob(frameOf(of.backup), planOf(of, 'nightly-1', '2026-03-10T12:00:00Z')).spec.template.spec;
+
+it('the Job opens an embedded database with the image of its manager, which sees nothing but that', () => {
+  const { initContainers, containers } = job(observation);
+  expect(initContainers.map(({ name }: { name: string }) => name)).toEqual(['write', 'unpack', 'database-0']);
+  const [, unpack, database] = initContainers;
+  expect(database).toMatchObject({ image: 'tessera:1', volumeMounts: [{ name: 'scratch' }] });
+  for (const each of [unpack, containers[0]])
+    expect(each.volumeMounts).toContainEqual({ name: 'scratch', mountPath: backupPaths.scratch });
+  const untried = { ...observation, backup: { ...backup, spec: { ...backup.spec, restoreTest: false } } };
+  expect(job(untried as unknown as BackupObservation).initContainers).toHaveLength(1);
+});
+
+/** Something that runs what Tessera's image is asked for, and makes a database of three rows. */
+interface Engine {
+  readonly name: string;
+  readonly there: boolean;
+  /** Where its jars are. */
+  readonly jars: string;
+  /** Makes `java` in this folder, unless the machine has it. */
+  install(folder: string): void;
+  make(folder: string): Promise<void> | void;
+}
+
+const standIn: Engine = {
+  name: 'the stand-in for Tessera',
+  there: true,
+  jars: '/tessera/lib',
+  install: (folder) => {
+    const main = join(import.meta.dirname, '../../fixtures/tessera/main.ts');
+    writeFileSync(join(folder, 'java'), `#!/bin/sh\nexec '${process.execPath}' '${main}' java "$@"\n`, { mode: 0o755 });
+  },
+  make: async (folder) => {
+    const store = await openStore({ kind: 'h2', file: join(folder, 'tessera.standin.json'), password: PASSWORD });
+    for (let row = 0; row < ROWS; row++)
+      await store.put('transactions', `digest ${row}`, { ciphertext: 'c', sender: 's', boxes: {} });
+  },
+};
+const h2: Engine = {
+  name: 'H2 itself (H2_JAR)',
+  there: h2Jar !== undefined,
+  jars: dirname(h2Jar ?? '/'),
+  install: () => undefined,
+  make: (folder) => {
+    const file = join(folder, 'make.sql');
+    const row = (id: number) => `INSERT INTO payloads VALUES (${id}, X'${'ab'.repeat((id + 1) * 5_000)}');`;
+    const sql = [
+      'CREATE TABLE payloads (id INT PRIMARY KEY, body BLOB);',
+      ...Array.from({ length: ROWS }, (_, id) => row(id)),
+    ];
+    writeFileSync(file, sql.join('\n'));
+    const login = ['-url', `jdbc:h2:${folder}/tessera;MODE=Oracle`, '-user', 'sa', '-password', PASSWORD];
+    const made = spawnSync('java', ['-cp', h2Jar!, 'org.h2.tools.RunScript', ...login, '-script', file]);
+    expect(made.status, made.stderr?.toString()).toBe(0);
+    rmSync(file);
+  },
+};
+
+describe.each([standIn, h2])('an embedded database on trial with $name', (engine) => {
+  let folder: string;
+  let scratch: string;
+
+  beforeEach(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'quorum-embedded-trial-'));
+    scratch = join(folder, 'scratch');
+    for (const name of ['data', 'scratch', 'bin']) mkdirSync(join(folder, name));
+  });
+  afterEach(() => rmSync(folder, { recursive: true }));
+
+  /** What the containers of the Job do, one after the other. */
+  async function tried({ password = PASSWORD, damage = (file: Buffer) => file, java = true } = {}): Promise<number> {
+    await engine.make(join(folder, 'data'));
+    const [name] = readdirSync(join(folder, 'data')).filter((file) => file.startsWith('tessera.'));
+    const database = damage(readFileSync(join(folder, 'data', name!)));
+    const identity = await generateX25519Identity();
+    const secret = JSON.stringify({ data: { password: Buffer.from(password).toString('base64') } });
+    const contents = { 'objects/Secret-box-database.json': secret, [`databases/tessera-box/${name}`]: database };
+    const files = async function* (): AsyncGenerator<ArchiveFile> {
+      for (const [path, body] of Object.entries(contents))
+        yield { path, content: 'TesseraDatabase', size: body.length, body: [Buffer.from(body)] };
+    };
+    const archive = writeArchive(files(), [await identityToRecipient(identity)], new Date());
+    await unpackDatabases(archive, ['box'], [identity], scratch);
+    if (java) engine.install(join(folder, 'bin'));
+    const [, script] = job(observation).initContainers[2].args as [string, string];
+    const here = script.replaceAll(backupPaths.scratch, scratch).replace('/tessera/lib', engine.jars);
+    const path = java ? `${join(folder, 'bin')}:${process.env.PATH}` : join(folder, 'bin');
+    expect(spawnSync('/bin/sh', ['-c', here], { env: { PATH: path } }).status).toBe(0);
+    return judgeDatabase(scratch, 'box');
+  }
+
+  it.skipIf(!engine.there)('is opened with the password of the backup, and its rows are counted', async () => {
+    expect(await tried()).toBe(ROWS);
+    expect(readdirSync(scratch)).toEqual([]);
+  });
+
+  it.skipIf(!engine.there)('fails it when it opens with another password', async () => {
+    const wrong = { reason: 'RestoreFailed', message: expect.stringContaining('Wrong user name or password') };
+    await expect(tried({ password: 'another' })).rejects.toMatchObject(wrong);
+  });
+
+  it.skipIf(!engine.there)('fails it when it is damaged', async () => {
+    const damage = (file: Buffer) => Buffer.from(file).fill(0, file.length / 8);
+    await expect(tried({ damage })).rejects.toMatchObject({ reason: 'RestoreFailed' });
+  });
+
+  it.skipIf(!engine.there)('says so when the image has no Java, and does not call the backup damaged', async () => {
+    const untried = { reason: 'BackupFailed', message: expect.stringContaining('must have Java and H2') };
+    await expect(tried({ java: false })).rejects.toMatchObject(untried);
+  });
+});
+
+it.each([
+  ['itself', { 'objects/Secret-box-database.json': '{"data":{"password":"eA=="}}' }, 'it is not in the archive'],
+  ['its password', { 'databases/tessera-box/tessera.mv.db': 'H:2,' }, 'its password, Secret box-database, is not in'],
+])('an embedded database of which the archive lacks %s fails the trial', async (_, contents, words) => {
+  const identity = await generateX25519Identity();
+  const scratch = mkdtempSync(join(tmpdir(), 'quorum-embedded-trial-'));
+  const files = async function* (): AsyncGenerator<ArchiveFile> {
+    for (const [path, text] of Object.entries(contents))
+      yield { path, content: 'TesseraDatabase', size: text.length, body: [Buffer.from(text)] };
+  };
+  const archive = writeArchive(files(), [await identityToRecipient(identity)], new Date());
+  const unpacked = unpackDatabases(archive, ['box'], [identity], scratch);
+  await expect(unpacked).rejects.toMatchObject({ reason: 'RestoreFailed', message: expect.stringContaining(words) });
+  rmSync(scratch, { recursive: true });
+});
+
+it.each([
+  ['no table, as H2 makes a new one,', 'CREATE USER IF NOT EXISTS "SA";', 'there is no table in it'],
+  [
+    'fewer rows than it has',
+    '-- 2 +/- SELECT COUNT(*) FROM PUBLIC.T;\nINSERT INTO T VALUES(1);',
+    '2 rows, and 1 can be read',
+  ],
+])('an embedded database in which H2 reads %s fails the trial', async (_, sql, words) => {
+  const scratch = mkdtempSync(join(tmpdir(), 'quorum-embedded-trial-'));
+  mkdirSync(join(scratch, 'box'));
+  writeFileSync(join(scratch, 'box', 'exit'), '0\n');
+  writeFileSync(join(scratch, 'box', 'rows.sql.gz'), gzipSync(sql));
+  await expect(judgeDatabase(scratch, 'box')).rejects.toThrow(words);
+  rmSync(scratch, { recursive: true });
+});

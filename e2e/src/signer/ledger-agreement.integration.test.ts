@@ -1,0 +1,302 @@
+/** `kubectl quorum query` at a real door, the SQL views, and LogQL over the shipped lines, asked about a load that is known. */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { query } from '@quorum-operator/cli/query.ts';
+import { type Answer, QUESTIONS, type Question } from '@quorum-operator/common/contracts/ledger-queries.ts';
+import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
+import { hexOf } from '@quorum-operator/signer-sidecar/domain/ledger/reader.ts';
+import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
+import {
+  makeIssuer,
+  TestPki,
+  testConfig,
+  testSigner,
+  until,
+} from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import { type Network, sendKnownLoad } from '@quorum-operator/signer-sidecar/test/ledger/known-load-fixture.ts';
+import { silent } from '@quorum-operator/signer-sidecar/test/ledger/ledger-fixture.ts';
+import { SealedChain } from '@quorum-operator/signer-sidecar/test/ledger/sealed-chain-fixture.ts';
+import { LocalNetwork } from '@quorum-operator/tools/goquorum/local-network.ts';
+import { Wallet } from 'ethers';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { type LogqlAnswer, logql } from '../../fixtures/logql/logql.ts';
+
+const binary = process.env.GOQUORUM_BIN;
+const networks = {
+  'real GoQuorum (GOQUORUM_BIN)': () => LocalNetwork.start(binary as string, { validators: 4, members: 1 }),
+  'a stand-in that seals as QBFT does': () =>
+    SealedChain.start({ validators: 4, members: 1, periodMs: 1_000, requestTimeoutMs: 2_000 }),
+};
+
+describe.each(Object.entries(networks))('%s: what the ledger says of a known load', (name, start) => {
+  const isReal = name.startsWith('real');
+  if (isReal && binary === undefined) return void test.skip('questions, views and LogQL agree', () => {});
+  const [alice, bob, carol] = [Wallet.createRandom(), Wallet.createRandom(), Wallet.createRandom()];
+  const lower = ({ address }: { address: string }) => address.toLowerCase();
+  const folder = mkdtempSync(join(tmpdir(), 'ledger-agreement-'));
+  const texts: string[] = [];
+  let [since, until_] = [new Date(0), new Date()];
+  const logged = new Map<Question, LogqlAnswer>();
+  let network: Network;
+  let pki: TestPki;
+  let store: EmbeddedStore;
+  let door: RunningDoor;
+
+  beforeAll(async () => {
+    network = (await start()) as Network;
+    const [node] = network.nodes as [Network['nodes'][0]];
+    const issuer = await makeIssuer();
+    pki = await TestPki.create();
+    store = new EmbeddedStore('memory://', silent);
+    const absent = network.nodes[3]!;
+    await network.until('block 1', 60, async () => (await network.blockNumber(node)) >= 1);
+    await network.stop(absent, 'SIGTERM'); // rounds are given up
+    const seen = await network.blockNumber(node);
+    await network.until('four blocks without it', 180, async () => (await network.blockNumber(node)) >= seen + 4);
+    await network.run(absent);
+    await network.until('block 3, and four peers', 120, async () => {
+      const peers = await network.call<unknown[]>(node, 'admin_peers');
+      return (await network.blockNumber(node)) >= 3 && peers.length === 4;
+    });
+    const members = network.nodes.map(({ key }, index) => ({
+      id: key.publicKey,
+      address: key.address.toLowerCase(),
+      node: index < 4 ? `validator-${index}` : 'member-0',
+      organization: `organization-${index}`,
+      role: index < 4 ? 'Validator' : 'Member',
+      validator: index < 4,
+    }));
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(join(folder, 'members.json'), JSON.stringify({ members }));
+    writeFileSync(join(folder, 'ca.crt'), pki.organization.certificatePem);
+    writeFileSync(join(folder, 'token'), await issuer.token('auditor', 'ledger:read ledger:admin'));
+    writeFileSync(join(folder, 'other-token'), await issuer.token('user', 'rpc://eth_*'));
+    const hsm = new MemoryHsm(9);
+    const config = testConfig(pki, {
+      issuers: issuer.config,
+      upstream: { http: `http://127.0.0.1:${node.httpPort}`, ws: `ws://127.0.0.1:${node.wsPort}` },
+      ledger: { membersFile: join(folder, 'members.json') },
+      signer: testSigner(hsm.account),
+    });
+    door = await startDoor(config, silent, {
+      hsm,
+      store,
+      ledgerOutput: { write: async (lines) => void texts.push(...lines) },
+    });
+    await load(node);
+    for (const question of QUESTIONS) logged.set(question, logql(texts, example(question), { since, until: until_ }));
+  }, 900_000);
+
+  /** The load, after which a member leaves. */
+  async function load(node: Network['nodes'][0]): Promise<void> {
+    await sendKnownLoad(network, { alice, bob, carol });
+    const saidOf = (event: string) => texts.filter((text) => text.includes(`"${event}"`)).length;
+    await until(() => saidOf('peer_connected') >= 4, 120_000);
+    await network.stop(network.nodes[4]!, 'SIGTERM');
+    await until(() => saidOf('peer_lost') > 0, 120_000);
+    // the range ends in the past, so that nothing is added to it between two questions
+    const end = (await network.blockNumber(node)) + 3;
+    const observed = async () =>
+      Number((await door.metrics.registry.getSingleMetric('quorum_ledger_block')!.get()).values[0]?.value);
+    await until(async () => (await observed()) > end, 180_000);
+    const timeOf = async (block: number) => {
+      const { timestamp } = await network.call<{ timestamp: string }>(node, 'eth_getBlockByNumber', [
+        hexOf(block),
+        false,
+      ]);
+      return Number(timestamp) * 1000;
+    };
+    until_ = new Date((await timeOf(end)) + 500); // Loki's ranges hold their end, those of SQL do not
+    since = new Date((await timeOf(0)) + 1000); // after genesis
+  }
+
+  afterAll(async () => {
+    await door?.stop();
+    await network?.remove();
+    pki?.remove();
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  async function cli(question: string, more: string[] = [], tokenFile = 'token'): Promise<Answer> {
+    let printed = '';
+    const write = vi.spyOn(process.stdout, 'write').mockImplementation((text) => {
+      printed += text;
+      return true;
+    });
+    try {
+      const file = (name: string) => join(folder, name);
+      const where = [
+        '--url',
+        `https://localhost:${door.ports.door}`,
+        '--ca-file',
+        file('ca.crt'),
+        '--token-file',
+        file(tokenFile),
+      ];
+      const range = ['--since', since.toISOString(), '--until', until_.toISOString()];
+      await query([question, ...where, ...range, '-o', 'json', ...more]);
+      return JSON.parse(printed);
+    } finally {
+      write.mockRestore();
+    }
+  }
+
+  const sql = (question: Question) =>
+    store.query<Record<string, unknown>>(`SELECT * FROM ledger_${question}_between($1, $2)`, [since, until_]);
+  const example = (question: Question) => {
+    const text = readFileSync(join(import.meta.dirname, '../../../docs/logging.md'), 'utf8');
+    return new RegExp(`^# ${question}\n(.+)$`, 'm').exec(text.slice(text.indexOf('```logql')))![1]!;
+  };
+  const numbers = (rows: readonly Record<string, unknown>[], key: string, column: string) =>
+    Object.fromEntries(rows.map((row) => [row[key] as string, Number(row[column])]));
+
+  test('accounts', async () => {
+    const { rows } = await cli('accounts');
+    const of = (wallet: { address: string }) => rows.find(({ account }) => account === lower(wallet));
+    expect(of(alice)).toMatchObject({ transactions: 5, public: 5, private: 0, contracts: 0, failed: 0 });
+    expect(of(bob)).toMatchObject({ transactions: 5, public: 2, private: 3, contracts: 0 });
+    expect(of(carol)).toMatchObject({ transactions: 4, public: 3, private: 1, failed: 1 });
+    expect(rows).toHaveLength(3);
+    const direct = await sql('accounts');
+    for (const kind of ['public', 'private']) {
+      expect(numbers(direct, 'account', kind)).toEqual(numbers(rows, 'account', kind));
+    }
+  });
+
+  test('nodes', async () => {
+    const { rows } = await cli('nodes');
+    const validators = rows.filter(({ kind }) => kind === 'validator');
+    expect(validators.map(({ member }) => member).sort()).toEqual([
+      'validator-0',
+      'validator-1',
+      'validator-2',
+      'validator-3',
+    ]);
+    const nodes = rows.filter(({ kind }) => kind === 'node');
+    expect(Object.fromEntries(nodes.map(({ member, active }) => [member, active]))).toEqual({
+      'validator-1': true,
+      'validator-2': true,
+      'validator-3': true,
+      'member-0': false,
+    });
+    expect(
+      numbers(
+        (await sql('nodes')).filter(({ kind }) => kind === 'validator'),
+        'subject',
+        'blocks',
+      ),
+    ).toEqual(numbers(validators, 'subject', 'blocks'));
+  });
+
+  test('rates', async () => {
+    const { rows } = await cli('rates');
+    const direct = await sql('rates');
+    expect(numbers(direct, 'account', 'public_per_minute')).toEqual(numbers(rows, 'account', 'public_per_minute'));
+    const bobs = rows.find(({ account }) => account === lower(bob))! as {
+      private: number;
+      seconds: number;
+      private_per_minute: number;
+    };
+    expect(bobs.private).toBe(3);
+    expect(bobs.private_per_minute).toBeCloseTo((3 * 60) / bobs.seconds, 2);
+  });
+
+  test('contracts: those that failed are none', async () => {
+    const { rows } = await cli('contracts');
+    const contracts = numbers(rows, 'kind', 'contracts');
+    expect(contracts).toMatchObject({ public: 2 });
+    expect(numbers(await sql('contracts'), 'kind', 'contracts')).toEqual(contracts);
+    expect(contracts.private).toBe(1);
+  });
+
+  test('connections', async () => {
+    const { rows } = await cli('connections');
+    expect(rows.map(({ member }) => member).sort()).toEqual(['member-0', 'validator-1', 'validator-2', 'validator-3']);
+    for (const row of rows)
+      expect(row).toMatchObject({ node: 'alpha-member', address: expect.stringContaining('127.0.0.1:') });
+    expect(rows.filter(({ lost_at }) => lost_at !== null).map(({ member }) => member)).toEqual(['member-0']);
+    expect((await sql('connections')).length).toBe(4);
+  });
+
+  test('consensus', async () => {
+    const { rows } = await cli('consensus');
+    const all = rows.find(({ validator }) => validator === 'all')!;
+    const others = rows.filter(({ validator }) => validator !== 'all');
+    expect(others.reduce((sum, { blocks }) => sum + (blocks as number), 0)).toBe(all.blocks);
+    expect(all.commits).toBe(3 * (all.blocks as number));
+    expect(all.average_seconds).toBeGreaterThanOrEqual(isReal ? 2 : 0.5);
+    const rounds = numbers(others, 'validator', 'round_changes');
+    expect(all.round_changes).toBeGreaterThan(0);
+    const missed = others.filter(({ missed }) => missed !== 0);
+    expect(missed.map(({ member }) => member)).toContain('validator-3');
+    expect(
+      numbers(
+        (await sql('consensus')).filter(({ validator }) => validator !== 'all'),
+        'validator',
+        'round_changes',
+      ),
+    ).toEqual(rounds);
+  });
+
+  describe('the examples in LogQL over the shipped lines say the same', () => {
+    const samples = (question: Question, label: string, only: Record<string, string> = {}) =>
+      Object.fromEntries(
+        logged
+          .get(question)!
+          .samples.filter(({ labels }) => Object.entries(only).every(([name, value]) => labels[name] === value))
+          .map(({ labels, value }) => [labels[label] ?? '', value]),
+      );
+
+    test.each(['public', 'private'])('accounts, rates: %s transactions', async (kind) => {
+      const answer = (await cli('accounts')).rows;
+      const some = (counts: Record<string, number>) =>
+        Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0));
+      expect(samples('accounts', 'from', { kind })).toEqual(some(numbers(answer, 'account', kind)));
+      const seconds = (until_.getTime() - since.getTime()) / 1000;
+      const rates = Object.entries(samples('rates', 'from', { kind })).map(([from, rate]) => [
+        from,
+        Math.round(rate * seconds),
+      ]);
+      expect(Object.fromEntries(rates)).toEqual(some(numbers((await cli('rates')).rows, 'account', kind)));
+    });
+
+    test('nodes', async () => {
+      const validators = (await cli('nodes')).rows.filter(({ kind }) => kind === 'validator');
+      expect(samples('nodes', 'proposer')).toEqual(numbers(validators, 'subject', 'blocks'));
+    });
+
+    test('contracts', async () => {
+      expect(samples('contracts', 'kind')).toEqual(numbers((await cli('contracts')).rows, 'kind', 'contracts'));
+    });
+
+    test('connections', async () => {
+      const lines = logged.get('connections')!.lines.map(({ event, member }) => [event, member]);
+      const of = (event: string) => lines.filter(([one]) => one === event).map(([, member]) => member);
+      expect(of('peer_connected').sort()).toEqual((await cli('connections')).rows.map(({ member }) => member).sort());
+      expect(of('peer_lost')).toEqual(['member-0']);
+    });
+
+    test('consensus', async () => {
+      const validators = (await cli('consensus')).rows.filter(({ validator }) => validator !== 'all');
+      expect(samples('consensus', 'proposer')).toEqual(numbers(validators, 'validator', 'round_changes'));
+    });
+  });
+
+  test('a token without the scope, a range that is none, a question that is none', async () => {
+    await expect(cli('accounts', [], 'other-token')).rejects.toThrow('ledger:read');
+    await expect(cli('accounts', ['--limit', '0'])).rejects.toThrow('limit');
+    await expect(cli('prices')).rejects.toThrow('unknown question prices');
+  });
+
+  test('a rescan asked for by name leaves the answers as they are', async () => {
+    const before = await cli('accounts');
+    await expect(cli('rescan', ['0', '5'])).rejects.toThrow('JSON'); // prints a sentence, not JSON
+    await until(async () => {
+      const rows = await store.query(`SELECT id FROM ledger_scans WHERE kind = 'rescan' AND done_at IS NOT NULL`);
+      return rows.length === 1;
+    });
+    expect((await cli('accounts')).rows).toEqual(before.rows);
+  });
+});

@@ -1,0 +1,173 @@
+/** An organization's doors and private transactions: a validator's, a member's with the transaction manager, a signer's without node. */
+import { generateKeyPairSync } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
+import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
+import {
+  makeIssuer,
+  post,
+  rpc,
+  TestPki,
+  testConfig,
+  testSigner,
+  until,
+} from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import { pino } from 'pino';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { ask, TestNetwork, type TestNode } from '../../fixtures/quorum/test-network.ts';
+import { LocalTessera } from '../goquorum/local-tessera.ts';
+
+const log = pino({ level: 'silent' });
+const receiver = `0x${'cc'.repeat(20)}`;
+const hex = (text: string) => `0x${Buffer.from(text).toString('hex')}`;
+
+describe('private transactions through the doors of an organization', () => {
+  const hsm = new MemoryHsm(1_234);
+  const { address } = hsm.account;
+  let network: TestNetwork;
+  let validator: TestNode;
+  let member: TestNode;
+  let tessera: LocalTessera;
+  let pki: TestPki;
+  let store: EmbeddedStore;
+  let bearer: string;
+  let ofMember: RunningDoor;
+  let ofValidator: RunningDoor;
+  let ofSigner: RunningDoor;
+
+  beforeAll(async () => {
+    [network, tessera, pki] = await Promise.all([TestNetwork.create(1, 1), LocalTessera.start(), TestPki.create()]);
+    [validator, member] = network.nodes as [TestNode, TestNode];
+    for (const node of network.nodes) await network.init(node);
+    await network.start(validator);
+    const { caFile, certFile, keyFile } = tessera.tls;
+    await network.start(member, [
+      ...['--ptm.url', tessera.url, '--ptm.timeout', '5', '--ptm.dialtimeout', '2', '--ptm.tls.mode', 'strict'],
+      ...['--ptm.tls.rootca', caFile, '--ptm.tls.clientcert', certFile, '--ptm.tls.clientkey', keyFile],
+    ]);
+    store = new EmbeddedStore('memory://', log);
+    await store.whenReady();
+    const issuer = await makeIssuer();
+    bearer = await issuer.token('alice', 'rpc://*_*');
+    const at = (node: TestNode) => ({
+      http: `http://127.0.0.1:${node.running!.ports.http}`,
+      ws: `ws://127.0.0.1:${node.running!.ports.ws}`,
+    });
+    const signer = testSigner({ name: 'default', address, keyId: hsm.account.keyId });
+    const open = (name: string, role: 'Member' | 'Validator' | 'Signer', changes: object, signs: boolean) =>
+      startDoor(
+        testConfig(pki, {
+          node: { name, namespace: 'demo-alpha', organization: 'alpha', consortium: 'demo', role },
+          issuers: issuer.config,
+          ...changes,
+          ...(signs ? { signer } : {}),
+        }),
+        log,
+        { lookMs: 200, ...(signs ? { hsm, store } : {}) },
+      );
+    const manager = { name: tessera.name, url: tessera.url, tls: tessera.tls };
+    // the member's door does not sign, so that whatever works here works through it and not by it
+    ofMember = await open('alpha-member', 'Member', { upstream: at(member), tessera: manager }, false);
+    const doors = [{ name: 'alpha-member', url: `https://localhost:${ofMember.ports.door}`, tessera: tessera.name }];
+    writeFileSync(pki.file('doors.json'), JSON.stringify({ doors }));
+    const doorsFile = pki.file('doors.json');
+    ofValidator = await open('alpha-validator', 'Validator', { upstream: at(validator), doorsFile }, true);
+    ofSigner = await open('alpha-signer', 'Signer', { upstream: null, doorsFile }, true);
+    for (const door of [ofValidator, ofSigner]) {
+      await until(
+        async () => (await asked(door, 'eth_signTransaction', { data: '0x01', nonce: '0x0' })).result,
+        30_000,
+      );
+    }
+  });
+
+  afterAll(async () => {
+    for (const door of [ofSigner, ofValidator, ofMember]) await door?.stop();
+    await store?.close();
+    await network?.destroy();
+    tessera?.remove();
+    pki?.remove();
+  });
+
+  const call = async (door: RunningDoor, method: string, params: unknown[]) =>
+    (await post(door.ports.door, pki, rpc(method, params), { token: bearer })).body;
+  const asked = (door: RunningDoor, method: string, fields: object) =>
+    call(door, method, [{ from: address, to: receiver, gas: '0x186a0', ...fields }]);
+
+  async function digestOf(hash: string): Promise<string> {
+    let input: string | undefined;
+    await until(async () => {
+      const { result } = await ask<{ input: string; blockNumber: string | null } | null>(
+        validator,
+        'eth_getTransactionByHash',
+        [hash],
+      );
+      input = result?.input;
+      return typeof result?.blockNumber === 'string';
+    }, 30_000);
+    return input!;
+  }
+
+  test.each([
+    ["a validator's door", () => ofValidator],
+    ['a signer without a node', () => ofSigner],
+  ])(
+    '%s gives the payload to the member, and the transaction through it',
+    async (name, door) => {
+      const secret = hex(`a secret at ${name}`);
+      const { result, error } = await asked(door(), 'eth_sendTransaction', { input: secret, privateFor: [] });
+      expect(error).toBeUndefined();
+      const digest = await digestOf(result);
+      expect(digest).toHaveLength(2 + 128);
+      expect((await ask(member, 'eth_getQuorumPayload', [digest])).result).toBe(secret);
+      const [row] = await store.query<{ private_args: string }>(
+        'SELECT private_args FROM transactions WHERE hash = $1',
+        [result],
+      );
+      expect(JSON.parse(row!.private_args)).toEqual({ args: { privateFor: [] }, manager: tessera.name });
+    },
+    60_000,
+  );
+
+  test('public ones and what users read go without a node, too', async () => {
+    const { result, error } = await asked(ofSigner, 'eth_sendTransaction', { data: '0x02' });
+    expect(error).toBeUndefined();
+    expect(await digestOf(result)).toBe('0x02');
+    expect((await call(ofSigner, 'eth_blockNumber', [])).result).toMatch(/^0x/);
+  });
+
+  test("a signed one of somebody else's goes through the member only with a digest that its manager knows", async () => {
+    const nonce = (await ask<string>(validator, 'eth_getTransactionCount', [address, 'latest'])).result;
+    const fields = { data: hex('signed elsewhere'), privateFor: [], gasPrice: '0x0' };
+    const { result: raw } = await asked(ofValidator, 'eth_signTransaction', { ...fields, nonce });
+    const sent = await call(ofValidator, 'eth_sendRawPrivateTransaction', [raw, { privateFor: [] }]);
+    expect(sent.error).toBeUndefined();
+    const digest = await digestOf(sent.result);
+    const forged = (raw as string).replace(digest.slice(2), 'ab'.repeat(64));
+    const refused = await call(ofValidator, 'eth_sendRawPrivateTransaction', [forged, { privateFor: [] }]);
+    expect(refused.error).toMatchObject({ code: -32602, data: { reason: 'private_refused' } });
+  });
+
+  test('while the manager is away: a clear error, and no nonce is used', async () => {
+    const next = async () => Number((await store.query<{ next: string }>('SELECT next FROM nonces'))[0]?.next);
+    const before = await next();
+    tessera.stop();
+    const { error } = await asked(ofValidator, 'eth_sendTransaction', { data: '0x03', privateFor: [] });
+    expect(error.data).toMatchObject({ reason: 'privacy_unavailable', retryable: true, action: expect.any(String) });
+    expect(await next()).toBe(before);
+    await tessera.run();
+    const { result } = await asked(ofValidator, 'eth_sendTransaction', { data: '0x03', privateFor: [] });
+    expect(await digestOf(result)).toHaveLength(2 + 128);
+  });
+
+  test('a recipient that nobody has: refused, and what comes after it is mined', async () => {
+    const { x = '' } = generateKeyPairSync('x25519').publicKey.export({ format: 'jwk' });
+    const stranger = Buffer.from(x, 'base64url').toString('base64');
+    const { error } = await asked(ofValidator, 'eth_sendTransaction', { data: '0x04', privateFor: [stranger] });
+    expect(error.message).toContain(`Recipient not found for key: ${stranger}`);
+    expect(error.data).toMatchObject({ reason: 'recipient_unavailable', retryable: true, action: expect.any(String) });
+    const { result } = await asked(ofValidator, 'eth_sendTransaction', { data: '0x05' });
+    expect(await digestOf(result)).toBe('0x05');
+  });
+});

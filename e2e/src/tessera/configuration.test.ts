@@ -1,0 +1,25 @@
+import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { configSecret } from '@quorum-operator/operator/controllers/tessera-node/build/config.ts';
+import {
+  MEMBERS_PASSWORD,
+  tesseraConfig,
+} from '@quorum-operator/operator/controllers/tessera-node/build/tessera-config.ts';
+import { frameOf, planOf } from '@quorum-operator/operator/controllers/tessera-node/plan.ts';
+import { observe } from '@quorum-operator/operator/test/tessera-node/testing.ts';
+import { expect, test } from 'vitest';
+import { parseConfig } from '../../fixtures/tessera/config.ts';
+import { readTrustStore } from '../../fixtures/tessera/key-store.ts';
+
+test('the stand-in refuses a misspelt field in the generated configuration', () => {
+  const config = { ...tesseraConfig(frameOf(observe()), planOf(observe())), disablePeerDiscover: true };
+  expect(() => parseConfig(JSON.stringify(config))).toThrow(/disablePeerDiscover/);
+});
+
+test('the truststore holds two members whose CAs have one name', async () => {
+  const of = () => createAuthority({ commonName: 'CA', now: new Date(), days: 1 });
+  const authorities = [(await of()).certificatePem, (await of()).certificatePem];
+  const observation = observe({ authorities: { ...observe().authorities, members: authorities.join('') } });
+  const store = Buffer.from(configSecret(frameOf(observation), planOf(observation)).data['members.jks'], 'base64');
+  const trusted = readTrustStore(store, MEMBERS_PASSWORD);
+  expect(trusted.map((pem) => pem.trim())).toEqual(authorities.map((pem) => pem.trim()));
+});

@@ -1,9 +1,0 @@
-import { effectiveConfiguration, type SettingsFrom, type TimingFlags } from './effective-configuration.ts';
-import type { JsonObject } from './json-members.ts';
-
-export type { SettingsFrom };
-
-/** The consensus settings of a chain configuration: at block 0, then at each block where they change. */
-export function consensusSettings(config: JsonObject, flags?: TimingFlags): SettingsFrom[] {
-  return [...effectiveConfiguration(config, flags).consensus];
-}

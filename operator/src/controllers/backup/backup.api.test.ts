@@ -1,0 +1,324 @@
+import type { QuorumBackup, QuorumBackupStatus } from '@quorum-operator/common/api/backup.ts';
+import { REQUEST_ANNOTATION } from '@quorum-operator/common/api/backup.ts';
+import { CONSORTIUMS, QUORUMBACKUPS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
+import {
+  CONFIGMAPS,
+  EVENTS,
+  JOBS,
+  NAMESPACES,
+  NETWORKPOLICIES,
+  PERSISTENTVOLUMECLAIMS,
+  PODS,
+  SECRETS,
+  SERVICEACCOUNTS,
+} from '@quorum-operator/common/kube/resources.ts';
+import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { shortenRequeues } from '../../../test/kube/requeues.ts';
+import {
+  prepareCluster,
+  startOperator,
+  type TestOperator,
+  testConsortium,
+  testMember,
+} from '../../../test/workload/operator-testing.ts';
+import { backupSelector } from '../../domain/backup/frame.ts';
+import { VOTE_OUT_FINALIZER } from '../../domain/voting/voters.ts';
+import { getCondition } from '../../runtime/conditions.ts';
+import { observeStore } from '../checklist/observe/backup-looks.ts';
+import { quorumBackupController } from './controller.ts';
+import { gather } from './gather.ts';
+
+const unique = Date.now().toString(36);
+const consortium = `qb${unique}`;
+const namespace = `${consortium}-alpha`;
+const LOOKS = `${labels.instance}=nightly,${labels.component}=backup-look`;
+const RECIPIENT = 'age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p';
+
+let client: KubeClient;
+let operator: TestOperator;
+
+const get = (type: ResourceType, name: string) => client.get<KubeObject>(type, { namespace, name });
+const state = async (name = 'nightly') => (await get(QUORUMBACKUPS, name))?.status as QuorumBackupStatus | undefined;
+const becomes = (reason: string, type = 'Ready', name = 'nightly') =>
+  eventually(
+    async () => {
+      const condition = getCondition((await state(name))?.conditions as Condition[] | undefined, type);
+      return condition?.reason === reason ? condition : undefined;
+    },
+    `QuorumBackup ${name} has reason ${reason}`,
+    30_000,
+  );
+const jobsOf = async (name = 'nightly') => {
+  const labelSelector = Object.entries(backupSelector({ name }))
+    .map((pair) => pair.join('='))
+    .join(',');
+  return (await client.list<KubeObject>(JOBS, { namespace, labelSelector })).items;
+};
+const secret = (name: string, data: Record<string, string> = { a: 'YQ==' }) =>
+  client.create(SECRETS, { apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace }, data });
+
+/** Plays the kubelet and the Job's controller: the pod ends with these last words. */
+async function end(job: KubeObject, words: object, container: 'write' | 'prove'): Promise<void> {
+  const name = job.metadata.name;
+  const template = job.spec.template;
+  await client.create(PODS, {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name, namespace, labels: { ...template.metadata.labels, 'batch.kubernetes.io/job-name': name } },
+    spec: { ...template.spec, containers: template.spec.containers },
+  });
+  const ok = (words as { ok?: boolean }).ok !== false;
+  const now = new Date().toISOString().replace(/\.\d{3}Z$/, 'Z');
+  const message = JSON.stringify(words);
+  const terminated = { exitCode: ok ? 0 : 1, reason: ok ? 'Completed' : 'Error', finishedAt: now, message };
+  const status = { name: container, image: 'i', imageID: '', ready: false, restartCount: 0, state: { terminated } };
+  const field = container === 'write' ? 'initContainerStatuses' : 'containerStatuses';
+  await client.patch(
+    PODS,
+    { namespace, name },
+    { status: { phase: ok ? 'Succeeded' : 'Failed', [field]: [status] } },
+    { subresource: 'status' },
+  );
+  const at = { status: 'True', lastProbeTime: now, lastTransitionTime: now, reason: 'Test', message: '' };
+  const conditions = ok
+    ? [
+        { type: 'SuccessCriteriaMet', ...at },
+        { type: 'Complete', ...at },
+      ]
+    : [
+        { type: 'FailureTarget', ...at },
+        { type: 'Failed', ...at },
+      ];
+  await client.patch(
+    JOBS,
+    { namespace, name },
+    { status: { startTime: now, ...(ok ? { completionTime: now, succeeded: 1 } : { failed: 1 }), conditions } },
+    { subresource: 'status' },
+  );
+}
+
+const succeeded = (name: string) => ({
+  ok: true,
+  backup: {
+    name,
+    time: new Date().toISOString(),
+    size: 1234,
+    sha256: 'a'.repeat(64),
+    verified: true,
+    restoreTriedAt: new Date().toISOString(),
+    contents: ['NodeKeys'],
+  },
+  kept: [{ name, verified: true }],
+});
+
+shortenRequeues();
+
+beforeAll(async () => {
+  client = await prepareCluster(apiServer().kubeconfig, `qb-operator-${unique}`);
+  operator = await startOperator(apiServer().kubeconfig, `qb-operator-${unique}`, [quorumBackupController]);
+  const held = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
+  await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: held } });
+  // made by a controller that this API server does not have
+  await client.create(SERVICEACCOUNTS, {
+    apiVersion: 'v1',
+    kind: 'ServiceAccount',
+    metadata: { name: 'default', namespace },
+  });
+});
+afterAll(async () => {
+  await operator?.stop();
+  await client?.close();
+});
+
+const wanted = (name: string, spec: object = {}) =>
+  testMember(consortium, 'QuorumBackup', name, {
+    recipients: [RECIPIENT],
+    destination: { volume: { claimName: 'backups' } },
+    contents: ['NodeKeys', 'Genesis', 'Authority'],
+    ...spec,
+  });
+
+describe('a QuorumBackup', () => {
+  it('names what is missing, one after the other', async () => {
+    await client.create(QUORUMBACKUPS, wanted('nightly'));
+    await becomes('ConsortiumNotFound');
+    await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', 'member', { role: 'Member' }));
+    await client.create(CONSORTIUMS, testConsortium(consortium));
+    await becomes('SourceNotFound');
+    await secret('member-nodekey', { nodekey: 'YQ==' });
+    const name = `${consortium}-genesis`;
+    // The operator may make it in this moment; either will do.
+    const genesis = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace } };
+    await client.create(CONFIGMAPS, { ...genesis, data: { 'genesis.json': '{}' } }).catch((error: unknown) => {
+      if (!(error instanceof KubeApiError && error.isAlreadyExists)) throw error;
+    });
+    expect((await becomes('DestinationNotFound')).message).toContain('PersistentVolumeClaim backups');
+    expect(await jobsOf()).toEqual([]);
+  });
+
+  it('makes one Job when all is there, which mounts what is backed up and nothing else', async () => {
+    await client.create(PERSISTENTVOLUMECLAIMS, {
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata: { name: 'backups', namespace },
+      spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+    });
+    const [job] = await eventually(async () => ((await jobsOf()).length > 0 ? jobsOf() : undefined), 'a Job', 30_000);
+    const volumes = job!.spec.template.spec.volumes as { secret?: { secretName: string } }[];
+    expect(volumes.flatMap((volume) => volume.secret?.secretName ?? []).sort()).toEqual([
+      'member-nodekey',
+      'organization-ca',
+    ]);
+    expect(job!.spec.template.spec.automountServiceAccountToken).toBe(false);
+    expect((await get(NETWORKPOLICIES, 'nightly-backup'))?.spec?.egress ?? []).toEqual([]);
+    await becomes('BackupRunning');
+    expect((await state())?.running?.name).toBe(job!.metadata.name);
+  });
+
+  it('knows its running Job also while the cache does not show it yet', async () => {
+    const [job] = await jobsOf();
+    const backup = (await get(QUORUMBACKUPS, 'nightly')) as unknown as QuorumBackup;
+    const behind = vi.spyOn(operator.deps.informers.of(JOBS), 'list').mockReturnValue([]);
+    const { jobs } = await gather(operator.deps, backup, true);
+    expect(behind).toHaveBeenCalled();
+    behind.mockRestore();
+    expect(jobs).toMatchObject([{ name: job!.metadata.name, state: 'running' }]);
+  });
+
+  it('has the key of a validator that is deleted and not voted out yet', async () => {
+    const leaving = testMember(consortium, 'QuorumNode', 'leaving', { role: 'Validator' });
+    const finalizers = [VOTE_OUT_FINALIZER];
+    await client.create(QUORUMNODES, { ...leaving, metadata: { ...leaving.metadata, finalizers } });
+    await client.delete(QUORUMNODES, { namespace, name: 'leaving' });
+    const backup = (await get(QUORUMBACKUPS, 'nightly')) as unknown as QuorumBackup;
+    const read = async () => {
+      const observation = await gather(operator.deps, backup, true);
+      return observation.leaving?.length === 1 && observation;
+    };
+    expect(await eventually(read, 'its deletion is seen')).toMatchObject({ missing: [] });
+    await secret('leaving-nodekey', { nodekey: 'YQ==' });
+    const { nodes, sources } = await gather(operator.deps, backup, true);
+    expect(nodes.map(({ metadata }) => metadata.name)).toEqual(['member']);
+    expect(sources.map(({ name }) => name)).toContain('leaving-nodekey');
+    await client.patch(QUORUMNODES, { namespace, name: 'leaving' }, { metadata: { finalizers: [] } });
+  });
+
+  it('copies the annotations of a key, except for the consent to delete it', async () => {
+    const annotations = { 'quorum-operator.io/confirm-deletion': 'member-nodekey', 'example.com/note': 'kept' };
+    await client.patch(SECRETS, { namespace, name: 'member-nodekey' }, { metadata: { annotations } });
+    const backup = (await get(QUORUMBACKUPS, 'nightly')) as unknown as QuorumBackup;
+    const sources = async () => JSON.stringify((await gather(operator.deps, backup, true)).sources);
+    await expect.poll(sources).toContain('example.com/note');
+    expect(await sources()).not.toContain('confirm-deletion');
+  });
+
+  it('is Ready and current when the restore was tried', async () => {
+    const [job] = await jobsOf();
+    await end(job!, succeeded(job!.metadata.name), 'prove');
+    await becomes('BackupCurrent');
+    expect((await becomes('BackupCurrent', 'BackupsCurrent')).status).toBe('True');
+    expect(await state()).toMatchObject({
+      lastBackup: { size: 1234, verified: true },
+      lastVerified: { name: job!.metadata.name },
+      kept: [{ verified: true }],
+    });
+  });
+
+  it('has its destination looked at by a pod that mounts nothing else, read-only', async () => {
+    const backup = (await get(QUORUMBACKUPS, 'nightly')) as unknown as QuorumBackup;
+    expect(await observeStore(operator.deps, backup)).toBeUndefined();
+    const [job] = (await client.list<KubeObject>(JOBS, { namespace, labelSelector: LOOKS })).items;
+    const { containers, volumes } = job!.spec.template.spec;
+    expect(volumes).toEqual([{ name: 'destination', persistentVolumeClaim: { claimName: 'backups' } }]);
+    expect(containers[0].volumeMounts).toMatchObject([{ name: 'destination', readOnly: true }]);
+    await end(job!, { damaged: ['nightly-1'] }, 'prove');
+    const seen = await eventually(() => observeStore(operator.deps, backup), 'what the pod said', 30_000);
+    expect(seen).toEqual({ at: expect.any(Date), value: { damaged: ['nightly-1'] } });
+    // it is no backup
+    expect(await jobsOf()).toHaveLength(1);
+  });
+
+  it('is not current while a look does not find its backup there, and is again after one that does', async () => {
+    expect((await becomes('BackupLost', 'BackupsCurrent')).status).toBe('False');
+    await becomes('BackupLost');
+    const backup = (await get(QUORUMBACKUPS, 'nightly')) as unknown as QuorumBackup;
+    const later = { ...operator.deps, now: () => new Date(Date.now() + 600_000) };
+    await observeStore(later, backup);
+    const looks = await client.list<KubeObject>(JOBS, { namespace, labelSelector: LOOKS });
+    const job = looks.items.find(({ status }) => !status?.conditions)!;
+    const { name, time, contents } = (await state())!.lastVerified!;
+    await end(job, { newest: { name, time, contents, verified: true }, damaged: [] }, 'prove');
+    expect((await becomes('BackupCurrent', 'BackupsCurrent')).status).toBe('True');
+  });
+
+  it('makes another when asked, and says of a failure what failed; the verified one stays known', async () => {
+    const before = (await state())!.lastVerified!.name;
+    await client.patch(
+      QUORUMBACKUPS,
+      { namespace, name: 'nightly' },
+      { metadata: { annotations: { [REQUEST_ANNOTATION]: 'r1' } } },
+    );
+    const job = await eventually(
+      async () => (await jobsOf()).find(({ metadata }) => metadata.name !== before && !metadata.deletionTimestamp),
+      'another Job',
+      30_000,
+    );
+    await end(job, { ok: false, reason: 'DestinationFull', message: 'claim backups is full' }, 'write');
+    const condition = await becomes('DestinationFull');
+    expect(condition).toMatchObject({ status: 'False' });
+    expect(condition.message).toContain('claim backups is full');
+    expect(await state()).toMatchObject({
+      lastVerified: { name: before },
+      requestHandled: 'r1',
+      lastFailure: { name: job.metadata.name },
+    });
+    expect((await becomes('BackupCurrent', 'BackupsCurrent')).status).toBe('True');
+  });
+
+  it('is Ready after a good backup whose retention failed, and reports that separately', async () => {
+    const before = (await state())?.lastFailure?.name;
+    const annotations = { 'quorum-operator.io/backup-requested': 'retention' };
+    await client.patch(QUORUMBACKUPS, { namespace, name: 'nightly' }, { metadata: { annotations } });
+    const job = await eventually(
+      async () => (await jobsOf()).find(({ metadata }) => metadata.name !== before),
+      'a Job',
+      30_000,
+    );
+    const retention = { retentionFailure: '1 old backup could not be deleted', keptCount: 40 };
+    await end(job, { ...succeeded(job.metadata.name), ...retention }, 'prove');
+    await becomes('BackupCurrent');
+    expect(await state()).toMatchObject(retention);
+    expect((await state())?.conditions).toContainEqual(expect.objectContaining({ type: 'RetentionFailed' }));
+    const events = async () => (await client.list(EVENTS, { namespace })).items;
+    await eventually(async () => JSON.stringify(await events()).includes('RetentionFailed'), 'the event');
+  });
+
+  it('with a time that has not come is Ready and makes none; one that never comes is named', async () => {
+    await client.create(QUORUMBACKUPS, wanted('yearly', { schedule: '0 0 1 1 *' }));
+    await becomes('BackupPending', 'Ready', 'yearly');
+    expect(await jobsOf('yearly')).toEqual([]);
+    expect((await state('yearly'))?.nextSchedule).toMatch(/-01-01T00:00:00Z$/);
+    await client.create(QUORUMBACKUPS, wanted('never', { schedule: '0 0 31 2 *' }));
+    expect((await becomes('ScheduleInvalid', 'Stalled', 'never')).message).toContain('never comes');
+  });
+
+  it('with a bucket whose Secret lacks a key names that key', async () => {
+    await secret('s3', { accessKeyId: 'YQ==' });
+    const s3 = { endpoint: 'https://s3.example', bucket: 'backups', credentialsSecretRef: { name: 's3' } };
+    await client.create(QUORUMBACKUPS, wanted('bucket', { destination: { s3 } }));
+    expect((await becomes('DestinationNotFound', 'Ready', 'bucket')).message).toContain(
+      'Secret s3 lacks secretAccessKey',
+    );
+  });
+
+  it('that asks for a snapshot says when the cluster has none', async () => {
+    await client.create(QUORUMBACKUPS, wanted('chain', { chainData: { nodeRef: { name: 'member' } } }));
+    expect((await becomes('SnapshotNotReady', 'Ready', 'chain')).message).toContain('no VolumeSnapshots');
+  });
+});

@@ -1,0 +1,268 @@
+import { CONSORTIUMS, QUORUMBACKUPS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import type { ConsensusMethod, NodeStatus } from '@quorum-operator/common/contracts/status.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import {
+  JOBS,
+  LEASES,
+  PERSISTENTVOLUMECLAIMS,
+  PODS,
+  SECRETS,
+  SERVICEACCOUNTS,
+  STATEFULSETS,
+} from '@quorum-operator/common/kube/resources.ts';
+import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { shortenRequeues } from '../../../test/kube/requeues.ts';
+import { nodeStatus, servingPodStatus } from '../../../test/quorum-node/testing.ts';
+import {
+  podOf,
+  prepareCluster,
+  startOperator,
+  type TestOperator,
+  testConsortium,
+  testMember,
+} from '../../../test/workload/operator-testing.ts';
+import { DoorClient, type DoorTarget } from '../../domain/gateway-client/client.ts';
+import { leaseName } from '../../domain/rollout/consortium-lock.ts';
+import { getCondition } from '../../runtime/conditions.ts';
+import { quorumNodeController } from '../quorum-node/controller.ts';
+import { quorumBackupController } from './controller.ts';
+
+const unique = Date.now().toString(36);
+const consortium = `cc${unique}`;
+const namespace = `${consortium}-alpha`;
+const operatorNamespace = `cc-operator-${unique}`;
+const [VALIDATOR, MEMBER] = ['alpha-validator', 'alpha-member'];
+const RECIPIENT = 'age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p';
+
+/** A chain that goes on by a block with each look at it. */
+class TestDoors extends DoorClient {
+  head = 1000;
+  override async status({ servername }: DoorTarget): Promise<NodeStatus> {
+    this.head += 1;
+    const time = new Date();
+    return nodeStatus({
+      time: time.toISOString(),
+      blockNumber: this.head,
+      blockTime: Math.floor(time.getTime() / 1000),
+      peerIds: [],
+      isValidator: servername.startsWith(VALIDATOR),
+      sealers: {},
+      sealersWindow: 0,
+    });
+  }
+  override async consensus(
+    _: DoorTarget,
+    method: ConsensusMethod,
+    [number]: readonly unknown[] = [],
+  ): Promise<unknown> {
+    if (method !== 'eth_getBlockByNumber') return null;
+    const block = number === 'latest' ? this.head : Number(number);
+    const timestamp = Math.floor(Date.now() / 1000) - 2 * (this.head - block);
+    return { number: `0x${block.toString(16)}`, hash: '0x1', timestamp: `0x${timestamp.toString(16)}`, miner: '0xb' };
+  }
+  override async metrics(): Promise<string> {
+    return 'chain_reorg_executes 0\n';
+  }
+}
+const doors = new TestDoors({ credentials: () => undefined });
+
+let client: KubeClient;
+let operator: TestOperator;
+
+const get = (type: ResourceType, name: string, where = namespace) =>
+  client.get<KubeObject>(type, { namespace: where, name });
+const setStatus = (type: ResourceType, name: string, status: object) =>
+  client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
+const reason = async (type: ResourceType, name: string) =>
+  getCondition((await get(type, name))?.status?.conditions as Condition[], 'Ready')?.reason;
+const holder = async () => (await get(LEASES, leaseName(consortium), operatorNamespace))?.spec?.holderIdentity ?? '';
+const replicas = (wanted: number) =>
+  eventually(
+    async () => (await get(STATEFULSETS, MEMBER))?.spec.replicas === wanted,
+    `the member has ${wanted} pods`,
+    40_000,
+  );
+const start = () =>
+  startOperator(apiServer().kubeconfig, operatorNamespace, [quorumNodeController, quorumBackupController], doors);
+const jobOf = (backup: string) =>
+  eventually(
+    async () => {
+      const name = (await get(QUORUMBACKUPS, backup))?.status?.copy?.name;
+      return name && (await get(JOBS, name));
+    },
+    `a Job of ${backup}`,
+    40_000,
+  );
+
+/** In the place of the StatefulSet's controller and the kubelet. */
+async function observed(name: string): Promise<void> {
+  const { metadata } = (await get(STATEFULSETS, name))!;
+  await setStatus(STATEFULSETS, name, { observedGeneration: metadata.generation, updateRevision: 'one', replicas: 1 });
+}
+async function makePod(name: string): Promise<void> {
+  await observed(name);
+  const pod = podOf((await get(STATEFULSETS, name))!);
+  pod.metadata.labels = { ...pod.metadata.labels, 'controller-revision-hash': 'one' };
+  pod.spec.terminationGracePeriodSeconds = 0;
+  await client.create(PODS, pod);
+  await setStatus(PODS, `${name}-0`, servingPodStatus);
+  await eventually(async () => (await reason(QUORUMNODES, name)) === 'Serving', `${name} serves`, 60_000);
+}
+async function stopPod(): Promise<void> {
+  await replicas(0);
+  await observed(MEMBER);
+  await client.delete(PODS, { namespace, name: `${MEMBER}-0` });
+}
+/** The Job's pod, whose container `copy` is in this state. */
+async function copying(job: KubeObject, state: object): Promise<void> {
+  const { name } = job.metadata;
+  const { template } = job.spec;
+  if (!(await get(PODS, name)))
+    await client.create(PODS, {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name, namespace, labels: { ...template.metadata.labels, 'batch.kubernetes.io/job-name': name } },
+      spec: template.spec,
+    });
+  const status = { name: 'copy', image: 'i', imageID: '', ready: false, restartCount: 0, state };
+  await setStatus(PODS, name, { phase: 'Pending', initContainerStatuses: [status] });
+}
+const ended = { terminated: { exitCode: 0, reason: 'Completed' } };
+
+const wanted = (name: string, node: string) =>
+  client.create(
+    QUORUMBACKUPS,
+    testMember(consortium, 'QuorumBackup', name, {
+      recipients: [RECIPIENT],
+      destination: { volume: { claimName: 'backups' } },
+      contents: ['NodeKeys'],
+      chainData: { nodeRef: { name: node }, method: 'ColdCopy' },
+    }),
+  );
+
+shortenRequeues();
+
+beforeAll(async () => {
+  client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
+  operator = await start();
+  await client.create(CONSORTIUMS, testConsortium(consortium));
+  await eventually(() => client.get(SECRETS, { namespace, name: `${VALIDATOR}-nodekey` }), 'the namespace is prepared');
+  await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', VALIDATOR, { role: 'Validator' }));
+  await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', MEMBER, { role: 'Member' }));
+  const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } };
+  await client.create(SERVICEACCOUNTS, account).catch(() => undefined);
+  await client.create(PERSISTENTVOLUMECLAIMS, {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name: 'backups', namespace },
+    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+  });
+  for (const name of [VALIDATOR, MEMBER]) {
+    await eventually(() => get(STATEFULSETS, name), `StatefulSet ${name}`, 30_000);
+    await makePod(name);
+  }
+}, 180_000);
+afterAll(async () => {
+  await operator?.stop();
+  await client?.close();
+});
+
+describe('a cold copy of chain data', { timeout: 180_000 }, () => {
+  it('is refused of a validator while there is a member', async () => {
+    await wanted('wrong', VALIDATOR);
+    await eventually(async () => (await reason(QUORUMBACKUPS, 'wrong')) === 'ChainCopyNotReady', 'refused', 30_000);
+    expect((await get(QUORUMBACKUPS, 'wrong'))?.status?.copy).toBeUndefined();
+    expect((await get(STATEFULSETS, VALIDATOR))?.spec.replicas).toBe(1);
+    await client.delete(QUORUMBACKUPS, { namespace, name: 'wrong' });
+  });
+
+  it('stops the member under the lock, and reads its volume only when the pod is gone', async () => {
+    await wanted('cold', MEMBER);
+    await replicas(0);
+    expect(await holder()).toBe(`${namespace}/${MEMBER}`);
+    const { copy } = (await get(QUORUMBACKUPS, 'cold'))!.status!;
+    expect(copy).toMatchObject({ node: MEMBER, block: expect.any(Number) });
+    expect(await get(JOBS, copy.name)).toBeUndefined();
+  });
+
+  it('goes on when the operator was killed: a Job with the volume read-only, and geth for the trial', async () => {
+    await operator.stop();
+    await stopPod();
+    operator = await start();
+    const { spec } = (await jobOf('cold')).spec.template;
+    const containers = spec.initContainers as { name: string; image: string; volumeMounts: object[] }[];
+    expect(containers.map(({ name }) => name)).toEqual(['copy', 'write', 'unpack', 'head']);
+    expect(containers[0]!.volumeMounts).toContainEqual(expect.objectContaining({ name: 'chain', readOnly: true }));
+    expect(containers[3]!.image).toBe('test.local/quorum:1');
+    expect(spec.volumes).toContainEqual({
+      name: 'chain',
+      persistentVolumeClaim: { claimName: `data-${MEMBER}-0`, readOnly: true },
+    });
+  });
+
+  it('keeps the node stopped while it copies, and no longer, also when nobody looked at its end', async () => {
+    const job = await jobOf('cold');
+    await copying(job, { running: {} });
+    await eventually(async () => (await reason(QUORUMBACKUPS, 'cold')) === 'BackupRunning', 'it runs', 30_000);
+    expect((await get(STATEFULSETS, MEMBER))?.spec.replicas).toBe(0);
+    expect((await get(QUORUMBACKUPS, 'cold'))?.status?.copy?.name).toBe(job.metadata.name);
+    await operator.stop();
+    await copying(job, ended);
+    operator = await start();
+    await replicas(1);
+    expect((await get(QUORUMBACKUPS, 'cold'))?.status?.copy).toBeUndefined();
+    await makePod(MEMBER);
+    await eventually(async () => (await holder()) === '', 'the lock is given back', 60_000);
+  });
+
+  it('leaves a node that is started again when the QuorumBackup is deleted in the middle', async () => {
+    await client.delete(QUORUMBACKUPS, { namespace, name: 'cold' });
+    await wanted('dropped', MEMBER);
+    await stopPod();
+    await jobOf('dropped');
+    await client.delete(QUORUMBACKUPS, { namespace, name: 'dropped' });
+    await replicas(1);
+    await makePod(MEMBER);
+    await eventually(async () => (await holder()) === '', 'the lock is given back', 60_000);
+  });
+
+  it('is given up when the chain stands still and its recovery waits for the lock', async () => {
+    await wanted('halted', MEMBER);
+    await stopPod();
+    const job = await jobOf('halted');
+    await copying(job, { running: {} });
+    const progress = async (status: string, reason: string) => {
+      const { status: before } = (await client.get<KubeObject>(CONSORTIUMS, { name: consortium }))!;
+      const others = ((before?.conditions ?? []) as Condition[]).filter(({ type }) => type !== 'ChainProgressing');
+      const told = {
+        type: 'ChainProgressing',
+        status,
+        reason,
+        message: '',
+        lastTransitionTime: '2026-01-01T00:00:00Z',
+      };
+      const conditions = [...others, told];
+      await client.patch(CONSORTIUMS, { name: consortium }, { status: { conditions } }, { subresource: 'status' });
+    };
+    await progress('False', 'ChainHalted');
+    await replicas(1);
+    const { status } = (await get(QUORUMBACKUPS, 'halted'))!;
+    expect(status?.copy).toBeUndefined();
+    expect(status?.lastFailure?.message).toContain('the chain stands still');
+    expect(await get(JOBS, job.metadata.name)).toBeUndefined();
+    await progress('True', 'BlocksArrive');
+    await client.delete(QUORUMBACKUPS, { namespace, name: 'halted' });
+    await makePod(MEMBER);
+    await eventually(async () => (await holder()) === '', 'the lock is given back', 60_000);
+  });
+
+  it('leaves a node that is started again when it is suspended in the middle', async () => {
+    await wanted('held', MEMBER);
+    await stopPod();
+    await client.patch(QUORUMNODES, { namespace, name: MEMBER }, { spec: { suspend: true } });
+    await replicas(1);
+  });
+});

@@ -1,0 +1,278 @@
+import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
+import {
+  CONSORTIUMS,
+  HSMSIGNERS,
+  QUORUMBACKUPS,
+  QUORUMNODES,
+  TESSERANODES,
+} from '@quorum-operator/common/api/resources.ts';
+import { certificateUri } from '@quorum-operator/common/base/names.ts';
+import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
+import { CONFIGMAPS, JOBS, NETWORKPOLICIES, PODS } from '@quorum-operator/common/kube/resources.ts';
+import { type Condition, type Key, type KubeObject, keyOf } from '@quorum-operator/common/kube/types.ts';
+import { backupLabels, backupSelector, frameOf } from '../../domain/backup/frame.ts';
+import { retentionEvent } from '../../domain/backup/retention.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import { AuthorityMissingError, ensureCertificate } from '../../domain/pki/certificate.ts';
+import { reasons } from '../../domain/reasons/backup.ts';
+import { followNamespace } from '../../domain/workload/follow.ts';
+import { namespaceOf, organizationOf } from '../../domain/workload/membership.ts';
+import { getCondition } from '../../runtime/conditions.ts';
+import { Controller, type Outcome } from '../../runtime/controller.ts';
+import { rejectionOf } from '../../runtime/rejection.ts';
+import { Rejections } from '../../runtime/rejections.ts';
+import { backupConfigMap, backupJob, backupNetworkPolicy } from './build/job.ts';
+import { copyGoesOn, endCopy, jobRefused, takeTurn } from './cold-copy.ts';
+import { decide, type Finding, findings, nextBackupName, type Step } from './decide.ts';
+import { gather, instanceOf } from './gather.ts';
+import type { BackupObservation, JobReading } from './observation.ts';
+import { asksDoors, type BackupPlan, backupTlsName, planOf } from './plan.ts';
+import { awaitSnapshot, removeSnapshots, unneededSnapshots } from './snapshot.ts';
+import { removeTrials, trySnapshot } from './snapshot-trial.ts';
+import { recorded, status, verdict } from './status.ts';
+
+const CONCURRENCY = 2;
+/** Seconds until it is looked at again although nothing was told: what users own is not watched. */
+const LOOK_AGAIN = { missing: 10, running: 60, longest: 3600 } as const;
+
+/** The controller of QuorumBackups. */
+export function quorumBackupController(deps: ControllerDeps): Controller {
+  const backups = deps.informers.of<KubeObject>(QUORUMBACKUPS);
+  const beside = ({ metadata }: KubeObject): Key[] => backups.list(metadata.namespace).map(keyOf);
+  return new Controller({
+    name: 'quorumbackup',
+    primary: backups,
+    concurrency: CONCURRENCY,
+    log: deps.log,
+    now: deps.now,
+    reconcile: (key) => reconcile(deps, key),
+    watches: [
+      ...[JOBS, PODS].map((type) => ({ informer: deps.informers.of<KubeObject>(type), keys: instanceOf })),
+      ...[QUORUMNODES, TESSERANODES, HSMSIGNERS].map((type) => ({
+        informer: deps.informers.of<KubeObject>(type),
+        keys: beside,
+      })),
+      {
+        informer: deps.informers.of<KubeObject>(CONSORTIUMS),
+        keys: (consortium: KubeObject) =>
+          backups
+            .list()
+            .filter(({ spec }) => spec?.consortiumRef?.name === consortium.metadata.name)
+            .map(keyOf),
+      },
+    ],
+    restMs: 2_000,
+  });
+}
+
+async function reconcile(deps: ControllerDeps, key: Key): Promise<Outcome> {
+  const cached = deps.informers.of<KubeObject>(QUORUMBACKUPS).get(key);
+  if (!cached || cached.metadata.deletionTimestamp) return { kind: 'done' };
+  const found = deps.status.withLatest(QUORUMBACKUPS, cached) as unknown as QuorumBackup;
+  const rejections = new Rejections(deps, QUORUMBACKUPS, found);
+  return rejections.during(() => reconcileBackup(deps, found, rejections));
+}
+
+async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, rejections: Rejections): Promise<Outcome> {
+  const prepared = await followNamespace(deps, found.metadata.namespace!);
+  const now = deps.now();
+  const seen = await gather(deps, found, prepared);
+  const ended = await rejections.attempt(() => endCopy(deps, seen, now));
+  const observation = ended ? { ...seen, jobs: seen.jobs.filter(({ name }) => name !== ended.gone) } : seen;
+  // what the last Job said decides when the next is due
+  const record = {
+    ...recorded(found, observation.jobs, now),
+    ...(ended ? { lastFailure: ended.lastFailure } : {}),
+  };
+  const backup: QuorumBackup = { ...found, status: { ...found.status, ...record } };
+  if (!record.lastFailure && backup.status) delete (backup.status as { lastFailure?: unknown }).lastFailure;
+  const problems = findings(observation);
+  let copy = copyGoesOn(observation);
+  let awaited = prepared ? undefined : found.status?.snapshotAwaited;
+  let step: Step = problems.length > 0 ? { kind: 'wait' } : decide({ backup, jobs: observation.jobs }, now);
+  let handled = record.requestHandled;
+  const begin = async (): Promise<void> => {
+    if (step.kind !== 'start') return;
+    // before a node is stopped for it, nothing else may be missing
+    const missing = await ensureOwnCertificate(deps, observation);
+    const turn = missing ? { finding: missing } : await takeTurn(deps, observation, now);
+    copy = turn.copy;
+    const taken = turn.finding ? {} : await awaitSnapshot(deps, observation, now);
+    const trial = taken.ready ? await trySnapshot(deps, observation, taken.ready, now) : {};
+    awaited = taken.awaited;
+    if (trial.failure) {
+      record.lastFailure = trial.failure;
+      handled = step.request ?? handled;
+      awaited = undefined;
+    }
+    // the newer one has all that was in that of a backup which failed
+    if (trial.shown && record.lastFailure) await removeSnapshots(deps, found, [record.lastFailure.name]);
+    const ready = {
+      ...observation,
+      copy: turn.ready,
+      snapshot: taken.ready,
+      snapshotShown: trial.shown,
+      snapshotUnopened: trial.unopened,
+    };
+    const begun =
+      turn.finding ??
+      taken.finding ??
+      trial.finding ??
+      (await start(deps, ready, now, copy?.name ?? awaited).catch((error: unknown) => {
+        if (!turn.ready || (error instanceof KubeApiError && error.isAlreadyExists)) throw error;
+        const rejection = rejectionOf(error);
+        if (rejection) rejections.add(rejection);
+        // a node does not stay down for a Job that cannot be made
+        record.lastFailure = jobRefused(found, copy!.name, error, now);
+        copy = undefined;
+        return { kind: 'waiting', reason: reasons.BackupFailed, message: record.lastFailure.message } as const;
+      }));
+    if ('reason' in begun) problems.push(begun);
+    else {
+      handled = step.request ?? handled;
+      deps.events.event(found as unknown as KubeObject, {
+        type: 'Normal',
+        reason: reasons.BackupRunning,
+        message: `Backup ${begun.name} begins (${step.why}).`,
+        action: 'Backup',
+      });
+      step = { kind: 'running', job: begun };
+    }
+  };
+  await rejections.attempt(begin);
+  // a node does not stay down for a backup that cannot begin
+  if (rejections.interrupted && step.kind === 'start') copy = undefined;
+  const snapshot =
+    step.kind === 'running' && found.spec.chainData?.method === 'VolumeSnapshot' ? { snapshot: step.job.name } : {};
+  const { copy: _, snapshotAwaited: __, ...kept } = record;
+  const noted = {
+    ...kept,
+    ...(handled ? { requestHandled: handled } : {}),
+    ...snapshot,
+    ...(awaited && step.kind !== 'running' ? { snapshotAwaited: awaited } : {}),
+    ...(copy ? { copy } : {}),
+  };
+  const next = status(observation, noted, problems, step, now);
+  if (prepared) {
+    await rejections.attempt(() => removeSnapshots(deps, found, unneededSnapshots(observation, record, awaited)));
+    await rejections.attempt(() => removeTrials(deps, found, step.kind === 'running' ? undefined : awaited));
+  }
+  if (await rejections.report(next, verdict(noted, observation, problems, step, now))) {
+    tell(deps, found, next);
+    const warning = retentionEvent(found.status, next);
+    if (warning) deps.events.event(found as unknown as KubeObject, warning);
+  }
+  return outcome(problems, step, next.nextSchedule, now);
+}
+
+function outcome(problems: readonly Finding[], step: Step, next: string | undefined, now: Date): Outcome {
+  const [first] = problems;
+  if (first?.kind === 'stalled') return { kind: 'stalled', reason: first.reason, message: first.message };
+  if (first) return { kind: 'requeue', afterSeconds: LOOK_AGAIN.missing };
+  if (step.kind !== 'wait') return { kind: 'requeue', afterSeconds: LOOK_AGAIN.running };
+  const until = step.until ?? (next === undefined ? undefined : new Date(next));
+  if (!until) return { kind: 'done' };
+  const seconds = Math.ceil((until.getTime() - now.getTime()) / 1000);
+  return { kind: 'requeue', afterSeconds: Math.min(Math.max(seconds, 1), LOOK_AGAIN.longest) };
+}
+
+/** @param given the name, when it is known before */
+async function start(
+  deps: ControllerDeps,
+  observation: BackupObservation,
+  now: Date,
+  given?: string,
+): Promise<JobReading> {
+  const name = given ?? nextBackupName(observation, now);
+  const time = now.toISOString().replace(/\.\d{3}Z$/, 'Z');
+  const plan = planOf(observation, name, time);
+  await removeFormer(deps, observation);
+  return makeJob(deps, observation, plan, time);
+}
+
+/** The certificate by which the Job asks doors. */
+async function ensureOwnCertificate(
+  deps: ControllerDeps,
+  observation: BackupObservation,
+): Promise<Finding | undefined> {
+  if (!asksDoors(observation)) return undefined;
+  const { backup, consortium } = observation;
+  const frame = frameOf(backup);
+  const organization = organizationOf(backup, consortium);
+  try {
+    await ensureCertificate(deps, {
+      namespace: frame.namespace,
+      // transaction managers with a namespace of their own have no authority there
+      ...(consortium && organization ? { authorityNamespace: namespaceOf(consortium, organization) } : {}),
+      secretName: backupTlsName(frame.name),
+      commonName: frame.name,
+      uris: [certificateUri(frame.consortium, frame.organization, 'backup', frame.name)],
+      usages: ['client'],
+      labels: backupLabels(frame),
+      owner: frame.owner,
+    });
+  } catch (error) {
+    if (!(error instanceof AuthorityMissingError)) throw error;
+    return { kind: 'waiting', reason: reasons.CertificateNotReady, message: `${error.message}.` };
+  }
+  return undefined;
+}
+
+async function makeJob(
+  deps: ControllerDeps,
+  { backup }: BackupObservation,
+  plan: BackupPlan,
+  createdAt: string,
+): Promise<JobReading> {
+  const frame = frameOf(backup);
+  const policy = backupNetworkPolicy(frame, plan);
+  const live = deps.informers.of<KubeObject>(NETWORKPOLICIES).get(keyOf(policy));
+  await deps.applier.apply(NETWORKPOLICIES, policy, live ?? null);
+  await deps.applier.createOnly(CONFIGMAPS, backupConfigMap(frame, plan), null);
+  const job = await deps.client.create(JOBS, backupJob(frame, plan));
+  return {
+    name: job.metadata.name,
+    uid: job.metadata.uid!,
+    createdAt: job.metadata.creationTimestamp ?? createdAt,
+    state: 'running',
+  };
+}
+
+/** Jobs of before stay until the next begins, for their logs. */
+async function removeFormer(deps: ControllerDeps, { backup, jobs }: BackupObservation): Promise<void> {
+  const { namespace, name } = backup.metadata;
+  for (const job of jobs) {
+    await deps.client.delete(
+      JOBS,
+      { namespace: namespace!, name: job.name },
+      { uid: job.uid, propagationPolicy: 'Background' },
+    );
+  }
+  const selector = Object.entries(backupSelector({ name }));
+  for (const { metadata } of deps.informers.of<KubeObject>(CONFIGMAPS).list(namespace)) {
+    if (!selector.every(([key, value]) => metadata.labels?.[key] === value)) continue;
+    await deps.client.delete(CONFIGMAPS, { namespace: namespace!, name: metadata.name }, {});
+  }
+}
+
+function tell(
+  deps: ControllerDeps,
+  before: QuorumBackup,
+  after: { conditions?: unknown; lastBackup?: { name: string } | undefined },
+): void {
+  const ready = (status: { conditions?: unknown } | undefined) =>
+    getCondition(status?.conditions as Condition[] | undefined, 'Ready');
+  const [was, is] = [ready(before.status), ready(after)];
+  const another = before.status?.lastBackup?.name !== after.lastBackup?.name;
+  // The stored message may end with a rejection.
+  if (!is || (was?.reason === is.reason && was.message.startsWith(is.message) && !another)) return;
+  const bad =
+    is.status === 'False' && ![reasons.BackupRunning, reasons.BackupPending].includes(is.reason as 'BackupRunning');
+  const type = bad ? 'Warning' : 'Normal';
+  deps.events.event(before as unknown as KubeObject, {
+    type,
+    reason: is.reason,
+    message: is.message,
+    action: 'Backup',
+  });
+}

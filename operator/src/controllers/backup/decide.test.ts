@@ -1,0 +1,404 @@
+import {
+  type QuorumBackup,
+  type QuorumBackupStatus,
+  quorumBackupSpec,
+  REQUEST_ANNOTATION,
+} from '@quorum-operator/common/api/backup.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { backupConfigSchema } from '@quorum-operator/common/contracts/backup-config.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { Registry } from 'prom-client';
+import { describe, expect, it } from 'vitest';
+import { frameOf } from '../../domain/backup/frame.ts';
+import { reasons } from '../../domain/reasons/backup.ts';
+import { backupJob } from './build/job.ts';
+import { backupName, decide, nextBackupName } from './decide.ts';
+import { expectedOf } from './expected.ts';
+import { backupMetrics } from './metrics.ts';
+import type { BackupObservation, JobReading } from './observation.ts';
+import { planOf } from './plan.ts';
+import { recorded, status } from './status.ts';
+
+const now = new Date('2026-03-10T12:00:00Z');
+const S3 = { s3: { endpoint: 'https://s3.storage.svc:7070', bucket: 'backups', credentialsSecretRef: { name: 's3' } } };
+
+function backup(
+  spec: object = {},
+  state: Partial<QuorumBackupStatus> = {},
+  annotations: Record<string, string> = {},
+): QuorumBackup {
+  return {
+    apiVersion: 'quorum-operator.io/v1alpha1',
+    kind: 'QuorumBackup',
+    metadata: {
+      name: 'nightly',
+      namespace: 'demo-alpha',
+      uid: 'u',
+      generation: 1,
+      annotations,
+      creationTimestamp: '2026-03-01T00:00:00Z',
+    },
+    spec: quorumBackupSpec.parse({
+      consortiumRef: { name: 'demo' },
+      organization: 'alpha',
+      environment: 'Development',
+      recipients: ['age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p'],
+      destination: { volume: { claimName: 'backups' } },
+      ...spec,
+    }),
+    status: state as QuorumBackupStatus,
+  };
+}
+
+const done = (time: string, verified = true) => ({
+  name: `b-${time}`,
+  time,
+  size: 1,
+  sha256: 'a'.repeat(64),
+  verified,
+  contents: ['NodeKeys'],
+});
+const failure = (time: string) => ({ name: 'f', time, reason: 'DestinationFull', message: 'claim backups is full' });
+const job = (state: JobReading['state'], outcome?: JobReading['outcome']): JobReading => ({
+  name: 'nightly-1',
+  uid: 'j',
+  createdAt: '2026-03-10T11:59:00Z',
+  state,
+  outcome,
+});
+const observation = (of: QuorumBackup, more: Partial<BackupObservation> = {}): BackupObservation => ({
+  backup: of,
+  operator: { sidecarImage: 'sidecar:1' },
+  prepared: true,
+  nodes: [],
+  tesseras: [],
+  signers: [],
+  sources: [],
+  missing: [],
+  jobs: [],
+  ...more,
+});
+
+describe('a backup begins', () => {
+  const step = (of: QuorumBackup, jobs: JobReading[] = []) => decide({ backup: of, jobs }, now);
+
+  it('once, without a schedule', () => {
+    expect(step(backup())).toMatchObject({ kind: 'start', why: 'first' });
+    expect(step(backup({}, { lastBackup: done('2026-01-01T00:00:00Z') }))).toEqual({ kind: 'wait', until: undefined });
+  });
+
+  it('when its time has come, and once for all times that were missed', () => {
+    const nightly = { schedule: '0 3 * * *' };
+    expect(step(backup(nightly, { lastBackup: done('2026-03-02T03:00:00Z') }))).toMatchObject({ why: 'scheduled' });
+    expect(step(backup(nightly, { lastBackup: done('2026-03-10T03:00:05Z') }))).toEqual({
+      kind: 'wait',
+      until: new Date('2026-03-11T03:00:00Z'),
+    });
+  });
+
+  it('when it is asked for, once for each request, also while it is suspended', () => {
+    const asked = { [REQUEST_ANNOTATION]: 'r1' };
+    const made = { lastBackup: done('2026-03-10T03:00:05Z') };
+    expect(step(backup({ suspend: true }, made, asked))).toMatchObject({ why: 'requested', request: 'r1' });
+    expect(step(backup({}, { ...made, requestHandled: 'r1' }, asked)).kind).toBe('wait');
+  });
+
+  it('not while one is being made, nor while it is suspended', () => {
+    expect(step(backup(), [job('running')])).toMatchObject({ kind: 'running' });
+    expect(step(backup({ suspend: true, schedule: '* * * * *' }))).toEqual({ kind: 'wait' });
+  });
+
+  it('again ten minutes after a failure', () => {
+    expect(step(backup({}, { lastFailure: failure('2026-03-10T11:55:00Z') }))).toEqual({
+      kind: 'wait',
+      until: new Date('2026-03-10T12:05:00Z'),
+    });
+    expect(step(backup({}, { lastFailure: failure('2026-03-10T11:45:00Z') }))).toMatchObject({ why: 'retry' });
+  });
+
+  it.each([
+    [2, undefined, '2026-03-10T12:15:00Z'],
+    [4, undefined, '2026-03-10T13:15:00Z'],
+    [40, undefined, '2026-03-11T11:55:00Z'],
+    [4, '0 13 * * *', '2026-03-10T13:00:00Z'],
+  ])('after %i failures in a row with schedule %s at %s', (times, schedule, until) => {
+    const lastFailure = { ...failure('2026-03-10T11:55:00Z'), times };
+    expect(step(backup({ schedule }, { lastFailure }))).toEqual({ kind: 'wait', until: new Date(until) });
+  });
+});
+
+describe('what became of it', () => {
+  const written = { ...done('2026-03-10T11:59:00Z'), restoreTriedAt: '2026-03-10T12:00:00Z' };
+  const ok = { ok: true, backup: written, kept: [{ name: written.name, verified: true }] } as const;
+
+  it('is recorded: a backup that was proved', () => {
+    const record = recorded(backup({}, { lastFailure: failure('2026-03-10T11:00:00Z') }), [job('succeeded', ok)], now);
+    expect(record).toMatchObject({ lastBackup: written, lastVerified: written, kept: ok.kept });
+    expect(record.lastFailure).toBeUndefined();
+  });
+
+  it('is recorded: a failure, beside the last good one, which stays', () => {
+    const before = done('2026-03-09T03:00:00Z');
+    const said = { ok: false, reason: 'RestoreFailed', message: 'one byte' } as const;
+    const record = recorded(backup({}, { lastBackup: before, lastVerified: before }), [job('failed', said)], now);
+    expect(record).toMatchObject({
+      lastVerified: before,
+      lastFailure: { reason: 'RestoreFailed', message: 'one byte', times: 1 },
+    });
+    const earlier = { ...record.lastFailure!, name: 'before', time: '2026-03-10T11:50:00Z' };
+    const again = recorded(backup({}, { lastFailure: earlier }), [job('failed')], now);
+    expect(again.lastFailure?.times).toBe(2);
+    // that of a backup which has no Job any more is newer than what the Job of before has said
+    const later = { ...earlier, time: '2026-03-10T11:59:30Z' };
+    expect(recorded(backup({}, { lastFailure: later }), [job('failed')], now).lastFailure).toEqual(later);
+  });
+
+  it('is recorded, too, when its Job began in the second in which the backup of before was made', () => {
+    const { createdAt } = job('succeeded', ok);
+    const before = { ...done('2026-03-09T03:00:00Z'), time: createdAt.replace('Z', '.700Z') };
+    expect(recorded(backup({}, { lastBackup: before }), [job('succeeded', ok)], now)).toMatchObject({
+      lastBackup: written,
+    });
+  });
+});
+
+describe('the conditions', () => {
+  const conditions = (
+    of: QuorumBackup,
+    more: Partial<BackupObservation> = {},
+    missing: Parameters<typeof status>[2] = [],
+  ) => {
+    const seen = observation(of, more);
+    const next = status(seen, recorded(of, seen.jobs, now), missing, decide(seen, now), now);
+    return Object.fromEntries((next.conditions ?? []).map(({ type, status: is, reason }) => [type, `${is} ${reason}`]));
+  };
+
+  it('Ready and current with a verified backup', () => {
+    const good = done('2026-03-10T03:00:05Z');
+    expect(conditions(backup({ schedule: '0 3 * * *' }, { lastBackup: good, lastVerified: good }))).toMatchObject({
+      Ready: `True ${reasons.BackupCurrent}`,
+      BackupsCurrent: `True ${reasons.BackupCurrent}`,
+    });
+  });
+
+  it('not current with one that is too old, nor with one that was not proved', () => {
+    const old = done('2026-03-08T03:00:05Z');
+    expect(conditions(backup({ schedule: '0 3 * * *' }, { lastBackup: old, lastVerified: old }))).toMatchObject({
+      Ready: `False ${reasons.BackupTooOld}`,
+      BackupsCurrent: `False ${reasons.BackupTooOld}`,
+    });
+    expect(conditions(backup({}, { lastBackup: done('2026-03-10T03:00:05Z', false) })).BackupsCurrent).toMatch('False');
+  });
+
+  it('not current when a look since then has not found it whole; what else lies there does not count', () => {
+    const good = done('2026-03-10T03:00:05Z');
+    const state = { lastBackup: good, lastVerified: good };
+    const both = (is: string) => ({ Ready: is, BackupsCurrent: is });
+    const [lost, current] = [both(`False ${reasons.BackupLost}`), both(`True ${reasons.BackupCurrent}`)];
+    const seen = (newest: typeof good | undefined, after = good.name) =>
+      conditions(backup({}, state), { destination: { after, found: { ...(newest ? { newest } : {}), damaged: [] } } });
+    expect(seen(good)).toMatchObject(current);
+    expect(seen(done('2026-03-10T11:59:00Z'))).toMatchObject(current);
+    expect(seen(undefined)).toMatchObject(lost);
+    expect(seen(done('2026-03-09T03:00:05Z'))).toMatchObject(lost);
+    // of one whose trial failed
+    expect(seen(done('2026-03-10T11:59:00Z', false))).toMatchObject(lost);
+    // a look from before it was made
+    expect(seen(undefined, 'b-2026-03-09T03:00:05Z')).toMatchObject(current);
+  });
+
+  it('a snapshot that nobody has opened is no proof, says what to do, and lets alerts fire', async () => {
+    const good = done('2026-03-09T03:00:05Z');
+    const untried = 'VolumeSnapshot s of m: no volume came of it';
+    const last = { ...done('2026-03-10T03:00:05Z', false), restoreTriedAt: '2026-03-10T03:01:00Z', untried };
+    const of = backup({ schedule: '0 3 * * *' }, { lastBackup: last, lastVerified: good });
+    expect(conditions(of).Ready).toBe(`False ${reasons.SnapshotNotReady}`);
+    const seen = observation(of);
+    const next = status(seen, recorded(of, [], now), [], decide(seen, now), now);
+    expect(next.conditions?.find(({ type }) => type === 'Ready')?.message).toMatch(
+      /Nobody has opened VolumeSnapshot s of m: no volume came of it\. .*ColdCopy.* backup of 2026-03-09T03:00:05Z is there/,
+    );
+    const registry = new Registry();
+    backupMetrics(registry, () => [of]);
+    const metrics = await registry.metrics();
+    expect(metrics).toMatch(/quorum_backup_failing\{.*\} 1/);
+    expect(metrics).toMatch(/quorum_backup_last_verified\{.*\} 0/);
+  });
+
+  it('one that is lost lets the alert fire at once, however young it was', async () => {
+    const good = done('2026-03-10T03:00:05Z');
+    const of = backup({}, { lastBackup: good, lastVerified: good });
+    const metricsAfter = async (change: Partial<BackupObservation>) => {
+      const seen = observation(of, change);
+      const registry = new Registry();
+      const next = status(seen, recorded(of, [], now), [], decide(seen, now), now);
+      backupMetrics(registry, () => [{ ...of, status: next }]);
+      return registry.metrics();
+    };
+    const lost = await metricsAfter({ destination: { after: good.name, found: { damaged: [good.name] } } });
+    expect(lost).toMatch(/quorum_backup_last_success_timestamp_seconds\{.*\} 0\n/);
+    expect(lost).toMatch(/quorum_backup_failing\{.*\} 1/);
+    const there = await metricsAfter({});
+    expect(there).toMatch(/quorum_backup_last_success_timestamp_seconds\{.*\} 1773111605\n/);
+    expect(there).toMatch(/quorum_backup_failing\{.*\} 0/);
+  });
+
+  it('a failure names itself, and the last good backup still counts as such', () => {
+    const good = done('2026-03-10T03:00:05Z');
+    const of = backup({}, { lastBackup: good, lastVerified: good, lastFailure: failure('2026-03-10T11:59:00Z') });
+    expect(conditions(of)).toMatchObject({
+      Ready: 'False DestinationFull',
+      BackupsCurrent: `True ${reasons.BackupCurrent}`,
+    });
+  });
+});
+
+describe('the Job', () => {
+  const secret = (name: string): KubeObject => ({
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name, namespace: 'demo-alpha' },
+    type: 'Opaque',
+  });
+  const node = {
+    apiVersion: 'quorum-operator.io/v1alpha1',
+    kind: 'QuorumNode',
+    metadata: { name: 'alpha-member', namespace: 'demo-alpha', managedFields: [{}] },
+    spec: { role: 'Member' },
+    status: { address: `0x${'a'.repeat(40)}`, enode: `enode://${'b'.repeat(128)}@10.0.0.1:30303` },
+  } as unknown as QuorumNode;
+  const of = (spec: object) => {
+    const seen = observation(backup(spec), {
+      nodes: [node],
+      sources: ['alpha-member-nodekey', 'organization-ca'].map((name) => ({
+        content: 'NodeKeys',
+        kind: 'Secret',
+        name,
+        manifest: secret(name),
+      })),
+    });
+    const plan = planOf(seen, 'nightly-1', '2026-03-10T12:00:00Z');
+    return { plan, job: backupJob(frameOf(seen.backup), plan) };
+  };
+
+  it('is told what keys and genesis must give, of what is in the backup', () => {
+    const source = (kind: 'Secret' | 'ConfigMap', name: string) => ({
+      content: 'any',
+      kind,
+      name,
+      manifest: secret(name),
+    });
+    const keys = [
+      { name: 'main', publicKey: 'P', source: 'secretRef', secretName: 't-key', current: true },
+      { name: 'gone', publicKey: 'Q', source: 'secretRef', secretName: 't-gone', current: false },
+      { name: 'vaulted', publicKey: 'V', source: 'vault', current: true },
+    ];
+    const seen = observation(backup(), {
+      consortium: { status: { genesis: { sha256: 'ab'.repeat(32) } } } as never,
+      tesseras: [{ metadata: { name: 't' }, spec: { database: {}, keys: [] }, status: { keys } } as never],
+      signers: [{ metadata: { name: 's' }, spec: {}, status: { accounts: [{ address: '0x1' }] } } as never],
+      nodes: [node, { ...node, metadata: { name: 'new' }, status: {} } as never],
+      sources: [
+        ...['t-key', 's-token', 'new-nodekey'].map((name) => source('Secret', name)),
+        ...['demo-genesis', 'demo-members', 'demo-genesis-0123456789ab'].map((name) => source('ConfigMap', name)),
+      ],
+    });
+    expect(expectedOf(seen)).toEqual({
+      nodeKeys: [{ secret: 'new-nodekey' }],
+      tesseraKeys: [{ secret: 't-key', publicKey: 'P' }],
+      genesis: [
+        { configMap: 'demo-genesis', sha256: 'ab'.repeat(32) },
+        { configMap: 'demo-genesis-0123456789ab', sha256: '0123456789ab' },
+      ],
+      tokens: [{ secret: 's-token', addresses: ['0x1'] }],
+    });
+  });
+
+  it('has a configuration that its program takes, and no secret in it', () => {
+    for (const spec of [{}, { destination: S3 }]) {
+      const { plan } = of(spec);
+      expect(backupConfigSchema.parse(plan.config)).toEqual(plan.config);
+    }
+    expect(of({}).plan.config.expected.nodeKeys).toEqual([
+      { secret: 'alpha-member-nodekey', address: node.status!.address, enodeId: 'b'.repeat(128) },
+    ]);
+    expect(JSON.stringify(of({}).plan.resources)).not.toContain('managedFields');
+  });
+
+  it('mounts each Secret by name, in the container that writes alone, and has no identity at the API server', () => {
+    const { job: made } = of({ destination: S3 });
+    const pod = made.spec.template.spec;
+    expect(pod.automountServiceAccountToken).toBe(false);
+    expect(pod.serviceAccountName).toBeUndefined();
+    const secrets = (container: { volumeMounts: { name: string }[] }) =>
+      container.volumeMounts
+        .map(({ name }) => pod.volumes.find((volume: { name: string }) => volume.name === name)?.secret?.secretName)
+        .filter((name) => name !== undefined);
+    expect(secrets(pod.initContainers[0])).toEqual(['alpha-member-nodekey', 'organization-ca', 's3']);
+    expect(secrets(pod.containers[0])).toEqual(['s3']);
+    expect(pod.volumes.find(({ name }: { name: string }) => name === 'proof').emptyDir.medium).toBe('Memory');
+  });
+
+  it('asks the companion of a transaction manager for an embedded database, by a certificate of its own', () => {
+    const tessera = {
+      metadata: { name: 'box', namespace: 'demo-alpha' },
+      spec: { database: { embedded: {} }, keys: [] },
+    };
+    const planFor = (contents: string[]) =>
+      planOf(observation(backup({ contents }), { tesseras: [tessera as never] }), 'nightly-1', '2026-03-10T12:00:00Z');
+    const { config, volumes, egress } = planFor(['TesseraDatabase']);
+    expect(backupConfigSchema.parse(config).embedded).toMatchObject([{ url: 'https://box.demo-alpha.svc:9443' }]);
+    expect(volumes.find(({ name }) => name === 'tls')).toMatchObject({ proof: false });
+    expect(egress).toMatchObject([{ port: 9443 }]);
+    expect(planFor(['NodeKeys']).config.embedded).toEqual([]);
+  });
+
+  it('with a cold copy reads the volume in one container, and gives geth of the trial nothing but the copy', () => {
+    const seen = observation(backup({ chainData: { nodeRef: { name: 'm' }, method: 'ColdCopy' } }), {
+      copy: { node: 'm', claimName: 'data-m-0', folder: 'old', block: 12, image: 'geth:1' },
+    });
+    const plan = planOf(seen, 'nightly-1', '2026-03-10T12:00:00Z');
+    expect(backupConfigSchema.parse(plan.config).chain).toMatchObject({ node: 'm', block: 12 });
+    const { initContainers, containers } = backupJob(frameOf(seen.backup), plan).spec.template.spec;
+    const with_ = (volume: string) =>
+      [...initContainers, ...containers]
+        .filter(({ volumeMounts }) => volumeMounts.some(({ name }: { name: string }) => name === volume))
+        .map(({ name }) => name);
+    expect(with_('chain')).toEqual(['copy']);
+    expect(initContainers[0].volumeMounts.at(-1)).toMatchObject({ readOnly: true, subPath: 'old' });
+    expect(initContainers[3]).toMatchObject({ name: 'head', image: 'geth:1' });
+    expect(initContainers[3].volumeMounts.map(({ name }: { name: string }) => name)).toEqual(['trial', 'geth-tmp']);
+    expect(with_('proof')).toEqual(['copy', 'write', 'unpack', 'prove']);
+  });
+
+  it('tries the restore in memory, of which the resource says how much there is', () => {
+    const memory = (spec: object) => {
+      const pod = of(spec).job.spec.template.spec;
+      const scratch = pod.volumes.find(({ name }: { name: string }) => name === 'scratch')?.emptyDir;
+      return [pod.containers[0].resources.limits.memory, scratch?.medium, scratch?.sizeLimit];
+    };
+    expect(memory({})).toEqual(['1536Mi', 'Memory', '768Mi']);
+    expect(memory({ environment: 'Production' })).toEqual(['2Gi', 'Memory', '1280Mi']);
+    expect(memory({ resources: { limits: { memory: '16Gi' } } })).toEqual(['16Gi', 'Memory', '15616Mi']);
+    expect(memory({ restoreTest: false })).toEqual(['1536Mi', undefined, undefined]);
+    expect(() => of({ resources: { limits: { memory: '1000Mi' } } })).toThrow('limits.memory must be at least 1Gi');
+  });
+
+  it('reaches the bucket and nothing else', () => {
+    expect(of({ destination: S3 }).plan.egress.map(({ port }) => port)).toEqual([7070]);
+    expect(of({}).plan.egress).toEqual([]);
+  });
+});
+
+describe('the name of a backup', () => {
+  const name = backupName('nightly', now);
+
+  it('is the time', () => {
+    expect(nextBackupName({ backup: backup(), jobs: [] }, now)).toBe('nightly-20260310120000');
+  });
+
+  it('is not that of a backup that failed within the same second', () => {
+    const lastFailure = { name, time: now.toISOString(), reason: 'RestoreFailed', message: '' };
+    expect(nextBackupName({ backup: backup({}, { lastFailure }), jobs: [] }, now)).toBe('nightly-20260310120001');
+  });
+});

@@ -1,0 +1,119 @@
+import type { QuorumBackup, QuorumBackupStatus } from '@quorum-operator/common/api/backup.ts';
+import { REQUEST_ANNOTATION } from '@quorum-operator/common/api/backup.ts';
+import { isInFuture } from '@quorum-operator/common/kube/server-clock.ts';
+import { type Reason, reasons } from '../../domain/reasons/backup.ts';
+import { type MembershipFinding, membershipFinding } from '../../domain/workload/membership.ts';
+import { lastUntil, nextAfter, parseSchedule, type Schedule } from './cron.ts';
+import type { BackupObservation, JobReading } from './observation.ts';
+
+/** After a failure, until the next try; twice as long after each further one. Seconds. */
+const RETRY_SECONDS = 600;
+const LONGEST_RETRY_SECONDS = 86_400;
+
+export interface Finding {
+  readonly kind: 'waiting' | 'stalled';
+  readonly reason: Reason;
+  readonly message: string;
+}
+
+export type Step =
+  | { readonly kind: 'start'; readonly why: 'requested' | 'scheduled' | 'first' | 'retry'; readonly request?: string }
+  | { readonly kind: 'running'; readonly job: JobReading }
+  /** `until`: when it is due next. */
+  | { readonly kind: 'wait'; readonly until?: Date | undefined };
+
+/** What keeps a backup from being made at all. */
+export function findings(observation: BackupObservation): Finding[] {
+  const { backup, consortium, prepared, missing } = observation;
+  const member: MembershipFinding | undefined = membershipFinding(backup, consortium, 'Either');
+  if (member) return [member];
+  const problem = scheduleProblem(backup);
+  if (problem !== undefined) {
+    return [{ kind: 'stalled', reason: reasons.ScheduleInvalid, message: `spec.schedule: ${problem}.` }];
+  }
+  if (!prepared) {
+    const message = `Namespace ${backup.metadata.namespace} is not prepared by Consortium ${backup.spec.consortiumRef.name} yet.`;
+    return [{ kind: 'waiting', reason: reasons.OrganizationNotPrepared, message }];
+  }
+  return missing.map(({ what, message }) => ({
+    kind: 'waiting',
+    reason: what === 'destination' ? reasons.DestinationNotFound : reasons.SourceNotFound,
+    message,
+  }));
+}
+
+function scheduleProblem({ spec }: QuorumBackup): string | undefined {
+  if (spec.schedule === undefined) return undefined;
+  try {
+    return nextAfter(parseSchedule(spec.schedule), new Date(0)) ? undefined : 'such a day never comes';
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
+export function scheduleOf({ spec }: QuorumBackup): Schedule | undefined {
+  return spec.schedule === undefined ? undefined : parseSchedule(spec.schedule);
+}
+
+/** What is to be done now; the caller has no finding. */
+export function decide({ backup, jobs }: Pick<BackupObservation, 'backup' | 'jobs'>, now: Date): Step {
+  const running = jobs.find(({ state }) => state === 'running');
+  if (running) return { kind: 'running', job: running };
+  const { spec, status, metadata } = backup;
+  const request = metadata.annotations?.[REQUEST_ANNOTATION];
+  if (request !== undefined && request !== status?.requestHandled) return { kind: 'start', why: 'requested', request };
+  if (spec.suspend) return { kind: 'wait' };
+  const last = lastAttempt(backup, now);
+  const schedule = scheduleOf(backup);
+  const due = schedule && lastUntil(schedule, now);
+  // a missed time counts once; one before the resource was there does not
+  if (due && due.getTime() > Math.max(last, Date.parse(metadata.creationTimestamp ?? now.toISOString())))
+    return { kind: 'start', why: 'scheduled' };
+  if (status?.lastFailure) {
+    const retry = retryAt(status.lastFailure);
+    if (retry <= now || isInFuture(status.lastFailure.time, now)) return { kind: 'start', why: 'retry' };
+    return { kind: 'wait', until: earliest(retry, schedule && nextAfter(schedule, now)) };
+  }
+  if (!schedule && !status?.lastBackup) return { kind: 'start', why: 'first' };
+  return { kind: 'wait', until: schedule && nextAfter(schedule, now) };
+}
+
+/** What keeps failing costs each time: room at the destination, and with a cold copy a node that is down. */
+function retryAt({ time, times = 1 }: NonNullable<QuorumBackupStatus['lastFailure']>): Date {
+  const seconds = Math.min(RETRY_SECONDS * 2 ** (times - 1), LONGEST_RETRY_SECONDS);
+  return new Date(Date.parse(time) + seconds * 1000);
+}
+
+/** A time in the future was written by a fast clock and must not hold back the schedule. */
+function lastAttempt({ status }: QuorumBackup, now: Date): number {
+  const times = [status?.lastBackup?.time, status?.lastFailure?.time, status?.running?.since];
+  return Math.max(
+    0,
+    ...times.flatMap((time) => (time === undefined || isInFuture(time, now) ? [] : [Date.parse(time)])),
+  );
+}
+
+function earliest(...times: readonly (Date | undefined)[]): Date {
+  return new Date(Math.min(...times.flatMap((time) => (time ? [time.getTime()] : []))));
+}
+
+/**
+ * The name for the backup that begins now. Names count seconds, so one that follows another within a second takes the next free one:
+ * it would otherwise be mistaken for that backup, and lose its snapshot when that one failed.
+ */
+export function nextBackupName({ backup, jobs }: Pick<BackupObservation, 'backup' | 'jobs'>, now: Date): string {
+  const { lastBackup, lastFailure, snapshotAwaited } = backup.status ?? {};
+  const taken = new Set([lastBackup?.name, lastFailure?.name, snapshotAwaited, ...jobs.map(({ name }) => name)]);
+  for (let time = now.getTime(); ; time += 1000) {
+    const name = backupName(backup.metadata.name, new Date(time));
+    if (!taken.has(name)) return name;
+  }
+}
+
+/** Name of a backup, its Job and its folder: that of the resource and the time, UTC. */
+export function backupName(backup: string, now: Date): string {
+  return `${backup}-${now
+    .toISOString()
+    .replace(/\.\d{3}Z$/, '')
+    .replaceAll(/[-:T]/g, '')}`;
+}

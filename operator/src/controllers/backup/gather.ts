@@ -1,0 +1,272 @@
+import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import { CONFIRM_DELETION } from '@quorum-operator/common/api/marks.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import type { Outcome } from '@quorum-operator/common/formats/backup/failure.ts';
+import { CONFIGMAPS, JOBS, PERSISTENTVOLUMECLAIMS, PODS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { backupSelector } from '../../domain/backup/frame.ts';
+import { LOOK_COMPONENT } from '../../domain/backup/look-job.ts';
+import { lastSeen } from '../../domain/backup/looks.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import { KEY_LABEL } from '../../domain/tessera/key-names.ts';
+import { VOTE_OUT_FINALIZER } from '../../domain/voting/voters.ts';
+import { podTrouble } from '../../domain/workload/pod.ts';
+import { COPY_CONTAINER } from './build/job.ts';
+import { TRIAL_COMPONENT } from './build/snapshot-trial.ts';
+import type { BackupObservation, JobReading, SourceObject } from './observation.ts';
+import { isLaterGenesis, type MadeSince, type WantedObject, wantedObjects } from './sources.ts';
+
+type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config'>;
+
+/** Reads everything about a QuorumBackup once, from the caches but for what users own. */
+export async function gather(deps: GatherDeps, backup: QuorumBackup, prepared: boolean): Promise<BackupObservation> {
+  const { spec, metadata } = backup;
+  const namespace = metadata.namespace!;
+  const own = <T>(type: ResourceType, wanted = ({ metadata }: KubeObject) => !metadata.deletionTimestamp): T[] =>
+    deps.informers
+      .of<KubeObject>(type)
+      .list(namespace)
+      .filter((each) => each.spec?.organization === spec.organization && wanted(each))
+      .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1)) as unknown as T[];
+  const members = {
+    backup,
+    nodes: own<QuorumNode>(QUORUMNODES),
+    leaving: own<QuorumNode>(QUORUMNODES, isLeaving),
+    tesseras: own<TesseraNode>(TESSERANODES),
+    signers: own<HsmSigner>(HSMSIGNERS),
+  };
+  const consortium = deps.informers.of<KubeObject>(CONSORTIUMS).get({ name: spec.consortiumRef.name }) as
+    | Consortium
+    | undefined;
+  const read = prepared
+    ? await readObjects(deps, backup, wantedObjects({ ...members, consortium }, madeSince(deps, backup)))
+    : { sources: [], missing: [] };
+  return {
+    ...members,
+    consortium,
+    operator: {
+      sidecarImage: deps.config.sidecarImage,
+      defaultQuorumImage: deps.config.defaultImages.quorum,
+      defaultTesseraImage: deps.config.defaultImages.tessera,
+    },
+    prepared,
+    sources: read.sources,
+    missing: [...read.missing, ...(prepared ? await missingPlaces(deps, backup) : [])],
+    jobs: prepared ? await jobsOf(deps, backup) : [],
+    destination: prepared ? lastSeen(deps.informers, backup) : undefined,
+  };
+}
+
+function isLeaving({ metadata }: KubeObject): boolean {
+  return metadata.deletionTimestamp !== undefined && metadata.finalizers?.includes(VOTE_OUT_FINALIZER) === true;
+}
+
+/** Keys of before are needed as long as there are payloads for them, and each genesis by the nodes that were given it. */
+function madeSince({ informers }: GatherDeps, { spec, metadata }: QuorumBackup): MadeSince {
+  const names = (type: ResourceType, wanted: (object: KubeObject) => boolean) =>
+    informers
+      .of<KubeObject>(type)
+      .list(metadata.namespace)
+      .filter((object) => !object.metadata.deletionTimestamp && wanted(object))
+      .map((object) => object.metadata.name)
+      .sort();
+  const ours = (object: KubeObject) => object.metadata.labels?.[labels.organization] === spec.organization;
+  return {
+    tesseraKeys: names(SECRETS, (secret) => secret.metadata.labels?.[KEY_LABEL] !== undefined && ours(secret)),
+    genesis: names(CONFIGMAPS, ({ metadata: { name } }) => isLaterGenesis(spec.consortiumRef.name, name)),
+  };
+}
+
+async function readObjects(
+  deps: GatherDeps,
+  backup: QuorumBackup,
+  wanted: readonly WantedObject[],
+): Promise<Pick<BackupObservation, 'sources' | 'missing'>> {
+  const sources: SourceObject[] = [];
+  const missing: { what: 'source'; message: string }[] = [];
+  for (const { content, kind, name, optional } of wanted) {
+    const found = await find(deps, kind === 'Secret' ? SECRETS : CONFIGMAPS, backup.metadata.namespace!, name);
+    if (found) sources.push({ content, kind, name, manifest: headOf(found, kind) });
+    else if (!optional)
+      missing.push({
+        what: 'source',
+        message: `${kind} ${name} (${content}) is not there, so there would be a hole in the backup.`,
+      });
+  }
+  return { sources, missing };
+}
+
+/** What the object is besides its data, so that it can be made again as it was. */
+function headOf({ metadata, type, immutable }: KubeObject, kind: 'Secret' | 'ConfigMap'): KubeObject {
+  const { name, namespace, labels: own, annotations } = metadata;
+  // Consent to delete this object must not apply to its restored copy.
+  const kept = Object.entries(annotations ?? {}).filter(
+    ([key]) => !key.startsWith('kubectl.kubernetes.io/') && key !== CONFIRM_DELETION,
+  );
+  return {
+    apiVersion: 'v1',
+    kind,
+    metadata: {
+      name,
+      namespace: namespace!,
+      ...(own ? { labels: own } : {}),
+      ...(kept.length > 0 ? { annotations: Object.fromEntries(kept) } : {}),
+    },
+    ...(type === undefined ? {} : { type }),
+    ...(immutable === undefined ? {} : { immutable }),
+  };
+}
+
+async function missingPlaces(
+  deps: GatherDeps,
+  { spec, metadata }: QuorumBackup,
+): Promise<BackupObservation['missing']> {
+  const namespace = metadata.namespace!;
+  const { volume, s3 } = spec.destination;
+  const checks: { what: 'destination' | 'source'; type: ResourceType; name: string; keys?: readonly string[] }[] = [
+    ...(volume ? [{ what: 'destination' as const, type: PERSISTENTVOLUMECLAIMS, name: volume.claimName }] : []),
+    ...(s3
+      ? [
+          {
+            what: 'destination' as const,
+            type: SECRETS,
+            name: s3.credentialsSecretRef.name,
+            keys: ['accessKeyId', 'secretAccessKey'],
+          },
+        ]
+      : []),
+    ...(s3?.caBundle
+      ? [{ what: 'destination' as const, type: CONFIGMAPS, name: s3.caBundle.configMapName, keys: [s3.caBundle.key] }]
+      : []),
+    ...(spec.logs ? [{ what: 'source' as const, type: PERSISTENTVOLUMECLAIMS, name: spec.logs.claimName }] : []),
+  ];
+  const missing: { what: 'destination' | 'source'; message: string }[] = [];
+  for (const { what, type, name, keys = [] } of checks) {
+    const found = await find(deps, type, namespace, name);
+    const lacking = keys.filter((key) => found?.data?.[key] === undefined);
+    const place = what === 'destination' ? 'spec.destination' : 'spec.logs';
+    if (!found)
+      missing.push({ what, message: `${type.kind} ${name}, which ${place} names, is not in namespace ${namespace}.` });
+    else if (lacking.length > 0)
+      missing.push({ what, message: `${type.kind} ${name} lacks ${lacking.join(' and ')}.` });
+  }
+  return missing;
+}
+
+/** What users bring is not in the caches: it is asked for. */
+async function find(
+  deps: GatherDeps,
+  type: ResourceType,
+  namespace: string,
+  name: string,
+): Promise<KubeObject | undefined> {
+  return (
+    deps.informers.of<KubeObject>(type).get({ namespace, name }) ?? (await deps.client.get(type, { namespace, name }))
+  );
+}
+
+async function jobsOf(deps: GatherDeps, backup: QuorumBackup): Promise<JobReading[]> {
+  const { name } = backup.metadata;
+  const namespace = backup.metadata.namespace!;
+  const selector = Object.entries(backupSelector({ name }));
+  const mine = ({ metadata }: KubeObject) =>
+    selector.every(([key, value]) => metadata.labels?.[key] === value) && !metadata.deletionTimestamp;
+  const pods = deps.informers.of<KubeObject>(PODS).list(namespace).filter(mine);
+  const jobs = [...deps.informers.of<KubeObject>(JOBS).list(namespace)];
+  // a Job that was made a moment ago may not be in the cache: without it another would begin, or its node be started while it copies
+  const running = backup.status?.running?.name;
+  if (running !== undefined && !jobs.some(({ metadata }) => metadata.name === running)) {
+    const live = await deps.client.get(JOBS, { namespace, name: running });
+    if (live) jobs.push(live);
+  }
+  // those of a resource of before, with the same name, are on their way out
+  const owned = ({ metadata }: KubeObject) =>
+    metadata.ownerReferences?.some(({ uid }) => uid === backup.metadata.uid) === true;
+  return jobs
+    .filter((job) => mine(job) && owned(job))
+    .map((job) =>
+      jobReading(
+        job,
+        pods.find(({ metadata }) => metadata.labels?.['batch.kubernetes.io/job-name'] === job.metadata.name),
+      ),
+    )
+    .sort((a, b) => (a.createdAt < b.createdAt ? 1 : -1));
+}
+
+function jobReading(job: KubeObject, pod: KubeObject | undefined): JobReading {
+  const conditions = (job.status?.conditions ?? []) as { type: string; status: string; message?: string }[];
+  const has = (type: string) => conditions.find((condition) => condition.type === type && condition.status === 'True');
+  const failed = has('Failed');
+  const state = has('Complete') ? 'succeeded' : failed ? 'failed' : 'running';
+  const outcome = pod && lastWords(pod);
+  const said: Outcome | undefined =
+    outcome ??
+    (failed
+      ? { ok: false, reason: 'BackupFailed', message: failed.message ?? 'its pod ended without a word' }
+      : undefined);
+  return {
+    name: job.metadata.name,
+    uid: job.metadata.uid!,
+    createdAt: job.metadata.creationTimestamp!,
+    state,
+    outcome: said,
+    trouble: pod && state === 'running' ? podTrouble(pod)?.message : undefined,
+    copy: state === 'running' ? copyOf(job, pod) : undefined,
+  };
+}
+
+function copyOf({ spec }: KubeObject, pod: KubeObject | undefined): JobReading['copy'] {
+  const containers = (spec?.template?.spec?.initContainers ?? []) as { name: string }[];
+  if (!containers.some(({ name }) => name === COPY_CONTAINER)) return undefined;
+  const statuses = (pod?.status?.initContainerStatuses ?? []) as {
+    name: string;
+    state?: { running?: object; terminated?: object };
+  }[];
+  const state = statuses.find(({ name }) => name === COPY_CONTAINER)?.state;
+  if (state?.terminated) return 'done';
+  return state?.running ? 'running' : 'pending';
+}
+
+interface Ended {
+  readonly state?: {
+    readonly terminated?: { readonly message?: string; readonly exitCode: number; readonly reason?: string };
+  };
+}
+
+/** What its containers said when they ended; of one that was killed, how. */
+function lastWords(pod: KubeObject): Outcome | undefined {
+  const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])] as Ended[];
+  for (const { state } of statuses) {
+    const ended = state?.terminated;
+    if (!ended) continue;
+    if (ended.message) return parse(ended.message);
+    if (ended.exitCode !== 0)
+      return {
+        ok: false,
+        reason: 'BackupFailed',
+        message: `its container ended with code ${ended.exitCode} (${ended.reason ?? 'no reason'})`,
+      };
+  }
+  return undefined;
+}
+
+function parse(message: string): Outcome {
+  try {
+    return JSON.parse(message) as Outcome;
+  } catch {
+    return { ok: false, reason: 'BackupFailed', message: message.slice(0, 500) };
+  }
+}
+
+/** For watches: the QuorumBackup that an object belongs to by its labels. */
+export function instanceOf({ metadata }: KubeObject): { namespace: string; name: string }[] {
+  const instance = metadata.labels?.[labels.instance];
+  const component = metadata.labels?.[labels.component];
+  if (!component || !['backup', TRIAL_COMPONENT, LOOK_COMPONENT].includes(component) || !instance) return [];
+  return [{ namespace: metadata.namespace!, name: instance }];
+}

@@ -1,0 +1,69 @@
+import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
+import type { Condition } from '@quorum-operator/common/kube/types.ts';
+import { Gauge, type Registry } from 'prom-client';
+import { reasons } from '../../domain/reasons/backup.ts';
+import { getCondition } from '../../runtime/conditions.ts';
+
+/** `quorum_backup_*`: what alerts about backups look at, by namespace and name of the QuorumBackup. */
+export function backupMetrics(registry: Registry, backups: () => readonly QuorumBackup[]): void {
+  const define = (name: string, help: string, value: (backup: QuorumBackup) => number | undefined) => {
+    const gauge: Gauge = new Gauge({
+      name,
+      help,
+      labelNames: ['namespace', 'name', 'consortium', 'organization'],
+      registers: [registry],
+      collect: () => {
+        gauge.reset();
+        for (const backup of backups()) {
+          const found = value(backup);
+          const { metadata, spec } = backup;
+          const who = {
+            namespace: metadata.namespace ?? '',
+            name: metadata.name,
+            consortium: spec.consortiumRef.name,
+            organization: spec.organization,
+          };
+          if (found !== undefined) gauge.set(who, found);
+        }
+      },
+    });
+  };
+  const seconds = (time: string | undefined) => (time === undefined ? undefined : Date.parse(time) / 1000);
+  const isLost = ({ status }: QuorumBackup) =>
+    getCondition(status?.conditions as Condition[] | undefined, 'BackupsCurrent')?.reason === reasons.BackupLost;
+  define(
+    'quorum_backup_last_success_timestamp_seconds',
+    'When the last backup was made that is good: verified by a restore, where one is tried. 0 when there is none, or it is gone from its destination.',
+    (backup) => {
+      const { spec, status, metadata } = backup;
+      const good = isLost(backup) ? undefined : spec.restoreTest ? status?.lastVerified : status?.lastBackup;
+      return seconds(good?.time) ?? (metadata.deletionTimestamp ? undefined : 0);
+    },
+  );
+  define(
+    'quorum_backup_last_size_bytes',
+    'Size of the last backup, encrypted.',
+    ({ status }) => status?.lastBackup?.size,
+  );
+  define('quorum_backup_last_verified', '1 when a restore has proved the last backup.', ({ status }) =>
+    status?.lastBackup === undefined ? undefined : Number(status.lastBackup.verified),
+  );
+  define(
+    'quorum_backup_failing',
+    '1 after a backup failed, had a part that no restore could try, or was lost at its destination, until one succeeds.',
+    (backup) => (backup.status?.lastFailure || backup.status?.lastBackup?.untried || isLost(backup) ? 1 : 0),
+  );
+  define('quorum_backup_next_timestamp_seconds', 'When the next backup is due.', ({ status }) =>
+    seconds(status?.nextSchedule),
+  );
+  define(
+    'quorum_backup_kept',
+    'Backups at the destination.',
+    ({ status }) => status?.keptCount ?? status?.kept?.length,
+  );
+  define(
+    'quorum_backup_retention_failing',
+    '1 when old backups could not be listed or deleted after the last backup.',
+    ({ status }) => Number(status?.retentionFailure !== undefined),
+  );
+}

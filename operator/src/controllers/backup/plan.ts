@@ -1,0 +1,273 @@
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import { labels, objectNames, ports } from '@quorum-operator/common/base/names.ts';
+import type { BackupConfig } from '@quorum-operator/common/contracts/backup-config.ts';
+import { backupPaths, destinationOf, type PlannedVolume, secretVolume } from '../../domain/backup/destination.ts';
+import { knownBackups } from '../../domain/backup/retention.ts';
+import { keyOpeningUrl } from '../../domain/gateway/signer.ts';
+import { databasePeers } from '../../domain/workload/database-pods.ts';
+import { type PolicyRule, podsHere } from '../../domain/workload/network-policy.ts';
+import type { ResourceRequirements } from '../../domain/workload/resources.ts';
+import { expectedOf } from './expected.ts';
+import type { BackupObservation, ChainCopy } from './observation.ts';
+import { hasDoor, wants } from './sources.ts';
+
+interface EmbeddedTrial {
+  readonly manager: string;
+  readonly image: string;
+  readonly resources?: ResourceRequirements | undefined;
+}
+
+export interface BackupPlan {
+  readonly image: string;
+  readonly config: BackupConfig;
+  /** Custom resources, as declared. */
+  readonly resources: readonly unknown[];
+  readonly volumes: readonly PlannedVolume[];
+  readonly egress: readonly PolicyRule[];
+  readonly chain?: ChainCopy | undefined;
+  /** Transaction managers whose embedded database the trial opens, each with what has H2. */
+  readonly embedded: readonly EmbeddedTrial[];
+  /** What its containers may use, as far as the resource says. */
+  readonly requirements?: ResourceRequirements | undefined;
+}
+
+const tlsFiles = {
+  caFile: `${backupPaths.tls}/ca.crt`,
+  certFile: `${backupPaths.tls}/tls.crt`,
+  keyFile: `${backupPaths.tls}/tls.key`,
+};
+
+/** Name of the Secret with the certificate by which the Job asks doors. */
+export function backupTlsName(backup: string): string {
+  return `${backup}-backup-tls`;
+}
+
+/** What the Job does, by what there is. Pure: equal observations give equal plans. */
+export function planOf(observation: BackupObservation, name: string, time: string): BackupPlan {
+  const { backup, operator } = observation;
+  const { spec, metadata } = backup;
+  const destination = destinationOf(backup);
+  const signers = signersOf(observation);
+  const databases = observation.tesseras.filter(
+    ({ spec: { database } }) => !database.embedded && wants(backup, 'TesseraDatabase'),
+  );
+  const embedded = embeddedOf(observation);
+  const config: BackupConfig = {
+    name,
+    time,
+    backup: { namespace: metadata.namespace!, name: metadata.name },
+    consortium: spec.consortiumRef.name,
+    organization: spec.organization,
+    network: observation.consortium?.status?.genesis?.sha256,
+    recipients: spec.recipients,
+    restoreTest: spec.restoreTest,
+    retention: spec.retention,
+    destination: destination.config,
+    ...(spec.destination.s3 ? { known: knownBackups(backup) } : {}),
+    objects: observation.sources.map(({ content, manifest }, index) => ({
+      content,
+      directory: `${backupPaths.objects}/${index}`,
+      manifest: manifest as BackupConfig['objects'][number]['manifest'],
+    })),
+    resourcesFile: `${backupPaths.config}/resources.json`,
+    signers,
+    databases: databases.map(databaseOf),
+    embedded: embedded.map(({ metadata: { name: manager, namespace } }) => ({
+      name: manager,
+      url: `https://${manager}.${namespace}.svc:${ports.ops}`,
+      serverName: `${manager}.${namespace}.svc`,
+      tls: tlsFiles,
+    })),
+    ...(spec.logs ? { logsDirectory: backupPaths.logs } : {}),
+    ...(spec.chainData && observation.snapshot
+      ? {
+          snapshot: {
+            name: observation.snapshot.metadata.name,
+            node: spec.chainData.nodeRef.name,
+            shown: observation.snapshotShown,
+            unopened: observation.snapshotUnopened,
+          },
+        }
+      : {}),
+    ...(observation.copy
+      ? {
+          chain: {
+            directory: backupPaths.chain,
+            node: observation.copy.node,
+            block: observation.copy.block,
+            trialDirectory: backupPaths.trial,
+          },
+        }
+      : {}),
+    expected: expectedOf(observation),
+    spoolDirectory: backupPaths.spool,
+    scratchDirectory: backupPaths.scratch,
+    proofDirectory: backupPaths.proof,
+  };
+  return {
+    image: operator.sidecarImage,
+    config,
+    resources: [
+      observation.consortium,
+      ...observation.nodes,
+      ...observation.tesseras,
+      ...observation.signers,
+      backup,
+    ].flatMap((resource) => (resource ? [declared(resource)] : [])),
+    volumes: [
+      ...observation.sources.map((source, index) => objectVolume(source, index)),
+      ...destination.volumes,
+      ...databases.flatMap(databaseVolumes),
+      ...(asksDoors(observation) ? [secretVolume('tls', backupTlsName(metadata.name), backupPaths.tls)] : []),
+      ...(spec.logs
+        ? [
+            {
+              name: 'logs',
+              mountPath: backupPaths.logs,
+              readOnly: true,
+              proof: false,
+              source: { persistentVolumeClaim: { claimName: spec.logs.claimName, readOnly: true } },
+            },
+          ]
+        : []),
+    ],
+    egress: [
+      ...destination.egress,
+      ...(signers.length > 0
+        ? [
+            {
+              port: ports.ops,
+              peers: ['node', 'signer'].map((component) =>
+                podsHere({ [labels.component]: component, [labels.organization]: spec.organization }),
+              ),
+            },
+          ]
+        : []),
+      ...(embedded.length > 0
+        ? [
+            {
+              port: ports.ops,
+              peers: [podsHere({ [labels.component]: 'tessera', [labels.organization]: spec.organization })],
+            },
+          ]
+        : []),
+      ...databases.map(({ spec: { database } }) => ({
+        port: database.postgres?.port ?? ports.postgres,
+        peers: databasePeers(database),
+      })),
+    ],
+    chain: observation.copy,
+    embedded: embedded.flatMap(({ metadata, spec: { image = operator.defaultTesseraImage, resources } }) =>
+      // without an image the manager does not run, and the container that reads its database says so
+      image === undefined
+        ? []
+        : [{ manager: metadata.name, image, resources: resources as EmbeddedTrial['resources'] }],
+    ),
+    requirements: spec.resources as ResourceRequirements | undefined,
+  };
+}
+
+/** It asks doors or companions, so it needs a certificate. */
+export function asksDoors(observation: BackupObservation): boolean {
+  return signersOf(observation).length > 0 || embeddedOf(observation).length > 0;
+}
+
+/** Transaction managers whose database is a file on their own volume. */
+function embeddedOf({ backup, tesseras }: BackupObservation): TesseraNode[] {
+  return tesseras.filter(({ spec: { database } }) => database.embedded && wants(backup, 'TesseraDatabase'));
+}
+
+function signersOf(observation: BackupObservation): BackupConfig['signers'] {
+  const { backup, signers } = observation;
+  const [database, audit] = [wants(backup, 'SignerDatabase'), wants(backup, 'AuditLog')];
+  if (!database && !audit) return [];
+  return signers
+    .filter((signer) => hasDoor(signer, observation))
+    .map((signer) => ({
+      name: signer.metadata.name,
+      url: keyOpeningUrl(signer.metadata.name, signer.metadata.namespace!),
+      serverName: `${signer.metadata.name}.${signer.metadata.namespace}.svc`,
+      tls: tlsFiles,
+      publicKeys: [
+        signer.status?.service,
+        ...(signer.status?.accounts ?? []).filter(({ imported }) => !imported),
+      ].flatMap((key) => (key?.publicKey ? [key.publicKey] : [])),
+      database,
+      audit,
+    }));
+}
+
+function databaseOf({ metadata, spec: { database } }: TesseraNode): BackupConfig['databases'][number] {
+  const folder = `${backupPaths.databases}/${metadata.name}`;
+  const { clusterRef } = database;
+  if (clusterRef) {
+    const { name, user, certificate } = clusterRef;
+    return {
+      name: metadata.name,
+      host: `${name}-rw.${metadata.namespace}.svc`,
+      port: ports.postgres,
+      database: clusterRef.database,
+      user,
+      caFile: `${folder}/ca/ca.crt`,
+      ...(certificate
+        ? { certFile: `${folder}/credentials/tls.crt`, keyFile: `${folder}/credentials/tls.key` }
+        : { passwordFile: `${folder}/credentials/password` }),
+    };
+  }
+  const { host, port, name, user, caConfigMapRef, passwordSecretRef } = database.postgres!;
+  return {
+    name: metadata.name,
+    host,
+    port,
+    database: name,
+    user,
+    caFile: `${folder}/ca/${caConfigMapRef?.key ?? 'ca.crt'}`,
+    ...(passwordSecretRef
+      ? { passwordFile: `${folder}/credentials/${passwordSecretRef.key}` }
+      : { certFile: `${folder}/credentials/tls.crt`, keyFile: `${folder}/credentials/tls.key` }),
+  };
+}
+
+function databaseVolumes({ metadata, spec: { database } }: TesseraNode, index: number): PlannedVolume[] {
+  const folder = `${backupPaths.databases}/${metadata.name}`;
+  if (database.clusterRef) {
+    const { name, certificate } = database.clusterRef;
+    // the Secret of the authority has its key, too, which is nobody's here
+    const ca = { secret: { secretName: `${name}-ca`, defaultMode: 0o440, items: [{ key: 'ca.crt', path: 'ca.crt' }] } };
+    return [
+      { name: `database-ca-${index}`, mountPath: `${folder}/ca`, source: ca, proof: false, readOnly: true },
+      secretVolume(`database-${index}`, certificate?.secretRef.name ?? `${name}-app`, `${folder}/credentials`),
+    ];
+  }
+  const { caConfigMapRef, passwordSecretRef, certificate } = database.postgres!;
+  const secret = passwordSecretRef?.name ?? certificate?.secretRef?.name ?? objectNames.databaseTls(metadata.name);
+  const ca = { configMap: { name: caConfigMapRef?.name ?? objectNames.organizationCa } };
+  return [
+    { name: `database-ca-${index}`, mountPath: `${folder}/ca`, source: ca, proof: false, readOnly: true },
+    secretVolume(`database-${index}`, secret, `${folder}/credentials`),
+  ];
+}
+
+function objectVolume({ kind, name }: BackupObservation['sources'][number], index: number): PlannedVolume {
+  const mountPath = `${backupPaths.objects}/${index}`;
+  if (kind === 'Secret') return secretVolume(`object-${index}`, name, mountPath);
+  return { name: `object-${index}`, mountPath, source: { configMap: { name } }, proof: false, readOnly: true };
+}
+
+interface Declared {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly metadata: { readonly name: string; readonly namespace?: string; readonly labels?: Record<string, string> };
+  readonly spec: unknown;
+}
+
+/** The resource as a person wrote it. */
+function declared({ apiVersion, kind, metadata, spec }: Declared): Declared {
+  const { name, namespace, labels: own } = metadata;
+  return {
+    apiVersion,
+    kind,
+    metadata: { name, ...(namespace ? { namespace } : {}), ...(own ? { labels: own } : {}) },
+    spec,
+  };
+}

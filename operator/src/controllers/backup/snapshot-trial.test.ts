@@ -1,0 +1,59 @@
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { describe, expect, it } from 'vitest';
+import { trialName } from './build/snapshot-trial.ts';
+import type { BackupObservation } from './observation.ts';
+import { judgeSnapshot, trySnapshot } from './snapshot-trial.ts';
+
+const HASH = `0x${'ab'.repeat(32)}`;
+const node = (gcMode = 'Archive') => ({ spec: { gcMode }, status: { genesisHash: HASH } }) as never;
+
+describe('what geth found in a snapshot', () => {
+  it('counts with the block that the node had; in mode Full with any', () => {
+    const shown = { shown: 'ChainData (VolumeSnapshot, opened at block 1000)' };
+    expect(judgeSnapshot({ state: 'read', found: HASH, head: 1000 }, node(), 1000)).toEqual(shown);
+    expect(judgeSnapshot({ state: 'read', found: HASH, head: 1000 }, node('Full'), 1200)).toEqual(shown);
+    expect(judgeSnapshot({ state: 'unreadable', words: 'Fatal: the stand-in for geth' }, node(), 1)).toHaveProperty(
+      'shown',
+      expect.stringContaining('stand-in'),
+    );
+  });
+
+  it.each([
+    ['data that geth does not open', { state: 'unreadable', words: 'Fatal: corrupted' }, 'Fatal: corrupted'],
+    ['data of another network', { state: 'read', found: '0x12', head: 1000 }, 'its block 0 is 0x12'],
+    ['a head whose state is lost', { state: 'read', found: HASH, head: 3 }, 'the last block with its state is 3'],
+  ] as const)('refuses %s', (_, report, words) => {
+    expect(judgeSnapshot(report, node(), 1000)).toEqual({ refused: expect.stringContaining(words) });
+  });
+});
+
+describe('a snapshot of which the storage makes no volume', () => {
+  const snapshot = { metadata: { name: 's', namespace: 'demo-alpha' } } as KubeObject;
+  const observation = {
+    backup: {
+      metadata: { name: 'nightly', namespace: 'demo-alpha' },
+      spec: { restoreTest: true, chainData: { nodeRef: { name: 'm' } } },
+    },
+    nodes: [{ metadata: { name: 'm' } }],
+  } as unknown as BackupObservation;
+  const job = {
+    metadata: { name: trialName('s'), namespace: 'demo-alpha', creationTimestamp: '2026-03-10T12:00:00Z' },
+  };
+  const unbound = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message: 'unbound claims' };
+  const pod = {
+    metadata: { labels: { 'batch.kubernetes.io/job-name': trialName('s') } },
+    status: { conditions: [unbound] },
+  };
+
+  it('is kept after ten minutes, and the backup is told why nobody has opened it', async () => {
+    const deps = {
+      informers: { of: ({ kind }: ResourceType) => ({ get: () => job, list: () => (kind === 'Pod' ? [pod] : [job]) }) },
+    } as unknown as Parameters<typeof trySnapshot>[0];
+    const at = (minute: string) => trySnapshot(deps, observation, snapshot, new Date(`2026-03-10T12:${minute}:00Z`));
+    expect(await at('09')).toMatchObject({ finding: { kind: 'waiting', reason: 'SnapshotNotReady' } });
+    expect(await at('10')).toEqual({
+      shown: 'ChainData (VolumeSnapshot, not opened)',
+      unopened: expect.stringContaining('unbound claims'),
+    });
+  });
+});

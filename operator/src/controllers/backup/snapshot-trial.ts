@@ -1,0 +1,152 @@
+import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
+import { JOBS, PERSISTENTVOLUMECLAIMS, PODS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { frameOf } from '../../domain/backup/frame.ts';
+import { type DataReport, parseReport } from '../../domain/chain-data/report.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import { reasons } from '../../domain/reasons/backup.ts';
+import { podTrouble } from '../../domain/workload/pod.ts';
+import { snapshotTrialJob, TRIAL_COMPONENT, trialName } from './build/snapshot-trial.ts';
+import { chainClaim, sourceOf } from './cold-copy.ts';
+import type { Finding } from './decide.ts';
+import type { BackupObservation } from './observation.ts';
+import { blockOf } from './snapshot.ts';
+import { type Failure, failureOf } from './status.ts';
+
+/** Seconds until a pod has its volume: drivers that copy the whole snapshot first take minutes. */
+const BEGIN_SECONDS = 600;
+/** Characters of a reason: it travels in the last words of the Job. */
+const MOST_TOLD = 300;
+
+type Deps = Pick<ControllerDeps, 'client' | 'informers'>;
+
+/** How far the trial of a snapshot is. */
+export interface SnapshotTrial {
+  /** The trial goes on, or has failed: no backup begins. */
+  readonly finding?: Finding | undefined;
+  /** geth does not open the snapshot. */
+  readonly failure?: Failure | undefined;
+  /** What the backup says that it holds. */
+  readonly shown?: string | undefined;
+  /** Why nobody has opened it: then the backup is made all the same, and is not verified. */
+  readonly unopened?: string | undefined;
+}
+
+/** Has geth open a volume that is made of the snapshot, before the backup that names it. The Job of the trial stays until removeTrials. */
+export async function trySnapshot(
+  deps: Deps,
+  observation: BackupObservation,
+  snapshot: KubeObject,
+  now: Date,
+): Promise<SnapshotTrial> {
+  const { backup, nodes } = observation;
+  const { name, namespace } = snapshot.metadata;
+  if (!backup.spec.restoreTest) return { shown: 'ChainData (VolumeSnapshot)' };
+  const node = nodes.find(({ metadata }) => metadata.name === backup.spec.chainData?.nodeRef.name)!;
+  const job = deps.informers.of<KubeObject>(JOBS).get({ namespace: namespace!, name: trialName(name) });
+  const message = `geth opens a volume that is made of VolumeSnapshot ${name}.`;
+  const finding: Finding = { kind: 'waiting', reason: reasons.SnapshotNotReady, message };
+  if (!job) {
+    const plan = await planOf(deps, observation, snapshot, node);
+    await deps.client.create(JOBS, snapshotTrialJob(frameOf(backup), plan)).catch((error: unknown) => {
+      // of a moment ago, and not in the cache yet
+      if (!(error instanceof KubeApiError && error.isAlreadyExists)) throw error;
+    });
+    return { finding };
+  }
+  const pod = podOf(deps, job);
+  const ended = stateOf(pod)?.terminated;
+  const report = ended?.message === undefined ? undefined : parseReport(ended.message);
+  if (report) {
+    const verdict = judgeSnapshot(report, node, blockOf(snapshot));
+    if ('shown' in verdict) return verdict;
+    const refused = {
+      reason: reasons.RestoreFailed,
+      message: `VolumeSnapshot ${name} of ${node.metadata.name} cannot be restored: ${verdict.refused}`,
+    } as const;
+    return { finding: { kind: 'waiting', ...refused }, failure: failureOf(backup, name, refused, now) };
+  }
+  const why = ended
+    ? `its container ended with code ${ended.exitCode} (${ended.reason ?? 'no reason'})`
+    : stuck(job, pod, now);
+  if (why === undefined) return { finding };
+  return { shown: 'ChainData (VolumeSnapshot, not opened)', unopened: why.slice(0, MOST_TOLD) };
+}
+
+async function planOf(deps: Deps, observation: BackupObservation, snapshot: KubeObject, node: QuorumNode) {
+  const { name, namespace } = snapshot.metadata;
+  const claim = await deps.client.get(PERSISTENTVOLUMECLAIMS, { namespace: namespace!, name: chainClaim(node) });
+  const storageClassName: string | undefined = claim?.spec?.storageClassName;
+  const size: unknown =
+    snapshot.status?.restoreSize ?? claim?.status?.capacity?.storage ?? claim?.spec?.resources?.requests?.storage;
+  const chain = sourceOf(observation, node, blockOf(snapshot));
+  return { snapshot: name, chain, size: String(size ?? '1Gi'), storageClassName };
+}
+
+interface State {
+  readonly running?: object;
+  readonly terminated?: { readonly exitCode: number; readonly reason?: string; readonly message?: string };
+}
+
+function podOf({ informers }: Deps, job: KubeObject): KubeObject | undefined {
+  const isIts = ({ metadata }: KubeObject) => metadata.labels?.['batch.kubernetes.io/job-name'] === job.metadata.name;
+  return informers.of<KubeObject>(PODS).list(job.metadata.namespace).find(isIts);
+}
+
+function stateOf(pod: KubeObject | undefined): State | undefined {
+  return (pod?.status?.containerStatuses as { state?: State }[] | undefined)?.[0]?.state;
+}
+
+/** Why the trial comes to no end; undefined while it may. */
+function stuck(job: KubeObject, pod: KubeObject | undefined, now: Date): string | undefined {
+  const conditions = (job.status?.conditions ?? []) as { type: string; status: string; message?: string }[];
+  const failed = conditions.find(({ type, status }) => type === 'Failed' && status === 'True');
+  if (failed) return failed.message ?? 'its Job failed';
+  const age = now.getTime() - Date.parse(job.metadata.creationTimestamp!);
+  if (stateOf(pod)?.running || age < BEGIN_SECONDS * 1000) return undefined;
+  const trouble = pod && podTrouble(pod)?.message;
+  return `no pod with a volume made of it began within ${BEGIN_SECONDS / 60} minutes${trouble ? ` (${trouble})` : ''}; its storage may make none of snapshots`;
+}
+
+/** Words of a stand-in for geth, which has no blocks. */
+const STAND_IN = /stand-in/i;
+
+/**
+ * What geth found in the snapshot of a node.
+ * @param block that the node had before the snapshot was made
+ */
+export function judgeSnapshot(
+  { state, found, head = 0, words = 'it said nothing' }: DataReport,
+  { spec, status }: Pick<QuorumNode, 'spec' | 'status'>,
+  block: number,
+): { readonly shown: string } | { readonly refused: string } {
+  if (state !== 'read') {
+    if (STAND_IN.test(words)) return { shown: 'ChainData (VolumeSnapshot; the image is a stand-in for geth)' };
+    return { refused: `geth does not open it: ${words}` };
+  }
+  const genesis = status?.genesisHash;
+  if (genesis !== undefined && found !== genesis)
+    return { refused: `its block 0 is ${found ?? 'unknown'}, and that of the network is ${genesis}` };
+  // in mode Full the state of recent blocks is in memory only, and a node goes back to the last one that is written
+  if (head < block && spec.gcMode !== 'Full')
+    return { refused: `the last block with its state is ${head}, and the node had ${block}` };
+  return { shown: `ChainData (VolumeSnapshot, opened at block ${head})` };
+}
+
+/** Removes trials, and with each the volume that was made for it. @param except the snapshot that is tried */
+export async function removeTrials(deps: Deps, backup: QuorumBackup, except: string | undefined): Promise<void> {
+  const { name, namespace } = backup.metadata;
+  for (const { metadata } of deps.informers.of<KubeObject>(JOBS).list(namespace)) {
+    const isTrial =
+      metadata.labels?.[labels.component] === TRIAL_COMPONENT && metadata.labels[labels.instance] === name;
+    if (!isTrial || metadata.deletionTimestamp || (except && metadata.name === trialName(except))) continue;
+    await deps.client.delete(
+      JOBS,
+      { namespace: namespace!, name: metadata.name },
+      { uid: metadata.uid!, propagationPolicy: 'Background' },
+    );
+  }
+}

@@ -1,0 +1,246 @@
+import type { QuorumBackupStatus } from '@quorum-operator/common/api/backup.ts';
+import { REQUEST_ANNOTATION } from '@quorum-operator/common/api/backup.ts';
+import { CONSORTIUMS, QUORUMBACKUPS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import type { Outcome } from '@quorum-operator/common/formats/backup/failure.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import {
+  CONFIGMAPS,
+  JOBS,
+  PERSISTENTVOLUMECLAIMS,
+  PODS,
+  SECRETS,
+  SERVICEACCOUNTS,
+} from '@quorum-operator/common/kube/resources.ts';
+import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { shortenRequeues } from '../../../test/kube/requeues.ts';
+import { installSnapshots, setSnapshot, VOLUMESNAPSHOTS } from '../../../test/snapshots/stand-in.ts';
+import {
+  prepareCluster,
+  startOperator,
+  type TestOperator,
+  testConsortium,
+  testMember,
+} from '../../../test/workload/operator-testing.ts';
+import { getCondition } from '../../runtime/conditions.ts';
+import { trialName } from './build/snapshot-trial.ts';
+import { quorumBackupController } from './controller.ts';
+
+const unique = Date.now().toString(36);
+const consortium = `vs${unique}`;
+const namespace = `${consortium}-alpha`;
+const NAME = 'chain';
+const backup = { namespace, name: NAME };
+
+let client: KubeClient;
+let operator: TestOperator;
+let removeCrd: (() => Promise<void>) | undefined;
+
+const wanted = () =>
+  testMember(consortium, 'QuorumBackup', NAME, {
+    recipients: ['age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p'],
+    destination: { volume: { claimName: 'backups' } },
+    contents: ['Authority'],
+    chainData: { nodeRef: { name: 'own' } },
+  });
+const state = async () => (await client.get<KubeObject>(QUORUMBACKUPS, backup))?.status as QuorumBackupStatus;
+const snapshots = async () => (await client.list<KubeObject>(VOLUMESNAPSHOTS, { namespace })).items;
+const names = async () => (await snapshots()).map(({ metadata }) => metadata.name).sort();
+/** The snapshot that is made for the next backup. */
+const awaited = (besides: readonly string[] = []) =>
+  eventually(
+    async () => {
+      const name = (await state())?.snapshotAwaited;
+      return (await snapshots()).find(({ metadata }) => metadata.name === name && !besides.includes(metadata.name));
+    },
+    'a snapshot for the next backup',
+    30_000,
+  );
+const jobNamed = (name: string) =>
+  eventually(() => client.get<KubeObject>(JOBS, { namespace, name }), `Job ${name}`, 30_000);
+const READ = 'found=\nhead=00000000000003e8\nstate=read\n';
+/** The trial of a snapshot, which ends with these words of geth's container. */
+async function tried({ metadata: { name } }: KubeObject, report = READ): Promise<KubeObject> {
+  const trial = await jobNamed(trialName(name));
+  await end(trial, report);
+  return trial;
+}
+/** The Job of the backup, which begins when the snapshot was opened. */
+async function jobOf(snapshot: KubeObject): Promise<KubeObject> {
+  await tried(snapshot);
+  return jobNamed(snapshot.metadata.name);
+}
+const ask = (request: string) =>
+  client.patch(QUORUMBACKUPS, backup, { metadata: { annotations: { [REQUEST_ANNOTATION]: request } } });
+const claimOf = ({ spec }: KubeObject): string => spec.source.persistentVolumeClaimName;
+
+/** The backup is made, and retention deleted those with these snapshots. */
+async function succeed(job: KubeObject, gone: readonly string[] = []): Promise<void> {
+  const { name } = job.metadata;
+  const time = new Date().toISOString();
+  const made = { name, time, size: 1, sha256: 'a'.repeat(64), verified: true, contents: ['Authority'] };
+  await end(job, { ok: true, backup: made, kept: [{ name, verified: true }], snapshots: gone });
+  await eventually(async () => (await state()).lastBackup?.name === name, `${name} is recorded`, 30_000);
+}
+
+/** In the place of the kubelet and the Job's controller. */
+async function end(job: KubeObject, words: Outcome | string): Promise<void> {
+  const ok = typeof words === 'string' || words.ok;
+  const message = typeof words === 'string' ? words : JSON.stringify(words);
+  const { name } = job.metadata;
+  const { template } = job.spec;
+  const time = new Date().toISOString();
+  await client.create(PODS, {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name, namespace, labels: { ...template.metadata.labels, 'batch.kubernetes.io/job-name': name } },
+    spec: template.spec,
+  });
+  const terminated = { exitCode: ok ? 0 : 1, message };
+  const ended = { name: 'prove', image: 'i', imageID: '', ready: false, restartCount: 0, state: { terminated } };
+  const pod = { phase: ok ? 'Succeeded' : 'Failed', containerStatuses: [ended] };
+  await client.patch(PODS, { namespace, name }, { status: pod }, { subresource: 'status' });
+  const at = { status: 'True', lastProbeTime: time, lastTransitionTime: time, reason: 'Test', message: '' };
+  const types = ok ? ['SuccessCriteriaMet', 'Complete'] : ['FailureTarget', 'Failed'];
+  const counts = ok ? { completionTime: time, succeeded: 1 } : { failed: 1 };
+  const status = { startTime: time, ...counts, conditions: types.map((type) => ({ type, ...at })) };
+  await client.patch(JOBS, { namespace, name }, { status }, { subresource: 'status' });
+}
+
+shortenRequeues();
+
+beforeAll(async () => {
+  client = await prepareCluster(apiServer().kubeconfig, `vs-operator-${unique}`);
+  removeCrd = await installSnapshots(client, (condition, what) => eventually(condition, what, 30_000));
+  operator = await startOperator(apiServer().kubeconfig, `vs-operator-${unique}`, [quorumBackupController]);
+  await client.create(CONSORTIUMS, testConsortium(consortium));
+  await eventually(() => client.get(SECRETS, { namespace, name: 'organization-ca' }), 'the namespace is ready', 30_000);
+  const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } };
+  await client.create(SERVICEACCOUNTS, account).catch(() => undefined);
+  await client.create(PERSISTENTVOLUMECLAIMS, {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name: 'backups', namespace },
+    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+  });
+  const adopt = { claimName: 'old-chain', path: 'data' };
+  await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', 'own', { role: 'Member' }));
+  await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', 'adopted', { role: 'Member', adopt }));
+}, 120_000);
+afterAll(async () => {
+  await operator?.stop();
+  await removeCrd?.();
+  await client?.close();
+});
+
+describe('a snapshot of chain data (its controller is a stand-in)', { timeout: 120_000 }, () => {
+  it('is waited for, and its error is told', async () => {
+    await client.create(QUORUMBACKUPS, wanted());
+    const snapshot = await awaited();
+    expect(claimOf(snapshot)).toBe('data-own-0');
+    await setSnapshot(client, snapshot, { readyToUse: false, error: { message: 'no class for this driver' } });
+    const told = async () => getCondition((await state()).conditions as Condition[], 'Ready')?.message;
+    await eventually(async () => (await told())?.includes('no class for this driver'), 'the error is told', 30_000);
+    expect(await client.get(JOBS, { namespace, name: snapshot.metadata.name })).toBeUndefined();
+  });
+
+  it('is made anew of another node, by the claim that this one took over', async () => {
+    const before = await awaited();
+    await client.patch(QUORUMBACKUPS, backup, { spec: { chainData: { nodeRef: { name: 'adopted' } } } });
+    const snapshot = await awaited([before.metadata.name]);
+    expect(claimOf(snapshot)).toBe('old-chain');
+    await eventually(async () => (await names()).length === 1, 'the one that nobody waits for is gone', 30_000);
+    await setSnapshot(client, snapshot, { readyToUse: true });
+    await succeed(await jobOf(snapshot));
+    expect(await state()).toMatchObject({ snapshot: snapshot.metadata.name });
+    expect((await state()).snapshotAwaited).toBeUndefined();
+  });
+
+  it('of before is never taken for a new one, also when the QuorumBackup was made again', async () => {
+    const [before] = await snapshots();
+    await client.delete(QUORUMBACKUPS, backup);
+    await client.create(QUORUMBACKUPS, wanted());
+    const snapshot = await awaited([before!.metadata.name]);
+    expect(await client.get(JOBS, { namespace, name: snapshot.metadata.name })).toBeUndefined();
+    await setSnapshot(client, snapshot, { readyToUse: true });
+    await succeed(await jobOf(snapshot));
+    expect(await names()).toEqual([before!.metadata.name, snapshot.metadata.name].sort());
+  });
+
+  it('goes with the backup that retention deletes, and no other does', async () => {
+    const [oldest, second] = await names();
+    await ask('one');
+    const snapshot = await awaited([oldest!, second!]);
+    await setSnapshot(client, snapshot, { readyToUse: true });
+    await succeed(await jobOf(snapshot), [oldest!]);
+    await eventually(async () => !(await names()).includes(oldest!), 'the oldest is gone', 30_000);
+    expect(await names()).toEqual([second!, snapshot.metadata.name].sort());
+  });
+
+  it('is opened before its backup begins, on a volume that goes with the trial', async () => {
+    const before = await names();
+    await ask('opened');
+    const snapshot = await awaited(before);
+    await setSnapshot(client, snapshot, { readyToUse: true });
+    const trial = await tried(snapshot);
+    const [volume] = trial.spec.template.spec.volumes;
+    const { dataSource } = volume.ephemeral.volumeClaimTemplate.spec;
+    expect(dataSource).toMatchObject({ kind: 'VolumeSnapshot', name: snapshot.metadata.name });
+    const job = await jobNamed(snapshot.metadata.name);
+    const configuration = await client.get<KubeObject>(CONFIGMAPS, { namespace, name: snapshot.metadata.name });
+    expect(JSON.parse(configuration?.data?.['config.json']).snapshot).toEqual({
+      name: snapshot.metadata.name,
+      node: 'own',
+      shown: 'ChainData (VolumeSnapshot, opened at block 1000)',
+    });
+    const { name } = trial.metadata;
+    await eventually(async () => !(await client.get(JOBS, { namespace, name })), 'the trial is removed', 30_000);
+    await succeed(job);
+  });
+
+  it('that was never opened is in a backup all the same, which is told why', async () => {
+    const before = await names();
+    await ask('unopened');
+    const snapshot = await awaited(before);
+    await setSnapshot(client, snapshot, { readyToUse: true });
+    // its container was killed before it had a word
+    await tried(snapshot, '');
+    const job = await jobNamed(snapshot.metadata.name);
+    const configuration = await client.get<KubeObject>(CONFIGMAPS, { namespace, name: snapshot.metadata.name });
+    expect(JSON.parse(configuration?.data?.['config.json']).snapshot).toMatchObject({
+      shown: 'ChainData (VolumeSnapshot, not opened)',
+      unopened: expect.stringContaining('its container ended'),
+    });
+    await succeed(job);
+  });
+
+  it('that geth does not open is a backup that failed, and goes at once', async () => {
+    const before = await names();
+    await ask('damaged');
+    const snapshot = await awaited(before);
+    await setSnapshot(client, snapshot, { readyToUse: true });
+    const { name } = (await tried(snapshot, 'state=unreadable\nwords=Fatal: corrupted\n')).metadata;
+    const failure = await eventually(async () => (await state()).lastFailure, 'it failed', 30_000);
+    expect(failure).toMatchObject({ reason: 'RestoreFailed', message: expect.stringContaining('Fatal: corrupted') });
+    await eventually(async () => !(await client.get(JOBS, { namespace, name })), 'the trial is removed', 30_000);
+    expect(await client.get(JOBS, { namespace, name: snapshot.metadata.name })).toBeUndefined();
+    expect(await names()).toEqual(before);
+  });
+
+  it('of a backup that failed stays until there is a newer one', async () => {
+    const before = await names();
+    await ask('two');
+    const failed = await awaited(before);
+    await setSnapshot(client, failed, { readyToUse: true });
+    await end(await jobOf(failed), { ok: false, reason: 'RestoreFailed', message: 'one byte' });
+    await eventually(async () => (await state()).lastFailure?.name === failed.metadata.name, 'it failed', 30_000);
+    await ask('three');
+    const newer = await awaited([...before, failed.metadata.name]);
+    expect(await names()).toContain(failed.metadata.name);
+    await setSnapshot(client, newer, { readyToUse: true });
+    await jobOf(newer);
+    expect(await names()).toEqual([...before, newer.metadata.name].sort());
+  });
+});

@@ -1,0 +1,144 @@
+import type { QuorumBackup, QuorumBackupStatus } from '@quorum-operator/common/api/backup.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { GROUP } from '@quorum-operator/common/base/names.ts';
+import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { backupLabels, backupSelector, frameOf } from '../../domain/backup/frame.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import { reasons } from '../../domain/reasons/backup.ts';
+import { chainClaim } from './cold-copy.ts';
+import { type Finding, nextBackupName } from './decide.ts';
+import type { BackupObservation } from './observation.ts';
+
+const VOLUMESNAPSHOTS: ResourceType = {
+  group: 'snapshot.storage.k8s.io',
+  version: 'v1',
+  plural: 'volumesnapshots',
+  kind: 'VolumeSnapshot',
+  namespaced: true,
+};
+
+/** On a snapshot: uid and generation of the QuorumBackup that it was made for. */
+const MADE_FOR_ANNOTATION = `${GROUP}/made-for`;
+/** On a snapshot: a block that the node had before. */
+const BLOCK_ANNOTATION = `${GROUP}/block`;
+
+type Deps = Pick<ControllerDeps, 'client'>;
+
+/** How far the snapshot of the backup that begins is. */
+export interface SnapshotTurn {
+  /** What the status names: it is written before the snapshot is made, so that no other is ever taken for it. */
+  readonly awaited?: string | undefined;
+  readonly finding?: Finding | undefined;
+  readonly ready?: KubeObject | undefined;
+}
+
+/** Snapshots for QuorumBackups of this name; undefined where the cluster knows no such thing. */
+async function snapshotsOf({ client }: Deps, { metadata }: QuorumBackup): Promise<KubeObject[] | undefined> {
+  const labelSelector = Object.entries(backupSelector(metadata))
+    .map(([key, value]) => `${key}=${value}`)
+    .join(',');
+  try {
+    return (await client.list<KubeObject>(VOLUMESNAPSHOTS, { namespace: metadata.namespace!, labelSelector })).items;
+  } catch (error) {
+    if (error instanceof KubeApiError && error.isNotFound) return undefined;
+    throw error;
+  }
+}
+
+const waiting = (message: string): Finding => ({ kind: 'waiting', reason: reasons.SnapshotNotReady, message });
+const madeFor = ({ metadata }: QuorumBackup) => `${metadata.uid}/${metadata.generation}`;
+
+/**
+ * The snapshot for the backup that begins: made first, and waited for. Its name is the backup's. The node runs on: a snapshot is what a
+ * power cut would leave, and geth starts from that.
+ */
+export async function awaitSnapshot(deps: Deps, observation: BackupObservation, now: Date): Promise<SnapshotTurn> {
+  const { backup, nodes } = observation;
+  const { chainData } = backup.spec;
+  if (chainData?.method !== 'VolumeSnapshot') return {};
+  const node = nodes.find(({ metadata }) => metadata.name === chainData.nodeRef.name);
+  if (!node)
+    return { finding: waiting(`QuorumNode ${chainData.nodeRef.name}, which spec.chainData names, is not there.`) };
+  const all = await snapshotsOf(deps, backup);
+  if (!all)
+    return {
+      finding: waiting(
+        'The cluster has no VolumeSnapshots (snapshot.storage.k8s.io/v1): remove spec.chainData, or install a snapshot controller.',
+      ),
+    };
+  const awaited = unusedSnapshot(observation);
+  const found = all.find(({ metadata }) => metadata.name === awaited);
+  if (awaited === undefined || (found && found.metadata.annotations?.[MADE_FOR_ANNOTATION] !== madeFor(backup))) {
+    const name = nextBackupName(observation, now);
+    return { awaited: name, finding: waiting(`VolumeSnapshot ${name} is to be made.`) };
+  }
+  if (!found) {
+    await deps.client.create(VOLUMESNAPSHOTS, snapshotOf(backup, awaited, node));
+    return { awaited, finding: waiting(`VolumeSnapshot ${awaited} is being made.`) };
+  }
+  if (found.status?.readyToUse === true) return { awaited, ready: found };
+  const error: unknown = found.status?.error?.message;
+  return { awaited, finding: waiting(`VolumeSnapshot ${awaited} is not ready${error ? `: ${error}` : ''}.`) };
+}
+
+/** The one that the status awaits, as long as no Job has taken it. */
+function unusedSnapshot({ backup, jobs }: BackupObservation): string | undefined {
+  const awaited = backup.status?.snapshotAwaited;
+  return jobs.some(({ name }) => name === awaited) ? undefined : awaited;
+}
+
+/** A block that the node had before the snapshot was made. */
+export function blockOf({ metadata }: KubeObject): number {
+  return Number(metadata.annotations?.[BLOCK_ANNOTATION] ?? 0);
+}
+
+function snapshotOf(backup: QuorumBackup, name: string, node: QuorumNode): KubeObject {
+  const { volumeSnapshotClassName } = backup.spec.chainData!;
+  return {
+    apiVersion: 'snapshot.storage.k8s.io/v1',
+    kind: 'VolumeSnapshot',
+    // without owner: it outlives the QuorumBackup, as everything does that was backed up
+    metadata: {
+      name,
+      namespace: backup.metadata.namespace!,
+      labels: backupLabels(frameOf(backup)),
+      annotations: {
+        [MADE_FOR_ANNOTATION]: madeFor(backup),
+        [BLOCK_ANNOTATION]: String(node.status?.lastBlock?.number ?? 0),
+      },
+    },
+    spec: {
+      ...(volumeSnapshotClassName ? { volumeSnapshotClassName } : {}),
+      source: { persistentVolumeClaimName: chainClaim(node) },
+    },
+  };
+}
+
+/**
+ * Names of snapshots that go: of the backups that retention has deleted, as the newest one told, and one that no backup waits for any more.
+ * @param awaited the one that is waited for from now on, or that a Job has just taken
+ */
+export function unneededSnapshots(
+  observation: BackupObservation,
+  { lastBackup }: Pick<QuorumBackupStatus, 'lastBackup'>,
+  awaited: string | undefined,
+): string[] {
+  const { backup, jobs } = observation;
+  const unused = unusedSnapshot(observation);
+  const told = lastBackup?.name === backup.status?.lastBackup?.name ? undefined : lastBackup?.name;
+  const outcome = jobs.find(({ name }) => name === told)?.outcome;
+  return [
+    ...(unused === undefined || unused === awaited ? [] : [unused]),
+    ...(outcome?.ok ? (outcome.snapshots ?? []) : []),
+  ];
+}
+
+/** Deletes these, as far as they were made for QuorumBackups of this name. */
+export async function removeSnapshots(deps: Deps, backup: QuorumBackup, names: readonly string[]): Promise<void> {
+  if (names.length === 0) return;
+  for (const { metadata } of (await snapshotsOf(deps, backup)) ?? []) {
+    if (!names.includes(metadata.name)) continue;
+    await deps.client.delete(VOLUMESNAPSHOTS, { namespace: metadata.namespace!, name: metadata.name }, {});
+  }
+}

@@ -1,0 +1,112 @@
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import { describe, expect, it } from 'vitest';
+import { podsIn } from '../../domain/workload/network-policy.ts';
+import type { BackupObservation } from './observation.ts';
+import { planOf } from './plan.ts';
+import { isLaterGenesis, wantedObjects } from './sources.ts';
+
+const tessera = (database: object) =>
+  ({
+    apiVersion: 'quorum-operator.io/v1alpha1',
+    kind: 'TesseraNode',
+    metadata: { name: 't', namespace: 'demo-alpha' },
+    spec: { keys: [{ name: 'main', secretRef: { name: 't-key' } }], database },
+  }) as unknown as TesseraNode;
+const seen = (database: object = { embedded: {} }): BackupObservation =>
+  ({
+    backup: {
+      metadata: { name: 'b', namespace: 'demo-alpha' },
+      spec: {
+        consortiumRef: { name: 'demo' },
+        organization: 'alpha',
+        recipients: ['age1x'],
+        restoreTest: true,
+        retention: { count: 1 },
+        destination: { volume: { claimName: 'backups' } },
+      },
+    },
+    operator: { sidecarImage: 's' },
+    nodes: [],
+    tesseras: [tessera(database)],
+    signers: [],
+    sources: [],
+    jobs: [],
+  }) as unknown as BackupObservation;
+
+describe('what is backed up', () => {
+  it('are keys that rotation made besides those of the spec, each once, and the genesis of every transition', () => {
+    const since = { tesseraKeys: ['t-key', 't-key-g2'], genesis: ['demo-genesis-0123456789ab'] };
+    const names = wantedObjects(seen(), since).map(({ content, name }) => `${content} ${name}`);
+    expect(names).toEqual([
+      'Genesis demo-genesis',
+      'Genesis demo-members',
+      'Authority organization-ca',
+      'TesseraKeys t-key',
+      'TesseraDatabase t-database',
+      'TesseraKeys t-key-g2',
+      'Genesis demo-genesis-0123456789ab',
+    ]);
+  });
+
+  it.each([
+    ['the namespace of an organization', 'demo-alpha', {}, ['demo-genesis', 'organization-ca', 't-key']],
+    ['that of its transaction managers', 'demo-alpha-tessera', {}, ['t-key']],
+    ['one whose authority an issuer has', 'demo-alpha', { issuerRef: { name: 'ours' } }, ['demo-genesis', 't-key']],
+  ])('are missed only where they can be: %s', (_, namespace, spec, missed) => {
+    const organizations = [{ name: 'alpha', hosted: true, transactionManagers: 'Namespace' }];
+    const consortium = { metadata: { name: 'demo' }, spec: { organizations, ...spec } } as unknown as Consortium;
+    const { backup, ...rest } = seen();
+    const there = { ...backup, metadata: { ...backup.metadata, namespace } };
+    const wanted = wantedObjects({ ...rest, backup: there, consortium }, { tesseraKeys: [], genesis: [] });
+    expect(wanted.filter(({ optional }) => !optional).map(({ name }) => name)).toEqual(missed);
+  });
+
+  it.each([
+    ['demo-genesis-0123456789ab', true],
+    ['demo-genesis', false],
+    ['demo-genesis-of-mine', false],
+    ['demo-two-genesis-0123456789ab', false],
+  ])('a genesis of transitions by its name: %s', (name, is) => {
+    expect(isLaterGenesis('demo', name)).toBe(is);
+  });
+
+  it('is the database of a Cluster of CloudNativePG, by its own Secrets, without the key of its authority', () => {
+    const plan = planOf(
+      seen({ clusterRef: { name: 'pg', database: 'app', user: 'app' } }),
+      'b-1',
+      '2026-01-01T00:00:00Z',
+    );
+    expect(plan.config.databases).toEqual([
+      {
+        name: 't',
+        host: 'pg-rw.demo-alpha.svc',
+        port: 5432,
+        database: 'app',
+        user: 'app',
+        caFile: '/run/backup/databases/t/ca/ca.crt',
+        passwordFile: '/run/backup/databases/t/credentials/password',
+      },
+    ]);
+    expect(plan.volumes.map(({ source }) => source.secret).filter(Boolean)).toEqual([
+      { secretName: 'pg-ca', defaultMode: 0o440, items: [{ key: 'ca.crt', path: 'ca.crt' }] },
+      { secretName: 'pg-app', defaultMode: 0o440 },
+    ]);
+    expect(JSON.stringify(plan.egress)).toContain('"cnpg.io/cluster":"pg"');
+    const certificate = { secretRef: { name: 'pg-user' } };
+    const mutual = planOf(
+      seen({ clusterRef: { name: 'pg', database: 'app', user: 'app', certificate } }),
+      'b-1',
+      'now',
+    );
+    expect(mutual.config.databases[0]).toMatchObject({ certFile: '/run/backup/databases/t/credentials/tls.crt' });
+  });
+
+  it('is that of a server by host name, on the way to the pods whose labels are declared', () => {
+    const postgres = { host: 'db.data.svc', port: 6432, name: 'd', user: 'u', certificate: {} };
+    const egress = (database: object) => planOf(seen({ postgres: database }), 'b-1', 'now').egress;
+    expect(egress(postgres)).toEqual([{ port: 6432, peers: [podsIn('data')] }]);
+    const podLabels = { app: 'postgres' };
+    expect(egress({ ...postgres, podLabels })).toEqual([{ port: 6432, peers: [podsIn('data', podLabels)] }]);
+  });
+});

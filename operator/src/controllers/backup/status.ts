@@ -1,0 +1,210 @@
+import type { QuorumBackup, QuorumBackupStatus } from '@quorum-operator/common/api/backup.ts';
+import { isInFuture } from '@quorum-operator/common/kube/server-clock.ts';
+import type { Condition } from '@quorum-operator/common/kube/types.ts';
+import { withRetention } from '../../domain/backup/retention.ts';
+import { type Reason, reasons } from '../../domain/reasons/backup.ts';
+import { readyFrom, setCondition, type Verdict } from '../../runtime/conditions.ts';
+import { lastUntil, nextAfter } from './cron.ts';
+import { type Finding, type Step, scheduleOf } from './decide.ts';
+import type { BackupObservation, JobReading } from './observation.ts';
+
+type Record = Omit<QuorumBackupStatus, 'conditions' | 'observedGeneration'>;
+export type Failure = NonNullable<QuorumBackupStatus['lastFailure']>;
+
+/** A failure as the status tells it, counted with those before it since a backup succeeded. */
+export function failureOf(
+  { status }: QuorumBackup,
+  name: string,
+  { reason, message }: Pick<Failure, 'reason' | 'message'>,
+  now: Date,
+): Failure {
+  const before = status?.lastFailure;
+  const times = before ? (before.times ?? 1) + 1 : 1;
+  return { name, time: seconds(now), reason, message: message.slice(0, 2048), times };
+}
+
+/** What became of backups, with what the newest finished Job said; what was recorded once stays. */
+export function recorded(backup: QuorumBackup, jobs: readonly JobReading[], now: Date): Record {
+  const { conditions: _, observedGeneration: __, ...before } = backup.status ?? {};
+  const done = jobs.find(({ state }) => state !== 'running');
+  if (!done || done.name === before.lastFailure?.name || done.name === before.lastBackup?.name) return before;
+  // a failure of which no Job is left may be newer than what the last one says; a Job's own time is by the second
+  const known = before.lastFailure ?? before.lastBackup;
+  if (known && !isInFuture(known.time, now) && Date.parse(done.createdAt) < Date.parse(seconds(new Date(known.time))))
+    return before;
+  const { running: ___, ...rest } = before;
+  const { outcome } = done;
+  if (outcome?.ok && done.state === 'succeeded') {
+    const { lastFailure: ____, keptCount: _count, retentionFailure: _failure, ...cleared } = rest;
+    const { backup: made, kept, keptCount, retentionFailure } = outcome;
+    const last = { ...made, contents: [...made.contents] };
+    return {
+      ...cleared,
+      lastBackup: last,
+      ...(made.verified ? { lastVerified: last } : {}),
+      kept: kept.map((each) => ({ ...each })),
+      ...(keptCount === undefined ? {} : { keptCount }),
+      ...(retentionFailure === undefined ? {} : { retentionFailure }),
+    };
+  }
+  const said =
+    outcome && !outcome.ok
+      ? outcome
+      : { reason: reasons.BackupFailed, message: 'its pod ended without a word; see the logs of the Job' };
+  return { ...rest, lastFailure: failureOf(backup, done.name, said, now) };
+}
+
+/** What to do when the storage makes no volume of a snapshot. */
+const AFTER_UNOPENED =
+  'Have the storage make volumes of snapshots, or set spec.chainData.method to ColdCopy, or remove spec.chainData; then ask for another backup.';
+
+const AFTER_LOSS = 'See who can write there, and ask for another one: kubectl quorum backup.';
+
+function safe({ lastVerified }: Record, loss: string | undefined): string {
+  if (loss !== undefined) return ` ${loss}`;
+  return lastVerified ? ` The backup of ${lastVerified.time} is there and verified.` : ' There is no verified backup.';
+}
+
+/** How it stands with the backups, in the terms of kstatus. */
+export function verdict(
+  record: Record,
+  observation: BackupObservation,
+  found: readonly Finding[],
+  step: Step,
+  now: Date,
+): Verdict {
+  const { backup } = observation;
+  const loss = lossOf(record, observation);
+  const [first] = found;
+  if (first)
+    return { kind: first.kind === 'stalled' ? 'stalled' : 'progressing', reason: first.reason, message: first.message };
+  const { lastFailure, lastBackup } = record;
+  if (lastFailure) {
+    const message = `Backup ${lastFailure.name} failed: ${lastFailure.message}.${safe(record, loss)}`.replace(
+      '..',
+      '.',
+    );
+    return { kind: 'failing', reason: lastFailure.reason, message };
+  }
+  if (!lastBackup) {
+    if (step.kind === 'running') {
+      const trouble = step.job.trouble === undefined ? '' : ` Its pod does not get on: ${step.job.trouble}.`;
+      return {
+        kind: 'progressing',
+        reason: reasons.BackupRunning,
+        message: `Backup ${step.job.name} is being made.${trouble}`,
+      };
+    }
+    if (backup.spec.suspend)
+      return { kind: 'suspended', reason: reasons.BackupSuspended, message: 'Suspended; no backup was made yet.' };
+    const due = step.kind === 'wait' && step.until ? ` It is due at ${seconds(step.until)}.` : '';
+    // nothing is wrong with a schedule whose first time has not come
+    return step.kind === 'wait' && step.until
+      ? { kind: 'ready', reason: reasons.BackupPending, message: `No backup was made yet.${due}` }
+      : { kind: 'progressing', reason: reasons.BackupPending, message: `No backup was made yet.${due}` };
+  }
+  if (lastBackup.untried) {
+    const message = `No restore could try all of backup ${lastBackup.name}. Nobody has opened ${lastBackup.untried}. ${AFTER_UNOPENED}${safe(record, loss)}`;
+    return { kind: 'failing', reason: reasons.SnapshotNotReady, message };
+  }
+  if (loss !== undefined) return { kind: 'failing', reason: reasons.BackupLost, message: `${loss} ${AFTER_LOSS}` };
+  const good = goodOne(record, backup);
+  if (!good || tooOld(backup, good.time, now)) {
+    const message = good
+      ? `The last ${backup.spec.restoreTest ? 'verified ' : ''}backup is of ${good.time}, older than the schedule allows${backup.spec.suspend ? ' (suspended)' : ''}.`
+      : 'No backup was verified yet.';
+    return { kind: 'failing', reason: reasons.BackupTooOld, message };
+  }
+  const { name, time, contents } = good;
+  const proved = good.verified ? ', and a restore of it was tried' : '; no restore is tried, by spec.restoreTest';
+  const holds = `It holds ${contents.join(', ')}${proved}.`;
+  return {
+    kind: 'ready',
+    reason: good.verified ? reasons.BackupCurrent : reasons.BackupUnproved,
+    message: `Backup ${name} of ${time} is at its destination. ${holds}${backup.spec.suspend ? ' Suspended: no further one is made.' : ''}`,
+  };
+}
+
+function goodOne(record: Record, { spec }: QuorumBackup): Record['lastBackup'] {
+  return spec.restoreTest ? record.lastVerified : record.lastBackup;
+}
+
+/** That the last good one was not found at its destination, in words. A look from before the last backup was made says nothing of that. */
+function lossOf(record: Record, { backup, destination }: BackupObservation): string | undefined {
+  const good = goodOne(record, backup);
+  const last = record.lastBackup?.name;
+  if (!good || !destination || destination.after !== last) return undefined;
+  const { newest, damaged } = destination.found;
+  // where none is left that is verified, an archive whose trial failed may lie there
+  const counts = newest && (newest.verified || !backup.spec.restoreTest || newest.name === last);
+  if (counts && Date.parse(newest.time) >= Date.parse(good.time)) return undefined;
+  return `Backup ${good.name} of ${good.time} is ${damaged.includes(good.name) ? 'damaged at' : 'gone from'} its destination.`;
+}
+
+/** Older than the last two times that it was due. */
+function tooOld(backup: QuorumBackup, time: string, now: Date): boolean {
+  const schedule = scheduleOf(backup);
+  const last = schedule && lastUntil(schedule, now);
+  const before = last && lastUntil(schedule, new Date(last.getTime() - 60_000));
+  const created = Date.parse(backup.metadata.creationTimestamp ?? now.toISOString());
+  return before !== undefined && before.getTime() > created && Date.parse(time) < before.getTime();
+}
+
+function reasonOf(good: Record['lastBackup'], trouble: { lost: boolean; old: boolean }): Reason {
+  if (!good) return reasons.BackupPending;
+  if (trouble.lost) return reasons.BackupLost;
+  if (trouble.old) return reasons.BackupTooOld;
+  return good.verified ? reasons.BackupCurrent : reasons.BackupUnproved;
+}
+
+/** The whole status. */
+export function status(
+  observation: BackupObservation,
+  record: Record,
+  found: readonly Finding[],
+  step: Step,
+  now: Date,
+): QuorumBackupStatus {
+  const { backup } = observation;
+  const generation = backup.metadata.generation ?? 0;
+  const result = verdict(record, observation, found, step, now);
+  const good = goodOne(record, backup);
+  const stale =
+    good !== undefined &&
+    found.every(({ reason }) => reason !== reasons.ScheduleInvalid) &&
+    tooOld(backup, good.time, now);
+  const loss = lossOf(record, observation);
+  const conditions = setCondition(
+    backup.status?.conditions as Condition[] | undefined,
+    {
+      type: 'BackupsCurrent',
+      status: good && !stale && !loss ? 'True' : 'False',
+      reason: reasonOf(good, { lost: loss !== undefined, old: stale }),
+      message:
+        loss ??
+        (good
+          ? `The last ${good.verified ? 'verified ' : ''}backup is ${good.name}, of ${good.time}.`
+          : result.message),
+      observedGeneration: generation,
+    },
+    now,
+  );
+  const schedule = found.some((finding) => finding.reason === reasons.ScheduleInvalid) ? undefined : scheduleOf(backup);
+  const next = schedule && !backup.spec.suspend ? nextAfter(schedule, now) : undefined;
+  const { running: _, nextSchedule: __, ...rest } = record;
+  return {
+    ...rest,
+    ...(step.kind === 'running' ? { running: { name: step.job.name, since: step.job.createdAt } } : {}),
+    ...(next ? { nextSchedule: seconds(next) } : {}),
+    ...readyFrom(
+      { ...backup.status, conditions: withRetention(conditions, record, generation, now) },
+      result,
+      generation,
+      now,
+    ),
+  };
+}
+
+function seconds(time: Date): string {
+  return time.toISOString().replace(/\.\d{3}Z$/, 'Z');
+}

@@ -1,0 +1,173 @@
+import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { NAMESPACES, SECRETS } from '@quorum-operator/common/kube/resources.ts';
+import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import {
+  prepareCluster,
+  startOperator,
+  type TestOperator,
+  testConsortium,
+  testMember,
+} from '../../test/workload/operator-testing.ts';
+import { secretData, secretText } from '../domain/pki/secrets.ts';
+import { hsmSignerController } from './hsm-signer/controller.ts';
+import { quorumNodeController } from './quorum-node/controller.ts';
+import { tesseraNodeController } from './tessera-node/controller.ts';
+
+const unique = Date.now().toString(36);
+const consortium = `cv${unique}`;
+const namespace = `${consortium}-alpha`;
+const operatorNamespace = `cv-operator-${unique}`;
+const day = 86_400_000;
+
+let client: KubeClient;
+let operator: TestOperator;
+
+const get = (type: ResourceType, name: string) =>
+  client.get<KubeObject>(type, type === CONSORTIUMS ? { name } : { namespace, name });
+const valid = async (type: ResourceType, name: string) =>
+  ((await get(type, name))?.status?.conditions as Condition[] | undefined)?.find(
+    (one) => one.type === 'CertificatesValid',
+  );
+const becomes = (type: ResourceType, name: string, reason: string) =>
+  eventually(async () => {
+    const condition = await valid(type, name);
+    return condition?.reason === reason ? condition : undefined;
+  }, `${type.kind} ${name} tells ${reason}`);
+const annotate = (type: ResourceType, name: string, annotations: object) =>
+  client.patch(type, { namespace, name }, { metadata: { annotations } });
+/** The gauge as monitoring reads it: seconds since 1970. */
+async function metric(where: string, name: string): Promise<number | undefined> {
+  const text = await operator.deps.client.metrics.registry.metrics();
+  const line = `quorum_certificate_not_after_seconds{namespace="${where}",name="${name}"} `;
+  const found = text.split('\n').find((candidate) => candidate.startsWith(line));
+  return found === undefined ? undefined : Number(found.slice(line.length));
+}
+const seconds = (text: string) => Date.parse(text) / 1000;
+
+/** A client certificate that the platform's own authority issued for a database. */
+async function bring(name: string, end: Date): Promise<void> {
+  const authority = await createAuthority({
+    commonName: 'platform',
+    now: new Date(end.getTime() - 40 * day),
+    days: 365,
+  });
+  const made = {
+    commonName: 'tessera',
+    usages: ['client'] as const,
+    now: new Date(end.getTime() - 30 * day),
+    days: 30,
+  };
+  const { certificatePem, keyPem } = await issueCertificate({ ...made, authority });
+  const data = secretData({ 'tls.crt': certificatePem, 'tls.key': keyPem });
+  const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace }, type: 'kubernetes.io/tls', data };
+  await client.apply(SECRETS, secret, { fieldManager: 'platform' });
+}
+
+beforeAll(async () => {
+  client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
+  const controllers = [quorumNodeController, tesseraNodeController, hsmSignerController];
+  operator = await startOperator(apiServer().kubeconfig, operatorNamespace, controllers);
+  const held = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
+  await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: held } });
+  const elsewhere = await createAuthority({ commonName: 'elsewhere', now: new Date(), days: 500 });
+  const network = testConsortium(consortium);
+  const remote = {
+    tesseraUrls: ['https://echo.example/'],
+    cidrs: ['192.0.2.0/24'],
+    caBundle: elsewhere.certificatePem,
+  };
+  network.spec.organizations.push({ name: 'echo', hosted: false, remote });
+  await client.create(CONSORTIUMS, network);
+  await bring('own-tls', new Date(Date.now() + 10 * day));
+  const postgres = { host: 'db.data.svc', name: 'd', user: 'tessera', certificate: { secretRef: { name: 'own-tls' } } };
+  const keys = [{ name: 'default', secretRef: { name: 'box-key', generate: true } }];
+  const member = (kind: string, name: string, spec: object) => testMember(consortium, kind, name, spec);
+  await client.create(QUORUMNODES, member('QuorumNode', 'alpha-validator', { role: 'Validator' }));
+  await client.create(TESSERANODES, member('TesseraNode', 'box', { keys, database: { postgres } }));
+  await client.create(HSMSIGNERS, member('HsmSigner', 'signer', { database: { postgres } }));
+}, 120_000);
+
+afterAll(async () => {
+  await operator?.stop();
+  await client?.close();
+});
+
+describe('certificates on a real API server', () => {
+  it('each resource tells of its own, and when each ends, in status and metrics', async () => {
+    await becomes(QUORUMNODES, 'alpha-validator', 'CertificatesValid');
+    const node = (await get(QUORUMNODES, 'alpha-validator'))!;
+    const [certificate] = node.status.certificates;
+    expect(certificate).toMatchObject({ name: 'alpha-validator-tls', renewAt: expect.any(String) });
+    expect(await metric(namespace, 'alpha-validator-tls')).toBe(seconds(certificate.notAfter));
+    for (const type of [TESSERANODES, HSMSIGNERS]) {
+      const name = type === TESSERANODES ? 'box' : 'signer';
+      const condition = await becomes(type, name, 'CertificateExpiring');
+      expect(condition).toMatchObject({
+        status: 'True',
+        message: expect.stringContaining(`Secret ${namespace}/own-tls`),
+      });
+      const told = (await get(type, name))!.status.certificates.find(
+        ({ name: of }: { name: string }) => of === 'own-tls',
+      );
+      expect(told).not.toHaveProperty('renewAt');
+      expect(await metric(namespace, 'own-tls')).toBe(seconds(told.notAfter));
+    }
+    await becomes(CONSORTIUMS, consortium, 'CertificatesValid');
+    const { organizations, certificates } = (await get(CONSORTIUMS, consortium))!.status;
+    const remote = organizations.find(({ name }: { name: string }) => name === 'echo');
+    expect(await metric('', `${consortium}/echo`)).toBe(seconds(remote.caNotAfter));
+    for (const { name, notAfter } of certificates) {
+      const [where, what] = name.split('/');
+      expect(await metric(where, what), name).toBe(seconds(notAfter));
+    }
+  });
+
+  it('one that a user brings and that has ended is named; so is one that is none', async () => {
+    await bring('own-tls', new Date(Date.now() - day));
+    await annotate(HSMSIGNERS, 'signer', { look: 'again' });
+    await annotate(TESSERANODES, 'box', { look: 'again' });
+    for (const [type, name] of [
+      [HSMSIGNERS, 'signer'],
+      [TESSERANODES, 'box'],
+    ] as const) {
+      const condition = await becomes(type, name, 'CertificateExpired');
+      expect(condition).toMatchObject({
+        status: 'False',
+        message: expect.stringContaining(`Secret ${namespace}/own-tls`),
+      });
+    }
+    const broken = { data: secretData({ 'tls.crt': 'none at all' }) };
+    await client.patch(SECRETS, { namespace, name: 'own-tls' }, broken);
+    await annotate(HSMSIGNERS, 'signer', { look: 'once more' });
+    await annotate(TESSERANODES, 'box', { look: 'once more' });
+    await becomes(HSMSIGNERS, 'signer', 'CertificateInvalid');
+    const condition = await becomes(TESSERANODES, 'box', 'CertificateInvalid');
+    expect(condition.message).toContain('has a tls.crt that is no PEM certificate');
+  });
+
+  it('one that its authority cannot replace is named with the reason, and told to be good when it can', async () => {
+    const key = { namespace, name: 'organization-ca' };
+    const good = (await get(SECRETS, key.name))!.data['tls.key'];
+    const before = secretText(await get(SECRETS, 'alpha-validator-tls'), 'tls.crt');
+    await client.patch(SECRETS, key, { data: secretData({ 'tls.key': 'damaged' }) });
+    await annotate(QUORUMNODES, 'alpha-validator', { 'quorum-operator.io/renew-certificates': 'now' });
+    const condition = await becomes(QUORUMNODES, 'alpha-validator', 'CertificateNotReady');
+    expect(condition).toMatchObject({ status: 'False' });
+    expect(condition.message).toContain(
+      `Secret ${namespace}/alpha-validator-tls needs a new certificate, but the tls.key`,
+    );
+    expect(condition.message).not.toContain('damaged');
+    expect(secretText(await get(SECRETS, 'alpha-validator-tls'), 'tls.crt')).toBe(before);
+    await becomes(CONSORTIUMS, consortium, 'AuthorityInvalid');
+    await client.patch(SECRETS, key, { data: { 'tls.key': good } });
+    await annotate(QUORUMNODES, 'alpha-validator', { 'quorum-operator.io/renew-certificates': 'again' });
+    await becomes(QUORUMNODES, 'alpha-validator', 'CertificatesValid');
+    expect(secretText(await get(SECRETS, 'alpha-validator-tls'), 'tls.crt')).not.toBe(before);
+  });
+});

@@ -1,0 +1,235 @@
+import { type Authority, createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { beforeAll, describe, expect, it } from 'vitest';
+import * as network from '../../test/consortium/testing.ts';
+import * as signers from '../../test/hsm-signer/fixtures.ts';
+import * as nodes from '../../test/quorum-node/testing.ts';
+import * as tesseras from '../../test/tessera-node/testing.ts';
+import type { GivenCertificate } from '../domain/pki/given.ts';
+import type { EnsuredCertificate } from '../domain/pki/request.ts';
+import { decide as decideConsortium } from './consortium/decide.ts';
+import { expiries, expiriesOfOwner } from './consortium/expiries.ts';
+import { statusOf } from './consortium/status.ts';
+import { decide as decideSigner, tokenStep } from './hsm-signer/decide.ts';
+import type { SignerObservation } from './hsm-signer/observation.ts';
+import { status as signerStatus } from './hsm-signer/status.ts';
+import { decide as decideNode } from './quorum-node/decide.ts';
+import type { NodeObservation } from './quorum-node/observation.ts';
+import { status as nodeStatus, verdict as nodeVerdict } from './quorum-node/status.ts';
+import { decide as decideTessera } from './tessera-node/decide.ts';
+import type { TesseraObservation } from './tessera-node/observation.ts';
+import { status as tesseraStatus, verdict as tesseraVerdict } from './tessera-node/status.ts';
+
+// What all four kinds have in common about certificates: the condition CertificatesValid, and when each one ends in status and metrics.
+
+const { now } = network;
+const day = 86_400_000;
+const text = (days: number) => `${new Date(now.getTime() + days * day).toISOString().slice(0, 19)}Z`;
+const issued = (secretName: string): EnsuredCertificate => ({
+  secretName,
+  notAfter: text(90),
+  renewAt: new Date(now.getTime() + 54 * day),
+  fingerprint: '',
+  trusts: '',
+  renewed: false,
+});
+const brought = (days: number): GivenCertificate => ({
+  kind: 'usable',
+  secretName: 'own-tls',
+  notAfter: new Date(now.getTime() + days * day),
+});
+
+interface Told {
+  readonly conditions?: readonly { type: string; status: string; reason: string; message: string }[] | undefined;
+  readonly certificates?: readonly { name: string; notAfter: string; renewAt?: string | undefined }[] | undefined;
+}
+
+function ofNode(change: Partial<NodeObservation>): Told {
+  const observation = nodes.observeServing(change);
+  const findings = decideNode(observation);
+  return nodeStatus(observation, nodeVerdict(observation, findings, { kind: 'none' }), now) as Told;
+}
+function ofTessera(change: Partial<TesseraObservation>): Told {
+  const observation = tesseras.observe(change);
+  const findings = decideTessera(observation);
+  return tesseraStatus(observation, tesseraVerdict(observation, findings, { kind: 'none' }), now) as Told;
+}
+function ofSigner(change: Partial<SignerObservation>): Told {
+  const observation = signers.observation(change);
+  const findings = decideSigner(observation);
+  return signerStatus(observation, findings, tokenStep(observation, findings, now), now) as Told;
+}
+const valid = ({ conditions }: Told) => conditions?.find(({ type }) => type === 'CertificatesValid');
+const postgres = { host: 'db.data.svc', name: 'd', user: 'u', certificate: { secretRef: { name: 'own-tls' } } };
+const database = (given: GivenCertificate): TesseraObservation['database'] => ({
+  kind: 'postgres',
+  cloudNativePg: false,
+  host: 'db.data.svc',
+  port: 5432,
+  name: 'd',
+  user: 'u',
+  secretName: 'own-tls',
+  authentication: { kind: 'certificate', issued: false, credentials: { certificate: 'CERT', key: 'KEY' }, given },
+  caBundle: 'CA',
+  caSource: 'ConfigMap organization-ca, key ca.crt',
+});
+
+describe.each<[string, (certificates?: EnsuredCertificate[], problem?: string, known?: Told['certificates']) => Told]>([
+  [
+    'QuorumNode',
+    (certificates, certificateProblem, known) =>
+      ofNode({
+        certificates,
+        certificateProblem,
+        node: { ...nodes.quorumNode(), status: { certificates: known } } as never,
+      }),
+  ],
+  [
+    'TesseraNode',
+    (certificates, certificateProblem, known) =>
+      ofTessera({
+        certificates,
+        certificateProblem,
+        tessera: { ...tesseras.tesseraNode(), status: { certificates: known } } as never,
+      }),
+  ],
+  [
+    'HsmSigner',
+    (certificates, certificateProblem, known) =>
+      ofSigner({
+        certificates,
+        certificateProblem,
+        signer: { ...signers.signer(), status: { certificates: known } } as never,
+      }),
+  ],
+])('%s', (kind, tell) => {
+  it('tells of good certificates, and when each ends', () => {
+    const told = tell([issued('a-tls'), issued('b-tls')]);
+    expect(valid(told)).toMatchObject({ status: 'True', reason: 'CertificatesValid' });
+    expect(told.certificates).toEqual([
+      { name: 'a-tls', notAfter: text(90), renewAt: text(54) },
+      { name: 'b-tls', notAfter: text(90), renewAt: text(54) },
+    ]);
+    const owner = { kind, metadata: { name: 'x', namespace: 'demo-alpha' }, status: told } as unknown as KubeObject;
+    expect(expiriesOfOwner(owner)).toContainEqual({ namespace: 'demo-alpha', name: 'b-tls', notAfter: text(90) });
+  });
+
+  it('names one that has expired while its authority issues nothing', () => {
+    const told = tell(undefined, 'Secret demo-alpha/a-tls needs a new certificate, but the authority is damaged', [
+      { name: 'a-tls', notAfter: text(-1), renewAt: text(-30) },
+      { name: 'b-tls', notAfter: text(9), renewAt: text(1) },
+    ]);
+    expect(valid(told)).toMatchObject({ status: 'False', reason: 'CertificateExpired' });
+    expect(valid(told)?.message).toContain(`Secret demo-alpha/a-tls at ${text(-1)}`);
+    expect(valid(told)?.message).toContain('the authority is damaged');
+    expect(valid(told)?.message).not.toContain('b-tls at');
+    expect(told.certificates).toHaveLength(2);
+  });
+
+  it('waits for one that is not issued yet, and says nothing before it could look', () => {
+    expect(valid(tell(undefined, 'waiting for cert-manager'))).toMatchObject({
+      status: 'False',
+      reason: 'CertificateNotReady',
+      message: 'waiting for cert-manager.',
+    });
+    expect(valid(tell())).toBeUndefined();
+  });
+});
+
+describe.each<[string, (given: GivenCertificate) => Told]>([
+  [
+    'TesseraNode',
+    (given) =>
+      ofTessera({
+        certificates: [issued('a-tls')],
+        database: database(given),
+        tessera: tesseras.tesseraNode({ database: { postgres } }),
+      }),
+  ],
+  [
+    'HsmSigner',
+    (given) =>
+      ofSigner({ certificates: [], givenCertificate: given, signer: signers.signer({ database: { postgres } }) }),
+  ],
+])('%s with a database certificate of the user', (_, tell) => {
+  it('has its end in the status, without a time of renewal', () => {
+    expect(valid(tell(brought(60)))).toMatchObject({ status: 'True', reason: 'CertificatesValid' });
+    expect(tell(brought(60)).certificates).toContainEqual({ name: 'own-tls', notAfter: text(60) });
+  });
+
+  it('says by name that it ends soon, has ended, or cannot be used', () => {
+    expect(valid(tell(brought(20)))).toMatchObject({ status: 'True', reason: 'CertificateExpiring' });
+    expect(valid(tell(brought(-1)))).toMatchObject({ status: 'False', reason: 'CertificateExpired' });
+    const broken = valid(tell({ kind: 'unusable', secretName: 'own-tls', message: 'lacks tls.crt or tls.key' }));
+    expect(broken).toMatchObject({ status: 'False', reason: 'CertificateInvalid' });
+    for (const told of [broken, valid(tell(brought(-1))), valid(tell(brought(20)))])
+      expect(told?.message).toContain('Secret demo-alpha/own-tls');
+  });
+});
+
+describe('Consortium', () => {
+  const authorities = new Map<string, Authority>();
+
+  beforeAll(async () => {
+    for (const name of [...network.organizations, 'operator'])
+      authorities.set(name, await createAuthority({ commonName: name, now, days: 3650 }));
+    authorities.set('long', await createAuthority({ commonName: 'long', now, days: 400 }));
+    authorities.set(
+      'ended',
+      await createAuthority({ commonName: 'ended', now: new Date(now.getTime() - 40 * day), days: 30 }),
+    );
+  });
+
+  const pem = (...names: string[]) => names.map((name) => authorities.get(name)!.certificatePem).join('');
+  const tell = (caBundle: string, change: Record<string, string> = {}) => {
+    const echo = { name: 'echo', hosted: false, remote: { enodes: [], tesseraUrls: [], cidrs: [], caBundle } };
+    const of = network.consortium({ organizations: [...network.organizations.map((name) => ({ name })), echo] });
+    const base = network.organizations.reduce(
+      (all, name) =>
+        network.withOrganization(all, name, { authority: { kind: 'present', value: pem(change[name] ?? name) } }),
+      network.observe(of),
+    );
+    const observation = { ...base, operatorAuthority: { ...base.operatorAuthority, caPem: pem('operator') } };
+    const status = statusOf(observation, decideConsortium(observation));
+    return { status, consortium: { ...of, status } };
+  };
+
+  it('tells when every authority ends, those of members elsewhere too, in status and metrics', () => {
+    const { status, consortium } = tell(pem('long', 'ended'));
+    expect(valid(status as Told)).toMatchObject({ status: 'True', reason: 'CertificatesValid' });
+    expect(status.organizations).toContainEqual({ name: 'echo', caNotAfter: text(400) });
+    expect(status.organizations).toContainEqual({ name: 'alpha', namespace: 'demo-alpha', caNotAfter: text(3650) });
+    const told = expiries(consortium);
+    expect(told).toContainEqual({ namespace: '', name: 'demo/echo', notAfter: text(400) });
+    expect(told).toContainEqual({ namespace: 'demo-alpha', name: 'organization-ca', notAfter: text(3650) });
+    expect(told).toContainEqual({
+      namespace: 'quorum-operator',
+      name: 'quorum-operator-client-tls',
+      notAfter: '2026-06-01T00:00:00Z',
+    });
+  });
+
+  it.each<[string, string, string[], 'False']>([
+    ['that has ended', 'CertificateExpired', ['ended'], 'False'],
+    ['that is none', 'CertificateInvalid', [], 'False'],
+  ])(
+    'names a member elsewhere with an authority %s; the network here is no less Ready for it',
+    (_, reason, names, status) => {
+      const told = tell(
+        names.length > 0 ? pem(...names) : '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n',
+      ).status;
+      expect(valid(told as Told)).toMatchObject({ status, reason, message: expect.stringContaining('echo') });
+      const ready = told.conditions?.find(({ type }) => type === 'Ready');
+      expect(ready?.reason).not.toMatch(/^Certificate/);
+    },
+  );
+
+  it('is not Ready when an authority here has ended', () => {
+    const { conditions } = tell(pem('long'), { bravo: 'ended' }).status;
+    expect(conditions?.find(({ type }) => type === 'Ready')).toMatchObject({
+      status: 'False',
+      reason: 'CertificateExpired',
+    });
+    expect(conditions?.find(({ type }) => type === 'CertificatesValid')?.message).toContain('organization bravo');
+  });
+});

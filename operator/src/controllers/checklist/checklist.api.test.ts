@@ -1,0 +1,169 @@
+import type { ChecklistReport } from '@quorum-operator/common/api/checklist-report.ts';
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { CHECKLISTREPORTS, CONSORTIUMS } from '@quorum-operator/common/api/resources.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { EVENTS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { countWrites } from '@quorum-operator/common/test/api-testing.ts';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { prepareCluster, startOperator, type TestOperator } from '../../../test/workload/operator-testing.ts';
+import { Checklist } from './controller.ts';
+
+vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
+
+const unique = Date.now().toString(36);
+const name = `chk-${unique}`;
+let admin: KubeClient;
+let operator: TestOperator;
+let checklist: Checklist;
+
+beforeAll(async () => {
+  admin = await prepareCluster(apiServer().kubeconfig, `op-${unique}`);
+  operator = await startOperator(apiServer().kubeconfig, `op-${unique}`, []);
+  await admin.create(CONSORTIUMS, {
+    apiVersion: 'quorum-operator.io/v1alpha1',
+    kind: 'Consortium',
+    metadata: { name },
+    spec: {
+      environment: 'Development',
+      chainId: 83210,
+      genesis: { create: {} },
+      validators: [{ organization: 'alpha', node: 'alpha-validator' }],
+      organizations: [{ name: 'alpha' }, { name: 'bravo' }],
+    },
+  });
+  // Until its first round is over there is nothing to look at.
+  await vi.waitFor(async () => expect((await live())?.status?.conditions?.length).toBeGreaterThan(0), {
+    timeout: 60_000,
+    interval: 200,
+  });
+  const settled = { ...(await live())!.status, observedGeneration: 1 };
+  await admin
+    .patch(CONSORTIUMS, { name }, { status: settled }, { subresource: 'status' } as never)
+    .catch(() => undefined);
+  checklist = new Checklist(operator.deps);
+});
+
+afterAll(async () => {
+  await operator.stop();
+  await admin.delete(CONSORTIUMS, { name });
+  await admin.close();
+});
+
+const live = () => admin.get<Consortium & KubeObject>(CONSORTIUMS, { name });
+const report = () => admin.get<ChecklistReport & KubeObject>(CHECKLISTREPORTS, { name });
+
+/** A round over the Consortium as it is now, its status told by us: its own controller waits for nodes that never come. */
+async function look(with_ = checklist): Promise<void> {
+  const consortium = (await live())!;
+  consortium.status = { ...consortium.status, observedGeneration: consortium.metadata.generation! };
+  await with_.look(consortium);
+}
+
+const verdictOf = async (id: string) => (await report())?.controls.find((one) => one.id === id)?.scopes[0]?.verdict;
+
+it('reports every control, owned by its Consortium, and nothing that it did not see as a Pass', async () => {
+  await look();
+  const found = (await report())!;
+  expect(found.controls).toHaveLength(55);
+  expect(found.metadata.ownerReferences).toMatchObject([{ kind: 'Consortium', name }]);
+  const { pass, fail, attested, notApplicable } = found.summary;
+  expect(pass + fail + attested + notApplicable).toBe(55);
+  expect(await verdictOf('host.no-remote-management')).toBe('Fail');
+  const documents = found.controls.find(({ id }) => id === 'consortium.documents')!.scopes[0]!;
+  expect(documents).toMatchObject({
+    kind: 'Document',
+    name: 'joining',
+    verdict: 'Fail',
+    remedy: expect.stringContaining('spec.documents.joining'),
+  });
+});
+
+it('says nothing while the caches of a new leader fill, for a minute at most', async () => {
+  await look();
+  const time = (await report())!.metadata.resourceVersion;
+  const { deps } = operator;
+  let now = deps.now();
+  // An observer without cache or report of its own sees nothing, which would turn every verdict.
+  const informers = new Proxy(deps.informers, {
+    get: (target, field) => {
+      if (field === 'isFollowing') return () => false;
+      const value = Reflect.get(target, field, target) as unknown;
+      return typeof value === 'function' ? value.bind(target) : value;
+    },
+  });
+  const fresh = new Checklist({ ...deps, client: quiet(deps.client), informers, now: () => now });
+  await look(fresh);
+  expect((await report())!.metadata.resourceVersion).toBe(time);
+  now = new Date(now.getTime() + 700_000);
+  await look(fresh);
+  expect((await report())!.metadata.resourceVersion).not.toBe(time);
+});
+
+it('writes nothing while nothing turns, and neither does the operator that comes after it', async () => {
+  const restarted = new Checklist({ ...operator.deps, client: quiet(operator.deps.client) });
+  const written = async () => {
+    const before = await countWrites(operator.deps.client);
+    await look();
+    await look();
+    await look(restarted);
+    return (await countWrites(operator.deps.client)) - before;
+  };
+  // the other controllers have their last words on a busy machine
+  await expect.poll(written, { timeout: 30_000, interval: 500 }).toBe(0);
+});
+
+it('a verdict that turns is in the report, an event, the status and the metrics, and turns back', async () => {
+  const document = {
+    url: 'https://docs.example/x',
+    sha256: 'a'.repeat(64),
+    by: 'Board',
+    date: '2026-01-01',
+    expires: '2999-01-01',
+  };
+  const names = ['joining', 'governance', 'intellectualProperty', 'liability', 'memberships', 'activities'];
+  const documents = Object.fromEntries(names.map((one) => [one, document]));
+  await admin.patch(CONSORTIUMS, { name }, { spec: { documents } });
+  await look();
+  expect(await verdictOf('consortium.documents')).toBe('Attested');
+  const metrics = await operator.deps.client.metrics.registry.metrics();
+  expect(metrics).toContain(
+    `quorum_control_verdict{consortium="${name}",control="consortium.documents",scope="Document/joining",verdict="Attested"} 1`,
+  );
+  await admin.patch(CONSORTIUMS, { name }, { spec: { documents: { joining: { expires: '2026-01-02' } } } });
+  await look();
+  expect(await verdictOf('consortium.documents')).toBe('Fail');
+  await operator.deps.events.flush();
+  const events = (await admin.list(EVENTS, { namespace: 'default' })).items.filter(
+    ({ regarding }) => regarding?.name === name,
+  );
+  const turned = events.filter(
+    ({ note, reason }) => note.startsWith('consortium.documents') && /^Control/.test(reason),
+  );
+  const told = turned.map(({ reason, note }) => `${reason} ${note.split(':')[0]}`);
+  expect(told.sort()).toEqual([
+    'ControlFailed consortium.documents of joining',
+    ...names.toSorted().map((one) => `ControlPassed consortium.documents of ${one}`),
+  ]);
+});
+
+it('a report that somebody changed or deleted is written again', async () => {
+  await admin.patch(CHECKLISTREPORTS, { name }, { controls: [] });
+  await look();
+  expect((await report())!.controls).toHaveLength(55);
+  await admin.delete(CHECKLISTREPORTS, { name });
+  await look();
+  expect((await report())!.controls).toHaveLength(55);
+});
+
+/** The same client, whose registry takes the metric of a second checklist. */
+function quiet(client: KubeClient): KubeClient {
+  const registry = { registerMetric: () => undefined };
+  return new Proxy(client, {
+    get: (target, property) =>
+      property === 'metrics'
+        ? { ...target.metrics, registry }
+        : (Reflect.get(target, property).bind?.(target) ?? Reflect.get(target, property)),
+  });
+}

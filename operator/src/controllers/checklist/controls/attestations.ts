@@ -1,0 +1,34 @@
+import { attestationEnds } from '../../../domain/directory/attestations.ts';
+import { attested, fail, lacking, type Verdict } from '../control.ts';
+import type { Seen } from '../observations.ts';
+
+/**
+ * What somebody attests of a control: for the organization, or for the whole consortium. Missing or expired is Fail.
+ * @param subject an organization, or '' for the consortium
+ */
+export function attestation(seen: Seen, control: string, subject: string, asks: string): Verdict {
+  const { attestations = [] } = seen.consortium.declared.spec;
+  const found = attestations.filter(
+    (one) => one.control === control && (one.subject === subject || one.subject === ''),
+  );
+  const remedy = `Have it attested: Consortium spec.attestations with control ${control}${subject ? `, subject ${subject}` : ''}, a link, its SHA-256, who, when and until when.`;
+  if (found.length === 0) return lacking('declarations', `nobody attests ${asks}`, remedy);
+  const ends = new Map(
+    attestationEnds({ attestations }).map((one) => [`${one.control}/${one.subject}`, one.end] as const),
+  );
+  const endOf = (one: (typeof found)[number]) => ends.get(`${one.control}/${one.subject}`);
+  const valid = found.filter((one) => {
+    const end = endOf(one);
+    return end !== undefined && end > seen.now && Date.parse(one.date) <= seen.now.getTime();
+  });
+  const shown = ({ by, date, expires, url, sha256 }: (typeof found)[number]) =>
+    `${by} on ${date}, until ${expires}: ${url} (SHA-256 ${sha256})`;
+  const best = valid[0];
+  if (best === undefined) return fail(`the attestation of ${asks} does not hold today`, remedy, shown(found[0]!));
+  return attested(`${asks} is attested until ${best.expires}`, shown(best));
+}
+
+/** What could be seen is as it should be; the rest is what somebody says, or does not. */
+export function seenAndAttested({ evidence, observedAt }: Verdict, said: Verdict): Verdict {
+  return { ...said, evidence: [evidence, said.evidence].filter(Boolean).join('; '), observedAt };
+}

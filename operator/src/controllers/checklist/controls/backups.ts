@@ -1,0 +1,58 @@
+import type { BackupContent } from '@quorum-operator/common/api/backup.ts';
+import { AGE, fail, lacking, listed, notApplicable, pass, read, settled, type Verdict } from '../control.ts';
+import type { BackupSeen, OrganizationSeen } from '../observations.ts';
+
+/** A backup counts for so long, days. */
+const MOST_DAYS = 8;
+const DAY_MS = 86_400_000;
+
+/**
+ * There is a backup at its destination that holds what is asked for, is young enough and was restored in a trial. The look at the destination has an
+ * age limit of its own, whatever that of the control is.
+ */
+export function backedUp(organization: OrganizationSeen, wanted: BackupContent): Verdict {
+  if (!organization.declared.hosted) return notApplicable('the organization runs elsewhere and backs up by itself');
+  const remedy = 'Create a QuorumBackup for the organization, with a schedule and restoreTest, and see its status.';
+  const seen = read(organization.backups, 'the backups', remedy);
+  if (!seen.known) return seen.verdict;
+  if (seen.value.length === 0)
+    return lacking('backups', 'there is no QuorumBackup of the organization', remedy, '', seen.at);
+  const evidence = listed(seen.value.map(shown));
+  const verdicts = seen.value.flatMap((backup) => verdictOf(backup, wanted) ?? []);
+  // one that is good is enough
+  const told = verdicts.find(({ verdict }) => verdict === 'Pass') ?? verdicts[0];
+  if (told === undefined)
+    return fail(`no backup holds ${wanted}`, 'Ask for another one: kubectl quorum backup.', evidence, seen.at);
+  return settled({ maxAgeSeconds: AGE.store }, { ...told, evidence }, seen.at);
+}
+
+/** Undefined where it is seen that nothing at the destination holds what is asked for. */
+function verdictOf({ name, store }: BackupSeen, wanted: BackupContent): Verdict | undefined {
+  const remedy = `See the status of QuorumBackup ${name}, and Jobs ${name}-look-* beside it.`;
+  const seen = read(store, `what is at the destination of QuorumBackup ${name}`, remedy);
+  if (!seen.known) return seen.verdict;
+  const { newest, damaged } = seen.value;
+  if (damaged.length > 0) {
+    const another = 'Ask for another one: kubectl quorum backup. See who can write to the destination.';
+    return fail('the last backup is damaged at its destination', another, '', seen.at);
+  }
+  if (!newest?.contents.includes(wanted)) return undefined;
+  if (seen.at.getTime() - Date.parse(newest.time) >= MOST_DAYS * DAY_MS)
+    return fail(`the last backup is older than ${MOST_DAYS} days`, remedy, '', seen.at);
+  if (!newest.verified)
+    return fail('the last backup was not restored in a trial, or not all of it', remedy, '', seen.at);
+  return pass('a recent backup is at its destination, and was restored in a trial', '', seen.at);
+}
+
+function shown({ name, store }: BackupSeen): string {
+  if (store === undefined) return `${name}: not looked at yet`;
+  if ('error' in store) return `${name}: ${store.error}`;
+  const { newest, damaged } = store.value;
+  const found = [
+    ...damaged.map((each) => `${each} damaged`),
+    newest
+      ? `${newest.name} of ${newest.time}, ${newest.verified ? '' : 'not '}restored (${newest.contents.join(', ')})`
+      : 'no other',
+  ];
+  return `${name}: at its destination ${found.join('; ')}, seen ${store.at.toISOString()}`;
+}

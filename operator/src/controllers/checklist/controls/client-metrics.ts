@@ -1,0 +1,42 @@
+import { freshBlockLimit } from '../../../domain/consensus/block-age.ts';
+import { consensusSettings } from '../../../domain/consensus/import-settings.ts';
+import { AGE, type Control, fail, pass, read, type Verdict } from '../control.ts';
+import type { NodeSeen, Seen } from '../observations.ts';
+
+/** A scrape, made as Prometheus makes it. */
+export const clientMetrics: Control = {
+  id: 'client.metrics',
+  sentence: 'Collection of metrics is on.',
+  enforcedBy: 'Metrics are always on; the door serves them by mutual TLS.',
+  maxAgeSeconds: AGE.look,
+  verify: { QuorumNode: verify },
+};
+
+function verify(node: NodeSeen, seen: Seen): Verdict {
+  const remedy = 'Scrape port 9443 /metrics of the pod, and see the log of the door.';
+  const metrics = read(node.metrics, 'the metrics', remedy);
+  if (!metrics.known) return metrics.verdict;
+  const block = metrics.value.get('quorum_node_block');
+  const time = metrics.value.get('quorum_node_block_timestamp_seconds');
+  if (block === undefined || time === undefined)
+    return fail('the metrics do not tell the head of the chain', remedy, '', metrics.at);
+  const limit = freshBlockLimit({ spec: seen.consortium.declared.spec }, block, settingsOf(node, seen));
+  const age = metrics.at.getTime() / 1000 - time;
+  const evidence = `block ${block}, ${Math.round(age)} s old (limit ${limit} s)`;
+  if (age > limit)
+    return fail(
+      'the head of the chain that a scrape returns is too old',
+      'See condition Sealing: the chain stands still, or the node is behind.',
+      evidence,
+      metrics.at,
+    );
+  return pass('a scrape returns a recent head of the chain', evidence, metrics.at);
+}
+
+/** Periods and time-outs that geth runs with; where it does not tell, those that are declared have to do. */
+export function settingsOf({ evidence }: NodeSeen, seen?: Seen) {
+  const config = evidence !== undefined && 'value' in evidence ? evidence.value.door?.chainConfiguration : undefined;
+  return (
+    config && consensusSettings(config as Parameters<typeof consensusSettings>[0], seen?.consortium.declared.spec.geth)
+  );
+}

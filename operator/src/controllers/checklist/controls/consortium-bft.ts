@@ -1,0 +1,172 @@
+import type { NodeStatus } from '@quorum-operator/common/contracts/status.ts';
+import { configurationDifferences } from '@quorum-operator/common/ethereum/configuration-differences.ts';
+import {
+  AGE,
+  type Control,
+  fail,
+  firstFailure,
+  lacking,
+  listed,
+  pass,
+  pending,
+  read,
+  type Verdict,
+} from '../control.ts';
+import type { MachineSeen, NodeSeen, Seen } from '../observations.ts';
+import { addressOf, atHead, readAll } from './world.ts';
+
+const REMEDY_SPREAD =
+  'Give validators to more organizations, machines and zones: n >= 3f + 1, and nobody holds more than f of them. Machines without label topology.kubernetes.io/zone count as one zone.';
+
+/** Machines of which nobody says where they are may all be in one place. */
+const NO_ZONE = '(machines without a label)';
+
+/** Validators of the chain that the Consortium does not declare may all be one's. */
+const NOBODY_KNOWS = '(not declared)';
+
+/** Blocks that nodes may be apart for their validators to be compared: one that still fetches the chain tells those of long ago. */
+const NEAR_BLOCKS = 10;
+
+/** Byzantine fault tolerance: what the nodes report, and who could stop the chain alone. */
+export const consortiumBft: Control = {
+  id: 'consortium.bft',
+  sentence: 'Byzantine fault tolerant consensus where participants are not trusted.',
+  enforcedBy:
+    'The schema admits QBFT and IBFT only, and no organization with more than f validators; Raft is refused for more than one organization and outside Development.',
+  maxAgeSeconds: AGE.look,
+  verify: { Consortium: (_, seen) => verify(seen) },
+};
+
+function verify(seen: Seen): Verdict {
+  const status = readAll(seen.nodes, (node) => node.status, 'what the nodes say');
+  if (!status.known) return status.verdict;
+  const machines = read(seen.cluster.machines, 'the machines', 'The operator lists machines; see its log.');
+  if (!machines.known) return machines.verdict;
+  const reached = status.value.filter(({ value }) => value.reachable);
+  const silent = status.value.filter(({ value }) => !value.reachable).map(({ of }) => of.name);
+  const at = status.at;
+  const hashes = [...new Set(reached.flatMap(({ value }) => value.genesisHash ?? []))];
+  const untold = reached.filter(({ value }) => value.genesisHash === undefined).map(({ of }) => of.name);
+  const settings = differentSettings(reached);
+  const sets = [...new Set(reached.map(({ value }) => value.validators?.join() ?? ''))];
+  const validators = atHead(reached)?.value.validators ?? [];
+  const tolerated = Math.floor((validators.length - 1) / 3);
+  const evidence = `${validators.length} validators, f = ${tolerated}; genesis ${hashes.join(', ')}${untold.length > 0 ? `, not told by ${listed(untold)}` : ''}`;
+  return firstFailure(
+    [
+      () =>
+        silent.length > 0
+          ? fail('not every node answers what it runs', 'See why geth does not answer there.', listed(silent), at)
+          : undefined,
+      () =>
+        sets.includes('')
+          ? fail('a node reports no validators by istanbul_getValidators', 'Run QBFT or IBFT.', evidence, at)
+          : undefined,
+      () =>
+        hashes.length !== 1
+          ? fail('nodes run on different genesis blocks', 'One of them belongs to another network.', evidence, at)
+          : undefined,
+      () =>
+        settings.length > 0
+          ? fail(
+              'nodes run with different consensus settings',
+              'Roll the genesis out to all of them.',
+              listed(settings),
+              at,
+            )
+          : undefined,
+      // After a vote nodes that were asked a moment apart differ, so this counts when it lasts. Below is what Development lets go, which must not hide it.
+      () =>
+        validatorSets(reached).size > 1
+          ? pending(
+              'nodes report different validators',
+              'Compare istanbul_getValidators of the nodes at one block: some may follow another chain.',
+              listed([...validatorSets(reached).values()]),
+              at,
+            )
+          : undefined,
+      () =>
+        tolerated < 1 ? lacking('spread', 'no faulty validator is tolerated', REMEDY_SPREAD, evidence, at) : undefined,
+      () => {
+        const over = concentrations(seen, machines.value, validators, tolerated);
+        return over.length > 0
+          ? lacking(
+              'spread',
+              `more than f validators are with one ${listed(over.map(({ what }) => what))}`,
+              REMEDY_SPREAD,
+              listed(over.map(({ shown }) => shown)),
+              at,
+            )
+          : undefined;
+      },
+    ],
+    () => pass('nobody holds more than f of the validators', evidence, at, machines.at),
+  );
+}
+
+type Reached = readonly { readonly of: NodeSeen; readonly value: NodeStatus }[];
+
+/**
+ * Settings in which what geth says it runs with differs among nodes. Where an older sidecar does not ask geth, the digests that doors were
+ * given have to do.
+ */
+function differentSettings(reached: Reached): string[] {
+  const told = reached.flatMap(({ of: { name, evidence } }) => {
+    const config = evidence !== undefined && 'value' in evidence ? evidence.value.door?.chainConfiguration : undefined;
+    return config === undefined ? [] : [{ name, config: config as Configuration }];
+  });
+  const [first, ...others] = told;
+  const found = others.flatMap(({ name, config }) =>
+    configurationDifferences(first!.config, config).map((setting) => `${name}: ${setting}`),
+  );
+  if (found.length > 0 || told.length === reached.length) return found;
+  const given = new Set(reached.flatMap(({ value }) => value.configHash ?? []));
+  return given.size > 1 ? [...given] : [];
+}
+type Configuration = Parameters<typeof configurationDifferences>[0];
+
+/** Validators that nodes at the head of the chain report, with a node that does. */
+function validatorSets(reached: Reached): Map<string, string> {
+  const head = Math.max(...reached.map(({ value }) => value.blockNumber ?? 0));
+  const near = reached.filter(({ value }) => (value.blockNumber ?? Number.NEGATIVE_INFINITY) >= head - NEAR_BLOCKS);
+  return new Map(
+    near.map(({ of, value: { validators = [] } }) => [
+      validators.toSorted().join(),
+      `${of.name}: ${validators.length} validators`,
+    ]),
+  );
+}
+
+/** Organizations, machines and zones that hold more validators than may fail. */
+function concentrations(
+  seen: Seen,
+  machines: readonly MachineSeen[],
+  validators: readonly string[],
+  f: number,
+): { what: string; shown: string }[] {
+  const zones = new Map(machines.map(({ name, zone }) => [name, zone]));
+  const counts = {
+    organization: new Map<string, number>(),
+    machine: new Map<string, number>(),
+    zone: new Map<string, number>(),
+  };
+  const count = (map: Map<string, number>, key: string | undefined) => {
+    if (key !== undefined) map.set(key, (map.get(key) ?? 0) + 1);
+  };
+  const nodes = new Map(seen.nodes.flatMap((node) => (addressOf(node) ? [[addressOf(node)!, node] as const] : [])));
+  const remote = new Map(
+    seen.consortium.declared.spec.validators.flatMap(({ address, organization }) =>
+      address === undefined ? [] : [[address.toLowerCase(), organization] as const],
+    ),
+  );
+  for (const address of validators) {
+    const node = nodes.get(address);
+    count(counts.organization, node?.organization ?? remote.get(address) ?? NOBODY_KNOWS);
+    const machine = node?.pod !== undefined && 'value' in node.pod ? node.pod.value.machine : undefined;
+    count(counts.machine, machine);
+    count(counts.zone, machine === undefined ? undefined : (zones.get(machine) ?? NO_ZONE));
+  }
+  return Object.entries(counts).flatMap(([what, map]) =>
+    [...map].filter(([, held]) => held > f).map(([name, held]) => ({ what, shown: `${what} ${name}: ${held}` })),
+  );
+}

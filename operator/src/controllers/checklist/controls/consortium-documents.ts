@@ -1,0 +1,26 @@
+import { attestationEnds } from '../../../domain/directory/attestations.ts';
+import { attested, type Control, fail, lacking, type Verdict } from '../control.ts';
+import type { DocumentSeen, Seen } from '../observations.ts';
+
+/** Contracts and rules: people attest each of them, with a day on which that ends. */
+export const consortiumDocuments: Control = {
+  id: 'consortium.documents',
+  sentence:
+    'Joining requirements, governance, ownership of intellectual property, liability, memberships and activities are documented.',
+  enforcedBy: 'spec.documents: each with link, SHA-256, who attests it, since when and until when.',
+  maxAgeSeconds: 0,
+  verify: { Document: verify },
+};
+
+function verify({ name, declared }: DocumentSeen, { now }: Seen): Verdict {
+  const remedy = `Write spec.documents.${name} of the Consortium: url, sha256, by, date and expires.`;
+  if (declared === undefined) return lacking('declarations', 'there is no such document', remedy);
+  const { url, sha256, by, date, expires } = declared;
+  const evidence = `${by ?? 'nobody'} on ${date ?? 'no day'}, until ${expires ?? 'no day'}: ${url} (SHA-256 ${sha256})`;
+  const [ends] = attestationEnds({ documents: { [name]: declared } });
+  if (by === undefined || date === undefined || ends === undefined)
+    return lacking('declarations', 'nobody attests the document', remedy, evidence);
+  if (ends.end <= now) return fail(`the document was attested until ${expires}`, remedy, evidence);
+  if (Date.parse(date) > now.getTime()) return fail(`the document is attested from ${date} on`, remedy, evidence);
+  return attested(`the document is attested until ${expires}`, evidence);
+}

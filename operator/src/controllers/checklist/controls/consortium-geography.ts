@@ -1,0 +1,127 @@
+import type { Reading } from '../../../domain/backup/looks.ts';
+import { AGE, type Control, fail, lacking, listed, pass, read, type Verdict } from '../control.ts';
+import type { MachineSeen, NodeSeen, PodSeen, Seen, SignerSeen, TesseraSeen, VolumeSeen } from '../observations.ts';
+import { attestation, seenAndAttested } from './attestations.ts';
+import { databasePlace } from './database-place.ts';
+import { LOOK_AT_POD, verdictOfAll } from './processes.ts';
+import { organizationOf } from './world.ts';
+
+/** Where the machines and volumes are of every pod and of the databases that keep payloads and what users did, by the labels that the cloud gave them. */
+export const consortiumGeography: Control = {
+  id: 'consortium.geography',
+  sentence: 'Payload data stays in its legislation area.',
+  enforcedBy:
+    'organizations[].jurisdictions becomes required node affinity and storage topology of every pod with data.',
+  maxAgeSeconds: AGE.look,
+  verify: { QuorumNode: verify, TesseraNode: verify, HsmSigner: verify },
+};
+
+const REMEDY = 'Move it: machines and volumes of an allowed region, with the label topology.kubernetes.io/region.';
+
+function verify(subject: NodeSeen | TesseraSeen | SignerSeen, seen: Seen): Verdict | undefined {
+  const allowed = organizationOf(seen, subject.organization)?.declared.jurisdictions ?? [];
+  if (allowed.length === 0) {
+    return lacking(
+      'declarations',
+      'no jurisdiction is declared for the organization',
+      'Write organizations[].jurisdictions: the regions where its data may be kept.',
+    );
+  }
+  const machines = read(seen.cluster.machines, 'the machines', 'The operator lists machines; see its log.');
+  if (!machines.known) return machines.verdict;
+  const look = (pod: Placed) => inside(pod, machines, allowed);
+  if (subject.kind === 'QuorumNode') return look(subject);
+  const pods = subject.kind === 'HsmSigner' ? verifySigner(subject, look) : verdictOfAll(subject.pods, look);
+  const data = databasePlace(subject);
+  if (data.kind === 'own' || (pods !== undefined && pods.verdict !== 'Pass')) return pods;
+  if (data.kind === 'unseen') return data.verdict;
+  if (data.kind === 'seen') {
+    const places = data.pods.flatMap((one) => placesOf(one, machines.value));
+    const database = verdictOn(places, allowed, data.at);
+    if (database.verdict !== 'Pass' || pods === undefined) return database;
+    return pass(pods.reason, `${pods.evidence}; ${database.evidence}`, pods.observedAt!, data.at);
+  }
+  const what = subject.kind === 'HsmSigner' ? 'the data of users' : 'payloads';
+  const asks = `that the database ${data.host} keeps ${what} in ${listed(allowed)}`;
+  const said = attestation(seen, 'consortium.geography', subject.organization, asks);
+  return pods === undefined ? said : seenAndAttested(pods, said);
+}
+
+/** The signer's own pods, if it has any: else its doors are pods of nodes. Users, transactions with their private arguments and the audit log are in its database. */
+function verifySigner(
+  { declared, doors, databasePod, databaseVolumes }: SignerSeen,
+  look: (pod: Placed) => Verdict,
+): Verdict | undefined {
+  const { placement, database } = declared.spec;
+  const pods: (Placed & { readonly name: string })[] = [
+    ...(placement === 'Deployment' ? doors : []),
+    ...(database.provision === undefined ? [] : [{ name: 'database', pod: databasePod, volumes: databaseVolumes }]),
+  ];
+  return pods.length === 0 ? undefined : verdictOfAll(pods, look);
+}
+
+/** A pod, and its volumes where it has any. */
+interface Placed {
+  readonly pod?: Reading<PodSeen> | undefined;
+  readonly volumes?: Reading<readonly VolumeSeen[]> | undefined;
+}
+
+/** Whether a pod of ours and its volumes are where they may be. */
+function inside(
+  { pod: podReading, volumes: volumesReading }: Placed,
+  machines: { readonly value: readonly MachineSeen[]; readonly at: Date },
+  allowed: readonly string[],
+): Verdict {
+  const pod = read(podReading, 'the pod', LOOK_AT_POD);
+  if (!pod.known) return pod.verdict;
+  if (pod.value.machine === undefined) return fail('the pod has no machine', LOOK_AT_POD, '', pod.at);
+  const volumes =
+    pod.value.claims.length === 0
+      ? { known: true as const, value: [], at: pod.at }
+      : read(volumesReading, 'the volumes', 'See the claims of the pod.');
+  if (!volumes.known) return volumes.verdict;
+  const places = placesOf({ pod: pod.value, volumes: volumes.value }, machines.value);
+  return verdictOn(places, allowed, pod.at, machines.at, volumes.at);
+}
+
+interface Place {
+  readonly what: string;
+  readonly regions: readonly (string | undefined)[];
+}
+
+function verdictOn(places: readonly Place[], allowed: readonly string[], ...times: readonly Date[]): Verdict {
+  const evidence = listed(
+    places.map(({ what, regions }) => `${what}: ${regions.map((one) => one ?? 'no region').join(', ')}`),
+  );
+  const wrong = places.filter(({ regions }) => regions.some((one) => one === undefined || !allowed.includes(one)));
+  if (wrong.length === 0) return pass(`everything is in ${listed(allowed)}`, evidence, ...times);
+  const unknown = wrong.every(({ regions }) => regions.every((one) => one === undefined));
+  const reason = unknown ? 'the region of machine or volume is not known' : 'data are outside the jurisdiction';
+  return fail(reason, REMEDY, evidence, ...times);
+}
+
+/** Regions of a pod's machine and volumes. A pod that waits for a machine has its volumes all the same. */
+function placesOf(
+  { pod, volumes }: { readonly pod: PodSeen; readonly volumes: readonly VolumeSeen[] },
+  machines: readonly MachineSeen[],
+): Place[] {
+  const region = (name: string) => machines.find((one) => one.name === name)?.region;
+  const regionsOf = ({ regions, machines: on, zones = [] }: VolumeSeen) => {
+    if (regions.length > 0) return regions;
+    // A volume on a machine's own disk is where the machine is, and one in a zone where the machines of that zone are.
+    const found = on.length > 0 ? on.map(region) : zones.flatMap((zone) => inZone(zone, machines));
+    return found.length > 0 ? found : [undefined];
+  };
+  return [
+    ...(pod.machine === undefined
+      ? []
+      : [{ what: `machine ${pod.machine} of ${pod.name}`, regions: [region(pod.machine)] }]),
+    ...volumes.map((volume) => ({ what: `volume of ${volume.claim}`, regions: regionsOf(volume) })),
+  ];
+}
+
+/** Regions of the machines in a zone: more than one where regions have zones of the same name. */
+function inZone(zone: string, machines: readonly MachineSeen[]): (string | undefined)[] {
+  const there = machines.filter((one) => one.zone === zone);
+  return there.length === 0 ? [undefined] : [...new Set(there.map(({ region }) => region))];
+}

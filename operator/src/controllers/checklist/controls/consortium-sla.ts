@@ -1,0 +1,79 @@
+import { blockAge, freshBlockLimit } from '../../../domain/consensus/block-age.ts';
+import { AGE, type Control, fail, lacking, listed, notApplicable, pass, pending, type Verdict } from '../control.ts';
+import type { OrganizationSeen, Seen } from '../observations.ts';
+import { settingsOf } from './client-metrics.ts';
+import { addressOf, atHead, readAll } from './world.ts';
+
+/** The share of its turns in which each validator sealed, against what its organization promised. */
+export const consortiumSla: Control = {
+  id: 'consortium.sla',
+  sentence: 'Members provide a reasonable service level.',
+  enforcedBy:
+    'organizations[].sla.availability; disruption budgets; roll-outs that never stop more validators than the consensus bears.',
+  maxAgeSeconds: AGE.look,
+  verify: { Organization: verify },
+};
+
+function verify({ name, declared }: OrganizationSeen, seen: Seen): Verdict {
+  const own = validatorsOf(name, seen);
+  if (own.length === 0) return notApplicable('the organization has no validator');
+  const target = declared.sla?.availability;
+  if (target === undefined) {
+    return lacking(
+      'declarations',
+      'the organization promises no service level',
+      'Write organizations[].sla.availability, in percent.',
+    );
+  }
+  const status = readAll(seen.nodes, (node) => node.status, 'who seals');
+  if (!status.known) return status.verdict;
+  const counting = atHead(status.value.filter(({ value }) => value.sealers && value.sealersWindow));
+  if (counting === undefined)
+    return fail('no node counts who seals (istanbul_status)', 'See why geth does not answer.', '', status.at);
+  const silent = own.filter(({ address }) => address === undefined).map(({ name: validator }) => validator);
+  if (silent.length > 0)
+    return pending('a validator does not tell its address', 'See why geth does not answer.', listed(silent), status.at);
+  const { sealers = {}, sealersWindow = 0, validators = [], blockNumber } = counting.value;
+  // Who sealed the last blocks says nothing of now where these are long ago.
+  const { spec } = seen.consortium.declared;
+  const isFresh =
+    (blockAge(counting.value) ?? Infinity) <= freshBlockLimit({ spec }, blockNumber, settingsOf(counting.of, seen));
+  if (!isFresh) {
+    const remedy =
+      'See condition ChainProgressing of the Consortium: too few validators seal, or they do not reach each other.';
+    return fail('the chain makes no blocks, so nobody seals', remedy, `block ${blockNumber}`, status.at);
+  }
+  const turns = sealersWindow / Math.max(1, validators.length);
+  // The window cuts rounds: each validator may lack one turn of a whole number.
+  const shares = own.map(({ address = '' }) => {
+    const sealed = sealers[address] ?? 0;
+    return { address, percent: Math.min(100, (100 * Math.min(turns, sealed + 1)) / Math.max(1, turns)), sealed };
+  });
+  const evidence = listed(
+    shares.map(({ address, sealed }) => `${address} sealed ${sealed} of ${turns.toFixed(1)} turns`),
+  );
+  if (turns < 1)
+    return fail('too few blocks were made to count who seals', 'Wait for more blocks.', evidence, status.at);
+  const under = shares.filter(({ percent }) => percent < Number(target));
+  if (under.length > 0) {
+    const remedy = 'See condition Sealing of its validators, and why they do not seal.';
+    return fail(`validators seal less than the promised ${target} %`, remedy, evidence, status.at);
+  }
+  return pass(`its validators seal at least ${target} % of their turns`, evidence, status.at);
+}
+
+interface Validator {
+  readonly name: string;
+  /** Lower case; absent while its geth does not tell. */
+  readonly address: string | undefined;
+}
+
+/** Those that run here, or whose address is declared. */
+function validatorsOf(organization: string, seen: Seen): Validator[] {
+  return seen.consortium.declared.spec.validators.flatMap(({ organization: of, node: name = '', address }) => {
+    if (of !== organization) return [];
+    if (address !== undefined) return [{ name, address: address.toLowerCase() }];
+    const node = seen.nodes.find((one) => one.organization === organization && one.name === name);
+    return node === undefined ? [] : [{ name, address: addressOf(node) }];
+  });
+}

@@ -1,0 +1,35 @@
+import type { DeclaredDatabase } from '../../../domain/workload/database-pods.ts';
+import { fail, read, type Verdict } from '../control.ts';
+import type { DatabasePodSeen, SignerSeen, TesseraSeen } from '../observations.ts';
+
+type Place =
+  /** In its own pod, or in one that the operator runs for it. */
+  | { readonly kind: 'own' }
+  /** With a server whose pods nobody here knows, or may look at. */
+  | { readonly kind: 'elsewhere'; readonly host: string }
+  | { readonly kind: 'seen'; readonly at: Date; readonly pods: readonly DatabasePodSeen[] }
+  | { readonly kind: 'unseen'; readonly verdict: Verdict };
+
+/** Where a transaction manager keeps its payloads, or a signer what its users did. */
+export function databasePlace({ declared, database }: TesseraSeen | SignerSeen): Place {
+  const { clusterRef, postgres }: DeclaredDatabase = declared.spec.database;
+  if (clusterRef) {
+    const remedy = `See the Cluster ${clusterRef.name} of CloudNativePG in the namespace of the TesseraNode, and its pods.`;
+    return placeOf(database, 'no pod of its database runs', remedy);
+  }
+  if (!postgres) return { kind: 'own' };
+  const { host, podLabels } = postgres;
+  if (!podLabels || !database) return { kind: 'elsewhere', host };
+  const remedy = `Write the labels into database.postgres.podLabels that the pods behind ${host} carry, and see that these run.`;
+  return placeOf(database, 'no pod carries the labels in database.postgres.podLabels', remedy);
+}
+
+/** @param none reason where there is no pod */
+function placeOf(database: TesseraSeen['database'], none: string, remedy: string): Place {
+  const seen = read(database, 'the pods of its database', remedy);
+  if (!seen.known) return { kind: 'unseen', verdict: seen.verdict };
+  if (seen.value.length === 0) return { kind: 'unseen', verdict: fail(none, remedy, '', seen.at) };
+  if (seen.value.every(({ pod }) => pod.machine === undefined))
+    return { kind: 'unseen', verdict: fail('no pod of its database runs', remedy, '', seen.at) };
+  return { kind: 'seen', at: seen.at, pods: seen.value };
+}

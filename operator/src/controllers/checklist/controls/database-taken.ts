@@ -1,0 +1,34 @@
+import type { DatabaseAnswer, Evidence } from '@quorum-operator/common/contracts/evidence.ts';
+import { AGE, fail, pass, pending, type Verdict } from '../control.ts';
+import type { TesseraSeen } from '../observations.ts';
+
+const REMEDY =
+  'Let pg_hba.conf of the server take the manager by hostssl and method cert alone, and name its certificate in spec.database: see docs/tessera.md.';
+
+/**
+ * Whom the database of a transaction manager lets in, as its companion has tried.
+ * @param closed what must be refused: connections in the clear, or those without a certificate as well
+ */
+export function databaseRefuses(
+  { declared }: Pick<TesseraSeen, 'declared'>,
+  { database }: Evidence,
+  closed: { readonly toStrangers: boolean },
+  { now, at }: { readonly now: Date; readonly at: Date },
+): Verdict {
+  if (declared.spec.database.embedded !== undefined) return pass('it connects to no database', 'embedded database', at);
+  if (database === undefined) return pending('its database was not tried yet', REMEDY, '', at);
+  const { time, plaintext, withoutCertificate } = database;
+  const shown = `database, without TLS: ${answer(plaintext)}; without certificate: ${answer(withoutCertificate)}`;
+  if (now.getTime() - Date.parse(time) > AGE.burst * 1000)
+    return fail(`its database was last tried more than ${AGE.burst} seconds ago`, REMEDY, shown, at);
+  const tried = [plaintext, ...(closed.toStrangers ? [withoutCertificate] : [])];
+  if (isOpen(plaintext)) return fail('its database takes connections without TLS', REMEDY, shown, at);
+  if (tried.some(isOpen)) return fail('its database takes whoever shows no certificate', REMEDY, shown, at);
+  if (tried.some(({ outcome }) => outcome === 'unreachable'))
+    return pending('its database has not answered who may connect yet', REMEDY, shown, at);
+  return pass('its database refuses them', shown, at);
+}
+
+const isOpen = ({ outcome }: DatabaseAnswer) => outcome === 'admitted' || outcome === 'asksPassword';
+
+const answer = (one: DatabaseAnswer) => ('error' in one ? `${one.outcome} (${one.error})` : one.outcome);

@@ -1,0 +1,83 @@
+import type { Reading } from '../../../domain/backup/looks.ts';
+import { AGE, type Control, fail, lacking, notApplicable, pass, pending, read, type Verdict } from '../control.ts';
+import type { NodeSeen, PodSeen, Seen } from '../observations.ts';
+import { attestation, seenAndAttested } from './attestations.ts';
+import { databasePlace } from './database-place.ts';
+import { LOOK_AT_POD } from './processes.ts';
+import { tesseraOf } from './world.ts';
+
+/** Client, transaction manager and databases are on different machines. */
+export const hostIsolation: Control = {
+  id: 'host.isolation',
+  sentence: 'Client, transaction manager and its database run on separate hosts.',
+  enforcedBy: 'Required pod anti-affinity; relaxed by environment Development only.',
+  maxAgeSeconds: AGE.look,
+  verify: { QuorumNode: verify },
+};
+
+/** Where a pod of one of the parts is that have to be apart. */
+interface Place {
+  readonly part: string;
+  readonly pod: string;
+  readonly machine: string | undefined;
+  readonly at: Date;
+}
+
+function verify(node: NodeSeen, seen: Seen): Verdict {
+  const tessera = tesseraOf(seen, node);
+  const signer = seen.signers.find(
+    ({ name, namespace }) => namespace === node.namespace && name === node.declared.spec.signerRef?.name,
+  );
+  const others: [string, Reading<PodSeen> | undefined][] = [];
+  for (const { pod } of tessera?.pods ?? []) others.push([`transaction manager ${tessera!.name}`, pod]);
+  if (signer?.declared.spec.database.provision !== undefined)
+    others.push([`database of ${signer.name}`, signer.databasePod]);
+  if (node.declared.spec.tesseraRef !== undefined && tessera === undefined) {
+    return fail('its transaction manager does not exist', 'Create the TesseraNode that spec.tesseraRef names.');
+  }
+  if (others.length === 0)
+    return notApplicable('it has neither a transaction manager nor a database that the operator runs');
+  if (tessera?.declared.spec.database.embedded !== undefined) {
+    return lacking(
+      'spread',
+      'the transaction manager keeps its database on its own host',
+      'Write database.postgres of the TesseraNode.',
+    );
+  }
+  const places: Place[] = [];
+  for (const [part, reading] of [['geth', node.pod] as const, ...others]) {
+    const pod = read(reading, `the machine of ${part === 'geth' ? 'the pod' : `the ${part}`}`, LOOK_AT_POD);
+    if (!pod.known) return pod.verdict;
+    places.push({ part, pod: pod.value.name, machine: pod.value.machine, at: pod.at });
+  }
+  const payloads = tessera && databasePlace(tessera);
+  if (payloads?.kind === 'unseen') return payloads.verdict;
+  if (payloads?.kind === 'seen') {
+    const placed = payloads.pods.filter(({ pod }) => pod.machine !== undefined);
+    const part = `database of ${tessera!.name}`;
+    places.push(...placed.map(({ pod }) => ({ part, pod: pod.name, machine: pod.machine, at: payloads.at })));
+  }
+  const verdict = apart(places);
+  if (verdict.verdict !== 'Pass' || payloads?.kind !== 'elsewhere') return verdict;
+  const asks = `that the database ${payloads.host} runs on hosts of its own`;
+  return seenAndAttested(verdict, attestation(seen, 'host.isolation', node.organization, asks));
+}
+
+/** Whether no two parts share a machine. The pods of one part may. */
+function apart(places: readonly Place[]): Verdict {
+  const times = places.map(({ at }) => at);
+  const evidence = places.map(({ part, pod, machine }) => `${part} (${pod}) on ${machine ?? 'no machine'}`).join(', ');
+  if (places.some(({ machine }) => machine === undefined))
+    return pending('a pod has no machine yet', LOOK_AT_POD, evidence, ...times);
+  const byMachine = Map.groupBy(places, ({ machine }) => machine);
+  if ([...byMachine.values()].some((here) => new Set(here.map(({ part }) => part)).size > 1)) {
+    return lacking(
+      'spread',
+      'they share a machine',
+      'Use environment Production and as many machines as it needs; keep the pods of a database off them by their own affinity.',
+      evidence,
+      ...times,
+    );
+  }
+  return pass('they run on different machines', evidence, ...times);
+}

@@ -1,0 +1,50 @@
+import { ports } from '@quorum-operator/common/base/names.ts';
+import { AGE, type Control, fail, listed, pass, read, type Verdict } from '../control.ts';
+import type { NodeSeen, Seen } from '../observations.ts';
+import { LOOK_AT_POD } from './processes.ts';
+import { isLoopback, listedConnect, refusedOutside } from './reach.ts';
+
+const LOOPBACK_ONLY: readonly number[] = [ports.gethHttp, ports.gethWebSocket, ports.gethMetrics];
+const MAY_LISTEN: readonly number[] = [ports.door, ports.ops, ports.probes, ports.peer];
+
+/** Who listens in the pod, and what becomes of connections of strangers and of those that are listed. */
+export const hostRpcFirewall: Control = {
+  id: 'host.rpc-firewall',
+  sentence: 'JSON-RPC is reachable from pre-identified systems only.',
+  enforcedBy: 'geth listens on loopback; one NetworkPolicy a node from spec.rpc.clients.',
+  maxAgeSeconds: AGE.outsider,
+  restsOnPolicies: true,
+  verify: { QuorumNode: verify },
+};
+
+function verify(node: NodeSeen, seen: Seen): Verdict {
+  const evidence = read(node.evidence, 'who listens in the pod', LOOK_AT_POD);
+  if (!evidence.known) return evidence.verdict;
+  const { listening } = evidence.value;
+  if (listening === undefined)
+    return fail('who listens in the pod cannot be read', 'Update the sidecar.', '', evidence.at);
+  const shown = listed(
+    listening.map(({ address, port }) => `${address}:${port}`),
+    16,
+  );
+  const open = listening.filter(({ address, port }) => !isLoopback(address) && !MAY_LISTEN.includes(port));
+  const remedy = 'Something listens in the pod that does not belong there. Delete the pod; find out how it came.';
+  if (open.length > 0) {
+    const which = open.map(({ port }) => port);
+    const rpc = which.some((port) => LOOPBACK_ONLY.includes(port));
+    const reason = rpc ? 'geth listens beyond loopback' : 'a port is open in the pod that nobody declared';
+    return fail(reason, remedy, shown, evidence.at);
+  }
+  const outside = refusedOutside(node.outsider, [ports.door, ports.gethHttp, ports.gethWebSocket], seen.policyBreach);
+  if (outside.verdict !== 'Pass') return outside;
+  // The operator is listed, and has just been answered by the pod; so may be another node of the organization.
+  const allowed = listedConnect(node, seen);
+  if ('verdict' in allowed) return allowed.verdict;
+  const answered = ['the operator, which is listed, is answered', allowed.shown].filter(Boolean).join('; ');
+  return pass(
+    'strangers get no connection, and geth listens on loopback',
+    `${outside.evidence}; ${answered}; listening: ${shown}`,
+    evidence.at,
+    outside.observedAt!,
+  );
+}

@@ -1,0 +1,101 @@
+import type { HsmKeyAttributes } from '@quorum-operator/common/contracts/hsm-keys.ts';
+import { isProtected, neverLeftToken } from '@quorum-operator/common/contracts/hsm-keys.ts';
+import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
+import { AGE, type Control, fail, listed, notApplicable, pass, type Verdict } from '../control.ts';
+import type { Seen, SignerSeen } from '../observations.ts';
+import { attestation, seenAndAttested } from './attestations.ts';
+import { doorsSay } from './signers.ts';
+
+/**
+ * Attributes of the accounts' keys as the token gives them to the doors, at each login and every half minute while it lasts. PKCS#11 lets no key that
+ * is sensitive and not extractable become another, but another program may put a key in its place.
+ */
+export const hsmKeysInHsm: Control = {
+  id: 'hsm.keys-in-hsm',
+  sentence: 'Private keys are generated and kept in the HSM.',
+  enforcedBy:
+    'PKCS#11 key generation in the token, SENSITIVE and not EXTRACTABLE. An imported key needs an opt-in and an attestation.',
+  maxAgeSeconds: AGE.look,
+  verify: { HsmSigner: verify },
+};
+
+const REMEDY = 'Make the key anew in the token: create another entry of spec.keys, and move what the old account owns.';
+const IMPORT_REMEDY = 'Import the key again with the same CKA_ID, as sensitive and not extractable (docs/hsm.md).';
+
+const importsOf = ({ declared }: SignerSeen) => (declared.spec.keys ?? []).filter(({ imported }) => imported);
+
+/** The token cannot show what happened to a key before its import, so a signer that uses an imported key never passes. */
+function verify(signer: SignerSeen, seen: Seen): Verdict {
+  const observed = verifyToken(signer);
+  const inUse = importsOf(signer).filter(({ retired }) => !retired);
+  if (observed.verdict === 'Fail' || inUse.length === 0) return observed;
+  const asks = 'that the copies outside the HSM are destroyed or secured';
+  const said = attestation(seen, hsmKeysInHsm.id, signer.organization, asks);
+  const reason = `imported, not generated in the HSM: ${listed(inUse.map(({ name }) => name))}; ${said.reason}`;
+  const remedy = said.remedy && { remedy: `${said.remedy} Or rotate the account to a generated key (docs/hsm.md).` };
+  return seenAndAttested(observed, { ...said, reason, ...remedy });
+}
+
+function verifyToken(signer: SignerSeen): Verdict {
+  const imports = importsOf(signer);
+  const doors = doorsSay(signer);
+  if (!doors.known) return doors.verdict;
+  const old = doors.value.find(({ keys }) => keys === undefined);
+  if (old !== undefined)
+    return fail('a door does not tell the keys that it found', 'Update the sidecar.', old.node, doors.at);
+  const found = doors.value.filter(({ keys = [] }) => keys.length > 0);
+  // nobody can use them, either
+  if (found.length === 0)
+    return { ...notApplicable('nobody has been logged in to the token since its doors began'), observedAt: doors.at };
+  const evidence: string[] = [];
+  const versatile = new Set<string>();
+  for (const { node, keys = [], ...door } of found) {
+    for (const { name, address, keyId, isRetired } of accountsOf(door)) {
+      const key = keys.find(({ id }) => sameText(id, keyId));
+      const lacks = `the token has no such key as ${name} any more`;
+      const isImported = imports.some(({ imported }) => sameText(imported!.address, address));
+      const remedy = isImported ? IMPORT_REMEDY : REMEDY;
+      if (key === undefined) {
+        if (isRetired) continue;
+        return fail(lacks, remedy, node, doors.at);
+      }
+      const shown = `${name}, ${node}: ${key.attributes === undefined ? 'unknown' : attributesShown(key.attributes)}`;
+      const wrong = wrongWith(name, key.attributes, isImported);
+      if (wrong !== undefined) return fail(wrong, remedy, shown, doors.at);
+      if (!sameText(key.address, address) && !isRetired) return fail(lacks, remedy, shown, doors.at);
+      evidence.push(shown);
+      if (key.attributes.signOnly === false && !isRetired) versatile.add(name);
+    }
+  }
+  const origin =
+    imports.length === 0
+      ? 'all keys were made in the token and never leave it'
+      : `the keys in use were generated in the token; imported and retired: ${listed(imports.map(({ name }) => name))}`;
+  return pass(`${origin}${versatileHint([...versatile])}`, listed(evidence), doors.at);
+}
+
+/** The accounts of a door, also those that sign no more: what they own is theirs still. */
+function accountsOf({ accounts, retired = [] }: Pick<SignerStatus, 'accounts' | 'retired'>) {
+  return [
+    ...accounts.map((account) => ({ ...account, isRetired: false })),
+    ...retired.map((account) => ({ ...account, isRetired: true })),
+  ];
+}
+
+/** No reason to fail: such a key is as safe in the token as others, and its account has to go on until it is rotated. */
+function versatileHint(names: readonly string[]): string {
+  if (names.length === 0) return '';
+  return `; keys that may do more than sign: ${listed(names)} (rotate these accounts, see docs/hsm.md)`;
+}
+
+const sameText = (one: string, other: string) => one.toLowerCase() === other.toLowerCase();
+
+function wrongWith(name: string, attributes: HsmKeyAttributes | undefined, isImported: boolean): string | undefined {
+  if (attributes === undefined) return `the token does not tell the attributes of key ${name}`;
+  if (!isProtected(attributes)) return `key ${name} can be shown or exported`;
+  if (!isImported && !neverLeftToken(attributes)) return `key ${name} was not always in the token`;
+  return undefined;
+}
+
+const attributesShown = ({ sensitive, extractable, local, signOnly }: HsmKeyAttributes) =>
+  `sensitive ${sensitive}, extractable ${extractable}, local ${local}, signOnly ${signOnly ?? 'unknown'}`;

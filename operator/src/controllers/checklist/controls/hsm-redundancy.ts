@@ -1,0 +1,83 @@
+import type { ReplicationSeen, SignerStatus } from '@quorum-operator/common/contracts/status.ts';
+import { AGE, type Control, fail, lacking, pass, type Verdict } from '../control.ts';
+import type { Seen, SignerSeen } from '../observations.ts';
+import { attestation, seenAndAttested } from './attestations.ts';
+import { backedUp } from './backups.ts';
+import { doorsSay } from './signers.ts';
+import { organizationOf } from './world.ts';
+
+/** What a replica may lack of the database: four files of its log. */
+const MOST_LAG_BYTES = 64 * 1024 * 1024;
+
+/** Who follows the signer's database, whether it is backed up, and who says the same of the HSM; and of a database whose replicas do not show. */
+export const hsmRedundancy: Control = {
+  id: 'hsm.redundancy',
+  sentence: 'Data are redundant.',
+  enforcedBy: 'Replication of the database and backup of the HSM, declared and checked.',
+  maxAgeSeconds: AGE.look,
+  verify: { HsmSigner: verify },
+};
+
+function verify(signer: SignerSeen, seen: Seen): Verdict {
+  const doors = doorsSay(signer);
+  if (!doors.known) return doors.verdict;
+  const { provision, embedded, postgres } = signer.declared.spec.database;
+  const databases = [...new Set(doors.value.flatMap(({ database }) => (database ? placeOf(database) : [])))];
+  const down = doors.value.filter(({ databaseReady }) => !databaseReady).map(({ node }) => node);
+  const replication = nearest(doors.value.flatMap((door) => door.replication ?? []));
+  const follows = replication !== undefined && replication.following > 0;
+  const evidence = `database ${databases.join(' and ') || 'not told'}, ${replicationShown(replication)}`;
+  if (down.length > 0)
+    return fail(
+      'a door does not reach the database',
+      'See the server, and the network policies between.',
+      down.join(', '),
+      doors.at,
+    );
+  if (postgres !== undefined && databases.some((one) => one !== postgres.host))
+    return fail(
+      'a door works with another database than spec.database.postgres',
+      'See condition Ready of its nodes: a door is replaced when its new configuration can be used.',
+      evidence,
+      doors.at,
+    );
+  if (follows && (replication.lagBytes ?? 0) > MOST_LAG_BYTES)
+    return fail('the replica of its database is behind', 'See the replica: pg_stat_replication.', evidence, doors.at);
+  if ((provision ?? embedded) !== undefined) {
+    return lacking(
+      'databases',
+      'its database is one that nobody replicates',
+      'Write database.postgres: a server that is replicated and backed up.',
+      evidence,
+      doors.at,
+    );
+  }
+  const organization = organizationOf(seen, signer.organization);
+  const backup = organization === undefined ? undefined : backedUp(organization, 'SignerDatabase');
+  if (backup === undefined || backup.verdict === 'Fail')
+    return backup ?? fail('its organization is not in the Consortium', 'Write it into organizations.');
+  const asks = `that ${follows ? 'the HSM is' : 'database and HSM are'} replicated or backed up by other means`;
+  const hsm = attestation(seen, 'hsm.redundancy', signer.organization, asks);
+  if (hsm.verdict === 'Fail') return { ...hsm, evidence: hsm.evidence || evidence, observedAt: doors.at };
+  if (!follows) return seenAndAttested(pass('', `${evidence}; ${backup.evidence}`, doors.at), hsm);
+  return pass('database and HSM are redundant', `${evidence}; ${backup.evidence}; ${hsm.evidence}`, doors.at);
+}
+
+/** Host of its server, or what it is instead. */
+function placeOf(database: NonNullable<SignerStatus['database']>): string {
+  return database.kind === 'postgres' ? database.host : database.kind;
+}
+
+/** What the door says that knows of the most; they all ask one server. */
+function nearest(seen: readonly ReplicationSeen[]): ReplicationSeen | undefined {
+  return [...seen].sort((a, b) => b.following - a.following || (a.lagBytes ?? 0) - (b.lagBytes ?? 0))[0];
+}
+
+function replicationShown(seen: ReplicationSeen | undefined): string {
+  if (seen === undefined) return 'replicas not known';
+  const { connected, following, lagBytes } = seen;
+  if (following > 0) return `${following} replicas follow, the nearest lacks ${lagBytes ?? 0} bytes`;
+  return connected > 0
+    ? `${connected} replicas are connected, and how far they are is not shown to its user (GRANT pg_monitor)`
+    : 'no replica is connected';
+}

@@ -1,0 +1,117 @@
+import type { Evidence, ProcessEvidence } from '@quorum-operator/common/contracts/evidence.ts';
+import { AGE, fail, listed, pass, read, type Verdict } from '../control.ts';
+import type { NodeSeen, ReplicaSeen } from '../observations.ts';
+import { podsOf, type WithPods } from '../transient.ts';
+
+/** What helps when a process cannot be looked at. */
+export const LOOK_AT_POD =
+  'See that the pod runs and that its door answers the operator on port 9443: kubectl describe pod.';
+
+/** Verdict on all pods of an object; undefined for a signer that has none of its own, since its doors are those of nodes. */
+export function everyPod(subject: WithPods, look: (pod: ReplicaSeen) => Verdict): Verdict | undefined {
+  if (subject.kind === 'HsmSigner' && subject.declared.spec.placement !== 'Deployment') return undefined;
+  return subject.kind === 'QuorumNode' ? look(subject) : verdictOfAll(podsOf(subject), look);
+}
+
+/** One verdict on several pods: the evidence names them, of a failure those that fail. What was seen to fail goes before what nobody has seen yet. */
+export function verdictOfAll<P extends Pick<ReplicaSeen, 'name'>>(
+  pods: readonly P[],
+  look: (pod: P) => Verdict,
+): Verdict {
+  const looks = pods.map((pod) => ({ name: pod.name, verdict: look(pod) }));
+  const [first] = looks;
+  if (first === undefined) return fail('it has no pod', LOOK_AT_POD);
+  const failing = looks.filter(({ verdict }) => verdict.verdict === 'Fail');
+  const seen = failing.filter(({ verdict }) => !verdict.pending);
+  // what only Production asks for hides nothing else
+  const worst = seen.find(({ verdict }) => verdict.lacks === undefined) ?? seen[0] ?? failing[0];
+  const of = worst ? failing.filter(({ verdict }) => verdict.reason === worst.verdict.reason) : looks;
+  const evidence = of.map(({ name, verdict }) => [name, verdict.evidence].filter(Boolean).join(': ')).join('; ');
+  if (worst !== undefined) return { ...worst.verdict, evidence };
+  const other = looks.find(({ verdict }) => verdict.verdict !== 'Pass');
+  if (other !== undefined) return other.verdict;
+  return pass(first.verdict.reason, evidence, ...looks.flatMap(({ verdict }) => verdict.observedAt ?? []));
+}
+
+/** Verdict on all processes of a pod of ours: the same question to each of them. */
+export function everyProcess(
+  subject: Pick<ReplicaSeen, 'evidence'>,
+  wrongWith: (process: ProcessEvidence, evidence: Evidence) => string | undefined,
+  told: { readonly reason: string; readonly remedy: string; readonly shown: (process: ProcessEvidence) => string },
+): Verdict {
+  const seen = read(subject.evidence, 'the processes in the pod', LOOK_AT_POD);
+  if (!seen.known) return seen.verdict;
+  const { processes, missing } = seen.value;
+  if (missing.length > 0 || processes.length === 0) {
+    return fail(`no process of container ${listed(missing)} was found`, LOOK_AT_POD, '', seen.at);
+  }
+  const wrong = processes.flatMap((process) => {
+    const what = wrongWith(process, seen.value);
+    return what === undefined ? [] : [`${process.container}: ${what}`];
+  });
+  const evidence = listed(processes.map((process) => `${process.container} ${told.shown(process)}`));
+  if (wrong.length > 0) return fail(listed([...new Set(wrong)]), told.remedy, evidence, seen.at);
+  return pass(told.reason, evidence, seen.at);
+}
+
+const NO_CAPABILITIES = /^0*$/;
+
+/** Why a process is not one of a hardened container; undefined when it is. */
+export function notHardened(process: ProcessEvidence, evidence: Evidence): string | undefined {
+  const { uid, capabilities, noNewPrivileges, seccomp } = process;
+  if ([uid.real, uid.effective, uid.saved, uid.filesystem].includes(0)) return 'runs as root';
+  for (const [set, bits] of Object.entries(capabilities)) {
+    // What the bounding set has can be had by programs with file capabilities, unless no new privileges are given.
+    if (set !== 'bounding' && !NO_CAPABILITIES.test(bits)) return `has capabilities (${set})`;
+  }
+  if (noNewPrivileges !== true) return 'may gain privileges';
+  if (seccomp !== 'filter' && seccomp !== 'strict') return 'has no seccomp filter';
+  if (process.readOnlyRoot === false) return 'may write to its root file system';
+  if (process.readOnlyRoot === undefined && !evidence.own.readOnlyRoot) return 'may write to its root file system';
+  return undefined;
+}
+
+/** uid, capabilities and the rest of a process, short. */
+export function hardeningShown({ uid, capabilities, noNewPrivileges, seccomp, readOnlyRoot }: ProcessEvidence): string {
+  return `uid ${uid.effective}, CapEff ${capabilities.effective}, NoNewPrivs ${noNewPrivileges ? 1 : 0}, Seccomp ${seccomp}${readOnlyRoot === undefined ? '' : `, / ${readOnlyRoot ? 'read-only' : 'writable'}`}`;
+}
+
+/** Why core dumps of a process are not off; undefined when they are. */
+export function dumpsCores({ coreLimit, coredumpFilter }: ProcessEvidence): string | undefined {
+  if (coreLimit === undefined) return 'RLIMIT_CORE cannot be read';
+  if (coreLimit.soft !== 0) return 'RLIMIT_CORE is not 0';
+  if (coredumpFilter !== undefined && !/^0+$/.test(coredumpFilter)) return 'coredump_filter is not 0';
+  return undefined;
+}
+
+/** The arguments of geth as it runs. */
+export function gethArguments(node: NodeSeen) {
+  const seen = read(node.evidence, 'the arguments of geth', LOOK_AT_POD);
+  if (!seen.known) return seen;
+  const geth = seen.value.processes.find(({ container }) => container === 'geth');
+  if (geth === undefined) {
+    const verdict = fail('no process of container geth was found', LOOK_AT_POD, '', seen.at);
+    return { known: false as const, verdict };
+  }
+  return { known: true as const, at: seen.at, value: geth.command };
+}
+
+/** Whether a flag is given, in either way of writing it. */
+export function hasFlag(command: readonly string[], flag: string): boolean {
+  return command.some((part) => part === flag || part.startsWith(`${flag}=`));
+}
+
+/** Flags whose name begins so. */
+export function flagsLike(command: readonly string[], pattern: RegExp): string[] {
+  return command.filter((part) => pattern.test(part)).map((part) => part.split('=')[0]!);
+}
+
+/** Value of a flag, `--flag value` or `--flag=value`. */
+export function flagValue(command: readonly string[], flag: string): string | undefined {
+  const index = command.indexOf(flag);
+  if (index >= 0) return command[index + 1];
+  return command.find((part) => part.startsWith(`${flag}=`))?.slice(flag.length + 1);
+}
+
+/** How long looks at doors count. */
+export const LOOK = AGE.look;

@@ -1,0 +1,110 @@
+import type { Reading } from '../../../domain/backup/looks.ts';
+import { fail, listed, pass, pending, read, type Verdict } from '../control.ts';
+import type { OutsiderSeen, PolicyBreach, ReachSeen, ReplicaSeen, Seen } from '../observations.ts';
+
+const REMEDY =
+  'See the NetworkPolicies of the namespace (kubectl get networkpolicies), whether another one opens the port, and whether the cluster’s network enforces them.';
+
+/** Loopback addresses of IPv4 and IPv6, mapped ones included. */
+export function isLoopback(address: string): boolean {
+  return address === '::1' || /^(::ffff:)?127\./.test(address);
+}
+
+export function shownReach({ what, outcome }: ReachSeen): string {
+  return `${what} ${outcome}`;
+}
+
+/**
+ * Connections to a pod from one that nobody listed must come to nothing; the connection that must succeed shows that they do not
+ * fail for want of a network.
+ * @param needed ports of which at least one try has to be there
+ */
+export function refusedOutside(
+  reading: Reading<OutsiderSeen> | undefined,
+  needed: readonly number[],
+  breach?: PolicyBreach,
+): Verdict {
+  const seen = read(
+    reading,
+    'what a pod that is not listed can reach',
+    'See Jobs quorum-outsider-* in the namespace of the operator.',
+  );
+  if (!seen.known) return seen.verdict;
+  const { from, control, tries } = seen.value;
+  const evidence = `from ${from}: ${listed(tries.map(shownReach), 12)}; ${shownReach(control)}`;
+  if (control.outcome !== 'open') {
+    return fail(
+      'the pod that tries connections has no network, so that it proves nothing',
+      'A policy of its namespace closes it in: let pods quorum-outsider reach DNS.',
+      evidence,
+      seen.at,
+    );
+  }
+  const open = tries.filter(({ outcome }) => outcome === 'open');
+  if (open.length > 0) {
+    return fail(
+      `a pod that is not listed reaches port ${listed([...new Set(open.map(({ port }) => String(port)))])}`,
+      REMEDY,
+      evidence,
+      seen.at,
+    );
+  }
+  if (!needed.some((port) => tries.some((one) => one.port === port))) {
+    return pending('no connection from outside was tried yet', REMEDY, evidence, seen.at);
+  }
+  return outdatedBy(breach, seen.at) ?? pass('a pod that is not listed gets no connection', evidence, seen.at);
+}
+
+/** Connections from a pod to where it must not get, which come to nothing, and to where it may, which do not. */
+export function refusedEgress(reading: Reading<readonly ReachSeen[]> | undefined, breach?: PolicyBreach): Verdict {
+  const seen = read(
+    reading,
+    'what the pod can reach',
+    'The door tries connections for the operator; see that it answers.',
+  );
+  if (!seen.known) return seen.verdict;
+  const evidence = listed(seen.value.map(shownReach), 12);
+  const refused = seen.value.filter((one) => !one.listed);
+  const open = refused.filter(({ outcome }) => outcome === 'open');
+  if (open.length > 0)
+    return fail(`the pod reaches ${listed(open.map(({ what }) => what))}`, REMEDY, evidence, seen.at);
+  if (refused.length === 0) return fail('there was nothing to try a connection to', REMEDY, evidence, seen.at);
+  if (comesToNothing(seen.value)) {
+    const reason = 'the pod does not reach what it may either, so that refused connections prove nothing';
+    return pending(reason, REMEDY, evidence, seen.at);
+  }
+  return outdatedBy(breach, seen.at) ?? pass('the pod reaches nothing but what it needs', evidence, seen.at);
+}
+
+/** A probe that began before a forbidden connection was found does not show that policies are still enforced. */
+function outdatedBy(breach: PolicyBreach | undefined, probedAt: Date): Verdict | undefined {
+  if (breach === undefined || probedAt >= breach.at) return undefined;
+  return fail(
+    'network policies may no longer be enforced; the probe is being repeated',
+    'Check that the network policy agent runs on every Kubernetes node. The next probe result replaces this verdict.',
+    `${breach.what} at ${breach.at.toISOString()}`,
+    probedAt,
+  );
+}
+
+/**
+ * Connections to a pod from those that are listed: where they come to nothing, too, those of strangers prove nothing.
+ * @returns what to add to the evidence, or the verdict
+ */
+export function listedConnect({ pod }: Pick<ReplicaSeen, 'pod'>, seen: Seen): { shown: string } | { verdict: Verdict } {
+  const address = pod !== undefined && 'value' in pod ? pod.value.address : undefined;
+  const tries = [...seen.nodes, ...seen.tesseras.flatMap(({ pods }) => pods)].flatMap(({ name, egress }) =>
+    egress !== undefined && 'value' in egress
+      ? egress.value.filter((one) => one.listed && one.target === address).map((one) => ({ ...one, from: name }))
+      : [],
+  );
+  const shown = listed(tries.map((one) => `from ${one.from}, which is listed: ${shownReach(one)}`));
+  if (!comesToNothing(tries)) return { shown };
+  return { verdict: pending('a pod that is listed gets no connection either', REMEDY, shown) };
+}
+
+/** Somebody who answers that nobody listens there was reached. */
+function comesToNothing(tries: readonly ReachSeen[]): boolean {
+  const listedOnes = tries.filter((one) => one.listed);
+  return listedOnes.length > 0 && listedOnes.every(({ outcome }) => outcome === 'filtered');
+}

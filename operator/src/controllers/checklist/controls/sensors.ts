@@ -1,0 +1,26 @@
+import type { Reading } from '../../../domain/backup/looks.ts';
+import { fail, lacking, pass, read, type Verdict } from '../control.ts';
+import type { PodSeen, SensorSeen } from '../observations.ts';
+import { LOOK_AT_POD } from './processes.ts';
+
+/** Whether a pod of a kind (sensor, collector) is ready on the machine of ours. */
+export function watchedMachine(
+  subject: { readonly pod?: Reading<PodSeen> },
+  watchers: Reading<readonly SensorSeen[] | undefined> | undefined,
+  { what, remedy }: { readonly what: string; readonly remedy: string },
+): Verdict {
+  const pod = read(subject.pod, 'the pod', LOOK_AT_POD);
+  if (!pod.known) return pod.verdict;
+  const seen = read(watchers, `the ${what}`, remedy);
+  if (!seen.known) return seen.verdict;
+  if (seen.value === undefined)
+    return lacking('platform', `the values of the chart name no ${what}`, remedy, '', pod.at, seen.at);
+  const { machine } = pod.value;
+  const here = seen.value.filter((one) => one.machine === machine);
+  const evidence = here.map(({ name, ready }) => `${name} ${ready ? 'ready' : 'not ready'}`).join(', ');
+  if (machine === undefined) return fail('the pod has no machine', LOOK_AT_POD, '', pod.at);
+  if (here.length === 0) return fail(`no ${what} is on its machine`, remedy, `machine ${machine}`, pod.at, seen.at);
+  if (!here.some(({ ready }) => ready))
+    return fail(`the ${what} on its machine is not ready`, remedy, evidence, pod.at, seen.at);
+  return pass(`a ${what} is ready on its machine`, `${evidence} on ${machine}`, pod.at, seen.at);
+}

@@ -1,0 +1,32 @@
+import type { ProcessEvidence } from '@quorum-operator/common/contracts/evidence.ts';
+import { heapOpenings, isJava } from '@quorum-operator/common/contracts/jvm.ts';
+import { AGE, type Control, type Verdict } from '../control.ts';
+import type { WithPods } from '../transient.ts';
+import { dumpsCores, everyPod, everyProcess } from './processes.ts';
+
+/** Limits and filters of the running processes: Tessera, geth, and the sidecars that hold keys. */
+export const tesseraCoreDumps: Control = {
+  id: 'tessera.core-dumps',
+  sentence: 'Core dumps are disabled.',
+  enforcedBy:
+    'RLIMIT_CORE 0 and coredump_filter 0 before the program starts; a JVM without crash cores and heap dumps.',
+  maxAgeSeconds: AGE.look,
+  verify: { TesseraNode: verify, QuorumNode: verify, HsmSigner: verify },
+};
+
+const told = {
+  reason: 'no process leaves a core',
+  remedy: 'Delete the pod: it comes back as declared. Processes beside the program (exec) do not inherit its limits.',
+  shown: ({ coreLimit, coredumpFilter }: ProcessEvidence) =>
+    `core limit ${coreLimit?.soft ?? 'unknown'}, filter ${coredumpFilter ?? 'private'}`,
+};
+
+function verify(subject: WithPods): Verdict | undefined {
+  return everyPod(subject, (pod) => everyProcess(pod, (process) => dumpsCores(process) ?? dumpsHeap(process), told));
+}
+
+/** Its start empties what a JVM would read of its environment, so its arguments say all. */
+function dumpsHeap({ command }: ProcessEvidence): string | undefined {
+  const opened = isJava(command) ? heapOpenings(command) : [];
+  return opened.length > 0 ? `the heap of the JVM is open by ${opened.join(', ')}` : undefined;
+}

@@ -1,0 +1,49 @@
+import { isOpenToAll } from '@quorum-operator/common/api/common.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import { vaultIsOpenToAll, vaultPlace } from '@quorum-operator/common/api/tessera-vault.ts';
+import { ports } from '@quorum-operator/common/base/names.ts';
+import { AGE, type Control, fail, listed, pass, type Verdict } from '../control.ts';
+import type { ManagerPodSeen, Seen } from '../observations.ts';
+import { verdictOfAll } from './processes.ts';
+import { listedConnect, refusedEgress, refusedOutside } from './reach.ts';
+
+/** Connections in and out that must come to nothing, and others that must not. */
+export const tesseraFirewall: Control = {
+  id: 'tessera.firewall',
+  sentence: 'In and out are limited to consumers, the vault, DNS and NTP.',
+  enforcedBy: 'A NetworkPolicy for in and out.',
+  maxAgeSeconds: AGE.outsider,
+  restsOnPolicies: true,
+  verify: {
+    TesseraNode: ({ pods, declared }, seen) => openToAll(declared) ?? verdictOfAll(pods, (pod) => verify(pod, seen)),
+  },
+};
+
+/** A policy knows no names: without ranges the port of a server outside the cluster is open to every address. */
+function openToAll({ spec }: TesseraNode): Verdict | undefined {
+  const { postgres } = spec.database;
+  const vaults = spec.keys.flatMap(({ vault }) => (vault && vaultIsOpenToAll(vault) ? [vaultPlace(vault).url] : []));
+  const open = [...(postgres && isOpenToAll(postgres.host, postgres.cidrs) ? [postgres.host] : []), ...vaults];
+  if (open.length === 0) return undefined;
+  return fail(
+    'a port is open to every address, since its server outside the cluster is known by name alone',
+    'Write where it is: spec.database.postgres.cidrs, spec.keys[].vault.cidrs.',
+    listed([...new Set(open)]),
+  );
+}
+
+function verify(pod: ManagerPodSeen, seen: Seen): Verdict {
+  const { egress, outsider } = pod;
+  const out = refusedEgress(egress, seen.policyBreach);
+  if (out.verdict !== 'Pass') return out;
+  const into = refusedOutside(outsider, [ports.tesseraPeer, ports.tesseraQ2T], seen.policyBreach);
+  if (into.verdict !== 'Pass') return into;
+  const allowed = listedConnect(pod, seen);
+  if ('verdict' in allowed) return allowed.verdict;
+  return pass(
+    'connections that nobody listed come to nothing, both ways',
+    [`out: ${out.evidence}`, `in: ${into.evidence}`, allowed.shown].filter(Boolean).join('; '),
+    out.observedAt!,
+    into.observedAt!,
+  );
+}

@@ -1,0 +1,77 @@
+import { generationOf, isRotatable } from '../../../domain/tessera/key-names.ts';
+import { AGE, type Control, fail, listed, pass, read, type Verdict } from '../control.ts';
+import type { KeySeen, ManagerPodSeen, Seen, TesseraSeen } from '../observations.ts';
+import { attestation, seenAndAttested } from './attestations.ts';
+import { LOOK_AT_POD, verdictOfAll } from './processes.ts';
+
+/** Days after which a key has to be replaced. */
+const MOST_DAYS = 365;
+
+/** Age of the current key, and that every pod of the manager still serves every old one. */
+export const tesseraKeyRotation: Control = {
+  id: 'tessera.key-rotation',
+  sentence: 'The secret storage supports rotation.',
+  enforcedBy: 'keys[] with a rotation that keeps old keys for decryption: kubectl quorum rotate tessera-key.',
+  maxAgeSeconds: AGE.look,
+  verify: { TesseraNode: (tessera, seen) => verdictOfAll(tessera.pods, (pod) => verify(pod, tessera, seen)) },
+};
+
+function verify({ status }: ManagerPodSeen, { declared, organization, keys }: TesseraSeen, seen: Seen): Verdict {
+  const manager = read(status, 'the keys that the transaction manager serves', LOOK_AT_POD);
+  if (!manager.known) return manager.verdict;
+  const wanted = read(keys, 'the Secrets of its keys', 'See the log of the operator.');
+  if (!wanted.known) return wanted.verdict;
+  const at = [manager.at, wanted.at];
+  const evidence = listed(wanted.value.map(shown));
+  const gone = wanted.value.filter(({ publicKey }) => publicKey === undefined).map(({ name }) => name);
+  if (gone.length > 0)
+    return fail(
+      `a Secret of key ${listed(gone)} is gone, or holds none`,
+      'See condition KeysAvailable of the TesseraNode.',
+      evidence,
+      ...at,
+    );
+  const served = wanted.value.filter(({ publicKey = '' }) => manager.value.publicKeys?.includes(publicKey));
+  const lost = wanted.value.filter((key) => !served.includes(key) && !isOnItsWay(key, served, wanted.value));
+  const [current] = served;
+  if (lost.length > 0 || current === undefined)
+    return fail(
+      `the manager does not serve key ${listed(lost.map(({ name }) => name))}: payloads for it cannot be read`,
+      'See condition KeysAvailable of the TesseraNode, and delete the pod: it starts with every key of spec.keys.',
+      evidence,
+      ...at,
+    );
+  if (current.createdAt === undefined) {
+    const asks = `that key ${current.name} in the vault is replaced every ${MOST_DAYS} days`;
+    const said = attestation(seen, 'tessera.key-rotation', organization, asks);
+    return seenAndAttested(pass('', evidence, ...at), said);
+  }
+  if (seen.now.getTime() - Date.parse(current.createdAt) > MOST_DAYS * 86_400_000) {
+    return fail(`the current key is older than ${MOST_DAYS} days`, remedy(declared, current), evidence, ...at);
+  }
+  return pass('the current key is young, and every old one is served', evidence, ...at);
+}
+
+function shown({ name, createdAt }: KeySeen): string {
+  return createdAt === undefined ? name : `${name} of ${createdAt}`;
+}
+
+/**
+ * A new key is served once its pod was replaced, and used when every pod has it. Until then nobody sends to it, so nothing is lost.
+ * @param keys by which one without an age is newer than those that are listed behind it
+ */
+function isOnItsWay(key: KeySeen, served: readonly KeySeen[], keys: readonly KeySeen[]): boolean {
+  const isNewer = (other: KeySeen) =>
+    key.createdAt === undefined || other.createdAt === undefined
+      ? keys.indexOf(key) < keys.indexOf(other)
+      : Date.parse(key.createdAt) > Date.parse(other.createdAt);
+  return served.length > 0 && served.every(isNewer);
+}
+
+/** The operator makes keys that it keeps; those of a Secret that somebody filled are made there. */
+function remedy({ metadata, spec }: TesseraSeen['declared'], { name }: KeySeen): string {
+  const key = spec.keys.find((one) => one.name === generationOf(name).lineage);
+  if (key !== undefined && !isRotatable(key))
+    return `Make a new key in a Secret, and list it in spec.keys before ${key.name}, which stays.`;
+  return `kubectl quorum rotate tessera-key ${metadata.name} -n ${metadata.namespace}`;
+}

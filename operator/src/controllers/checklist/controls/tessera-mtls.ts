@@ -1,0 +1,79 @@
+import type { Evidence } from '@quorum-operator/common/contracts/evidence.ts';
+import { AGE, type Control, fail, listed, pass, pending, read, type Verdict } from '../control.ts';
+import type { ManagerPodSeen, Seen, TesseraSeen } from '../observations.ts';
+import { databaseRefuses } from './database-taken.ts';
+import { scrapeOf } from './ledger.ts';
+import { listenersVerdict } from './listeners.ts';
+import { LOOK_AT_POD, verdictOfAll } from './processes.ts';
+import { undeclared } from './tessera-segment.ts';
+import { tesseraOf } from './world.ts';
+
+/** Handshakes with every port of every pod of the transaction manager, and with its database. */
+export const tesseraMtls: Control = {
+  id: 'tessera.mtls',
+  sentence: 'Mutual TLS with every dependency.',
+  enforcedBy:
+    'STRICT on each of its ports, authorities of the consortium only, database verify-full with a client certificate.',
+  maxAgeSeconds: AGE.look,
+  verify: { TesseraNode: verify },
+};
+
+function verify(tessera: TesseraSeen, seen: Seen): Verdict {
+  const pods = verdictOfAll(tessera.pods, (pod) => mutual(pod, tessera, seen.now));
+  if (pods.verdict !== 'Pass') return pods;
+  const admitted = nodesAdmitted(tessera, seen);
+  if (admitted !== undefined && admitted.verdict !== 'Pass') return admitted;
+  const times = [pods, admitted].flatMap((one) => one?.observedAt ?? []);
+  return pass(pods.reason, `${admitted?.evidence ?? 'no node uses it'}; ${pods.evidence}`, ...times);
+}
+
+function mutual(pod: ManagerPodSeen, tessera: TesseraSeen, now: Date): Verdict {
+  const evidence = read(pod.evidence, 'the handshakes', LOOK_AT_POD);
+  if (!evidence.known) return evidence.verdict;
+  const { listeners } = evidence.value;
+  if (listeners === undefined) return fail('no handshake was tried', 'Update the sidecar.', '', evidence.at);
+  const verdict = listenersVerdict(listeners, ['P2P', 'Q2T', 'ops'], now, evidence.at);
+  if (verdict.verdict !== 'Pass') return verdict;
+  const thirdParty = withoutPort(evidence.value, evidence.at);
+  if (thirdParty.verdict !== 'Pass') return thirdParty;
+  const database = databaseRefuses(tessera, evidence.value, { toStrangers: true }, { now, at: evidence.at });
+  if (database.verdict !== 'Pass') return database;
+  return pass(
+    'every port asks for a certificate of the consortium',
+    `${verdict.evidence}; ${thirdParty.evidence}; ${database.evidence}`,
+    evidence.at,
+  );
+}
+
+/** ThirdParty takes whoever comes, so only the companion may get there: by a socket in memory that the two containers share. */
+function withoutPort({ unixSockets, listening }: Evidence, at: Date): Verdict {
+  const socket = unixSockets?.find(({ name }) => name === 'ThirdParty');
+  if (socket === undefined || listening === undefined)
+    return fail('how ThirdParty is reached is not told', 'Update the sidecar.', '', at);
+  const shown = listed(listening.map(({ address, port }) => `${address}:${port}`));
+  const remedy = 'Delete the pod: it comes back as declared.';
+  if (undeclared(listening).length > 0)
+    return fail('a port is open with which no handshake was tried', remedy, shown, at);
+  if (!socket.answers) return fail(`ThirdParty does not answer at ${socket.path}`, remedy, shown, at);
+  return pass('ThirdParty has no port', `ThirdParty: no port, answers at unix socket ${socket.path}`, at);
+}
+
+const TESSERA_UP = 'quorum_node_tessera_up';
+
+/** Q2T trusts the authority of the organization's nodes and no other, so that nobody but a node can show who is admitted. */
+function nodesAdmitted(tessera: TesseraSeen, seen: Seen): Verdict | undefined {
+  const users = seen.nodes.filter((node) => tesseraOf(seen, node) === tessera);
+  if (users.length === 0) return undefined;
+  const remedy =
+    'See the log of the doors (tessera_down), and that Q2T and the nodes have certificates that still hold.';
+  const told = users.flatMap(scrapeOf).flatMap(({ node, metrics, at }) => {
+    const up = metrics.get(TESSERA_UP);
+    return up === undefined ? [] : [{ name: node.name, up, at }];
+  });
+  const names = listed(users.map(({ name }) => name));
+  if (told.length === 0) return pending('no node that uses it has said yet whether it is admitted', remedy, names);
+  const times = told.map(({ at }) => at);
+  const admitted = told.filter(({ up }) => up === 1);
+  if (admitted.length === 0) return fail('Q2T admits no node that uses it', remedy, names, ...times);
+  return pass('a node is admitted', `Q2T answers ${listed(admitted.map(({ name }) => name))}`, ...times);
+}

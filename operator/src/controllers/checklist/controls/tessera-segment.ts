@@ -1,0 +1,52 @@
+import { ports } from '@quorum-operator/common/base/names.ts';
+import type { ListeningSocket } from '@quorum-operator/common/contracts/evidence.ts';
+import { AGE, type Control, fail, listed, pass, read, type Verdict } from '../control.ts';
+import type { ManagerPodSeen, Seen } from '../observations.ts';
+import { LOOK_AT_POD, verdictOfAll } from './processes.ts';
+import { isLoopback, refusedOutside } from './reach.ts';
+
+const OF_TESSERA: readonly number[] = [ports.tesseraPeer, ports.tesseraQ2T];
+const MAY_LISTEN: readonly number[] = [...OF_TESSERA, ports.ops, ports.probes];
+
+/** Connections from outside the segment, and who listens in it. */
+export const tesseraSegment: Control = {
+  id: 'tessera.segment',
+  sentence: 'The transaction manager is in an independent network segment.',
+  enforcedBy: 'A pod and policies of its own, in and out; a namespace of its own where asked for.',
+  maxAgeSeconds: AGE.outsider,
+  restsOnPolicies: true,
+  verify: { TesseraNode: ({ pods }, seen) => verdictOfAll(pods, (pod) => verify(pod, seen)) },
+};
+
+/** Who listens beyond loopback at a port that a manager's pod does not have. */
+export function undeclared(listening: readonly ListeningSocket[]): ListeningSocket[] {
+  return listening.filter(({ address, port }) => !isLoopback(address) && !MAY_LISTEN.includes(port));
+}
+
+function verify(pod: ManagerPodSeen, seen: Seen): Verdict {
+  const evidence = read(pod.evidence, 'who listens in the pod', LOOK_AT_POD);
+  if (!evidence.known) return evidence.verdict;
+  const { listening } = evidence.value;
+  if (listening === undefined)
+    return fail('who listens in the pod cannot be read', 'Update the sidecar.', '', evidence.at);
+  const shown = listed(
+    listening.map(({ address, port }) => `${address}:${port}`),
+    16,
+  );
+  if (undeclared(listening).length > 0) {
+    return fail(
+      'a port is open in the pod that nobody declared',
+      'Delete the pod; find out how it came.',
+      shown,
+      evidence.at,
+    );
+  }
+  const outside = refusedOutside(pod.outsider, OF_TESSERA, seen.policyBreach);
+  if (outside.verdict !== 'Pass') return outside;
+  return pass(
+    'connections from outside the segment come to nothing',
+    `${outside.evidence}; listening: ${shown}`,
+    evidence.at,
+    outside.observedAt!,
+  );
+}

@@ -1,0 +1,97 @@
+import { vaultPlace } from '@quorum-operator/common/api/tessera-vault.ts';
+import { AGE, type Control, fail, listed, pass, pending, type Verdict } from '../control.ts';
+import type { Seen } from '../observations.ts';
+import { isTransient, podsOf } from '../transient.ts';
+import { tokensOf } from './signers.ts';
+import { readAll } from './world.ts';
+
+/** No two organizations share a place where secrets are kept, nor what opens it. */
+export const tesseraSingleTenancy: Control = {
+  id: 'tessera.single-tenancy',
+  sentence: 'The secret storage has a single tenant.',
+  enforcedBy: 'One transaction manager, one vault path and one token an organization.',
+  maxAgeSeconds: AGE.look,
+  verify: { Consortium: (_, seen) => verify(seen) },
+};
+
+/** Something that is to be one organization's alone. */
+interface Held {
+  /** The same for the same thing. */
+  readonly id: string;
+  readonly what: string;
+  readonly organization: string;
+}
+
+function verify(seen: Seen): Verdict {
+  const status = readAll([...seen.tesseras, ...seen.nodes].flatMap(podsOf), ({ pod }) => pod, 'the pods');
+  if (!status.known) return status.verdict;
+  const credentials = vaultCredentials(seen);
+  const held = [...vaultPlaces(seen), ...(credentials.known ? credentials.value : []), ...tokens(seen)];
+  const things = [...Map.groupBy(held, ({ id }) => id).values()].map((of) => ({
+    what: [...new Set(of.map(({ what }) => what))].join(' = '),
+    owners: [...new Set(of.map(({ organization }) => organization))],
+  }));
+  const shared = things.filter(({ owners }) => owners.length > 1);
+  const evidence = listed(
+    (shared.length > 0 ? shared : things).map(({ what, owners }) => `${what}: ${owners.join(' and ')}`),
+  );
+  if (shared.length > 0) {
+    return fail(
+      `organizations share ${listed(shared.map(({ what }) => what))}`,
+      'Give each organization a path, a role and a token of its own.',
+      evidence,
+      status.at,
+    );
+  }
+  if (!credentials.known) return credentials.verdict;
+  const silent = seen.signers.filter(({ doors }) => doors.some((door) => !isTransient(door) && !tokensOf(door).token));
+  if (silent.length > 0)
+    return pending(
+      'a door does not tell its token',
+      'See why its evidence cannot be had; an older sidecar has to be updated.',
+      listed(silent.map(({ name }) => name)),
+      status.at,
+    );
+  return pass(
+    'no vault path, credential or token is shared by two organizations',
+    evidence || 'none are used',
+    status.at,
+    ...credentials.at,
+  );
+}
+
+function vaultPlaces({ tesseras }: Seen): Held[] {
+  return tesseras.flatMap(({ declared, organization }) =>
+    declared.spec.keys.flatMap(({ vault }) => {
+      if (vault === undefined) return [];
+      const what = `vault ${new URL(vaultPlace(vault).url).host}/${vaultPlace(vault).secret}`;
+      return [{ id: what, what, organization }];
+    }),
+  );
+}
+
+/** What managers log in to their vaults with, by fingerprint. */
+function vaultCredentials({ tesseras }: Seen) {
+  const users = tesseras.filter(({ declared }) => declared.spec.keys.some(({ vault }) => vault !== undefined));
+  if (users.length === 0) return { known: true as const, at: [], value: [] };
+  const all = readAll(users, (tessera) => tessera.credentials, 'the credentials of vaults');
+  if (!all.known) return all;
+  const value = all.value.flatMap(({ of: { organization }, value: own }) =>
+    own.map(({ what, fingerprint }): Held => ({ id: fingerprint, what, organization })),
+  );
+  return { known: true as const, at: [all.at], value };
+}
+
+/** What the running doors work with. */
+function tokens({ signers }: Seen): Held[] {
+  return signers.flatMap(({ doors, organization }) =>
+    doors.flatMap((door) => {
+      const { token, serviceToken } = tokensOf(door);
+      return [token, serviceToken].flatMap((one) => {
+        if (!one?.serial) return [];
+        const what = `token ${one.serial}`;
+        return [{ id: what, what, organization }];
+      });
+    }),
+  );
+}

@@ -1,0 +1,39 @@
+import { vaultPlace } from '@quorum-operator/common/api/tessera-vault.ts';
+import { AGE, type Control, fail, notApplicable, pass, type Verdict } from '../control.ts';
+import type { ManagerPodSeen, Seen, TesseraSeen } from '../observations.ts';
+import { verdictOfAll } from './processes.ts';
+import { refusedOutside } from './reach.ts';
+
+/** Connections to the vault from one who is no consumer of it. */
+export const tesseraVaultIsolated: Control = {
+  id: 'tessera.vault-isolated',
+  sentence: 'The secret storage is isolated from the external network.',
+  enforcedBy: 'Policies around the vault; egress to it from its consumers only.',
+  maxAgeSeconds: AGE.outsider,
+  restsOnPolicies: true,
+  verify: { TesseraNode: verify },
+};
+
+function verify({ declared, pods }: TesseraSeen, seen: Seen): Verdict {
+  const vaults = declared.spec.keys.flatMap(({ vault }) => (vault ? [new URL(vaultPlace(vault).url)] : []));
+  if (vaults.length === 0) return notApplicable('it uses no vault');
+  return verdictOfAll(pods, (pod) => isolated(pod, vaults, seen));
+}
+
+/** Connections from outside are tried for each pod, its vaults with them. */
+function isolated({ outsider }: ManagerPodSeen, vaults: readonly URL[], seen: Seen): Verdict {
+  const wanted = vaults.map(({ port }) => Number(port || 443));
+  if (outsider === undefined || !('value' in outsider)) return refusedOutside(outsider, wanted);
+  const hosts = vaults.map(({ hostname }) => hostname);
+  const tries = outsider.value.tries.filter(({ target }) => hosts.includes(target));
+  if (tries.length === 0)
+    return fail(
+      'no connection to the vault was tried from outside',
+      'See whether the operator can look up its name, and Jobs quorum-outsider-* in the namespace of the operator.',
+      '',
+      outsider.at,
+    );
+  const verdict = refusedOutside({ at: outsider.at, value: { ...outsider.value, tries } }, wanted, seen.policyBreach);
+  if (verdict.verdict !== 'Pass') return verdict;
+  return pass('who is no consumer of the vault does not reach it', verdict.evidence, outsider.at);
+}

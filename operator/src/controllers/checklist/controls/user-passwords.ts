@@ -1,0 +1,45 @@
+import type { SelfTests } from '@quorum-operator/common/contracts/evidence.ts';
+import { AGE, type Control, fail, pass, pending, type Verdict } from '../control.ts';
+import type { DoorSeen, Seen, SignerSeen } from '../observations.ts';
+import { doorOf } from './client-authorization.ts';
+import { verdictOfAll } from './processes.ts';
+
+/** What the running signer keeps of a password: it seals a canary, and what it would store is searched for it. */
+export const userPasswords: Control = {
+  id: 'user.passwords',
+  sentence: 'Passwords of key encryption are never stored on the ledger host.',
+  enforcedBy:
+    'The signer derives a key and drops the password; only salted ciphertext is in the database; logs are redacted.',
+  maxAgeSeconds: AGE.look,
+  verify: {
+    HsmSigner: (signer, seen) =>
+      selfTest(signer, seen, 'passwords', 'nothing that is stored, logged or shown holds the password'),
+  },
+};
+
+/** They are made every five minutes; one that hangs tells nothing new. */
+const MOST_SECONDS = 900;
+
+type TestName = Exclude<keyof SelfTests, 'time'>;
+
+/** A self-test that every signing door of a signer makes of its running code. */
+export function selfTest({ doors }: SignerSeen, { now }: Seen, name: TestName, good: string): Verdict {
+  if (doors.length === 0) return fail('no door signs for it', 'Name the HsmSigner in signerRef of a QuorumNode.');
+  return verdictOfAll(doors, (door) => selfTestOf(door, now, name, good));
+}
+
+function selfTestOf(seen: DoorSeen, now: Date, name: TestName, good: string): Verdict {
+  const remedy = 'See the log of the door, and which image it runs: the self-test of its signer failed.';
+  const door = doorOf(seen);
+  if (!door.known) return door.verdict;
+  const { selfTests } = door.value;
+  if (selfTests === undefined) return pending('no self-test of a door is known yet', remedy, '', door.at);
+  if (now.getTime() - Date.parse(selfTests.time) > MOST_SECONDS * 1000) {
+    const reason = `the last self-test of a door is older than ${MOST_SECONDS} seconds`;
+    return fail(reason, remedy, selfTests.time, door.at);
+  }
+  const test = selfTests[name];
+  if (test === undefined) return fail('a door makes no such self-test', 'Update the sidecar.', '', door.at);
+  if (!test.ok) return fail('the self-test of a door failed', remedy, test.shown, door.at);
+  return pass(good, test.shown, door.at);
+}

@@ -1,0 +1,118 @@
+import type { NodeStatus } from '@quorum-operator/common/contracts/status.ts';
+import { identityOfPublicKey, parseEnode } from '@quorum-operator/common/ethereum/node-key.ts';
+import type { Reading } from '../../../domain/backup/looks.ts';
+import { fail, listed, pending, type Verdict } from '../control.ts';
+import type { NodeSeen, OrganizationSeen, Seen, TesseraSeen } from '../observations.ts';
+
+interface Named {
+  readonly name: string;
+}
+
+type All<S, T> =
+  | { readonly known: true; readonly at: Date; readonly value: readonly { readonly of: S; readonly value: T }[] }
+  | { readonly known: false; readonly verdict: Verdict };
+
+/** The same reading of many objects; all must be there. */
+export function readAll<S extends Named, T>(
+  subjects: readonly S[],
+  of: (subject: S) => Reading<T> | undefined,
+  what: string,
+): All<S, T> {
+  const remedy = 'See why it cannot be looked at: the pods, and the log of the operator.';
+  if (subjects.length === 0) return { known: false, verdict: pending(`${what} could not be observed yet`, remedy) };
+  const readings = subjects.map((subject) => ({ of: subject, reading: of(subject) }));
+  const lacking = readings.filter(({ reading }) => reading === undefined || 'error' in reading);
+  if (lacking.length > 0) {
+    const why = lacking.map(
+      ({ of: { name }, reading }) => `${name}: ${reading && 'error' in reading ? reading.error : 'not yet'}`,
+    );
+    return { known: false, verdict: fail(`${what} cannot be observed everywhere`, remedy, listed(why, 4)) };
+  }
+  const value = readings.flatMap(({ of: subject, reading }) =>
+    reading !== undefined && 'value' in reading ? [{ of: subject, value: reading.value, at: reading.at }] : [],
+  );
+  return { known: true, value, at: new Date(Math.min(...value.map(({ at }) => at.getTime()))) };
+}
+
+/** What the node says that has the newest block: one that is cut off, or still fetches the chain, tells of long ago. */
+export function atHead<T extends { readonly value: NodeStatus }>(told: readonly T[]): T | undefined {
+  return told.toSorted((a, b) => (b.value.blockNumber ?? -1) - (a.value.blockNumber ?? -1))[0];
+}
+
+export function organizationOf(seen: Seen, name: string): OrganizationSeen | undefined {
+  return seen.organizations.find((organization) => organization.name === name);
+}
+
+/** Address of a node by its own key, as geth tells it; lower case. */
+export function addressOf({ status }: NodeSeen): string | undefined {
+  return status !== undefined && 'value' in status ? status.value.address?.toLowerCase() : undefined;
+}
+
+export function nodesOfOrganization(seen: Seen, organization: string): readonly NodeSeen[] {
+  return seen.nodes.filter((node) => node.organization === organization);
+}
+
+export function tesseraOf(seen: Seen, node: NodeSeen): TesseraSeen | undefined {
+  const { name, namespace = node.namespace } = node.declared.spec.tesseraRef ?? {};
+  return seen.tesseras.find((tessera) => tessera.name === name && tessera.namespace === namespace);
+}
+
+/** What a node says of itself; nothing where it was not seen, or geth does not answer. */
+function told({ status }: NodeSeen): Partial<NodeStatus> {
+  return status !== undefined && 'value' in status ? status.value : {};
+}
+
+/** Node keys and addresses by which a peer is a member. */
+interface Members {
+  readonly keys: ReadonlySet<string | undefined>;
+  /** Of the validators, as all nodes report them. */
+  readonly seated: ReadonlySet<string>;
+}
+
+/** All nodes of a network are held against the same members. */
+const membersOf = new WeakMap<Seen, Members>();
+
+/** Nodes here by the key that they tell themselves, those that people declared of organizations elsewhere, and whoever has a seat. */
+function members(seen: Seen): Members {
+  const known = membersOf.get(seen);
+  if (known) return known;
+  const { organizations, validators } = seen.consortium.declared.spec;
+  const enodes = [
+    ...organizations.flatMap(({ remote }) => remote?.enodes ?? []),
+    ...validators.map(({ enode }) => enode),
+  ];
+  const found = {
+    keys: new Set([
+      ...seen.nodes.map((node) => told(node).enodeId),
+      ...enodes.map((enode) => enode && parseEnode(enode)?.publicKey),
+    ]),
+    seated: new Set(seen.nodes.flatMap((node) => told(node).validators ?? [])),
+  };
+  membersOf.set(seen, found);
+  return found;
+}
+
+/** Peers of these nodes that are no members; undefined while there is none. */
+export function strangersAt(nodes: readonly NodeSeen[], seen: Seen, evidence: string, at: Date): Verdict | undefined {
+  const { keys, seated } = members(seen);
+  const strangers = nodes.flatMap((node) =>
+    (told(node).peerIds ?? [])
+      .filter((id) => !keys.has(id) && !seated.has(identityOfPublicKey(id).address))
+      .map((id) => `${id.slice(0, 16)} at ${node.name}`),
+  );
+  if (strangers.length === 0) return undefined;
+  const remedy = 'Find out who that is; take it off the node (admin_removePeer), and see why it was let in.';
+  const shown = [evidence, listed(strangers)].filter(Boolean).join('; ');
+  const silent = seen.nodes.filter((node) => told(node).enodeId === undefined).map(({ name }) => name);
+  const unknown = [...silent, ...seen.leaving];
+  if (unknown.length > 0) {
+    const who = `${shown}; no key of ${listed(unknown)}`;
+    return pending('a peer may be a node that starts or leaves, whose key is not known yet', remedy, who, at);
+  }
+  return fail('a peer is no member of the consortium', remedy, shown, at);
+}
+
+/** Whether a node of another organization here tells who it is, so that there is somebody to know. */
+export function hasNeighbours(organization: string, seen: Seen): boolean {
+  return seen.nodes.some((node) => node.organization !== organization && told(node).enodeId !== undefined);
+}

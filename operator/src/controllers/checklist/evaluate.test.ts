@@ -1,0 +1,506 @@
+import { identityOfPublicKey } from '@quorum-operator/common/ethereum/node-key.ts';
+import { describe, expect, it } from 'vitest';
+import { breakWorld, broken } from '../../../test/checklist/broken-testing.ts';
+import { goodWorld, NOW } from '../../../test/checklist/testing.ts';
+import { CONTROLS } from './controls/index.ts';
+import { evaluate, type Row } from './evaluate.ts';
+import type { Seen, TesseraSeen } from './observations.ts';
+
+const rowsOf = (seen: Seen, id: string): Row[] => evaluate(seen).filter(({ control }) => control.id === id);
+const fails = (seen: Seen, id: string) => rowsOf(seen, id).filter(({ verdict }) => verdict.verdict === 'Fail');
+
+it('in a world where all is well nothing fails', () => {
+  const failing = evaluate(goodWorld()).filter(({ verdict }) => verdict.verdict === 'Fail');
+  expect(failing.map(({ control, name, verdict }) => `${control.id} ${name}: ${verdict.reason}`)).toEqual([]);
+});
+
+it('no verdict rests on what the operator wrote into a status', () => {
+  const world = goodWorld();
+  const status = {
+    get: () => {
+      throw new Error('a status was read');
+    },
+  };
+  for (const { declared } of [world.consortium, ...world.nodes, ...world.tesseras, ...world.signers])
+    Object.defineProperty(declared, 'status', status);
+  expect(evaluate(world)).toEqual(evaluate(goodWorld()));
+});
+
+it('what is attested, and what does not apply', () => {
+  const verdicts = (wanted: string) => [
+    ...new Set(
+      evaluate(goodWorld()).flatMap(({ control, verdict }) => (verdict.verdict === wanted ? [control.id] : [])),
+    ),
+  ];
+  expect(verdicts('Attested')).toEqual([
+    'consortium.documents',
+    'consortium.privacy',
+    'logs.centralized',
+    'logs.alerts',
+    'tessera.allowlist-mfa',
+    'tessera.logs',
+  ]);
+  expect(verdicts('NotApplicable')).toEqual(['host.isolation', 'tessera.vault-isolated']);
+});
+
+it('every verdict says why, every failure what to do, and reasons hold no numbers that move', () => {
+  const nothing: Seen = { ...goodWorld(), nodes: [], tesseras: [], signers: [], cluster: {} };
+  for (const { control, verdict } of [...evaluate(goodWorld()), ...evaluate(nothing)]) {
+    expect(verdict.reason, control.id).not.toBe('');
+    if (verdict.verdict === 'Fail') expect(verdict.remedy, control.id).toBeTruthy();
+  }
+});
+
+describe('a node that is far behind', () => {
+  /** The first one, whose head and words are of long ago. */
+  const behind = () => {
+    const seen = goodWorld();
+    breakWorld(seen, { path: 'nodes.0.status.blockNumber', value: '50' });
+    return seen;
+  };
+
+  it('does not say who could stop the chain', () => {
+    const seen = behind();
+    for (const index of [1, 2, 3])
+      breakWorld(seen, { path: `nodes.${index}.status.validators`, value: '["0x1","0x2","0x3"]' });
+    expect(fails(seen, 'consortium.bft')[0]?.verdict.reason).toBe('no faulty validator is tolerated');
+  });
+
+  it('does not say who seals', () => {
+    const seen = behind();
+    for (const index of [1, 2, 3]) breakWorld(seen, { path: `nodes.${index}.status.sealers`, value: '{}' });
+    expect(fails(seen, 'consortium.sla')[0]?.verdict.reason).toBe('validators seal less than the promised 99 %');
+  });
+});
+
+it('a volume that a cloud binds to a zone is where the machines of that zone are', () => {
+  const verdicts = (zone: string, region?: string) => {
+    const seen = goodWorld();
+    const volume = { claim: 'data-alpha-validator-0', volume: 'v', regions: [], machines: [], zones: [zone] };
+    breakWorld(seen, { path: 'nodes.0.volumes', value: JSON.stringify([volume]) });
+    if (region) breakWorld(seen, { path: 'cluster.machines.0.region', value: JSON.stringify(region) });
+    return fails(seen, 'consortium.geography').map(({ verdict }) => verdict.reason);
+  };
+  expect(verdicts('zone-1')).toEqual([]);
+  expect(verdicts('zone-1', 'us')).toContain('data are outside the jurisdiction');
+  expect(verdicts('zone-9')).toEqual(['the region of machine or volume is not known']);
+});
+
+describe('the observer of the ledger', () => {
+  const numbers = (seen: Seen) => (seen.nodes[0]!.metrics as unknown as { value: Map<string, number> }).value;
+
+  it('that believes no block of its node fails with that, and not for being new', () => {
+    const seen = goodWorld();
+    numbers(seen).delete('quorum_ledger_block');
+    numbers(seen).set('quorum_ledger_refused_total{reason="hash"}', 7);
+    const [row] = fails(seen, 'logs.rates');
+    expect(row?.verdict.reason).toBe('the observer believes no block of its node');
+    expect(row?.verdict.pending).toBeUndefined();
+    expect(row?.verdict.evidence).toContain('reason="hash"');
+  });
+
+  it('answers with no account where nobody has transacted since it began', () => {
+    const seen = goodWorld();
+    numbers(seen).set('quorum_ledger_transactions_total{kind="public"}', 0);
+    numbers(seen).delete('quorum_ledger_account_transactions_total{account="0x1",kind="public"}');
+    expect(fails(seen, 'logs.accounts')).toEqual([]);
+  });
+
+  it('is found in the pods of a signer that has its own', () => {
+    const seen = goodWorld();
+    const [signer] = seen.signers;
+    const pod = { name: 'alpha-signer-7d9f', metrics: structuredClone(seen.nodes[0]!.metrics!) };
+    numbers(seen).set('quorum_ledger_leader', 0);
+    const placed = (placement: 'Sidecar' | 'Deployment') => {
+      const declared = { ...signer!.declared, spec: { ...signer!.declared.spec, placement } };
+      return { ...seen, signers: [{ ...signer!, declared, doors: [pod] }] };
+    };
+    expect(fails(placed('Sidecar'), 'logs.rates').map(({ name }) => name)).toEqual(['alpha']);
+    expect(fails(placed('Deployment'), 'logs.rates')).toEqual([]);
+  });
+});
+
+/** Without a vault nothing is observed for these. */
+const NOT_OBSERVED = new Set(['tessera.vault-isolated', 'tessera.allowlist-mfa']);
+
+describe('stale', () => {
+  /** All that was seen, made older. */
+  function aged(seconds: number): Seen {
+    const older = (value: unknown): unknown => {
+      if (value instanceof Date || value instanceof Map || typeof value !== 'object' || value === null) return value;
+      if (Array.isArray(value)) return value.map(older);
+      const { at } = value as { at?: unknown };
+      const fields = Object.entries(value).map(([name, child]) => [name, older(child)]);
+      return {
+        ...Object.fromEntries(fields),
+        ...(at instanceof Date ? { at: new Date(at.getTime() - seconds * 1000) } : {}),
+      };
+    };
+    return { ...(older(goodWorld()) as Seen), now: NOW };
+  }
+
+  it.each(CONTROLS.filter(({ maxAgeSeconds }) => maxAgeSeconds > 0).map(({ id }) => id))('%s never passes', (id) => {
+    const rows = rowsOf(aged(3_600), id);
+    expect(rows.filter(({ verdict }) => verdict.verdict === 'Pass')).toEqual([]);
+    expect(rows.some(({ verdict }) => verdict.verdict === 'Fail') || NOT_OBSERVED.has(id)).toBe(true);
+  });
+
+  it('but what is a minute old at most counts', () => {
+    expect(evaluate(aged(59)).filter(({ verdict }) => verdict.verdict === 'Fail')).toEqual([]);
+  });
+});
+
+describe('not seen at all', () => {
+  const blind = (): Seen => {
+    const bare = <T extends object>(object: T): T =>
+      Object.fromEntries(Object.entries(object).filter(([, value]) => !(value?.at instanceof Date))) as T;
+    const seen = goodWorld();
+    return {
+      ...seen,
+      organizations: seen.organizations.map(bare),
+      nodes: seen.nodes.map(bare),
+      tesseras: seen.tesseras.map((tessera) => ({ ...bare(tessera), pods: tessera.pods.map(bare) })),
+      signers: seen.signers.map((signer) => ({ ...bare(signer), doors: signer.doors.map(bare) })),
+      cluster: {},
+    };
+  };
+
+  it.each(CONTROLS.filter(({ maxAgeSeconds }) => maxAgeSeconds > 0).map(({ id }) => id))('%s does not pass', (id) => {
+    expect(rowsOf(blind(), id).filter(({ verdict }) => verdict.verdict === 'Pass')).toEqual([]);
+  });
+});
+
+describe('fails by its own name', () => {
+  it.each(broken.map((one) => [one.id, one.words, one] as const))('%s: %s', (id, words, one) => {
+    const world = structuredClone(goodWorld());
+    breakWorld(world, one);
+    const reasons = fails(world, id).map(({ verdict }) => verdict.reason);
+    expect(reasons.join('; ')).toContain(words);
+  });
+
+  it('every control has a way to fail here or below', () => {
+    const tried = new Set(broken.map(({ id }) => id));
+    const untried = CONTROLS.map(({ id }) => id).filter((id) => !tried.has(id));
+    expect(untried).toEqual(['tessera.vault-isolated', 'tessera.single-tenancy']);
+  });
+});
+
+it('vaults: isolated, open, and not tried', () => {
+  const world = structuredClone(goodWorld());
+  const [tessera] = world.tesseras;
+  const vault = { hashicorp: { url: 'https://10.9.9.9:8200', secretEngine: 'e', secretName: 's' } };
+  Object.assign(tessera!.declared.spec, { keys: [{ name: 'k', vault }] });
+  expect(fails(world, 'tessera.vault-isolated')[0]?.verdict.reason).toContain('no connection to the vault was tried');
+  const tried = (outcome: string) => ({
+    path: 'tesseras.0.pods.0.outsider.tries',
+    value: `+ ${JSON.stringify({ what: 'vault', target: '10.9.9.9', port: 8200, outcome })}`,
+  });
+  breakWorld(world, tried('filtered'));
+  expect(rowsOf(world, 'tessera.vault-isolated')[0]?.verdict.verdict).toBe('Pass');
+  const [{ pods }] = world.tesseras as unknown as [{ pods: object[] }];
+  pods.push({ ...pods[0], name: 'second', outsider: undefined });
+  expect(fails(world, 'tessera.vault-isolated')[0]?.verdict.evidence).toContain('second');
+  pods.pop();
+  breakWorld(world, tried('open'));
+  expect(fails(world, 'tessera.vault-isolated')[0]?.verdict.reason).toContain('8200');
+});
+
+it('two organizations with one token, or one place in a vault', () => {
+  const world = structuredClone(goodWorld());
+  const other = { ...world.signers[0]!, organization: 'bravo' };
+  expect(
+    fails({ ...world, signers: [...world.signers, other] }, 'tessera.single-tenancy')[0]?.verdict.reason,
+  ).toContain('share token');
+  // one of its own for its accounts is not enough
+  const running = { ...world, signers: [...world.signers, structuredClone(other)] };
+  breakWorld(running, { path: 'signers.1.doors.*.evidence.door.token.serial', value: '"own"' });
+  expect(fails(running, 'tessera.single-tenancy')[0]?.verdict.reason).toBe('organizations share token 4567');
+  breakWorld(running, { path: 'signers.1.doors.*.evidence.door.serviceToken', value: 'absent' });
+  expect(fails(running, 'tessera.single-tenancy')).toEqual([]);
+  breakWorld(running, { path: 'signers.1.doors.*.evidence.door.token', value: 'absent' });
+  expect(fails(running, 'tessera.single-tenancy')[0]?.verdict.reason).toBe('a door does not tell its token');
+  const vault = { hashicorp: { url: 'https://vault.example', secretEngine: 'e', secretName: 's' } };
+  const tessera = world.tesseras[0]!;
+  Object.assign(tessera.declared.spec, { keys: [{ name: 'k', vault }] });
+  const tesseras = [tessera, { ...tessera, organization: 'bravo' }];
+  expect(fails({ ...world, tesseras }, 'tessera.single-tenancy')[0]?.verdict.reason).toContain('share vault');
+});
+
+describe('what a transaction manager logs in to its vault with', () => {
+  /** Two organizations, each with a vault path of its own and these fingerprints. */
+  const shared = (...fingerprints: readonly string[]) => {
+    const world = structuredClone(goodWorld());
+    const tesseras = fingerprints.map((fingerprint, at): TesseraSeen => {
+      const organization = ['alpha', 'bravo'][at]!;
+      const tessera = structuredClone(world.tesseras[0]!);
+      const vault = { hashicorp: { url: 'https://vault.example', secretEngine: organization, secretName: 's' } };
+      Object.assign(tessera.declared.spec, { keys: [{ name: 'k', vault }] });
+      const what = `roleId of Secret demo-${organization}/login`;
+      return { ...tessera, organization, credentials: { at: NOW, value: [{ what, fingerprint }] } };
+    });
+    return { ...world, tesseras };
+  };
+
+  it('is one organization’s alone, and is told of by its Secret', () => {
+    expect(fails(shared('one', 'other'), 'tessera.single-tenancy')).toEqual([]);
+    const [row] = fails(shared('one', 'one'), 'tessera.single-tenancy');
+    expect(row?.verdict.reason).toBe(
+      'organizations share roleId of Secret demo-alpha/login = roleId of Secret demo-bravo/login',
+    );
+    expect(JSON.stringify(evaluate(shared('one', 'other')))).not.toContain('"one"');
+  });
+
+  it('has to be seen', () => {
+    const { tesseras, ...world } = shared('one', 'other');
+    const unseen = tesseras.map(({ credentials: _, ...tessera }) => tessera);
+    expect(fails({ ...world, tesseras: unseen }, 'tessera.single-tenancy')[0]?.verdict.reason).toContain('credentials');
+  });
+});
+
+it('each document has its row, with the day on which its attestation ends', () => {
+  const rows = rowsOf(goodWorld(), 'consortium.documents');
+  expect(rows.map(({ kind, name }) => `${kind} ${name}`)).toContain('Document liability');
+  expect(rows).toHaveLength(6);
+  expect(rows[0]!.verdict).toMatchObject({
+    verdict: 'Attested',
+    reason: 'the document is attested until 2027-01-01',
+    evidence: expect.stringContaining('https://docs.example/x'),
+  });
+});
+
+describe("a signer's database", () => {
+  const withDatabase = (region: string) => {
+    const world = structuredClone(goodWorld());
+    const [signer] = world.signers;
+    const database = structuredClone(world.tesseras[0]!.database!) as unknown as {
+      value: { pod: object; volumes: object[] }[];
+    };
+    const [{ pod, volumes }] = database.value as [{ pod: object; volumes: object[] }];
+    Object.assign(signer!.declared.spec, { database: { provision: {} } });
+    Object.assign(signer!, {
+      databasePod: { at: NOW, value: pod },
+      databaseVolumes: { at: NOW, value: volumes.map((volume) => ({ ...volume, regions: [region] })) },
+    });
+    return world;
+  };
+  const ofSigner = (world: Seen) => rowsOf(world, 'consortium.geography').filter(({ kind }) => kind === 'HsmSigner');
+
+  it('is where the data of its organization may be', () => {
+    expect(ofSigner(withDatabase('eu')).map(({ verdict }) => verdict.verdict)).toEqual(['Pass']);
+    expect(ofSigner(withDatabase('us'))[0]?.verdict.reason).toBe('data are outside the jurisdiction');
+  });
+
+  it('that is somebody else’s is where somebody says that it is', () => {
+    const world = structuredClone(goodWorld());
+    Object.assign(world.signers[0]!.declared.spec, { database: { postgres: { host: 'db.example' } } });
+    expect(ofSigner(world)[0]?.verdict.reason).toContain('nobody attests that the database db.example keeps the data');
+  });
+});
+
+it('members know each other where one of them runs elsewhere', () => {
+  const world = goodWorld();
+  const [first, ...others] = world.organizations;
+  const remote = { ...first!, declared: { ...first!.declared, hosted: false } };
+  const rows = rowsOf({ ...world, organizations: [remote, ...others] }, 'consortium.members-known');
+  expect(rows.map(({ verdict }) => verdict.verdict)).toEqual(['NotApplicable', 'Pass', 'Pass', 'Pass']);
+});
+
+it('nodes of one organization that are connected to each other alone know no other member', () => {
+  const world = structuredClone(goodWorld());
+  const ids = world.nodes.slice(0, 2).map(({ status }) => status && 'value' in status && status.value.enodeId);
+  breakWorld(world, { path: 'nodes.1.organization', value: JSON.stringify(world.nodes[0]!.organization) });
+  for (const at of [0, 1])
+    breakWorld(world, { path: `nodes.${at}.status.peerIds`, value: JSON.stringify([ids[1 - at]]) });
+  const reason = 'its nodes are connected to no other member';
+  expect(fails(world, 'consortium.members-known')).toMatchObject([{ verdict: { reason } }]);
+});
+
+describe('a peer that is no node here', () => {
+  const stranger = identityOfPublicKey('ab'.repeat(64));
+  const reasons = (...changes: readonly [string, string][]) => {
+    const world = structuredClone(goodWorld());
+    for (const [path, value] of [['nodes.0.status.peerIds', `+ "${stranger.publicKey}"`] as const, ...changes])
+      breakWorld(world, { path, value });
+    return ['consortium.members-known', 'client.discovery'].map((id) => fails(world, id)[0]?.verdict);
+  };
+
+  it('is a stranger', () => {
+    expect(reasons()).toMatchObject(Array(2).fill({ reason: 'a peer is no member of the consortium' }));
+  });
+
+  it('is a member where it is declared of an organization elsewhere, or has a seat', () => {
+    const remote = { enodes: [`enode://${stranger.publicKey}@198.51.100.1:30303`], tesseraUrls: [], cidrs: [] };
+    expect(reasons(['consortium.declared.spec.organizations.3.remote', JSON.stringify(remote)])).toEqual([
+      undefined,
+      undefined,
+    ]);
+    expect(reasons(['nodes.1.status.validators', `+ "${stranger.address}"`])).toEqual([undefined, undefined]);
+  });
+
+  it('may be one that starts, and is not judged before that has told its key', () => {
+    expect(reasons(['nodes.3.status.enodeId', 'absent'])).toMatchObject(Array(2).fill({ pending: true }));
+  });
+
+  it('may be one that is being taken away, and is judged when that has ended', () => {
+    expect(reasons(['leaving', '["delta-validator-0"]'])).toMatchObject(Array(2).fill({ pending: true }));
+  });
+});
+
+it('a transaction manager in a namespace of its own is that of the node that names it', () => {
+  const world = structuredClone(goodWorld());
+  const namespace = 'demo-alpha-tessera';
+  const tesseras = world.tesseras.map((tessera) => ({ ...tessera, namespace }));
+  Object.assign(world.nodes[0]!.declared.spec.tesseraRef!, { namespace });
+  expect(rowsOf({ ...world, tesseras }, 'host.isolation')[0]?.verdict.verdict).toBe('Pass');
+  breakWorld(world, { path: 'nodes.0.metrics quorum_node_tessera_up', value: '0' });
+  expect(fails({ ...world, tesseras }, 'tessera.mtls')[0]?.verdict.reason).toBe('Q2T admits no node that uses it');
+});
+
+it('a new key that not every pod has yet is not lost, one that was used is', () => {
+  const reasons = (createdAt: string) => {
+    const world = structuredClone(goodWorld());
+    const next = { name: 'first-g2', publicKey: 'NEXT', createdAt };
+    breakWorld(world, { path: 'tesseras.0.keys', value: `+ ${JSON.stringify(next)}` });
+    return fails(world, 'tessera.key-rotation').map(({ verdict }) => verdict.reason);
+  };
+  expect(reasons('2099-01-01T00:00:00Z')).toEqual([]);
+  expect(reasons('2020-01-01T00:00:00Z')).toEqual([expect.stringContaining('does not serve key first-g2')]);
+});
+
+it('how old a key in a vault is people say, and a new one there is listed before those that are served', () => {
+  const world = structuredClone(goodWorld());
+  breakWorld(world, {
+    path: 'tesseras.0.keys',
+    value: '[{"name":"next","publicKey":"NEXT"},{"name":"first","publicKey":"PUBLIC"}]',
+  });
+  const { attestations = [] } = world.consortium.declared.spec;
+  attestations.push({ ...attestations[0]!, control: 'tessera.key-rotation' });
+  expect(rowsOf(world, 'tessera.key-rotation')[0]?.verdict).toMatchObject({
+    verdict: 'Attested',
+    reason: expect.stringContaining('that key first in the vault is replaced'),
+  });
+  breakWorld(world, { path: 'tesseras.0.pods.0.status.publicKeys', value: '["NEXT"]' });
+  expect(fails(world, 'tessera.key-rotation')[0]?.verdict.reason).toContain('does not serve key first');
+});
+
+it('a key that is too old is replaced where it is kept', () => {
+  const remedies = (change: object) => {
+    const world = structuredClone(goodWorld());
+    Object.assign(world.tesseras[0]!.declared.spec.keys[0]!, change);
+    breakWorld(world, { path: 'tesseras.0.keys.0.createdAt', value: '"2024-01-01T00:00:00Z"' });
+    return fails(world, 'tessera.key-rotation').map(({ verdict }) => verdict.remedy);
+  };
+  expect(remedies({})).toEqual(['kubectl quorum rotate tessera-key alpha-tessera -n demo-alpha']);
+  expect(remedies({ hsmSealed: undefined, secretRef: { name: 'own' } })).toEqual([
+    'Make a new key in a Secret, and list it in spec.keys before first, which stays.',
+  ]);
+});
+
+it('what somebody else keeps is where somebody says that it is', () => {
+  const world = structuredClone(goodWorld());
+  breakWorld(world, { path: 'tesseras.0.declared.spec.database', value: '{"postgres":{"host":"db.example"}}' });
+  const { attestations = [] } = world.consortium.declared.spec;
+  for (const id of ['consortium.geography', 'host.isolation']) {
+    attestations.push({ ...attestations[0]!, control: id });
+    expect(fails(world, id)).toEqual([]);
+    const said = rowsOf(world, id).filter(({ verdict }) => verdict.verdict === 'Attested');
+    expect(said).toHaveLength(1);
+    // with what could be seen
+    expect(said[0]!.verdict.evidence).toMatch(/machine-5.*Auditor on/);
+  }
+});
+
+describe('a database in this cluster whose pods are known by their labels', () => {
+  /** A world in which it is that of the transaction manager and of the signer, and what is seen of it. */
+  const withPods = (database: TesseraSeen['database']) => {
+    const world = structuredClone(goodWorld());
+    const postgres = { host: 'db.demo-alpha.svc', podLabels: { app: 'postgres' } };
+    for (const one of [world.tesseras[0]!, world.signers[0]!]) {
+      Object.assign(one.declared.spec, { database: { postgres } });
+      Object.assign(one, { database: structuredClone(database) });
+    }
+    return world;
+  };
+  const reasons = (world: Seen) =>
+    ['consortium.geography', 'host.isolation'].flatMap((id) =>
+      fails(world, id).map(({ kind, verdict }) => `${kind}: ${verdict.reason}`),
+    );
+  const { database } = goodWorld().tesseras[0]!;
+
+  it('is seen where it is, so that nobody has to attest it', () => {
+    const world = withPods(database);
+    expect(reasons(world)).toEqual([]);
+    breakWorld(world, { path: 'tesseras.0.database.0.pod.machine', value: '"machine-0"' });
+    breakWorld(world, { path: 'signers.0.database.0.volumes.0.regions', value: '["us"]' });
+    expect(reasons(world)).toEqual([
+      'HsmSigner: data are outside the jurisdiction',
+      'QuorumNode: they share a machine',
+    ]);
+  });
+
+  it('fails where no pod carries them: they may be mistyped', () => {
+    const none = 'no pod carries the labels in database.postgres.podLabels';
+    expect(reasons(withPods({ at: NOW, value: [] }))).toEqual([
+      `TesseraNode: ${none}`,
+      `HsmSigner: ${none}`,
+      `QuorumNode: ${none}`,
+    ]);
+  });
+
+  it('is where somebody says that it is, in a namespace where the operator may not look', () => {
+    expect(reasons(withPods(undefined))).toEqual([
+      'TesseraNode: nobody attests that the database db.demo-alpha.svc keeps payloads in eu',
+      'HsmSigner: nobody attests that the database db.demo-alpha.svc keeps the data of users in eu',
+      'QuorumNode: nobody attests that the database db.demo-alpha.svc runs on hosts of its own',
+    ]);
+  });
+});
+
+it('how old the head of the chain may be follows from the times that geth runs with', () => {
+  const world = structuredClone(goodWorld());
+  const time = NOW.getTime() / 1000 - 24;
+  breakWorld(world, { path: 'nodes.0.metrics quorum_node_block_timestamp_seconds', value: String(time) });
+  const runsWith = (requesttimeoutseconds: number) =>
+    breakWorld(world, {
+      path: 'nodes.0.evidence.door.chainConfiguration.qbft',
+      value: JSON.stringify({ blockperiodseconds: 2, requesttimeoutseconds }),
+    });
+  runsWith(10);
+  expect(fails(world, 'client.metrics')).toEqual([]);
+  runsWith(4);
+  expect(fails(world, 'client.metrics').map(({ name }) => name)).toEqual(['alpha-validator']);
+});
+
+it('of an image that runs nobody here knows the age, and that is said', () => {
+  expect(rowsOf(goodWorld(), 'host.patched')[0]?.verdict.evidence).toContain('how old the image is, only its registry');
+});
+
+it('a control that breaks is a failure, and the others are looked at', () => {
+  const breaks = () => {
+    throw new Error('oops');
+  };
+  const rows = evaluate(goodWorld(), [{ ...CONTROLS[0]!, verify: { Consortium: breaks } }, CONTROLS[1]!]);
+  expect(rows[0]?.verdict).toMatchObject({ verdict: 'Fail', evidence: 'Error: oops' });
+  expect(rows.length).toBeGreaterThan(1);
+});
+
+it('a transaction manager in a namespace of its own is not backed up by the backup of the organization’s', () => {
+  const world = goodWorld();
+  expect(fails(world, 'tessera.key-backup')).toEqual([]);
+  const tesseras = world.tesseras.map((tessera) => ({ ...tessera, backups: { at: NOW, value: [] } }));
+  expect(fails({ ...world, tesseras }, 'tessera.key-backup')).toHaveLength(tesseras.length);
+});
+
+it('what was seen at the destination of a backup counts for 25 minutes, also where the rest of the row is asked every 20 s', () => {
+  const seenBefore = (minutes: number) => {
+    const world = goodWorld();
+    const at = new Date(NOW.getTime() - minutes * 60_000);
+    for (const { backups } of world.organizations)
+      if (backups && 'value' in backups) for (const { store } of backups.value) Object.assign(store!, { at });
+    return world;
+  };
+  for (const id of ['user.key-backup', 'tessera.key-backup', 'logs.backup', 'hsm.redundancy']) {
+    expect(fails(seenBefore(24), id), id).toEqual([]);
+    expect(fails(seenBefore(26), id)[0]?.verdict.reason, id).toBe('what was observed is older than 1500 seconds');
+  }
+});

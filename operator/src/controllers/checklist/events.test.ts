@@ -1,0 +1,59 @@
+import type { ScopeVerdict } from '@quorum-operator/common/api/checklist-report.ts';
+import { expect, it } from 'vitest';
+import { eventsOf } from './events.ts';
+import type { Turn } from './report.ts';
+
+const scope = (verdict: ScopeVerdict['verdict'], change: Partial<ScopeVerdict> = {}): ScopeVerdict => ({
+  kind: 'QuorumNode',
+  namespace: 'demo-alpha',
+  name: 'alpha-member',
+  verdict,
+  reason: 'words of the control',
+  evidence: '',
+  maxAgeSeconds: 60,
+  ...change,
+});
+const failed: Turn = { id: 'host.dos', from: 'Pass', to: 'Fail', scope: scope('Fail', { remedy: 'Do this.' }) };
+const document = scope('Attested', { kind: 'Document', name: 'joining' });
+const attested: Turn = { id: 'consortium.documents', from: 'NotApplicable', to: 'Attested', scope: document };
+
+it('each turn has its event, with the control, both verdicts, why, and what to do', () => {
+  expect(eventsOf([failed, attested])).toEqual([
+    {
+      scope: failed.scope,
+      note: {
+        type: 'Warning',
+        reason: 'ControlFailed',
+        message: 'host.dos: words of the control (from Pass to Fail). Do this.',
+        action: 'Check',
+      },
+    },
+    {
+      scope: document,
+      note: {
+        type: 'Normal',
+        reason: 'ControlPassed',
+        message: 'consortium.documents of joining: words of the control (from NotApplicable to Attested)',
+        action: 'Check',
+      },
+    },
+  ]);
+});
+
+it('many at once are told by one event about the consortium, which hides no failure among good news', () => {
+  const good = Array.from({ length: 40 }, () => ({ ...attested, from: 'Fail', to: 'Pass', scope: scope('Pass') }));
+  const [first, second, ...others] = eventsOf([...good, failed, ...good]);
+  expect(first).toMatchObject({ scope: failed.scope, note: { type: 'Warning' } });
+  expect(second).toEqual({
+    note: {
+      type: 'Normal',
+      reason: 'ControlPassed',
+      message:
+        '80 verdicts turned at once, and the ChecklistReport says where and why: consortium.documents from Fail to Pass (80)',
+      action: 'Check',
+    },
+  });
+  expect(others).toEqual([]);
+  const broken = Array.from({ length: 11 }, () => failed);
+  expect(eventsOf(broken)).toMatchObject([{ note: { type: 'Warning', reason: 'ControlFailed' } }]);
+});

@@ -1,0 +1,52 @@
+import type { ScopeVerdict } from '@quorum-operator/common/api/checklist-report.ts';
+import { checklistReasons } from '../../domain/reasons/checklist.ts';
+import type { EventNote } from '../../runtime/events.ts';
+import { listed } from './control.ts';
+import type { Turn } from './report.ts';
+
+/**
+ * More turns than this in one look are told by one event: a network that comes up, an update of the operator or a machine that is gone turn
+ * dozens, and the report says of each.
+ */
+const MOST = 10;
+
+export interface Told {
+  /** What the event is about; absent: the whole consortium. */
+  readonly scope?: ScopeVerdict;
+  readonly note: EventNote;
+}
+
+/** The events for all that turned in one look. Those that fail are counted apart, so that good news hide none of them. */
+export function eventsOf(turns: readonly Turn[]): Told[] {
+  const failed = turns.filter(isFailure);
+  const others = turns.filter((turn) => !isFailure(turn));
+  return [failed, others].flatMap((some) => (some.length > MOST ? [together(some)] : some.map(alone)));
+}
+
+function isFailure({ scope }: Turn): boolean {
+  return scope.verdict === 'Fail';
+}
+
+function alone(turn: Turn): Told {
+  const { id, from, to, scope } = turn;
+  const remedy = scope.remedy === undefined || !isFailure(turn) ? '' : `. ${scope.remedy}`;
+  return { scope, note: noteOf(turn, `${id}${partOf(scope)}: ${scope.reason} (from ${from} to ${to})${remedy}`) };
+}
+
+function together(turns: readonly Turn[]): Told {
+  const alike = Map.groupBy(turns, ({ id, from, to }) => `${id} from ${from} to ${to}`);
+  const shown = [...alike].map(([what, of]) => (of.length === 1 ? what : `${what} (${of.length})`));
+  const message = `${turns.length} verdicts turned at once, and the ChecklistReport says where and why: ${listed(shown, 20)}`;
+  return { note: noteOf(turns[0]!, message) };
+}
+
+function noteOf(turn: Turn, message: string): EventNote {
+  return isFailure(turn)
+    ? { type: 'Warning', reason: checklistReasons.ControlFailed, message, action: 'Check' }
+    : { type: 'Normal', reason: checklistReasons.ControlPassed, message, action: 'Check' };
+}
+
+/** Organizations and documents have no events of their own: those of the Consortium name them. */
+function partOf({ kind, name }: ScopeVerdict): string {
+  return kind === 'Organization' || kind === 'Document' ? ` of ${name}` : '';
+}

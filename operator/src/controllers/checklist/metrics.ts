@@ -1,0 +1,25 @@
+import type { ChecklistReportContent } from '@quorum-operator/common/api/checklist-report.ts';
+import { Gauge, type Registry } from 'prom-client';
+import { scopeName } from './report.ts';
+
+/** What was said last of each consortium, for the metrics page. */
+export type Latest = ReadonlyMap<string, ChecklistReportContent>;
+
+/** `quorum_control_verdict`: 1 for the verdict that each control has now at each object. */
+export function checklistMetrics(registry: Registry, latest: Latest): void {
+  const verdict: Gauge = new Gauge({
+    name: 'quorum_control_verdict',
+    help: 'Controls of the security checklist: 1 for the verdict that each has now.',
+    labelNames: ['consortium', 'control', 'scope', 'verdict'],
+    registers: [registry],
+    collect: () => {
+      verdict.reset();
+      for (const [consortium, { controls }] of latest) {
+        for (const { id, scopes } of controls) {
+          for (const scope of scopes)
+            verdict.set({ consortium, control: id, scope: scopeName(scope), verdict: scope.verdict }, 1);
+        }
+      }
+    },
+  });
+}

@@ -1,0 +1,144 @@
+import { type QuorumBackup, quorumBackupSpec } from '@quorum-operator/common/api/backup.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import { JOBS, NETWORKPOLICIES } from '@quorum-operator/common/kube/resources.ts';
+import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { describe, expect, it } from 'vitest';
+import { LOOK_ANNOTATION, observeStore } from './backup-looks.ts';
+
+const START = Date.parse('2026-06-01T12:00:00Z');
+const VOLUME = { volume: { claimName: 'backups' } };
+const S3 = { s3: { endpoint: 'https://s3.storage.svc:7070', bucket: 'backups', credentialsSecretRef: { name: 's3' } } };
+const found = (name: string) => ({ newest: { name, time: '', verified: true, contents: [] }, damaged: [] });
+
+/** A QuorumBackup whose destination is looked at; Jobs end when the test says so. */
+function cluster(destination: object = VOLUME) {
+  let now = START;
+  let jobs: KubeObject[] = [];
+  let pods: KubeObject[] = [];
+  const policies: KubeObject[] = [];
+  const backup = {
+    metadata: { name: 'nightly', namespace: 'demo-alpha', uid: 'u', annotations: {} as Record<string, string> },
+    spec: quorumBackupSpec.parse({
+      consortiumRef: { name: 'demo' },
+      organization: 'alpha',
+      environment: 'Development',
+      recipients: ['age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p'],
+      destination,
+    }),
+    status: { lastBackup: { name: 'first' } } as { lastBackup?: { name: string } },
+  };
+  const client = {
+    apply: async (type: ResourceType, object: KubeObject) => void (type === NETWORKPOLICIES && policies.push(object)),
+    create: async (_: ResourceType, job: KubeObject) => {
+      const creationTimestamp = new Date(now).toISOString();
+      jobs.push({ ...job, metadata: { ...job.metadata, uid: job.metadata.name, creationTimestamp } });
+    },
+    delete: async (_: ResourceType, { name }: Key) => {
+      jobs = jobs.filter(({ metadata }) => metadata.name !== name);
+    },
+  };
+  const informers = { of: (type: ResourceType) => ({ list: () => (type === JOBS ? jobs : pods) }) };
+  const deps = { client, informers, config: { sidecarImage: 'sidecar' }, now: () => new Date(now) };
+  return {
+    backup,
+    policies,
+    jobs: () => jobs.map(({ metadata }) => metadata.name),
+    /** After so many seconds. */
+    look: (seconds = 0) => {
+      now += seconds * 1000;
+      return observeStore(deps as never, backup as unknown as QuorumBackup);
+    },
+    /** The pod of the newest Job ends with these words. */
+    end: (words: object) => {
+      const job = jobs.at(-1)!;
+      const terminated = { exitCode: 0, finishedAt: new Date(now).toISOString(), message: JSON.stringify(words) };
+      const own = { ...job.spec.template.metadata.labels, 'batch.kubernetes.io/job-name': job.metadata.name };
+      const status = { containerStatuses: [{ state: { terminated } }] };
+      pods.push({ apiVersion: 'v1', kind: 'Pod', metadata: { name: job.metadata.name, labels: own }, status });
+      job.status = { conditions: [{ type: 'Complete', status: 'True' }] };
+    },
+    losePods: () => {
+      pods = [];
+    },
+  };
+}
+
+describe('the destination of a QuorumBackup', () => {
+  it('is looked at when a backup was made, and every ten minutes; what was seen stays until the next look has ended', async () => {
+    const { backup, look, end, jobs } = cluster();
+    delete backup.status.lastBackup;
+    expect(await look()).toMatchObject({ error: 'no backup was made yet' });
+    expect(jobs()).toEqual([]);
+    backup.status.lastBackup = { name: 'first' };
+    expect(await look()).toBeUndefined();
+    expect(await look(20)).toBeUndefined();
+    expect(jobs()).toHaveLength(1);
+    end(found('first'));
+    const first = { at: new Date(START + 20_000), value: found('first') };
+    expect(await look(560)).toEqual(first);
+    expect(jobs()).toHaveLength(1);
+    expect(await look(20)).toEqual(first);
+    expect(await look(20)).toEqual(first);
+    expect(jobs()).toHaveLength(2);
+    end({ damaged: [] });
+    expect(await look()).toMatchObject({ value: { damaged: [] } });
+    expect(jobs()).toHaveLength(1);
+  });
+
+  it('is looked at again at once when somebody asks, after a new backup, and where it is another one', async () => {
+    const { backup, look, end, jobs } = cluster();
+    const changes = [
+      () => (backup.metadata.annotations[LOOK_ANNOTATION] = 'now'),
+      () => (backup.status.lastBackup = { name: 'second' }),
+      () => Object.assign(backup.spec.destination, { volume: { claimName: 'others' } }),
+    ];
+    await look();
+    for (const change of changes) {
+      end(found('first'));
+      const before = jobs();
+      await look(20);
+      expect(jobs()).toEqual(before.slice(-1));
+      change();
+      await look(20);
+      expect(jobs()).toHaveLength(2);
+    }
+  });
+
+  it('a look that fails leaves the one before in place for 25 minutes, and is made again after two', async () => {
+    const { look, end, jobs } = cluster();
+    await look();
+    end(found('first'));
+    await look(600);
+    for (let minutes = 10; minutes < 24; minutes += 2) {
+      end({ error: 'bucket b cannot be reached' });
+      expect(await look(120)).toMatchObject({ value: found('first') });
+      expect(jobs()).toHaveLength(3);
+    }
+    end({ error: 'bucket b cannot be reached' });
+    expect(await look(120)).toMatchObject({ error: 'bucket b cannot be reached' });
+  });
+
+  it('is looked at again when the pod went with what it said', async () => {
+    const { look, end, losePods, jobs } = cluster();
+    await look();
+    end(found('first'));
+    losePods();
+    const before = jobs();
+    expect(await look(20)).toBeUndefined();
+    expect(jobs()).toHaveLength(1);
+    expect(jobs()).not.toEqual(before);
+  });
+
+  it('in a bucket is all that the pod gets to', async () => {
+    const { look, policies } = cluster(S3);
+    await look();
+    const storage = { namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'storage' } } };
+    expect(policies.map(({ spec }) => spec)).toMatchObject([
+      {
+        podSelector: { matchLabels: { [labels.component]: 'backup-look', [labels.instance]: 'nightly' } },
+        ingress: [],
+        egress: [{ ports: [{ port: 7070 }], to: [storage] }],
+      },
+    ]);
+  });
+});

@@ -1,0 +1,83 @@
+import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
+import { FIELD_MANAGER, GROUP } from '@quorum-operator/common/base/names.ts';
+import type { StoreFindings } from '@quorum-operator/common/contracts/backup-look.ts';
+import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
+import { JOBS, NETWORKPOLICIES } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { LOOK_FOR_ANNOTATION, lookJob, lookNetworkPolicy } from '../../../domain/backup/look-job.ts';
+import type { Reading } from '../../../domain/backup/looks.ts';
+import { type Look, looksOf } from '../../../domain/backup/looks.ts';
+import type { ControllerDeps } from '../../../domain/deps.ts';
+import { shortHash, stableJson } from '../../../domain/workload/hash.ts';
+import { AGE } from '../control.ts';
+
+/** Seconds after which a destination is looked at again although nothing changed. */
+const EVERY_SECONDS = 600;
+/** The same after a look that failed. */
+const RETRY_SECONDS = 120;
+/** Seconds between two Jobs, whatever changes. */
+const REST_SECONDS = 20;
+/** On a QuorumBackup: any new value has its destination looked at at once. */
+export const LOOK_ANNOTATION = `${GROUP}/look-requested`;
+
+type Deps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
+
+/**
+ * What is at the destination of a QuorumBackup, by the last words of pods that looked there. They stay until the next one has ended, so that a new
+ * leader knows them, too. Starts the next look where one is due.
+ * @returns undefined while no look has ended
+ */
+export async function observeStore(deps: Deps, backup: QuorumBackup): Promise<Reading<StoreFindings> | undefined> {
+  const now = deps.now();
+  // a volume that nobody has used yet is bound to the machine of its first pod, which is to be that of the backup
+  if (backup.status?.lastBackup === undefined) return { at: now, error: 'no backup was made yet' };
+  const looks = looksOf(deps.informers, backup);
+  const newest = looks.find(({ outcome }) => outcome !== 'lost');
+  const ended = looks.flatMap(({ job, outcome }) =>
+    outcome === undefined || outcome === 'lost' ? [] : [{ job, reading: outcome }],
+  );
+  // one that failed leaves the one before in place as long as that counts; the conditions of the QuorumBackup know it for longer
+  const seen = ended.find(({ reading }) => 'value' in reading);
+  const counts = seen !== undefined && now.getTime() - seen.reading.at.getTime() <= AGE.store * 1000;
+  const told = counts ? seen : ended[0];
+  const kept = [newest?.job, ended[0]?.job, seen?.job];
+  for (const { job } of looks) if (!kept.includes(job)) await remove(deps, job);
+  const lookFor = lookForOf(backup);
+  try {
+    if (isDue(newest, lookFor, now)) await begin(deps, backup, lookFor);
+  } catch (error) {
+    return told?.reading ?? { at: now, error: (error as Error).message };
+  }
+  return told?.reading;
+}
+
+/** What a look is made for: what somebody asks, a new backup, another destination. None of it says what is there. */
+function lookForOf({ metadata, spec, status }: QuorumBackup): string {
+  const asked = metadata.annotations?.[LOOK_ANNOTATION] ?? '';
+  return shortHash(asked, status?.lastBackup?.name ?? '', stableJson(spec.destination));
+}
+
+function isDue(newest: Look | undefined, lookFor: string, now: Date): boolean {
+  if (newest === undefined) return true;
+  const { job, outcome } = newest;
+  if (outcome === undefined || outcome === 'lost') return false;
+  const age = (now.getTime() - Date.parse(job.metadata.creationTimestamp!)) / 1000;
+  const every = 'error' in outcome ? RETRY_SECONDS : EVERY_SECONDS;
+  return job.metadata.annotations?.[LOOK_FOR_ANNOTATION] !== lookFor || age >= every;
+}
+
+async function begin({ client, config, now }: Deps, backup: QuorumBackup, lookFor: string): Promise<void> {
+  const policy = lookNetworkPolicy(backup);
+  // one name for a while: a Job that the cache does not show yet is not made twice
+  const turn = Math.floor(now().getTime() / (REST_SECONDS * 1000)).toString(36);
+  const job = lookJob(backup, `${backup.metadata.name}-look-${turn}`, config.sidecarImage, lookFor);
+  if (policy) await client.apply(NETWORKPOLICIES, policy, { fieldManager: FIELD_MANAGER });
+  await client.create(JOBS, job).catch((error: unknown) => {
+    if (!(error instanceof KubeApiError && error.isAlreadyExists)) throw error;
+  });
+}
+
+async function remove({ client }: Deps, job: KubeObject): Promise<void> {
+  const { namespace, name, uid } = job.metadata;
+  await client.delete(JOBS, { namespace: namespace!, name }, { uid: uid!, propagationPolicy: 'Background' });
+}

@@ -1,0 +1,31 @@
+import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
+import { QUORUMBACKUPS } from '@quorum-operator/common/api/resources.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Reading } from '../../../domain/backup/looks.ts';
+import type { ControllerDeps } from '../../../domain/deps.ts';
+import type { BackupSeen } from '../observations.ts';
+import { observeStore } from './backup-looks.ts';
+import type { Readings } from './readings.ts';
+
+/** The QuorumBackups of an organization in a namespace, and what is at the destination of each. */
+export function observeBackups(
+  deps: Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>,
+  readings: Readings,
+  namespace: string,
+  organization: string,
+): Promise<Reading<BackupSeen[]>> {
+  return readings.look(`backups ${namespace} ${organization}`, async () => {
+    const backups = deps.informers
+      .of<KubeObject>(QUORUMBACKUPS)
+      .list(namespace)
+      .filter(({ metadata, spec }) => spec?.organization === organization && !metadata.deletionTimestamp);
+    if (backups.length > 0 && !deps.informers.isFollowing(namespace))
+      throw new Error(`the operator cannot read in namespace ${namespace}`);
+    return Promise.all(
+      backups.map(async (backup) => {
+        const store = await observeStore(deps, backup as unknown as QuorumBackup);
+        return { name: backup.metadata.name, ...(store ? { store } : {}) };
+      }),
+    );
+  });
+}

@@ -1,0 +1,71 @@
+import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
+import { expect, it } from 'vitest';
+import { goodWorld } from '../../../../test/checklist/testing.ts';
+import { settled } from '../control.ts';
+import { hostNoRemoteManagement, remoteManagementRefused } from '../controls/host-no-remote-management.ts';
+import { observeCluster } from './cluster.ts';
+import { Readings } from './readings.ts';
+
+const answers = {
+  refused: { code: 403, reason: 'Forbidden', message: "ValidatingAdmissionPolicy 'x' denied request" },
+  admitted: { code: 404, reason: 'NotFound', message: 'pods "checklist-probe" not found' },
+} as const;
+type Answer = keyof typeof answers | 'none';
+
+/** A cluster whose API server answers an exec in a namespace as told, else refuses it; and rounds of looking at it, 20 s apart. */
+function clusterOf(namespaces: readonly string[], told: Record<string, Answer>) {
+  let now = new Date('2026-01-01T00:00:00Z');
+  const clock = () => now;
+  const readings = new Readings(clock);
+  const nothing = () => Promise.reject(new Error('not here'));
+  const client = {
+    get: nothing,
+    list: nothing,
+    send: async ({ path }: { path: string }) => {
+      const namespace = /^\/api\/v1\/namespaces\/([^/]+)\//.exec(path)?.[1] ?? '';
+      const answer = told[namespace] ?? 'refused';
+      if (answer === 'none') throw new Error('connection reset');
+      throw new KubeApiError({ request: `GET ${path}`, ...answers[answer] });
+    },
+  };
+  const informers = { of: () => ({ list: () => [] }) };
+  const deps = { client, informers, config: { namespace: 'system', checklist: {} }, now: clock };
+  return async () => {
+    now = new Date(now.getTime() + 20_000);
+    const cluster = await observeCluster(deps as never, readings, namespaces);
+    readings.endRound();
+    return settled(hostNoRemoteManagement, remoteManagementRefused({ ...goodWorld(), now, cluster }), now);
+  };
+}
+
+const rounds = async <T>(look: () => Promise<T>, count = 12) => {
+  const seen: T[] = [];
+  while (seen.length < count) seen.push(await look());
+  return seen;
+};
+
+const many = Array.from({ length: 12 }, (_, index) => `org-${index}`);
+
+it('one namespace of many without the policy fails the row in every round, and is named', async () => {
+  for (const verdict of await rounds(clusterOf(many, { 'org-10': 'admitted' }))) {
+    expect(verdict).toMatchObject({ verdict: 'Fail', reason: 'the API server does not refuse exec' });
+    expect(verdict.evidence).toContain('exec in org-10: admitted (404 NotFound)');
+  }
+});
+
+it('where all refuse, the row passes in every round: no answer gets too old', async () => {
+  expect((await rounds(clusterOf(many, {}))).map(({ verdict }) => verdict)).toEqual(Array(12).fill('Pass'));
+});
+
+it('an answer that does not come is waited for until the last one is too old, and hides no other', async () => {
+  const told: Record<string, Answer> = {};
+  const look = clusterOf(many, told);
+  expect((await look()).verdict).toBe('Pass');
+  told['org-1'] = 'none';
+  const seen = await rounds(look, 4);
+  expect(seen.map(({ verdict }) => verdict)).toEqual(['Pass', 'Pass', 'Pass', 'Fail']);
+  expect(seen[3]!.reason).toBe('whether exec is refused cannot be observed');
+  told['org-2'] = 'admitted';
+  const later = await rounds(look, 2);
+  expect(later[1]!.reason).toBe('the API server does not refuse exec');
+});

@@ -1,0 +1,47 @@
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import { PODS } from '@quorum-operator/common/kube/resources.ts';
+import type { Reading } from '../../../domain/backup/looks.ts';
+import type { ControllerDeps } from '../../../domain/deps.ts';
+import { namespacesOf } from '../../../domain/directory/claims.ts';
+import { databasePods } from '../../../domain/workload/database-pods.ts';
+import type { DatabasePodSeen } from '../observations.ts';
+import { hasEnded, podSeen } from './pods.ts';
+import type { Readings } from './readings.ts';
+import { observeVolumes } from './volumes.ts';
+
+/**
+ * The pods of a database and where their data are. They are not the operator's, so that no cache has them. Nothing where they are not known, or in a
+ * namespace that is not the organization's: the operator has no right to look there, or has it for others.
+ */
+export async function observeDatabase(
+  deps: Pick<ControllerDeps, 'client' | 'informers'>,
+  readings: Readings,
+  consortium: Consortium,
+  { metadata, spec }: TesseraNode | HsmSigner,
+): Promise<{ database?: Reading<DatabasePodSeen[]> }> {
+  const known = databasePods(spec.database);
+  if (known === undefined) return {};
+  const { namespace = metadata.namespace!, labels } = known;
+  const isOwn = namespacesOf(consortium).some(
+    (one) => one.namespace === namespace && one.organization.name === spec.organization,
+  );
+  if (namespace !== metadata.namespace && !isOwn) return {};
+  const labelSelector = Object.entries(labels)
+    .map(([name, value]) => `${name}=${value}`)
+    .join(',');
+  const database = await readings.look(`database ${namespace}/${labelSelector}`, async () => {
+    const { items } = await deps.client.list(PODS, { namespace, labelSelector });
+    // those that made an instance have ended; their volumes are its own
+    const pods = items.filter((pod) => !hasEnded(pod)).map(podSeen);
+    return Promise.all(
+      pods.map(async (pod) => {
+        const volumes = await observeVolumes(deps, readings, namespace, pod);
+        if ('error' in volumes) throw new Error(volumes.error);
+        return { pod, volumes: volumes.value };
+      }),
+    );
+  });
+  return { database };
+}

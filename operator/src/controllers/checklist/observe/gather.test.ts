@@ -1,0 +1,137 @@
+import { HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
+import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { expect, it } from 'vitest';
+import { NOW } from '../../../../test/checklist/testing.ts';
+import { demoConsortium, hsmSigner, quorumNode } from '../../../../test/quorum-node/testing.ts';
+import { tesseraNode } from '../../../../test/tessera-node/testing.ts';
+import type { DoorTarget } from '../../../domain/gateway-client/client.ts';
+import { observe } from './gather.ts';
+import { Reaches } from './reaches.ts';
+import { Readings } from './readings.ts';
+
+const pod = (ordinal: number, phase = 'Running'): KubeObject => ({
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: {
+    name: `alpha-tessera-${ordinal}`,
+    namespace: 'demo-alpha',
+    uid: `uid-${ordinal}`,
+    labels: { [labels.component]: 'tessera', [labels.instance]: 'alpha-tessera' },
+  },
+  spec: {},
+  status: { phase, podIP: `10.0.0.${ordinal}` },
+});
+
+/** Looks at a transaction manager again and again, whose pods may change meanwhile. */
+function cluster(replicas: number, database: object = {}) {
+  const state = { pods: [] as KubeObject[], nodes: [] as KubeObject[], now: NOW };
+  const asked: string[] = [];
+  const tessera: TesseraNode = tesseraNode();
+  Object.assign(tessera.spec, { replicas, database });
+  const signer = hsmSigner();
+  Object.assign(signer.spec, { placement: 'Deployment', database });
+  const objects = (type: ResourceType): readonly KubeObject[] => {
+    if (type === HSMSIGNERS) return [signer as unknown as KubeObject];
+    if (type === TESSERANODES) return [tessera as unknown as KubeObject];
+    if (type === PODS) return state.pods;
+    if (type === QUORUMNODES) return state.nodes;
+    if (type !== CONFIGMAPS) return [];
+    return [{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'organization-ca' }, data: { 'ca.crt': 'CA' } }];
+  };
+  const informers = {
+    isFollowing: () => false,
+    of: (type: ResourceType) => ({
+      list: () => objects(type),
+      get: ({ name }: Key) => objects(type).find(({ metadata }) => metadata.name === name),
+    }),
+  };
+  const answer = async ({ address }: DoorTarget) => {
+    asked.push(address);
+    return { processes: [] };
+  };
+  const doors = {
+    evidence: answer,
+    status: async () => ({}),
+    metrics: async () => '',
+    reach: async () => [],
+  };
+  const client = { list: async () => ({ items: [] }), get: async () => undefined };
+  const now = () => state.now;
+  const deps = { client, informers, doors, now, config: { namespace: 'system', checklist: {} } };
+  const readings = new Readings(now);
+  const reaches = new Reaches(readings);
+  const lookAtAll = () => observe(deps as never, readings, reaches, demoConsortium());
+  const look = async () => {
+    asked.length = 0;
+    return (await lookAtAll()).tesseras[0]!.pods;
+  };
+  const lookAtDoors = async () => (await lookAtAll()).signers[0]!.doors.map(({ name }) => name);
+  return { state, asked, look, lookAtDoors, lookAtAll };
+}
+
+it('of a transaction manager every pod is asked, also one that stands in during a restart; one that has ended is none', async () => {
+  const { state, asked, look } = cluster(1);
+  state.pods = [pod(0), pod(1), pod(7, 'Failed')];
+  const pods = await look();
+  expect(pods.map(({ name }) => name)).toEqual(['alpha-tessera-0', 'alpha-tessera-1']);
+  expect(pods.every(({ evidence }) => evidence && 'value' in evidence)).toBe(true);
+  expect(asked.sort()).toEqual(['10.0.0.0', '10.0.0.1']);
+});
+
+it('a pod that is away is the last one for a minute, and missing after that', async () => {
+  const { state, look } = cluster(2);
+  state.pods = [pod(0), pod(1)];
+  await look();
+  state.pods = [pod(0)];
+  state.now = new Date(NOW.getTime() + 30_000);
+  expect((await look())[1]).toMatchObject({ pod: { at: NOW, value: { uid: 'uid-1' } } });
+  state.now = new Date(NOW.getTime() + 70_000);
+  expect((await look())[1]).toMatchObject({
+    name: 'alpha-tessera-1',
+    pod: { error: 'there is no pod alpha-tessera-1' },
+  });
+});
+
+it('however many pods there are, four are asked, and of the rest nothing is known', async () => {
+  const { state, asked, look } = cluster(2);
+  state.pods = [0, 1, 2, 3, 4, 5].map((ordinal) => pod(ordinal));
+  const pods = await look();
+  expect(asked).toHaveLength(4);
+  expect(pods.map(({ evidence }) => evidence !== undefined)).toEqual([true, true, true, true, false, false]);
+});
+
+it('a pod of a signer that was evicted is no door of it', async () => {
+  const { state, lookAtDoors } = cluster(1);
+  state.pods = [pod(0), pod(1, 'Failed')].map((one) => {
+    const own = { [labels.component]: 'signer', [labels.signer]: 'alpha-signer' };
+    return { ...one, metadata: { ...one.metadata, labels: own } };
+  });
+  expect(await lookAtDoors()).toEqual(['alpha-tessera-0']);
+});
+
+it('the pods of a database are looked for where their labels are declared, of a transaction manager and of a signer', async () => {
+  const postgres = { host: 'db.demo-alpha.svc', podLabels: { app: 'postgres' } };
+  const { tesseras, signers } = await cluster(1, { postgres }).lookAtAll();
+  const none = { at: NOW, value: [] };
+  expect([tesseras[0]?.database, signers[0]?.database]).toEqual([none, none]);
+});
+
+it('a pod of a node that is deleted is one that leaves, until it is gone', async () => {
+  const { state, lookAtAll } = cluster(1);
+  const nodeOf = (name: string, rest: object = {}) =>
+    quorumNode({}, { name, namespace: 'demo-alpha', ...rest }) as unknown as KubeObject;
+  const podOf = (name: string, consortium = 'demo') => ({
+    ...pod(0),
+    metadata: {
+      name,
+      namespace: 'demo-alpha',
+      labels: { [labels.component]: 'node', [labels.consortium]: consortium },
+    },
+  });
+  state.nodes = [nodeOf('stays'), nodeOf('goes', { deletionTimestamp: NOW.toISOString() })];
+  state.pods = [podOf('stays-0'), podOf('goes-0'), podOf('gone-0'), podOf('other-0', 'other')];
+  expect((await lookAtAll()).leaving).toEqual(['goes-0', 'gone-0']);
+});

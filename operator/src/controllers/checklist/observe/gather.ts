@@ -1,0 +1,256 @@
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
+import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { Reading } from '../../../domain/backup/looks.ts';
+import type { ControllerDeps } from '../../../domain/deps.ts';
+import { namespacesOf, organizationNamespace } from '../../../domain/directory/claims.ts';
+import type { DoorTarget } from '../../../domain/gateway-client/client.ts';
+import { podName } from '../../../domain/workload/pod.ts';
+import type {
+  DoorSeen,
+  ManagerPodSeen,
+  NodeSeen,
+  OrganizationSeen,
+  PodSeen,
+  Seen,
+  SignerSeen,
+  TesseraSeen,
+} from '../observations.ts';
+import { observeBackups } from './backups.ts';
+import { observeCluster } from './cluster.ts';
+import { observeDatabase } from './database.ts';
+import { askCompanion, askDoor, eachOf } from './doors.ts';
+import { observeLeftKeys } from './left-keys.ts';
+import { observeManagerKeys } from './manager-keys.ts';
+import { hasEnded, podSeen } from './pods.ts';
+import type { Reaches } from './reaches.ts';
+import type { Readings } from './readings.ts';
+import { observeCredentials } from './vault-credentials.ts';
+import { observeVolumes } from './volumes.ts';
+
+export type ObserveDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'doors' | 'now'>;
+
+/** Looks at everything of a consortium that is in this cluster. */
+export async function observe(
+  deps: ObserveDeps,
+  readings: Readings,
+  reaches: Pick<Reaches, 'of'>,
+  consortium: Consortium,
+): Promise<Seen> {
+  const { name } = consortium.metadata;
+  const own = <T>(type: ResourceType): T[] =>
+    deps.informers
+      .of<KubeObject>(type)
+      .list()
+      .filter(
+        ({ spec, metadata }) => spec?.consortiumRef?.name === name && !metadata.deletionTimestamp,
+      ) as unknown as T[];
+  const namespaces = namespacesOf(consortium)
+    .map(({ namespace }) => namespace)
+    .filter((one) => deps.informers.isFollowing(one));
+  const declaredNodes = own<QuorumNode>(QUORUMNODES);
+  // before their peers are asked: one that ends meanwhile may still be among them
+  const leaving = leavingPods(deps, name, declaredNodes);
+  const [nodes, tesseras, organizations, cluster] = await Promise.all([
+    eachOf(declaredNodes, (node) => observeNode(deps, readings, reaches, node)),
+    eachOf(own<TesseraNode>(TESSERANODES), (tessera) => observeTessera(deps, readings, reaches, consortium, tessera)),
+    Promise.all(consortium.spec.organizations.map((one) => observeOrganization(deps, readings, consortium, one))),
+    observeCluster(deps, readings, namespaces),
+  ]);
+  const signers = await eachOf(own<HsmSigner>(HSMSIGNERS), (signer) =>
+    observeSigner(deps, readings, consortium, signer, nodes),
+  );
+  return {
+    now: deps.now(),
+    consortium: { kind: 'Consortium', namespace: '', name, declared: consortium },
+    organizations,
+    nodes,
+    leaving,
+    tesseras,
+    signers,
+    cluster,
+  };
+}
+
+/** Pods that run as nodes of a consortium, and whose QuorumNode is gone or about to go. */
+function leavingPods(
+  { informers }: Pick<ObserveDeps, 'informers'>,
+  consortium: string,
+  nodes: readonly QuorumNode[],
+): string[] {
+  const staying = new Set(nodes.map(({ metadata: { namespace, name } }) => `${namespace}/${podName(name)}`));
+  return informers
+    .of<KubeObject>(PODS)
+    .list()
+    .filter(
+      ({ metadata }) =>
+        metadata.labels?.[labels.component] === 'node' &&
+        metadata.labels[labels.consortium] === consortium &&
+        !staying.has(`${metadata.namespace}/${metadata.name}`),
+    )
+    .map(({ metadata }) => metadata.name);
+}
+
+/** The cache of pods follows the API server, so what it holds is seen now. One that is replaced is away for a moment: then the last one counts. */
+function seePod(deps: ObserveDeps, readings: Readings, namespace: string, name: string): Promise<Reading<PodSeen>> {
+  return readings.look(`pod ${namespace}/${name}`, async () => {
+    const pod = deps.informers.of<KubeObject>(PODS).get({ namespace, name });
+    if (pod === undefined) throw new Error(`there is no pod ${name}`);
+    return podSeen(pod);
+  });
+}
+
+function targetOf(deps: ObserveDeps, namespace: string, service: string, pod: PodSeen): DoorTarget | undefined {
+  const authority = deps.informers.of(CONFIGMAPS).get({ namespace, name: objectNames.organizationCa });
+  const caBundle: unknown = authority?.data?.['ca.crt'];
+  if (typeof caBundle !== 'string' || pod.address === undefined) return undefined;
+  return { address: pod.address, servername: `${service}.${namespace}.svc`, caBundle };
+}
+
+async function observeNode(
+  deps: ObserveDeps,
+  readings: Readings,
+  reaches: Pick<Reaches, 'of'>,
+  declared: QuorumNode,
+): Promise<NodeSeen> {
+  const { name, namespace = '' } = declared.metadata;
+  const base = { kind: 'QuorumNode', namespace, name, organization: declared.spec.organization, declared } as const;
+  const pod = await seePod(deps, readings, namespace, podName(name));
+  if ('error' in pod) return { ...base, pod };
+  const target = targetOf(deps, namespace, name, pod.value);
+  const [door, volumes] = await Promise.all([
+    target === undefined ? { name } : askDoor(deps.doors, readings, { name, pod: pod.value.uid, target }),
+    observeVolumes(deps, readings, namespace, pod.value),
+  ]);
+  return { ...base, ...door, pod, volumes, ...reaches.of(pod.value.uid) };
+}
+
+async function observeTessera(
+  deps: ObserveDeps,
+  readings: Readings,
+  reaches: Pick<Reaches, 'of'>,
+  consortium: Consortium,
+  declared: TesseraNode,
+): Promise<TesseraSeen> {
+  const { name, namespace = '' } = declared.metadata;
+  const { organization, segment } = declared.spec;
+  const keys = await observeManagerKeys(deps, readings, declared);
+  const own = {
+    // A backup holds what is in its own namespace.
+    ...(segment === 'Namespace' ? { backups: await observeBackups(deps, readings, namespace, organization) } : {}),
+    ...(await observeDatabase(deps, readings, consortium, declared)),
+    ...(await observeCredentials(deps, readings, declared)),
+    keys,
+    leftKeys: await observeLeftKeys(deps, readings, declared, keys),
+  };
+  const pods = await eachOf(managerPods(deps, declared), (pod, index) =>
+    observeManagerPod(deps, readings, reaches, { namespace, name, pod, asked: index < MOST_PODS }),
+  );
+  return { kind: 'TesseraNode', namespace, name, organization, declared, pods, ...own };
+}
+
+/**
+ * Pods of a transaction manager whose companions are asked: two replicas, and as many again while they are replaced. Were there more, the rest
+ * would be pods of which nothing is known.
+ */
+const MOST_PODS = 4;
+
+/** Names of the pods that a transaction manager is to have, and of others that run as one of them: one may stand in during a restart. */
+function managerPods(
+  { informers }: Pick<ObserveDeps, 'informers'>,
+  { metadata: { name, namespace }, spec }: TesseraNode,
+): string[] {
+  const declared = Array.from({ length: spec.replicas }, (_, index) => `${name}-${index}`);
+  const running = informers
+    .of<KubeObject>(PODS)
+    .list(namespace)
+    .filter(
+      (pod) =>
+        pod.metadata.labels?.[labels.component] === 'tessera' &&
+        pod.metadata.labels[labels.instance] === name &&
+        !hasEnded(pod),
+    )
+    .map((pod) => pod.metadata.name);
+  return [...new Set([...declared, ...running.sort()])];
+}
+
+async function observeManagerPod(
+  deps: ObserveDeps,
+  readings: Readings,
+  reaches: Pick<Reaches, 'of'>,
+  of: { readonly namespace: string; readonly name: string; readonly pod: string; readonly asked: boolean },
+): Promise<ManagerPodSeen> {
+  const { namespace, name } = of;
+  const pod = await seePod(deps, readings, namespace, of.pod);
+  if ('error' in pod || !of.asked) return { name: of.pod, pod };
+  const { uid } = pod.value;
+  const target = targetOf(deps, namespace, name, pod.value);
+  const [companion, volumes] = await Promise.all([
+    target === undefined ? {} : askCompanion(deps.doors, readings, { name, pod: uid, target }),
+    observeVolumes(deps, readings, namespace, pod.value),
+  ]);
+  return { name: of.pod, pod, ...companion, volumes, ...reaches.of(uid) };
+}
+
+/** The signer's doors: those of the nodes that name it, or pods of its own. */
+async function observeSigner(
+  deps: ObserveDeps,
+  readings: Readings,
+  consortium: Consortium,
+  declared: HsmSigner,
+  nodes: readonly NodeSeen[],
+): Promise<SignerSeen> {
+  const { name, namespace = '' } = declared.metadata;
+  const beside = nodes.filter((node) => node.namespace === namespace && node.declared.spec.signerRef?.name === name);
+  const pods = deps.informers
+    .of<KubeObject>(PODS)
+    .list(namespace)
+    .filter(
+      (pod) =>
+        pod.metadata.labels?.[labels.signer] === name &&
+        pod.metadata.labels[labels.component] === 'signer' &&
+        !hasEnded(pod),
+    )
+    .map(podSeen);
+  const alone = await eachOf(pods, async (pod): Promise<DoorSeen> => {
+    const target = targetOf(deps, namespace, name, pod);
+    const seen = { name: pod.name, pod: { at: deps.now(), value: pod } };
+    if (target === undefined) return seen;
+    return { ...seen, ...(await askDoor(deps.doors, readings, { name: pod.name, pod: pod.uid, target })) };
+  });
+  const provision = declared.spec.database.provision !== undefined;
+  const databasePod = provision
+    ? await seePod(deps, readings, namespace, podName(objectNames.postgres(name)))
+    : undefined;
+  return {
+    kind: 'HsmSigner',
+    namespace,
+    name,
+    organization: declared.spec.organization,
+    declared,
+    doors: declared.spec.placement === 'Deployment' ? alone : beside,
+    ...(await observeDatabase(deps, readings, consortium, declared)),
+    ...(databasePod === undefined ? {} : { databasePod }),
+    ...(databasePod !== undefined && 'value' in databasePod
+      ? { databaseVolumes: await observeVolumes(deps, readings, namespace, databasePod.value) }
+      : {}),
+  };
+}
+
+async function observeOrganization(
+  deps: ObserveDeps,
+  readings: Readings,
+  consortium: Consortium,
+  declared: Consortium['spec']['organizations'][number],
+): Promise<OrganizationSeen> {
+  const { name } = declared;
+  const base = { kind: 'Organization', namespace: '', name, organization: name, declared } as const;
+  if (!declared.hosted) return base;
+  const namespace = organizationNamespace(consortium, declared);
+  return { ...base, namespace, backups: await observeBackups(deps, readings, namespace, name) };
+}

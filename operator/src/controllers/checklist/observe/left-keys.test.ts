@@ -1,0 +1,63 @@
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { savedAs, unlockedKeyFile } from '@quorum-operator/common/test/key-file-fixture.ts';
+import { expect, it } from 'vitest';
+import { NOW } from '../../../../test/checklist/testing.ts';
+import { tesseraNode } from '../../../../test/tessera-node/testing.ts';
+import type { Reading } from '../../../domain/backup/looks.ts';
+import { KEY_LABEL } from '../../../domain/tessera/key-names.ts';
+import { generateTesseraKey } from '../../../domain/tessera/keys.ts';
+import type { KeySeen } from '../observations.ts';
+import { holdsLeftKey, observeLeftKeys } from './left-keys.ts';
+import { Readings } from './readings.ts';
+
+const key = generateTesseraKey();
+const privateKey = key.privateKey.toString('base64');
+const sealed = { name: 'first', hsmSealed: { signerRef: { name: 'alpha-signer' } } };
+const plain = { name: 'first', secretRef: { name: 'alpha-tessera-key' } };
+const holds = (object: KubeObject, declared: object, publicKey = key.publicKey) =>
+  holdsLeftKey(object, tesseraNode({ keys: [declared] }), keysOf(publicKey));
+const keysOf = (publicKey: string): KeySeen[] => [{ name: 'first', publicKey }];
+
+const encoded = (data: Record<string, string>) =>
+  Object.fromEntries(Object.entries(data).map(([name, text]) => [name, Buffer.from(text).toString('base64')]));
+const secret = (data: Record<string, string>, labels: Record<string, string> = {}): KubeObject => ({
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata: { name: 'held', labels },
+  data: encoded(data),
+});
+
+it('a plain Secret or ConfigMap with a key that is sealed now is found, however it is written there', () => {
+  const file = JSON.stringify({ type: 'unlocked', data: { bytes: privateKey } });
+  expect(holds(secret({ privateKey }), sealed)).toBe(true);
+  expect(holds(secret({ 'tessera.key': file }), sealed)).toBe(true);
+  const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'held' }, data: { file } };
+  expect(holds(map, sealed)).toBe(true);
+});
+
+it.each(Object.entries(savedAs))('a key file saved as %s is found', (_, save) => {
+  const files = { 'tm.key': save(unlockedKeyFile(key.privateKey)).toString('base64') };
+  expect(holds({ ...secret({}), data: files }, sealed)).toBe(true);
+  expect(holds({ ...secret({}), kind: 'ConfigMap', binaryData: files }, sealed)).toBe(true);
+});
+
+it('one that is declared to be plain is not left, nor is a public key or the key of somebody else', () => {
+  expect(holds(secret({ privateKey }), plain)).toBe(false);
+  expect(holds(secret({ publicKey: key.publicKey }), sealed)).toBe(false);
+  expect(holds(secret({ privateKey }), sealed, 'OTHER')).toBe(false);
+});
+
+it('one that the operator made for a key that is listed no more is found by its public half', () => {
+  const labels = { 'app.kubernetes.io/instance': 'alpha-tessera', [KEY_LABEL]: 'gone' };
+  const pair = { privateKey, publicKey: key.publicKey };
+  expect(holds(secret(pair, labels), sealed, 'OTHER')).toBe(true);
+  expect(holds(secret(pair), sealed, 'OTHER')).toBe(false);
+});
+
+it('is told of by name, without what is in it', async () => {
+  const listAll = async ({ kind }: { kind: string }) => ({ items: kind === 'Secret' ? [secret({ privateKey })] : [] });
+  const observe = (keys: Reading<readonly KeySeen[]>) =>
+    observeLeftKeys({ client: { listAll } as never }, new Readings(() => NOW), tesseraNode({ keys: [sealed] }), keys);
+  expect(await observe({ at: NOW, value: keysOf(key.publicKey) })).toEqual({ at: NOW, value: ['Secret held'] });
+  expect(await observe({ at: NOW, error: 'refused' })).toEqual({ at: NOW, error: 'refused' });
+});

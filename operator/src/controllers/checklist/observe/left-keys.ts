@@ -1,0 +1,70 @@
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import { asciiText } from '@quorum-operator/common/formats/key-file.ts';
+import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Reading } from '../../../domain/backup/looks.ts';
+import type { ControllerDeps } from '../../../domain/deps.ts';
+import { generationOf, KEY_LABEL } from '../../../domain/tessera/key-names.ts';
+import { publicKeyOf } from '../../../domain/tessera/keys.ts';
+import type { Declared, KeySeen } from '../observations.ts';
+import type { Readings } from './readings.ts';
+
+/** All Secrets of a namespace are read: once a round, however often pods change. Seconds. */
+const EVERY_SECONDS = 15;
+
+/** 32 bytes in base64. */
+const KEY = /(?<![A-Za-z0-9+/])[A-Za-z0-9+/]{43}=(?!=)/g;
+
+/**
+ * Secrets and ConfigMaps in which a private key of a transaction manager stands in the clear although `spec.keys` keeps it elsewhere, or no more.
+ * All of its namespace are looked through, whoever made them. Names are told, and nothing of what is in them.
+ * @param keys those that it is to have
+ */
+export function observeLeftKeys(
+  { client }: Pick<ControllerDeps, 'client'>,
+  readings: Readings,
+  tessera: Declared<TesseraNode>,
+  keys: Reading<readonly KeySeen[]>,
+): Promise<Reading<readonly string[]>> {
+  const { name, namespace = '' } = tessera.metadata;
+  return readings.atMost(`left keys ${namespace}/${name}`, EVERY_SECONDS, async () => {
+    if ('error' in keys) throw new Error(keys.error);
+    const lists = await Promise.all([SECRETS, CONFIGMAPS].map((type) => client.listAll(type, { namespace })));
+    return lists.flatMap(({ items }) =>
+      items
+        .filter((one) => holdsLeftKey(one, tessera, keys.value))
+        .map(({ kind, metadata }) => `${kind} ${metadata.name}`),
+    );
+  });
+}
+
+export function holdsLeftKey(
+  object: KubeObject,
+  { metadata, spec }: Declared<TesseraNode>,
+  keys: readonly KeySeen[],
+): boolean {
+  const plain = new Set(spec.keys.flatMap((key) => (key.secretRef ? [key.name] : [])));
+  const isElsewhere = (lineage: string) => !plain.has(lineage);
+  const known = new Set(
+    keys.flatMap(({ name, publicKey }) =>
+      isElsewhere(generationOf(name).lineage) && publicKey !== undefined ? [publicKey] : [],
+    ),
+  );
+  const lineage = object.metadata.labels?.[KEY_LABEL];
+  const isOwn = object.metadata.labels?.[labels.instance] === metadata.name && lineage !== undefined;
+  const found = new Set(textsOf(object).flatMap((text) => text.match(KEY) ?? []));
+  return [...found].some((one) => {
+    const publicKey = publicKeyOf(one);
+    // of a key that is listed no more the public half stands beside it
+    return known.has(publicKey) || (isOwn && isElsewhere(lineage) && found.has(publicKey));
+  });
+}
+
+/** Each value as it is, and as a key file in UTF-16 would read. kubectl puts such a file in `binaryData` of a ConfigMap. */
+function textsOf({ kind, data, binaryData }: KubeObject): string[] {
+  const decode = (values: Record<string, string> | undefined, encoding: BufferEncoding): Buffer[] =>
+    Object.values(values ?? {}).map((value) => Buffer.from(value, encoding));
+  const files = [...decode(data, kind === 'Secret' ? 'base64' : 'utf8'), ...decode(binaryData, 'base64')];
+  return files.flatMap((file) => [file.toString('latin1'), ...(file.includes(0) ? [asciiText(file)] : [])]);
+}

@@ -1,0 +1,28 @@
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import type { Reading } from '../../../domain/backup/looks.ts';
+import type { ControllerDeps } from '../../../domain/deps.ts';
+import { readKeySecrets } from '../../../domain/tessera/gather-keys.ts';
+import type { KeySeen } from '../observations.ts';
+import type { Readings } from './readings.ts';
+
+/** Secrets that are not the operator's are asked for: once a round, however often pods change. Seconds. */
+const EVERY_SECONDS = 15;
+
+/** The keys that a transaction manager is to have, as they are in its namespace. What the operator remembers of them is left out. */
+export function observeManagerKeys(
+  deps: Pick<ControllerDeps, 'client' | 'informers'>,
+  readings: Readings,
+  { status: _, ...declared }: TesseraNode,
+): Promise<Reading<readonly KeySeen[]>> {
+  const { name, namespace = '' } = declared.metadata;
+  return readings.atMost(`keys ${namespace}/${name}`, EVERY_SECONDS, async () => {
+    const keys = Map.groupBy(await readKeySecrets(deps, declared), ({ lineage }) => lineage);
+    return [...keys.values()].flatMap((oldestFirst) =>
+      oldestFirst.toReversed().map((key): KeySeen => {
+        if (key.kind !== 'ok') return { name: key.name };
+        const { name, publicKey, createdAt } = key;
+        return { name, publicKey, ...(createdAt === undefined ? {} : { createdAt }) };
+      }),
+    );
+  });
+}

@@ -1,0 +1,215 @@
+import { describe, expect, it } from 'vitest';
+import { goodWorld, NOW } from '../../../../test/checklist/testing.ts';
+import { metricsSeen } from './metrics-text.ts';
+import { targetsOf, told, vaultsOf } from './outsider.ts';
+import { OUTSIDER_OF, outsiderJob } from './outsider-job.ts';
+import { podSeen } from './pods.ts';
+import { forbidden, permitted } from './reaches.ts';
+import { volumeSeen } from './volumes.ts';
+
+const object = (kind: string, rest: object) => ({
+  apiVersion: 'v1',
+  kind,
+  metadata: { name: 'x', namespace: 'ns' },
+  ...rest,
+});
+
+describe('a pod', () => {
+  const digest = `sha256:${'a'.repeat(64)}`;
+  const pod = object('Pod', {
+    spec: {
+      nodeName: 'machine',
+      initContainers: [
+        { name: 'door', image: 'sidecar', restartPolicy: 'Always' },
+        { name: 'genesis-init', image: 'geth', env: [{ valueFrom: { secretKeyRef: { name: 'of-variable' } } }] },
+      ],
+      containers: [
+        {
+          name: 'geth',
+          image: 'geth',
+          volumeMounts: [
+            { name: 'k', mountPath: '/keystore', readOnly: true },
+            { name: 'm', mountPath: '/run/keys' },
+          ],
+        },
+      ],
+      ephemeralContainers: [{ name: 'debugger', image: 'busybox' }],
+      volumes: [
+        { name: 'k', emptyDir: {} },
+        { name: 'm', emptyDir: { medium: 'Memory' } },
+        { name: 's', secret: { secretName: 'mounted' } },
+        { name: 'd', persistentVolumeClaim: { claimName: 'data-x-0' } },
+        { name: 't', projected: { sources: [{ serviceAccountToken: {} }] } },
+      ],
+    },
+    status: {
+      podIP: '10.0.0.1',
+      qosClass: 'Guaranteed',
+      containerStatuses: [{ name: 'geth', imageID: `r/geth@${digest}`, state: { running: { startedAt: 't' } } }],
+      initContainerStatuses: [{ name: 'door', imageID: '' }],
+    },
+  });
+
+  it('tells since when it is there and Ready, and when it has to be gone', () => {
+    const [createdAt, readyAt, endsAt] = [1, 2, 3].map((minute) => `2026-06-01T12:0${minute}:00.000Z`);
+    const metadata = { name: 'x', creationTimestamp: createdAt!, deletionTimestamp: endsAt! };
+    const told = (status: string) => {
+      const conditions = [{ type: 'Ready', status, lastTransitionTime: readyAt }];
+      return podSeen({ ...pod, metadata, status: { conditions } });
+    };
+    expect(told('True')).toMatchObject({ createdAt, readyAt, endsAt });
+    expect(told('False').readyAt).toBeUndefined();
+  });
+
+  it('is seen as it is, whoever made it so', () => {
+    expect(podSeen(pod)).toMatchObject({
+      machine: 'machine',
+      address: '10.0.0.1',
+      qosClass: 'Guaranteed',
+      ephemeral: ['debugger'],
+      secrets: ['mounted', 'of-variable'],
+      claims: ['data-x-0'],
+      serviceAccountToken: true,
+      containers: [
+        { name: 'geth', digest, running: true },
+        { name: 'door', running: false },
+      ],
+      mounts: [
+        { path: '/keystore', from: 'emptyDir', readOnly: true },
+        { path: '/run/keys', from: 'Memory', readOnly: false },
+      ],
+    });
+  });
+});
+
+it('of a page of metrics what controls look at, and nothing else', () => {
+  const text =
+    '# HELP x y\nquorum_node_block 7\nquorum_ledger_blocks_total{validator="a b"} 3\nquorum_door_in_flight 1\nchain_head_block 7\nquorum_node_blocks NaN\n';
+  expect([...metricsSeen(text)]).toEqual([
+    ['quorum_node_block', 7],
+    ['quorum_ledger_blocks_total{validator="a b"}', 3],
+  ]);
+});
+
+it('volumes: a label says the region, affinity says region or machine, and nothing says nothing', () => {
+  const affinity = (key: string) => ({
+    spec: {
+      nodeAffinity: {
+        required: { nodeSelectorTerms: [{ matchExpressions: [{ key, operator: 'In', values: ['v'] }] }] },
+      },
+    },
+  });
+  expect(volumeSeen('c', object('PersistentVolume', affinity('topology.kubernetes.io/region')))).toMatchObject({
+    regions: ['v'],
+    machines: [],
+  });
+  expect(volumeSeen('c', object('PersistentVolume', affinity('kubernetes.io/hostname')))).toMatchObject({
+    regions: [],
+    machines: ['v'],
+  });
+  // the drivers of clouds
+  expect(volumeSeen('c', object('PersistentVolume', affinity('topology.gke.io/zone')))).toMatchObject({
+    regions: [],
+    machines: [],
+    zones: ['v'],
+  });
+  expect(volumeSeen('c', undefined)).toEqual({ claim: 'c', regions: [], machines: [] });
+});
+
+describe('connections', () => {
+  it('a pod has no business with the API server, the metadata of the cloud, and doors of others', () => {
+    const world = goodWorld();
+    expect(forbidden(world.tesseras[0]!, world, '10.96.0.1').map(({ what }) => what)).toEqual([
+      'API server',
+      'metadata of the cloud',
+      'door of bravo-validator',
+      'door of charlie-validator',
+    ]);
+  });
+
+  it('a pod has business with its transaction manager, and that with the doors that open its keys', () => {
+    const world = goodWorld();
+    const told = (subject: Parameters<typeof permitted>[0]) =>
+      permitted(subject, world).map(({ what, port, listed }) => `${what} ${port} ${listed}`);
+    expect(told(world.nodes[0]!)).toEqual(['Q2T of alpha-tessera 9101 true']);
+    expect(told(world.tesseras[0]!)).toEqual(['ops of alpha-validator 9443 true']);
+    expect(told(world.nodes[1]!)).toEqual([]);
+  });
+
+  it('of an object with two pods both are tried from outside, and one by the pods of others', () => {
+    const world = goodWorld();
+    const [tessera] = world.tesseras;
+    const second = structuredClone(tessera!.pods[0]!);
+    Object.assign((second.pod as unknown as { value: object }).value, { uid: 'second', address: '10.0.0.2' });
+    const twice = { ...world, tesseras: [{ ...tessera!, pods: [...tessera!.pods, second] }] };
+    expect(targetsOf(twice).filter(({ pod }) => pod === 'second')).toHaveLength(2);
+    const managers = forbidden(world.nodes[1]!, twice, undefined).filter(({ what }) => what.startsWith('Q2T'));
+    expect(managers).toHaveLength(1);
+  });
+
+  it('from outside a pod is tried when somebody listens there, and not while it starts', () => {
+    const world = structuredClone(goodWorld());
+    const [{ pod }] = world.tesseras[0]!.pods as unknown as [{ pod: { value: object } }];
+    const tried = () => targetsOf(world).some((target) => target.pod === 'uid-alpha-tessera');
+    expect(tried()).toBe(true);
+    Object.assign(pod.value, { createdAt: NOW.toISOString() });
+    expect(tried()).toBe(false);
+  });
+
+  it('from outside every port of every pod is tried, after one that must open', () => {
+    const targets = targetsOf(goodWorld());
+    expect(targets.filter(({ pod }) => pod === 'uid-alpha-tessera').map(({ port }) => port)).toEqual([9000, 9101]);
+    const all = [{ what: 'API server', address: '10.96.0.1', port: 443 }, ...targets];
+    const found = told(all, { open: [0, 1], closed: [2] }, 'a pod', NOW).get('uid-alpha-validator');
+    expect(found).toMatchObject({
+      value: {
+        control: { outcome: 'open' },
+        tries: [{ port: 8443, outcome: 'open' }, { outcome: 'closed' }, { outcome: 'filtered' }],
+      },
+    });
+  });
+
+  it('a vault is tried by the addresses of its name, and told of by its name', async () => {
+    const world = structuredClone(goodWorld());
+    const vault = (url: string) => ({ name: 'k', vault: { hashicorp: { url, secretEngine: 'e', secretName: 's' } } });
+    const urls = ['https://vault.example:8200', 'https://10.9.9.9', 'https://[fd00::1]:8200', 'https://nobody.example'];
+    Object.assign(world.tesseras[0]!.declared.spec, { keys: urls.map(vault) });
+    const targets = await vaultsOf(world, async (name) => {
+      if (name !== 'vault.example') throw new Error('ENOTFOUND');
+      return ['10.1.1.1', '10.1.1.2', '10.1.1.3'].map((address) => ({ address }));
+    });
+    expect(targets.map(({ name, address, port }) => `${name} ${address} ${port}`)).toEqual([
+      'vault.example 10.1.1.1 8200',
+      'vault.example 10.1.1.2 8200',
+      '10.9.9.9 10.9.9.9 443',
+      '[fd00::1] fd00::1 8200',
+    ]);
+    const all = [{ what: 'API server', address: '10.96.0.1', port: 443 }, ...targets];
+    expect(told(all, { open: [0, 2], closed: [] }, 'a pod', NOW).get('uid-alpha-tessera')).toMatchObject({
+      value: {
+        tries: [{ target: 'vault.example', outcome: 'filtered' }, { target: 'vault.example', outcome: 'open' }, {}, {}],
+      },
+    });
+  });
+
+  it('the pod that tries them is as restricted as ledger pods, belongs to no consortium, and ends', () => {
+    const job = outsiderJob({
+      name: 'j',
+      namespace: 'system',
+      image: 'i',
+      consortium: 'demo',
+      targets: [{ address: '10.0.0.1', port: 8443 }],
+    });
+    const { spec, metadata } = job.spec.template;
+    expect(metadata.labels).toMatchObject({ [OUTSIDER_OF]: 'demo' });
+    expect(metadata.labels).not.toHaveProperty('quorum-operator.io/consortium');
+    expect(job.spec).toMatchObject({ backoffLimit: 0, activeDeadlineSeconds: 240, ttlSecondsAfterFinished: 120 });
+    expect(spec).toMatchObject({ automountServiceAccountToken: false, restartPolicy: 'Never' });
+    expect(spec.containers[0].securityContext).toMatchObject({
+      runAsNonRoot: true,
+      readOnlyRootFilesystem: true,
+      allowPrivilegeEscalation: false,
+      capabilities: { drop: ['ALL'] },
+    });
+  });
+});

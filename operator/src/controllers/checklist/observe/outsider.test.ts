@@ -1,0 +1,135 @@
+import { JOBS, NETWORKPOLICIES } from '@quorum-operator/common/kube/resources.ts';
+import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { expect, it } from 'vitest';
+import { goodWorld, NOW } from '../../../../test/checklist/testing.ts';
+import { AGE } from '../control.ts';
+import type { NodeSeen, Seen } from '../observations.ts';
+import { Outsider } from './outsider.ts';
+
+/** A consortium of so many nodes, and a transaction manager with its key in a vault that comes last. */
+function networkOf(size: number): Seen {
+  const world = structuredClone(goodWorld());
+  const { pod } = world.nodes[0] as NodeSeen & { pod: { value: object } };
+  const nodes = Array.from({ length: size }, (_, index) => ({
+    ...world.nodes[0]!,
+    name: `node-${index}`,
+    pod: { at: NOW, value: { ...pod.value, uid: `uid-${index}`, address: `10.1.${index >> 8}.${index & 255}` } },
+  }));
+  const vault = { hashicorp: { url: 'https://10.9.9.9:8200', secretEngine: 'e', secretName: 's' } };
+  Object.assign(world.tesseras[0]!.declared.spec, { keys: [{ name: 'k', vault }] });
+  return { ...world, nodes: nodes as NodeSeen[] };
+}
+
+/** Turns 20 s apart; a Job's pod has its findings by the second turn after it began. */
+function turnsOf(seen: Seen) {
+  let now = NOW.getTime();
+  let generation = 1;
+  let began = 0;
+  const jobs: number[] = [];
+  const known = new Map<string, { at: number; ports: number[] }>();
+  const done = { terminated: { message: '{"open":[0],"closed":[]}' } };
+  const client = {
+    create: async (
+      _: ResourceType,
+      job: { spec: { template: { spec: { containers: { env: { value: string }[] }[] } } } },
+    ) => {
+      jobs.push(job.spec.template.spec.containers[0]!.env[0]!.value.split('\n').length - 1);
+      began = now;
+    },
+    delete: async (type: ResourceType) => expect(type).toBe(JOBS),
+    list: async (type: ResourceType) => {
+      if (type === NETWORKPOLICIES) return { items: [{ metadata: { name: 'p', uid: 'p', generation } }] };
+      const status = now - began < 40_000 ? {} : { containerStatuses: [{ state: done }] };
+      return { items: [{ metadata: { name: 'pod' }, status }] };
+    },
+  };
+  const config = { namespace: 'system', sidecarImage: 'i' };
+  const outsider = new Outsider({ client, config, now: () => new Date(now) } as never, 0);
+  return {
+    jobs,
+    known,
+    changePolicy: () => {
+      generation += 1;
+    },
+    turn: async () => {
+      now += 20_000;
+      for (const [uid, reading] of await outsider.turn(seen, ['demo-alpha'])) {
+        if ('error' in reading) throw new Error(reading.error);
+        known.set(uid, { at: now, ports: reading.value.tries.map(({ port }) => port) });
+      }
+    },
+    oldest: () => (now - Math.min(...[...known.values()].map(({ at }) => at))) / 1000,
+  };
+}
+
+it('a small network is tried by one Job, again after ten minutes, and at once when a policy changed', async () => {
+  const network = turnsOf(networkOf(4));
+  for (let turn = 0; turn < 29; turn += 1) await network.turn();
+  expect(network.jobs).toHaveLength(1);
+  expect(network.known.size).toBe(5);
+  for (let turn = 0; turn < 5; turn += 1) await network.turn();
+  expect(network.jobs).toHaveLength(2);
+  network.changePolicy();
+  await network.turn();
+  expect(network.jobs).toHaveLength(3);
+});
+
+it('of a large network every pod has its turn, its vault with it, and none gets older than counts', async () => {
+  const network = turnsOf(networkOf(1_000));
+  while (network.known.size < 1_001 && network.jobs.length < 20) await network.turn();
+  expect(network.jobs).toHaveLength(8);
+  expect(Math.max(...network.jobs)).toBeLessThanOrEqual(400);
+  expect(network.known.get('uid-alpha-tessera')?.ports).toEqual([9000, 9101, 8200]);
+  let oldest = 0;
+  for (let turn = 0; turn < 180; turn += 1) {
+    await network.turn();
+    // somebody is always changing something
+    if (turn % 10 === 0) network.changePolicy();
+    oldest = Math.max(oldest, network.oldest());
+  }
+  expect(oldest).toBeLessThan(AGE.outsider);
+});
+
+it('policies before a vault of this cluster are looked at, too, so that a change there is tried at once', async () => {
+  const seen = networkOf(1);
+  const hashicorp = { url: 'https://vault-0.vault.secrets.svc:8200', secretEngine: 'e', secretName: 's' };
+  Object.assign(seen.tesseras[0]!.declared.spec, { keys: [{ name: 'k', vault: { hashicorp } }] });
+  const looked: (string | undefined)[] = [];
+  const client = {
+    create: async () => undefined,
+    list: async (type: ResourceType, { namespace }: { namespace?: string }) => {
+      if (type === NETWORKPOLICIES) looked.push(namespace);
+      return { items: [] };
+    },
+  };
+  const config = { namespace: 'system', sidecarImage: 'i' };
+  await new Outsider({ client, config, now: () => NOW } as never, 0).turn(seen, ['demo-alpha']);
+  expect(looked).toEqual(['demo-alpha', 'secrets']);
+});
+
+it('what a quick Job finds is told in the turn that began it, and a slow one is asked for soon', async () => {
+  let message: string | undefined = '{"open":[0],"closed":[]}';
+  const client = {
+    create: async () => undefined,
+    delete: async () => undefined,
+    list: async (type: ResourceType) =>
+      type === NETWORKPOLICIES
+        ? { items: [] }
+        : {
+            items: [
+              {
+                metadata: { name: 'pod' },
+                status: message === undefined ? {} : { containerStatuses: [{ state: { terminated: { message } } }] },
+              },
+            ],
+          },
+  };
+  const config = { namespace: 'system', sidecarImage: 'i' };
+  const outsider = new Outsider({ client, config, now: () => NOW } as never, 50);
+  expect((await outsider.turn(goodWorld(), ['demo-alpha'])).size).toBeGreaterThan(0);
+  expect(outsider.isTrying('demo')).toBe(false);
+  message = undefined;
+  const slow = new Outsider({ client, config, now: () => NOW } as never, 50);
+  expect((await slow.turn(goodWorld(), ['demo-alpha'])).size).toBe(0);
+  expect(slow.isTrying('demo')).toBe(true);
+});

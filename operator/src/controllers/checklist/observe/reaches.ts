@@ -1,0 +1,162 @@
+import { ports } from '@quorum-operator/common/base/names.ts';
+import type { ReachEvidence } from '@quorum-operator/common/contracts/evidence.ts';
+import type { Reading } from '../../../domain/backup/looks.ts';
+import type { DoorTarget } from '../../../domain/gateway-client/client.ts';
+import type { NodeSeen, OutsiderSeen, PodSeen, ReachSeen, Seen, TesseraSeen } from '../observations.ts';
+import { isTransient, podsOf } from '../transient.ts';
+import { eachOf } from './doors.ts';
+import type { Readings } from './readings.ts';
+
+/** Connections to where it must not get that one pod is told to try in a round. */
+const MOST_TARGETS = 6;
+
+/** A connection to try, and what people call it. */
+export interface Target {
+  readonly what: string;
+  /** By which the address was found, where it was. */
+  readonly name?: string;
+  readonly address: string;
+  readonly port: number;
+  /** A policy lists it. */
+  readonly listed?: true;
+}
+
+/** Asks a door to try connections from its pod. */
+export type AskReach = (
+  target: DoorTarget,
+  targets: readonly { readonly address: string; readonly port: number }[],
+) => Promise<readonly ReachEvidence[]>;
+
+type Reached = { egress?: Reading<readonly ReachSeen[]>; outsider?: Reading<OutsiderSeen> };
+
+/** What pods can reach, and who can reach them: looked at after everything else of a round, and told with the next. */
+export class Reaches {
+  readonly #readings: Readings;
+  readonly #egress = new Map<string, Reading<readonly ReachSeen[]>>();
+  readonly #outsider = new Map<string, Reading<OutsiderSeen>>();
+
+  constructor(readings: Readings) {
+    this.#readings = readings;
+  }
+
+  /** What is known of a pod. */
+  of(uid: string): Reached {
+    const egress = this.#egress.get(uid);
+    const outsider = this.#outsider.get(uid);
+    return { ...(egress === undefined ? {} : { egress }), ...(outsider === undefined ? {} : { outsider }) };
+  }
+
+  /** Connections from each pod to where it must not get, and to where it may. */
+  async lookOut(
+    seen: Seen,
+    ask: AskReach,
+    targetOf: (subject: NodeSeen | TesseraSeen, pod: PodSeen) => DoorTarget | undefined,
+  ): Promise<void> {
+    const subjects = withPods(seen);
+    await eachOf(subjects, async ({ subject, pod }) => {
+      const door = targetOf(subject, pod);
+      if (door === undefined) return;
+      const targets = [...forbidden(subject, seen), ...permitted(subject, seen)];
+      const reading = await this.#readings.look(`egress ${pod.uid}`, async () => {
+        const found = await ask(
+          door,
+          targets.map(({ address, port }) => ({ address, port })),
+        );
+        return targets.map(({ what, address, port, listed }): ReachSeen => {
+          const one = found.find((each) => each.address === address && each.port === port);
+          if (one === undefined) throw new Error(`the door did not try ${what}`);
+          return { what, target: address, port, outcome: one.outcome, ...(listed ? { listed } : {}) };
+        });
+      });
+      this.#egress.set(pod.uid, reading);
+    });
+    this.#forget(new Set(subjects.map(({ pod }) => pod.uid)));
+  }
+
+  /** What the pod that nobody listed found out. */
+  tellOutsider(found: ReadonlyMap<string, Reading<OutsiderSeen>>): void {
+    for (const [uid, reading] of found) this.#outsider.set(uid, reading);
+  }
+
+  #forget(living: ReadonlySet<string>): void {
+    // Pods of other consortiums are kept by their own rounds; a pod that is gone is asked for by nobody.
+    if (this.#egress.size < 5_000) return;
+    for (const map of [this.#egress, this.#outsider])
+      for (const uid of map.keys()) if (!living.has(uid)) map.delete(uid);
+  }
+}
+
+interface PodOf {
+  readonly subject: NodeSeen | TesseraSeen;
+  readonly pod: PodSeen;
+  readonly transient: boolean;
+}
+
+/** Every pod that has an address. */
+export function withPods(seen: Pick<Seen, 'nodes' | 'tesseras'>): PodOf[] {
+  return [...seen.nodes, ...seen.tesseras].flatMap((subject) =>
+    podsOf(subject).flatMap(({ pod }) =>
+      pod !== undefined && 'value' in pod && pod.value.address !== undefined
+        ? [{ subject, pod: pod.value, transient: isTransient({ pod }) }]
+        : [],
+    ),
+  );
+}
+
+/** Where a pod of a node or transaction manager has no business: the API server, the cloud's metadata, doors and managers of others. */
+export function forbidden(
+  subject: NodeSeen | TesseraSeen,
+  seen: Pick<Seen, 'nodes' | 'tesseras'>,
+  apiServer = process.env.KUBERNETES_SERVICE_HOST,
+): Target[] {
+  const elsewhere = withPods(seen).filter((one) => one.subject.organization !== subject.organization);
+  // policies are the same for all pods of an object: one of each
+  const others = [...new Map(elsewhere.map((one) => [one.subject, one])).values()];
+  const doors = others.filter((one) => one.subject.kind === 'QuorumNode').slice(0, 2);
+  const managers = others.filter((one) => one.subject.kind === 'TesseraNode').slice(0, 2);
+  return [
+    ...(apiServer === undefined ? [] : [{ what: 'API server', address: apiServer, port: 443 }]),
+    { what: 'metadata of the cloud', address: '169.254.169.254', port: 80 },
+    ...doors.map(({ subject: { name }, pod }) => ({
+      what: `door of ${name}`,
+      address: pod.address!,
+      port: ports.door,
+    })),
+    ...managers.map(({ subject: { name }, pod }) => ({
+      what: `Q2T of ${name}`,
+      address: pod.address!,
+      port: ports.tesseraQ2T,
+    })),
+  ].slice(0, MOST_TARGETS);
+}
+
+/**
+ * Where a pod has business, one of each kind: the others of its organization, and managers of the consortium. What comes of it shows that
+ * connections which come to nothing do so by a policy.
+ */
+export function permitted(subject: NodeSeen | TesseraSeen, seen: Pick<Seen, 'nodes' | 'tesseras'>): Target[] {
+  const ready = withPods(seen).filter((one) => one.subject !== subject && one.pod.ready && !one.transient);
+  const first = (kind: string, port: number, of: (other: NodeSeen | TesseraSeen) => boolean): Target[] => {
+    const found = ready.find((one) => of(one.subject));
+    return found === undefined
+      ? []
+      : [{ what: `${kind} of ${found.subject.name}`, address: found.pod.address!, port, listed: true }];
+  };
+  const isOwn = (other: NodeSeen | TesseraSeen) => other.organization === subject.organization;
+  if (subject.kind === 'QuorumNode') {
+    const { name, namespace = subject.namespace } = subject.declared.spec.tesseraRef ?? {};
+    const isManager = (other: NodeSeen | TesseraSeen) =>
+      other.kind === 'TesseraNode' && other.name === name && other.namespace === namespace;
+    return [
+      ...first('door', ports.door, (other) => other.kind === 'QuorumNode' && isOwn(other)),
+      ...first('Q2T', ports.tesseraQ2T, isManager),
+    ];
+  }
+  const signers = subject.declared.spec.keys.flatMap(({ hsmSealed }) => hsmSealed?.signerRef.name ?? []);
+  const opensKeys = (other: NodeSeen | TesseraSeen) =>
+    other.kind === 'QuorumNode' && isOwn(other) && signers.includes(other.declared.spec.signerRef?.name ?? '');
+  return [
+    ...first('P2P', ports.tesseraPeer, (other) => other.kind === 'TesseraNode'),
+    ...first('ops', ports.ops, opensKeys),
+  ];
+}

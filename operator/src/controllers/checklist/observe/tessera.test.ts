@@ -1,0 +1,107 @@
+import { PERSISTENTVOLUMECLAIMS, PODS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { NOW } from '../../../../test/checklist/testing.ts';
+import { inSegment, observe, PUBLIC_KEY, segmented, tesseraNode } from '../../../../test/tessera-node/testing.ts';
+import { secretData } from '../../../domain/pki/secrets.ts';
+import { tesseraStatefulSet } from '../../tessera-node/build/stateful-set.ts';
+import { frameOf, planOf, podPlanOf } from '../../tessera-node/plan.ts';
+import { observeDatabase } from './database.ts';
+import { podSeen } from './pods.ts';
+import { Readings } from './readings.ts';
+import { observeCredentials } from './vault-credentials.ts';
+
+const informers = { of: () => ({ get: () => undefined }) };
+const readings = () => new Readings(() => NOW);
+
+it('the pod that the operator makes shows which keys it has in the clear, whatever is declared', () => {
+  const podOf = (keys: ReturnType<typeof observe>['keys'], key: object) => {
+    const observation = observe({ keys, tessera: tesseraNode({ keys: [key] }) });
+    const plan = podPlanOf(observation, planOf(observation), { name: 'config', files: [] }, 'f');
+    return podSeen({ ...tesseraStatefulSet(frameOf(observation), plan).spec.template, kind: 'Pod', apiVersion: 'v1' });
+  };
+  const [plain] = observe().keys;
+  const sealed = { ...plain!, source: 'hsmSealed', secretName: 'sealed' } as const;
+  const hsmSealed = { signerRef: { name: 'alpha-signer' } };
+  expect(podOf([plain!], { name: 'default', secretRef: { name: 's' } }).plainKeys).toEqual(['alpha-tessera-key']);
+  expect(podOf([sealed], { name: 'default', hsmSealed }).plainKeys).toEqual([]);
+});
+
+describe('the database that keeps its payloads', () => {
+  const pod = (name: string, phase: string): KubeObject => ({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name, namespace: 'ns', uid: name },
+    spec: { nodeName: `machine-of-${name}`, volumes: [{ name: 'd', persistentVolumeClaim: { claimName: name } }] },
+    status: { phase },
+  });
+  const volume = { metadata: { name: 'v', labels: { 'topology.kubernetes.io/region': 'us' } } };
+  const asked: unknown[] = [];
+  beforeEach(() => void asked.splice(0));
+  const client = {
+    list: async (type: ResourceType, place: object) => {
+      asked.push([type, place]);
+      return { items: [pod('payloads-1', 'Running'), pod('payloads-1-initdb', 'Succeeded')] };
+    },
+    get: async (type: ResourceType) => (type === PERSISTENTVOLUMECLAIMS ? { spec: { volumeName: 'v' } } : volume),
+  };
+
+  const look = (database: object) =>
+    observeDatabase({ client, informers } as never, readings(), segmented, inSegment({ database }));
+  const server = (host: string, podLabels?: object) =>
+    look({ postgres: { host, name: 'd', user: 'u', certificate: {}, podLabels } });
+
+  it('is seen by its pods that run, and where their volumes are', async () => {
+    const seen = await look({ clusterRef: { name: 'payloads' } });
+    expect(asked).toEqual([[PODS, { namespace: 'demo-alpha-tessera', labelSelector: 'cnpg.io/cluster=payloads' }]]);
+    expect(seen.database).toMatchObject({
+      value: [{ pod: { machine: 'machine-of-payloads-1' }, volumes: [{ claim: 'payloads-1', regions: ['us'] }] }],
+    });
+  });
+
+  it('is seen by the labels that are declared of a server in a namespace of the organization', async () => {
+    const seen = await server('db.demo-alpha.svc', { app: 'postgres', tier: 'data' });
+    expect(asked).toEqual([[PODS, { namespace: 'demo-alpha', labelSelector: 'app=postgres,tier=data' }]]);
+    expect(seen.database).toMatchObject({ value: [{ pod: { machine: 'machine-of-payloads-1' } }] });
+  });
+
+  it('is not looked for in the namespace of anybody else, nor without labels', async () => {
+    expect(await server('db.data.svc', { app: 'postgres' })).toEqual({});
+    expect(await server('db.demo-bravo.svc', { app: 'postgres' })).toEqual({});
+    expect(await server('db.demo-alpha.svc')).toEqual({});
+    expect(asked).toEqual([]);
+  });
+});
+
+describe('credentials of a vault', () => {
+  const look = async (data: Record<string, string> | undefined, url = 'https://vault.example') => {
+    const credentialsSecretRef = { name: 'login' };
+    const hashicorp = { url, secretEngine: 'kv', secretName: 's', credentialsSecretRef };
+    const vault = { publicKey: PUBLIC_KEY, hashicorp };
+    const client = { get: async () => data && { data: secretData(data) } };
+    const tessera = tesseraNode({ keys: [{ name: 'k', vault }] });
+    return (await observeCredentials({ client, informers } as never, readings(), tessera)).credentials;
+  };
+  const fingerprints = async (...of: Parameters<typeof look>) => {
+    const seen = await look(...of);
+    return seen && 'value' in seen ? seen.value.map(({ fingerprint }) => fingerprint) : [];
+  };
+
+  it('are compared part by part, and their values are nowhere', async () => {
+    const [role, secret] = await fingerprints({ roleId: 'a-role', secretId: 'a-secret' });
+    expect(await fingerprints({ roleId: 'a-role\n', secretId: 'another' })).toEqual([
+      role,
+      expect.not.stringMatching(secret!),
+    ]);
+    const elsewhere = await fingerprints({ roleId: 'a-role', secretId: 'a-secret' }, 'https://other.example');
+    expect(elsewhere).toEqual([expect.not.stringMatching(role!), secret]);
+    const told = JSON.stringify(await look({ roleId: 'a-role', secretId: 'a-secret' }));
+    expect(told).toContain('roleId of Secret demo-alpha/login');
+    expect(told).not.toMatch(/a-role|a-secret/);
+  });
+
+  it('that are not there are no pass', async () => {
+    expect(await look(undefined)).toMatchObject({ error: 'Secret demo-alpha/login has no roleId' });
+    expect(await look({ roleId: 'a-role' })).toMatchObject({ error: 'Secret demo-alpha/login has no secretId' });
+  });
+});

@@ -1,0 +1,269 @@
+/** Controls of pods look at every pod: those of a signer that has its own, and all of a transaction manager. */
+import { describe, expect, it } from 'vitest';
+import { breakWorld } from '../../../test/checklist/broken-testing.ts';
+import { goodWorld, NOW } from '../../../test/checklist/testing.ts';
+import { CONTROLS } from './controls/index.ts';
+import { evaluate } from './evaluate.ts';
+import type { DoorSeen, Seen } from './observations.ts';
+import { reportOf, withPending } from './report.ts';
+
+type Field<T> = { -readonly [K in keyof T]: T[K] };
+const rowsAt = (seen: Seen, id: string, name: string) =>
+  evaluate(seen).flatMap(({ control, name: of, verdict }) => (control.id === id && of === name ? [verdict] : []));
+/** What was seen, with a change to it. */
+const changed = <T>(reading: unknown, change: object): T => {
+  const { at, value } = structuredClone(reading) as { at: Date; value: object };
+  return { at, value: { ...value, ...change } } as T;
+};
+const OF_PODS = ['host.hardened', 'host.hids', 'client.tls', 'tessera.core-dumps', 'logs.centralized'];
+
+/** Two pods that sign, of which the second may be changed. */
+function own(change: (door: Field<DoorSeen>) => void = () => undefined): Seen {
+  const seen = goodWorld();
+  const [signer] = seen.signers;
+  const doors = ['alpha-signer-1', 'alpha-signer-2'].map((name, index) => {
+    const { evidence, status, metrics, pod } = structuredClone(seen.nodes[0]!);
+    const [, door] = (evidence as unknown as { value: { processes: unknown[] } }).value.processes;
+    const made: Field<DoorSeen> = {
+      name,
+      evidence: changed(evidence, { processes: [door] }),
+      status: status!,
+      metrics: metrics!,
+      pod: changed(pod, { containers: [{ name: 'door', image: 'x', running: true }] }),
+    };
+    if (index === 1) change(made);
+    return made;
+  });
+  const declared = { ...signer!.declared, spec: { ...signer!.declared.spec, placement: 'Deployment' as const } };
+  return { ...seen, signers: [{ ...signer!, declared, doors }] };
+}
+
+describe('a signer', () => {
+  it.each(OF_PODS)('with pods of its own has a row for %s, and one beside nodes has none', (id) => {
+    expect(rowsAt(goodWorld(), id, 'alpha-signer')).toEqual([]);
+    const [verdict, ...more] = rowsAt(own(), id, 'alpha-signer');
+    expect(more).toEqual([]);
+    // where lines of logs arrive, people say
+    const holds = id === 'logs.centralized' ? 'Attested' : 'Pass';
+    expect(verdict).toMatchObject({ verdict: holds, evidence: expect.stringContaining('alpha-signer-2') });
+  });
+
+  it.each<[string, RegExp, (door: Field<DoorSeen>) => void]>([
+    [
+      'host.hardened',
+      /none of its programs/,
+      (door) => {
+        door.evidence = changed(door.evidence, { others: [{ pid: 4, uid: 0, program: 'sh' }] });
+      },
+    ],
+    [
+      'host.hids',
+      /no sensor/,
+      (door) => {
+        door.pod = changed(door.pod, { machine: 'another' });
+      },
+    ],
+    [
+      'client.tls',
+      /was not tried/,
+      (door) => {
+        door.evidence = changed(door.evidence, { listeners: [] });
+      },
+    ],
+    [
+      'tessera.core-dumps',
+      /no process of container door/,
+      (door) => {
+        door.evidence = changed(door.evidence, { missing: ['door'] });
+      },
+    ],
+  ])('fails at %s for any of its pods', (id, reason, change) => {
+    const [verdict] = rowsAt(own(change), id, 'alpha-signer');
+    expect(verdict).toMatchObject({ verdict: 'Fail', evidence: expect.stringContaining('alpha-signer-2') });
+    expect(verdict!.reason).toMatch(reason);
+  });
+
+  it.each([
+    ['hsm.token-lookup', 'status.signer.hsmReady', 'false', 'a door does not find the token'],
+    ['hsm.any-node', 'status.signer', 'absent', 'a door does not sign for it'],
+    ['hsm.trust', 'evidence.door.foreignToken.status', '200', 'a door takes the token of a stranger'],
+    ['hsm.low-s', 'evidence.door.selfTests.lowS.ok', 'false', 'the self-test of a door failed'],
+    ['hsm.concurrent-account', 'metrics', 'absent', 'what the doors count cannot be observed everywhere'],
+  ])('fails at %s for one door of two', (id, path, value, reason) => {
+    const seen = own((door) => breakWorld(door, { path, value }));
+    expect(rowsAt(seen, id, 'alpha-signer')[0]).toMatchObject({
+      verdict: 'Fail',
+      reason,
+      evidence: expect.stringContaining('alpha-signer-2'),
+    });
+  });
+
+  it('fails for what one door was seen to do, also while another has said nothing yet', () => {
+    const seen = own((door) => breakWorld(door, { path: 'evidence.door.selfTests.lowS.ok', value: 'false' }));
+    breakWorld(seen, { path: 'signers.0.doors.0.evidence.door.selfTests', value: 'absent' });
+    const [verdict] = rowsAt(seen, 'hsm.low-s', 'alpha-signer');
+    expect(verdict).toMatchObject({ reason: 'the self-test of a door failed' });
+    expect(verdict!.pending).toBeUndefined();
+  });
+
+  it('whose pods are gone does not pass', () => {
+    const seen = own();
+    const gone = { ...seen, signers: [{ ...seen.signers[0]!, doors: [] }] };
+    for (const id of OF_PODS) expect(rowsAt(gone, id, 'alpha-signer')[0]?.verdict).toBe('Fail');
+  });
+});
+
+type Change = readonly [path: string, value: string];
+
+/** A transaction manager with a second pod that may be changed, as `breakWorld` does it. */
+function twoPods(...changes: readonly Change[]): Seen {
+  const seen = goodWorld();
+  const [tessera] = seen.tesseras;
+  const [first] = tessera!.pods;
+  const second = structuredClone({ ...first!, name: 'alpha-tessera-1' });
+  Object.assign((second.pod as unknown as { value: object }).value, { name: 'alpha-tessera-1' });
+  for (const [path, value] of changes) breakWorld(second, { path, value });
+  return { ...seen, tesseras: [{ ...tessera!, pods: [first!, second] }] };
+}
+
+const accepted = '{"outcome":"accepted","protocol":"TLSv1.3","notAfter":"2026-07-01T00:00:00Z","trusted":true}';
+const OPEN_PORT = '+ {"address":"0.0.0.0","port":4444,"uid":1}';
+
+describe('a transaction manager with two pods, of which the second is wrong', () => {
+  it.each<[string, string, string, RegExp]>([
+    ['tessera.mtls', 'evidence.listeners.0.withoutCertificate', accepted, /P2P admits callers without a certificate/],
+    ['tessera.mtls', 'evidence.database.withoutCertificate.outcome', '"admitted"', /whoever shows no certificate/],
+    ['tessera.segment', 'evidence.listening', OPEN_PORT, /a port is open/],
+    ['tessera.segment', 'outsider.tries.0.outcome', '"open"', /reaches port 9000/],
+    ['tessera.firewall', 'egress.0.outcome', '"open"', /the pod reaches API server/],
+    ['tessera.keys', 'pod.plainKeys', '["alpha-tessera-key"]', /key from a plain Secret/],
+    ['tessera.key-rotation', 'status.publicKeys', '[]', /does not serve key/],
+    ['tessera.no-plaintext-connection', 'evidence.database.plaintext.outcome', '"admitted"', /without TLS/],
+    ['tessera.immutable-upgrades', 'pod.containers.0.image', '"tessera:latest"', /not named by a digest/],
+    ['tessera.no-root', 'evidence.processes.0.uid.real', '0', /runs as root/],
+    ['tessera.core-dumps', 'evidence.processes.0.coreLimit.soft', '1', /RLIMIT_CORE/],
+    ['tessera.logs', 'pod.machine', '"another"', /no collector of logs/],
+    ['host.hids', 'pod.machine', '"another"', /no sensor/],
+    ['consortium.geography', 'volumes.0.regions', '["us"]', /outside the jurisdiction/],
+  ])('%s fails for %s, and names the pod', (id, path, value, reason) => {
+    expect(rowsAt(twoPods(), id, 'alpha-tessera')[0]?.verdict).toBe(id === 'tessera.logs' ? 'Attested' : 'Pass');
+    const [verdict] = rowsAt(twoPods([path, value]), id, 'alpha-tessera');
+    expect(verdict).toMatchObject({ verdict: 'Fail', evidence: expect.stringMatching(/^alpha-tessera-1\b/) });
+    expect(verdict!.reason).toMatch(reason);
+  });
+
+  it('fails where its node and the cluster are looked at, too', () => {
+    const [isolation] = rowsAt(twoPods(['pod.machine', '"machine-0"']), 'host.isolation', 'alpha-validator');
+    expect(isolation).toMatchObject({ verdict: 'Fail', evidence: expect.stringContaining('(alpha-tessera-1)') });
+    const [debugged] = rowsAt(twoPods(['pod.ephemeral', '["debugger"]']), 'host.no-remote-management', 'demo');
+    expect(debugged).toMatchObject({ verdict: 'Fail', evidence: 'alpha-tessera-1' });
+    const [unseen] = rowsAt(twoPods(['pod', 'absent']), 'tessera.single-tenancy', 'demo');
+    expect(unseen).toMatchObject({ verdict: 'Fail', evidence: 'alpha-tessera-1: not yet' });
+  });
+
+  it.each(CONTROLS.filter(({ id }) => id.startsWith('tessera.') && rowsAt(twoPods(), id, 'alpha-tessera').length > 0))(
+    '$id does not pass without an answer of the second, nor with an old one',
+    ({ id }) => {
+      if (NOT_OF_PODS.includes(id)) return;
+      const readings = ['pod', 'evidence', 'status', 'configuration', 'egress', 'outsider'];
+      const silent = twoPods(...readings.map((reading) => [reading, 'absent'] as const));
+      expect(rowsAt(silent, id, 'alpha-tessera')[0]?.verdict).toBe('Fail');
+      const old = twoPods();
+      for (const reading of Object.values(old.tesseras[0]!.pods[1]!))
+        if (typeof reading === 'object') Object.assign(reading, { at: new Date(NOW.getTime() - 3_600_000) });
+      expect(rowsAt(old, id, 'alpha-tessera')[0]?.verdict).toBe('Fail');
+    },
+  );
+});
+
+/** What rests on the namespace, or on people. */
+const NOT_OF_PODS = ['tessera.key-backup', 'tessera.vault-isolated', 'tessera.allowlist-mfa'];
+
+describe('a pod that starts or ends', () => {
+  const ago = (seconds: number) => JSON.stringify(new Date(NOW.getTime() - seconds * 1000).toISOString());
+  const failing = (seen: Seen) =>
+    evaluate(seen).flatMap(({ control, verdict }) =>
+      verdict.verdict === 'Fail' ? [`${control.id}${verdict.pending ? ' pending' : ''}`] : [],
+    );
+  const SILENT: readonly Change[] = [
+    ['evidence', 'absent'],
+    ['status', 'absent'],
+    ['outsider', 'absent'],
+    ['pod.machine', 'absent'],
+  ];
+
+  it.each<[string, Change[]]>([
+    ['is new', [['pod.createdAt', ago(60)]]],
+    [
+      'was Ready a moment ago',
+      [
+        ['pod.createdAt', ago(60)],
+        ['pod.readyAt', ago(5)],
+      ],
+    ],
+    [
+      'is about to be gone',
+      [
+        ['pod.createdAt', ago(9_000)],
+        ['pod.endsAt', ago(-30)],
+      ],
+    ],
+  ])('turns nothing beside another one, while it %s', (_, times) => {
+    expect(failing(twoPods(...SILENT, ...times))).toEqual([]);
+  });
+
+  it.each<[string, Change[]]>([
+    ['does not get Ready', [['pod.createdAt', ago(400)]]],
+    [
+      'is Ready',
+      [
+        ['pod.createdAt', ago(60)],
+        ['pod.readyAt', ago(30)],
+      ],
+    ],
+    [
+      'does not go',
+      [
+        ['pod.createdAt', ago(9_000)],
+        ['pod.endsAt', ago(400)],
+      ],
+    ],
+  ])('is missed when it %s', (_, times) => {
+    expect(rowsAt(twoPods(...SILENT, ...times), 'tessera.core-dumps', 'alpha-tessera')[0]?.verdict).toBe('Fail');
+  });
+
+  it('and is the only one leaves the verdict of before, which ends with its observation', () => {
+    const restart = (seconds: number): Seen => {
+      const seen = twoPods(['evidence.missing', '["tessera"]'], ['pod.machine', 'absent'], ['pod.createdAt', ago(60)]);
+      const [tessera] = seen.tesseras;
+      const now = new Date(NOW.getTime() + seconds * 1000);
+      return { ...seen, now, tesseras: [{ ...tessera!, pods: [tessera!.pods[1]!] }] };
+    };
+    const before = reportOf(evaluate(goodWorld()), NOW);
+    const told = (seconds: number, id: string, of: string) =>
+      withPending(evaluate(restart(seconds)), before, restart(seconds).now).find(
+        ({ control, name }) => control.id === id && name === of,
+      )?.verdict.verdict;
+    for (const [id, of] of [
+      ['tessera.core-dumps', 'alpha-tessera'],
+      ['host.isolation', 'alpha-validator'],
+    ] as const) {
+      expect(told(20, id, of), id).toBe('Pass');
+      expect(told(70, id, of), id).toBe('Fail');
+    }
+  });
+
+  it('of a signer is no door that is lacking for good', () => {
+    const restarting = own((door) => {
+      door.pod = changed(door.pod, { createdAt: JSON.parse(ago(30)) as string });
+      delete door.status;
+      delete door.metrics;
+    });
+    expect(rowsAt(restarting, 'hsm.any-node', 'alpha-signer')[0]).toMatchObject({
+      verdict: 'Pass',
+      reason: 'a door is ready to sign, and another one restarts',
+    });
+    for (const id of ['hsm.concurrent-account', 'hsm.token-lookup', 'hsm.trust', 'logs.backup'])
+      expect(rowsAt(restarting, id, 'alpha-signer')[0]?.verdict, id).toBe('Pass');
+  });
+});

@@ -1,0 +1,35 @@
+import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { getCondition } from '../../runtime/conditions.ts';
+import type { EventRecorder } from '../../runtime/events.ts';
+import { withRejection } from '../../runtime/rejected-status.ts';
+import { type Rejection, rejectionOf } from '../../runtime/rejection.ts';
+
+/** Condition of a Consortium that is present, and False, while a write of its checklist is rejected. The network is not affected. */
+export const CHECKLIST_APPLIED = 'ChecklistApplied';
+
+/** What the API server rejected in one round of a checklist: the report, a probe Job, or a status. */
+export class ChecklistRejections {
+  #first: Rejection | undefined;
+
+  /** @throws the error, unless it is a rejection */
+  readonly record = (error: unknown): void => {
+    const rejection = rejectionOf(error);
+    if (!rejection) throw error;
+    this.#first ??= rejection;
+  };
+
+  /** The status with condition ChecklistApplied set or removed. Records a Warning event when its message is new. */
+  report(consortium: KubeObject, status: object, events: Pick<EventRecorder, 'event'>, now: Date): object {
+    const before = (status as { conditions?: Condition[] }).conditions;
+    const conditions = withRejection(before, CHECKLIST_APPLIED, this.#first, consortium.metadata.generation ?? 0, now);
+    const condition = getCondition(conditions, CHECKLIST_APPLIED);
+    if (condition && condition !== getCondition(before, CHECKLIST_APPLIED))
+      events.event(consortium, {
+        type: 'Warning',
+        reason: condition.reason,
+        message: condition.message,
+        action: 'Check',
+      });
+    return { ...status, conditions };
+  }
+}

@@ -1,0 +1,151 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { repository } from '@quorum-operator/common/test/programs/repository.ts';
+import { describe, expect, it } from 'vitest';
+import { breakWorld } from '../../../test/checklist/broken-testing.ts';
+import { goodWorld, NOW } from '../../../test/checklist/testing.ts';
+import { CONTROLS } from './controls/index.ts';
+import { evaluate, type Row } from './evaluate.ts';
+import type { Seen } from './observations.ts';
+import { RELAXED } from './relaxed.ts';
+import { reportOf, statusOf, turnsOf, withPending } from './report.ts';
+import { withChecklist } from './status.ts';
+
+type Environment = 'Development' | 'Production';
+
+/** Everything left out that environment Development lets go, one change a line: what is changed, and its new value. */
+const LEFT_OUT = `
+organizations.*.declared.jurisdictions | absent
+organizations.*.declared.sla | absent
+organizations.*.declared.privacyPolicy | absent
+consortium.declared.spec.documents | absent
+consortium.declared.spec.attestations | []
+organizations.*.backups | []
+nodes.*.pod.machine | "machine-1"
+nodes.*.status.clientVersion | "QuorumStandIn/v24.4.1-standin"
+nodes.*.pod.qosClass | "Burstable"
+nodes.*.pod.containers.0.image | "goquorum:24.4.1"
+nodes.1.metrics quorum_ledger_leader | 0
+tesseras.0.pods.0.pod.machine | "machine-1"
+tesseras.0.declared.spec.keys | [{"name":"first","secretRef":{"name":"alpha-tessera-key"}}]
+tesseras.0.pods.0.pod.plainKeys | ["alpha-tessera-key"]
+signers.0.declared.spec.database | {"embedded":{}}
+`;
+
+function tryOut(environment: Environment, ...more: readonly { path: string; value: string }[]): Seen {
+  const world = structuredClone(goodWorld());
+  const changes = LEFT_OUT.trim()
+    .split('\n')
+    .map((line) => line.split(' | '))
+    .map(([path = '', value = '']) => ({ path, value }));
+  for (const change of [...changes, ...more]) breakWorld(world, change);
+  Object.assign(world.consortium.declared.spec, { environment });
+  const none = { at: NOW, value: undefined };
+  return { ...world, cluster: { ...world.cluster, sensors: none, collectors: none, alerts: none } };
+}
+
+/** The same in a time when no release of GoQuorum is supported any more. */
+function unsupported(world: Seen): Seen {
+  const later = (value: unknown): unknown => {
+    if (value instanceof Date) return new Date(value.getTime() + 60 * 86_400_000);
+    if (value instanceof Map || typeof value !== 'object' || value === null) return value;
+    if (Array.isArray(value)) return value.map(later);
+    return Object.fromEntries(Object.entries(value).map(([name, child]) => [name, later(child)]));
+  };
+  return later(world) as Seen;
+}
+
+const failing = (rows: readonly Row[]) => rows.filter(({ verdict }) => verdict.verdict === 'Fail');
+const faults = (rows: readonly Row[]) =>
+  failing(rows)
+    .filter(({ verdict }) => !verdict.relaxed)
+    .map(({ control, verdict }) => `${control.id}: ${verdict.reason}`);
+
+it('a Development that leaves everything out fails in what it relaxes alone, and a Production fails in the same', () => {
+  const [development, production] = [evaluate(tryOut('Development')), evaluate(tryOut('Production'))];
+  expect(faults(development)).toEqual([]);
+  expect(failing(development).length).toBeGreaterThan(20);
+  expect(faults(production)).toEqual(failing(development).map((row) => `${row.control.id}: ${row.verdict.reason}`));
+});
+
+it('the page says which controls fail for want of what, and each part of the table has one', () => {
+  const [saidNothing, backedUpNothing] = [structuredClone(goodWorld()), structuredClone(goodWorld())];
+  breakWorld(saidNothing, { path: 'consortium.declared.spec.attestations', value: '[]' });
+  breakWorld(saidNothing, { path: 'tesseras.0.declared.spec.database', value: '{"postgres":{"host":"db.example"}}' });
+  // as of one in a vault
+  breakWorld(saidNothing, { path: 'tesseras.0.keys.0.createdAt', value: 'absent' });
+  breakWorld(backedUpNothing, { path: 'organizations.*.backups', value: '[]' });
+  const rows = [tryOut('Production'), saidNothing, unsupported(saidNothing), backedUpNothing].flatMap((world) =>
+    evaluate(world),
+  );
+  const lacking = (requirement: string) =>
+    CONTROLS.map(({ id }) => id).filter((id) =>
+      rows.some(({ control, verdict }) => control.id === id && verdict.lacks === requirement),
+    );
+  const page = readFileSync(join(repository, 'docs/checklist.md'), 'utf8');
+  const table = [...page.matchAll(/^\| ([A-Z][^|]*\.) \| ([a-z]+\.[-a-z., ]+) \|$/gm)].map(([, text, ids]) => [
+    text,
+    ids,
+  ]);
+  expect(table).toEqual(Object.entries(RELAXED).map(([requirement, text]) => [text, lacking(requirement).join(', ')]));
+});
+
+describe('a fault in Development stands out', () => {
+  it.each([
+    ['nodes.1.status.validators', '["0x1","0x2","0x3","0x4"]', 'consortium.bft: nodes report different validators'],
+    ['nodes.0.pod.ephemeral', '["debugger"]', 'tessera.immutable-upgrades: the pod was changed in place'],
+    ['nodes.0.evidence.door.limits.burst', '1', 'host.dos: the door goes by other limits than spec.rpc.limits (burst)'],
+    ['signers.0.doors.0.status.signer.databaseReady', 'false', 'hsm.redundancy: a door does not reach the database'],
+    [
+      'tesseras.0.leftKeys',
+      '["Secret other"]',
+      'tessera.keys: a private key is left in the clear that is kept elsewhere, or used no more',
+    ],
+    [
+      'organizations.0.backups',
+      '[{"name":"b"}]',
+      'user.key-backup: what is at the destination of QuorumBackup b could not be observed yet',
+    ],
+  ])('%s', (path, value, fault) => {
+    expect(faults(evaluate(tryOut('Development', { path, value })))).toContain(fault);
+  });
+
+  it('of one of two pods, where the other one fails for what is relaxed', () => {
+    const world = tryOut('Development', { path: 'tesseras.0.pods.0.pod.containers.0.image', value: '"tessera:1"' });
+    const [tessera] = world.tesseras;
+    const second = structuredClone({ ...tessera!.pods[0]!, name: 'second' });
+    const pods = [tessera!.pods[0]!, second];
+    const twice = { ...world, tesseras: [{ ...tessera!, pods }] };
+    expect(faults(evaluate(twice))).toEqual([]);
+    breakWorld(twice, { path: 'tesseras.0.pods.1.pod.ephemeral', value: '["debugger"]' });
+    expect(faults(evaluate(twice))).toContain('tessera.immutable-upgrades: the pod was changed in place');
+  });
+
+  it('in counts, by its name, and by an event', () => {
+    const fault = { path: 'nodes.0.evidence.door.limits.burst', value: '1' };
+    const [before, rows] = [evaluate(tryOut('Development')), evaluate(tryOut('Development', fault))];
+    const status = statusOf(rows);
+    expect(status.failing - status.relaxed!).toBe(1);
+    expect(status.failingIds[0]).toBe('host.dos');
+    const object = { apiVersion: 'v1', kind: 'X', metadata: { name: 'x' }, status: { observedGeneration: 1 } };
+    const message = (of: readonly Row[]) =>
+      (withChecklist(object, statusOf(of), NOW) as { conditions: { message: string }[] }).conditions[0]!.message;
+    expect(message(rows)).toMatch(
+      /^1 control of the checklist fails: host\.dos\. \d+ controls more fail only for want/,
+    );
+    expect(message(before)).toMatch(/^\d+ controls of the checklist fail only for want of what .* lets go: /);
+    const [quiet, broken] = [reportOf(before, NOW), reportOf(rows, NOW)];
+    expect(turnsOf(quiet, broken)).toMatchObject([{ id: 'host.dos', from: 'relaxed Fail', to: 'Fail' }]);
+    // it is repaired, and still no Pass
+    expect(turnsOf(broken, quiet)).toEqual([]);
+  });
+});
+
+it('what is relaxed stays so while its pod cannot be seen', () => {
+  const before = reportOf(evaluate(tryOut('Development')), NOW);
+  const unseen = evaluate(tryOut('Development', { path: 'nodes.0.evidence', value: 'absent' }));
+  const row = (rows: readonly Row[]) =>
+    rows.find(({ control, name }) => control.id === 'host.dos' && name === 'alpha-validator')!.verdict;
+  expect(row(unseen).relaxed).toBeUndefined();
+  expect(row(withPending(unseen, before, NOW))).toMatchObject({ verdict: 'Fail', relaxed: true });
+});

@@ -1,0 +1,236 @@
+import { describe, expect, it } from 'vitest';
+import { breakWorld } from '../../../test/checklist/broken-testing.ts';
+import { goodWorld, NOW } from '../../../test/checklist/testing.ts';
+import { evaluate } from './evaluate.ts';
+import { Readings } from './observe/readings.ts';
+import { findRelease, isCurrent, RELEASES } from './patched.ts';
+import {
+  overall,
+  reportOf,
+  saysTheSame,
+  statusOf,
+  storable,
+  type Turn,
+  turnsOf,
+  whole,
+  withPending,
+} from './report.ts';
+import { withChecklist } from './status.ts';
+
+const later = (seconds: number) => new Date(NOW.getTime() + seconds * 1000);
+const report = (change: { path: string; value: string }[] = []) => {
+  const world = structuredClone(goodWorld());
+  for (const one of change) breakWorld(world, one);
+  return reportOf(evaluate(world), NOW);
+};
+
+describe('a report', () => {
+  it('counts each control once, by its worst row', () => {
+    const { summary, controls } = report([{ path: 'nodes.2.pod.serviceAccountToken', value: 'true' }]);
+    expect(summary).toEqual({ pass: 47, fail: 1, relaxed: 0, attested: 6, notApplicable: 1 });
+    expect(controls).toHaveLength(55);
+    expect(overall(['Pass', 'NotApplicable', 'Attested'])).toBe('Attested');
+    expect(overall([])).toBe('NotApplicable');
+  });
+
+  it('says the same while only times and numbers move, and something else when a reason does', () => {
+    const moved = report([{ path: 'nodes.0.metrics quorum_node_block', value: '101' }]);
+    expect(saysTheSame(report(), { ...moved, generatedAt: later(60).toISOString() })).toBe(true);
+    expect(saysTheSame(report(), report([{ path: 'nodes.0.pod.qosClass', value: '"Burstable"' }]))).toBe(false);
+    expect(saysTheSame(undefined, report())).toBe(false);
+  });
+
+  it('says since when each row says what it says', () => {
+    const broken = evaluate(goodWorld());
+    const first = report();
+    const next = reportOf(broken, later(20), first);
+    const since = (of: typeof first, id: string) => of.controls.find((control) => control.id === id)!.scopes[0]!.since;
+    expect(since(next, 'host.dos')).toBe(NOW.toISOString());
+    const world = structuredClone(goodWorld());
+    breakWorld(world, { path: 'nodes.0.pod.qosClass', value: '"Burstable"' });
+    const turned = reportOf(evaluate(world), later(40), next);
+    expect(since(turned, 'host.dos')).toBe(later(40).toISOString());
+    expect(since(turned, 'host.hardened')).toBe(NOW.toISOString());
+  });
+
+  it('of a thousand nodes stays below what the API server stores, and still names who fails', () => {
+    const world = goodWorld();
+    const nodes = Array.from({ length: 1000 }, (_, index) => ({ ...world.nodes[0]!, name: `node-${index}` }));
+    const large = storable(reportOf(evaluate({ ...world, nodes }), NOW));
+    expect(JSON.stringify(large).length).toBeLessThan(1_000_000);
+    const { scopes } = large.controls.find(({ id }) => id === 'host.hardened')!;
+    expect(scopes[0]).toMatchObject({
+      verdict: 'Pass',
+      name: '1000 of them',
+      evidence: expect.stringContaining('node-19'),
+    });
+  });
+});
+
+describe('turns', () => {
+  const broken = [{ path: 'nodes.0.pod.qosClass', value: '"Burstable"' }];
+
+  it('are told both ways, at the object', () => {
+    expect(turnsOf(report(), report(broken))).toMatchObject([
+      { id: 'host.dos', from: 'Pass', to: 'relaxed Fail', scope: { kind: 'QuorumNode', name: 'alpha-validator' } },
+    ]);
+    expect(turnsOf(report(broken), report())).toMatchObject([{ id: 'host.dos', from: 'relaxed Fail', to: 'Pass' }]);
+    expect(turnsOf(undefined, report(broken))).toEqual([]);
+    expect(turnsOf(report(), report())).toEqual([]);
+  });
+
+  it('are told also where nothing fails', () => {
+    // nobody is logged in to the token, and the database does not show its replicas
+    const other = report([
+      { path: 'signers.0.doors.*.status.signer.keys', value: '[]' },
+      { path: 'signers.0.doors.*.status.signer.replication', value: 'absent' },
+    ]);
+    const told = ({ id, from, to }: Turn) => `${id} ${from} ${to}`;
+    expect(turnsOf(report(), other).map(told)).toEqual([
+      'hsm.keys-in-hsm Pass NotApplicable',
+      'hsm.redundancy Pass Attested',
+    ]);
+    expect(turnsOf(other, report()).map(told)).toEqual([
+      'hsm.keys-in-hsm NotApplicable Pass',
+      'hsm.redundancy Attested Pass',
+    ]);
+  });
+
+  it('a first look is no news', () => {
+    const unseen = report([{ path: 'nodes.0.outsider', value: 'absent' }].map(({ path, value }) => ({ path, value })));
+    expect(turnsOf(unseen, report()).filter(({ id }) => id === 'host.rpc-firewall')).toEqual([]);
+  });
+
+  it.each([
+    ['a fault that a new pod repairs', [{ path: 'nodes.0.outsider.tries.0.outcome', value: '"open"' }], 20, []],
+    ['what nobody could see for long', [], 3_600, ['Pass Fail']],
+  ])('are told of %s, though nothing was seen in between', (_, change, seconds, lost) => {
+    const world = structuredClone(goodWorld());
+    breakWorld(world, { path: 'nodes.0.outsider', value: 'absent' });
+    const wait = (before: ReturnType<typeof report>) =>
+      reportOf(withPending(evaluate(world), before, later(seconds)), later(seconds), before);
+    const told = (...[before, after]: Parameters<typeof turnsOf>) =>
+      turnsOf(before, after)
+        .filter(({ id, scope }) => id === 'host.rpc-firewall' && scope.name === 'alpha-validator')
+        .map(({ from, to }) => `${from} ${to}`);
+    const unseen = wait(report(change));
+    expect(told(report(change), unseen)).toEqual(lost);
+    // it may take several looks
+    const still = wait(unseen);
+    expect(saysTheSame(unseen, still)).toBe(true);
+    expect(told(still, report())).toEqual(['Fail Pass']);
+  });
+});
+
+describe('what waits for a first look', () => {
+  const unseen = () => {
+    const world = structuredClone(goodWorld());
+    breakWorld(world, { path: 'nodes.0.outsider', value: 'absent' });
+    return evaluate(world);
+  };
+  const verdict = (rows: ReturnType<typeof unseen>) =>
+    rows.find(({ control, name }) => control.id === 'host.rpc-firewall' && name === 'alpha-validator')!.verdict;
+
+  it('keeps the verdict of before while its observation counts, and fails afterwards', () => {
+    expect(verdict(withPending(unseen(), report(), later(60)))).toMatchObject({ verdict: 'Pass', observedAt: NOW });
+    expect(verdict(withPending(unseen(), report(), later(3_600))).verdict).toBe('Fail');
+    expect(verdict(withPending(unseen(), undefined, NOW)).verdict).toBe('Fail');
+  });
+});
+
+describe('a stored report in which one row stands for many', () => {
+  /** Rows of hundreds of nodes that were made an hour ago, one of them after the report. */
+  const rows = (change: { path: string; value: string }[] = []) => {
+    const world = structuredClone(goodWorld());
+    const nodes = Array.from({ length: 200 }, (_, index) => {
+      const one = structuredClone(world.nodes[0]!);
+      const creationTimestamp = later(index === 199 ? 10 : -3_600).toISOString();
+      Object.assign(one.declared, { metadata: { ...one.declared.metadata, creationTimestamp } });
+      return { ...one, name: `node-${index}` };
+    });
+    const large = { ...world, nodes };
+    for (const one of change) breakWorld(large, one);
+    return evaluate(large);
+  };
+  const ofNode = (index: number, all: ReturnType<typeof rows>) =>
+    all.find(({ control, name }) => control.id === 'host.rpc-firewall' && name === `node-${index}`)!.verdict;
+  const stored = storable(reportOf(rows(), NOW));
+
+  it('tells a new operator what was said of each that was there', () => {
+    const unseen = rows([{ path: 'nodes.*.outsider', value: 'absent' }]);
+    const kept = withPending(unseen, whole(stored, unseen), later(60));
+    expect([ofNode(7, kept).verdict, ofNode(198, kept).verdict]).toEqual(['Pass', 'Pass']);
+    expect(ofNode(199, kept).verdict).toBe('Fail');
+  });
+
+  it('tells nothing of an object that may have been among those that failed', () => {
+    const half = [...Array(100).keys()].map((index) => ({
+      path: `nodes.${index}.outsider.tries.0.outcome`,
+      value: '"open"',
+    }));
+    const unseen = rows([{ path: 'nodes.*.outsider', value: 'absent' }]);
+    const mixed = storable(reportOf(rows(half), NOW));
+    expect(ofNode(150, withPending(unseen, whole(mixed, unseen), later(60))).verdict).toBe('Fail');
+  });
+
+  it('lets a new operator tell of the one that fails since', () => {
+    const broken = rows([{ path: 'nodes.7.pod.qosClass', value: '"Burstable"' }]);
+    expect(turnsOf(whole(stored, broken), reportOf(broken, later(60)))).toMatchObject([
+      { id: 'host.dos', from: 'Pass', to: 'relaxed Fail', scope: { name: 'node-7' } },
+    ]);
+  });
+});
+
+describe('status', () => {
+  const object = (status?: object) => ({ apiVersion: 'v1', kind: 'X', metadata: { name: 'x', generation: 3 }, status });
+  const rows = evaluate(goodWorld());
+
+  it('is added to what is there, and begun for nobody', () => {
+    const next = withChecklist(object({ observedGeneration: 3, other: 1, conditions: [] }), statusOf(rows), NOW);
+    expect(next).toMatchObject({
+      other: 1,
+      checklist: { failing: 0, failingIds: [] },
+      conditions: [{ type: 'Secure', status: 'True', reason: 'ControlsPass', observedGeneration: 3 }],
+    });
+    expect(withChecklist(object({ observedGeneration: -1 }), statusOf(rows), NOW)).toBeUndefined();
+    expect(withChecklist(object(), statusOf(rows), NOW)).toBeUndefined();
+  });
+
+  it('names what fails', () => {
+    const failing = { passing: 1, failing: 1, attested: 0, notApplicable: 0, failingIds: ['host.dos'] };
+    expect(withChecklist(object({ observedGeneration: 3 }), failing, NOW)).toMatchObject({
+      conditions: [{ status: 'False', reason: 'ControlsFail', message: expect.stringContaining('host.dos') }],
+    });
+  });
+});
+
+describe('readings', () => {
+  it('a look that fails leaves the one before while that counts', async () => {
+    let now = NOW;
+    const readings = new Readings(() => now);
+    expect(await readings.look('a', async () => 1)).toEqual({ at: NOW, value: 1 });
+    const fail = () => Promise.reject(new Error('down'));
+    now = later(30);
+    expect(await readings.look('a', fail)).toEqual({ at: NOW, value: 1 });
+    now = later(61);
+    expect(await readings.look('a', fail)).toEqual({ at: now, error: 'down' });
+    expect(await readings.look('b', fail)).toEqual({ at: now, error: 'down' });
+  });
+
+  it('what is young enough is not looked at again', async () => {
+    let looks = 0;
+    const readings = new Readings(() => NOW);
+    const look = async () => ++looks;
+    await readings.atMost('a', 30, look);
+    expect(await readings.atMost('a', 30, look)).toEqual({ at: NOW, value: 1 });
+    expect(looks).toBe(1);
+  });
+});
+
+it('releases are known by what geth calls itself', () => {
+  expect(findRelease('Geth/node/v1.10.3-stable-1(quorum-v24.4.1)/linux-amd64/go1.19')).toBe(RELEASES[0]);
+  expect(isCurrent(findRelease('Geth/v1.10.3(quorum-v24.4.0)')!)).toBe(false);
+  expect(findRelease('Geth/quorum-v24.4.1/v1.10.3(quorum-v24.4.0)/linux-amd64/go1.19')).toBe(RELEASES[1]);
+  expect(findRelease('Geth/v1.13.0')).toBeUndefined();
+  expect(findRelease('QuorumStandIn/v24.4.1-standin')).toBeUndefined();
+});

@@ -1,0 +1,269 @@
+import type {
+  ChecklistReportContent,
+  ChecklistStatus,
+  ControlReport,
+  ScopeVerdict,
+  VerdictName,
+} from '@quorum-operator/common/api/checklist-report.ts';
+import type { Row } from './evaluate.ts';
+
+/** The report is written at least this often, seconds, so that a reader knows whether anybody still looks. */
+export const HEARTBEAT_SECONDS = 600;
+
+/** Bytes of a report; the store of the API server takes a megabyte and a half. */
+const MOST_BYTES = 900_000;
+/** Names that a row for many names. */
+const NAMED = 20;
+/** End of the name of such a row, which no object can have. */
+const OF_MANY = ' of them';
+
+/**
+ * The report of a consortium, from what the controls say: one row an object, however many there are.
+ * @param before by which it is known since when a row says what it says
+ */
+export function reportOf(rows: readonly Row[], now: Date, before?: ChecklistReportContent): ChecklistReportContent {
+  const old = byKey(before);
+  const since = (id: string, scope: ScopeVerdict) => {
+    const was = old.get(rowKey(id, scope));
+    const same = was !== undefined && claim(was) === claim(scope);
+    return { ...scope, since: (same ? was.since : undefined) ?? now.toISOString() };
+  };
+  return {
+    generatedAt: now.toISOString(),
+    heartbeatSeconds: HEARTBEAT_SECONDS,
+    summary: summaryOf(rows),
+    controls: controlsOf(rows).map((control) => ({
+      ...control,
+      scopes: control.scopes.map((scope) => since(control.id, scope)),
+    })),
+  };
+}
+
+/** A report as the API server can store it. What turned is found in whole ones alone: here a row may stand for many objects. */
+export function storable(report: ChecklistReportContent): ChecklistReportContent {
+  return { ...report, controls: bounded(report.controls) };
+}
+
+/**
+ * A stored report with rows of their own again for objects that one row stood for, which is all that a new operator has. An object is left
+ * out that was made later, or of which it is not clear what was said.
+ * @param rows of today
+ */
+export function whole(stored: ChecklistReportContent, rows: readonly Row[]): ChecklistReportContent {
+  const byControl = Map.groupBy(rows, ({ control }) => control.id);
+  const place = ({ kind, namespace }: Pick<ScopeVerdict, 'kind' | 'namespace'>) => `${kind}/${namespace}`;
+  const controls = (stored.controls ?? []).map((control) => {
+    const merged = Map.groupBy(control.scopes.filter(isMerged), place);
+    const known = new Set(control.scopes.map(scopeName));
+    const lacking = (merged.size === 0 ? [] : (byControl.get(control.id) ?? [])).filter(
+      (row) => !known.has(scopeName(row)) && Date.parse(row.createdAt ?? '') < Date.parse(stored.generatedAt),
+    );
+    const found = lacking.flatMap((row) => {
+      const candidates = merged.get(place(row)) ?? [];
+      const alike = new Set(candidates.map(({ verdict }) => verdict)).size === 1;
+      return alike ? [{ ...oldest(candidates), name: row.name }] : [];
+    });
+    return { ...control, scopes: [...control.scopes, ...found] };
+  });
+  return { ...stored, controls };
+}
+
+function controlsOf(rows: readonly Row[]): ControlReport[] {
+  return [...Map.groupBy(rows, ({ control }) => control)].map(([{ id, sentence, enforcedBy }, of]) => ({
+    id,
+    sentence,
+    enforcedBy,
+    scopes: of.map(scopeOf),
+  }));
+}
+
+function scopeOf({ control, kind, namespace, name, verdict }: Row): ScopeVerdict {
+  const { observedAt, remedy } = verdict;
+  return {
+    kind,
+    namespace,
+    name,
+    verdict: verdict.verdict,
+    ...(verdict.relaxed ? { relaxed: true } : {}),
+    reason: cut(verdict.reason, 1024),
+    evidence: cut(verdict.evidence, 1000),
+    ...(observedAt === undefined ? {} : { observedAt: observedAt.toISOString() }),
+    maxAgeSeconds: control.maxAgeSeconds,
+    ...(remedy === undefined || verdict.verdict !== 'Fail' ? {} : { remedy: cut(remedy, 1024) }),
+  };
+}
+
+function cut(text: string, most: number): string {
+  return text.length <= most ? text : `${text.slice(0, most - 1)}…`;
+}
+
+/** In a large network rows that say the same are one row an organization's namespace, with the names in its evidence. */
+function bounded(controls: readonly ControlReport[]): ControlReport[] {
+  if (sizeOf(controls) <= MOST_BYTES) return [...controls];
+  const merged = controls.map((control) => ({ ...control, scopes: mergedScopes(control.scopes) }));
+  if (sizeOf(merged) <= MOST_BYTES) return merged;
+  return merged.map((control) => ({
+    ...control,
+    scopes: control.scopes.map((scope) => ({ ...scope, evidence: cut(scope.evidence, 120) })).slice(0, 256),
+  }));
+}
+
+function sizeOf(value: unknown): number {
+  return Buffer.byteLength(JSON.stringify(value));
+}
+
+function mergedScopes(scopes: readonly ScopeVerdict[]): ScopeVerdict[] {
+  const alike = Map.groupBy(scopes, ({ kind, namespace, verdict, reason }) =>
+    [kind, namespace, verdict, reason].join('\n'),
+  );
+  return [...alike.values()].map((rows) => {
+    if (rows.length === 1) return rows[0]!;
+    const names = rows.map(({ name }) => name);
+    const shown = names.slice(0, NAMED).join(', ');
+    const more = names.length > NAMED ? ` and ${names.length - NAMED} more` : '';
+    return { ...oldest(rows), name: `${names.length}${OF_MANY}`, evidence: cut(`${shown}${more}`, 1000) };
+  });
+}
+
+function isMerged({ name }: ScopeVerdict): boolean {
+  return name.endsWith(OF_MANY);
+}
+
+/** The row whose observation is the oldest. */
+function oldest(scopes: readonly ScopeVerdict[]): ScopeVerdict {
+  return scopes.reduce((a, b) => ((a.observedAt ?? '') < (b.observedAt ?? '') ? a : b));
+}
+
+/** What a control comes out as over all its rows: the worst. */
+export function overall(verdicts: readonly VerdictName[]): VerdictName {
+  for (const verdict of ['Fail', 'Attested', 'Pass'] as const) if (verdicts.includes(verdict)) return verdict;
+  return 'NotApplicable';
+}
+
+function summaryOf(rows: readonly Row[]): ChecklistReportContent['summary'] {
+  const { passing, failing, relaxed, attested, notApplicable } = statusOf(rows);
+  return { pass: passing, fail: failing, relaxed, attested, notApplicable };
+}
+
+/** `status.checklist` of the object that the rows are about; of a Consortium those are all rows. */
+export function statusOf(rows: readonly Row[]): ChecklistStatus {
+  const byId = Map.groupBy(rows, ({ control }) => control.id);
+  const of = (wanted: VerdictName) =>
+    [...byId].filter(([, own]) => overall(own.map(({ verdict }) => verdict.verdict)) === wanted).map(([id]) => id);
+  const isFault = (id: string) =>
+    byId.get(id)!.some(({ verdict }) => verdict.verdict === 'Fail' && verdict.relaxed !== true);
+  const [faults = [], relaxed = []] = [true, false].map((wanted) => of('Fail').filter((id) => isFault(id) === wanted));
+  return {
+    passing: of('Pass').length,
+    failing: faults.length + relaxed.length,
+    relaxed: relaxed.length,
+    attested: of('Attested').length,
+    notApplicable: of('NotApplicable').length,
+    failingIds: [...faults, ...relaxed],
+  };
+}
+
+/**
+ * Rows that wait for a first look, with the verdict of the last report in their place as long as that report's observation counts: a new
+ * operator or a new pod is no news.
+ * @param breachAt when a forbidden connection was last found; older verdicts that rest on network policies are not kept
+ */
+export function withPending(
+  rows: readonly Row[],
+  before: ChecklistReportContent | undefined,
+  now: Date,
+  breachAt?: Date,
+): Row[] {
+  const old = byKey(before);
+  return rows.map((row) => {
+    const { verdict, control } = row;
+    const last = old.get(rowKey(control.id, row));
+    if (last === undefined) return row;
+    const outdated = control.restsOnPolicies && breachAt !== undefined && new Date(last.observedAt ?? 0) < breachAt;
+    if (!verdict.pending || outdated || !stillCounts(last, control.maxAgeSeconds, now))
+      return { ...row, verdict: { ...verdict, reason: withLast(verdict.reason, last) } };
+    const { reason, evidence, remedy, observedAt } = last;
+    const kept = { verdict: last.verdict, reason, evidence, ...(remedy === undefined ? {} : { remedy }) };
+    return { ...row, verdict: { ...kept, observedAt: new Date(observedAt!), ...(last.relaxed && { relaxed: true }) } };
+  });
+}
+
+/** Attested rests on an observation, too, where people say only what could not be seen. */
+function stillCounts({ verdict, relaxed, observedAt }: ScopeVerdict, maxAgeSeconds: number, now: Date): boolean {
+  if (observedAt === undefined || (verdict === 'Fail' && !relaxed)) return false;
+  // An operator with a fast clock may have dated it in the future.
+  return Math.abs(now.getTime() - Date.parse(observedAt)) / 1000 <= maxAgeSeconds;
+}
+
+/** Ends the reason of a row that nobody has ever looked at. */
+const NOT_YET = ' yet';
+const BEFORE = '; before that it was ';
+
+/** A row that waits for a look again says what it was, so that its next verdict is known to be a turn and no first look. */
+function withLast(reason: string, last: ScopeVerdict): string {
+  if (!reason.endsWith(NOT_YET) || last.reason.endsWith(NOT_YET)) return reason;
+  return `${reason}${BEFORE}${last.reason.split(BEFORE)[1] ?? outcome(last)}`;
+}
+
+function byKey(report: ChecklistReportContent | undefined): ReadonlyMap<string, ScopeVerdict> {
+  return new Map(
+    (report?.controls ?? []).flatMap(({ id, scopes }) => scopes.map((scope) => [rowKey(id, scope), scope] as const)),
+  );
+}
+
+/** What a row says, without times and what moves. */
+function claim({ verdict, relaxed, reason }: ScopeVerdict): string {
+  return `${verdict} ${relaxed === true} ${reason}`;
+}
+
+/** Names a row; `kind/namespace/name` is the scope in metrics and events, too. */
+export function rowKey(id: string, scope: Pick<ScopeVerdict, 'kind' | 'namespace' | 'name'>): string {
+  return `${id} ${scopeName(scope)}`;
+}
+
+export function scopeName({ kind, namespace, name }: Pick<ScopeVerdict, 'kind' | 'namespace' | 'name'>): string {
+  return namespace === '' ? `${kind}/${name}` : `${kind}/${namespace}/${name}`;
+}
+
+/** Whether two reports say the same but for times, numbers in evidence and the like. */
+export function saysTheSame(a: ChecklistReportContent | undefined, b: ChecklistReportContent): boolean {
+  return a !== undefined && grounds(a) === grounds(b);
+}
+
+function grounds({ controls }: ChecklistReportContent): string {
+  return JSON.stringify(
+    [...(controls ?? [])]
+      .sort((x, y) => (x.id < y.id ? -1 : 1))
+      .map(({ id, sentence, scopes }) => [id, sentence, scopes.map((scope) => [scopeName(scope), claim(scope)])]),
+  );
+}
+
+/** A verdict that turned. */
+export interface Turn {
+  readonly id: string;
+  readonly from: string;
+  readonly to: string;
+  readonly scope: ScopeVerdict;
+}
+
+/** What a row came out as, in words: a fault is something else than what the environment lets go. */
+function outcome({ verdict, relaxed }: ScopeVerdict): string {
+  return relaxed ? `relaxed ${verdict}` : verdict;
+}
+
+/** Rows that were there before and come out as something else now. A fault that is repaired and leaves what is relaxed is none. */
+export function turnsOf(before: ChecklistReportContent | undefined, after: ChecklistReportContent): Turn[] {
+  if (before === undefined) return [];
+  const old = byKey(before);
+  return after.controls.flatMap(({ id, scopes }) =>
+    scopes.flatMap((scope): Turn[] => {
+      const was = old.get(rowKey(id, scope));
+      if (was === undefined) return [];
+      const [from, to] = [outcome(was), outcome(scope)];
+      if (from === to || (scope.relaxed && was.verdict === 'Fail')) return [];
+      // Somebody looked for the first time: that is no news.
+      if (was.reason.endsWith(NOT_YET)) return [];
+      return [{ id, from, to, scope }];
+    }),
+  );
+}

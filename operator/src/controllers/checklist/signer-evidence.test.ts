@@ -1,0 +1,125 @@
+/** What is concluded of a signer's keys and data where they do not show themselves. */
+
+import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
+import { describe, expect, it } from 'vitest';
+import { attributes as ATTRIBUTES, goodWorld, NOW } from '../../../test/checklist/testing.ts';
+import { pending } from './control.ts';
+import { evaluate } from './evaluate.ts';
+import type { Seen } from './observations.ts';
+import { reportOf, withPending } from './report.ts';
+
+const verdictOf = (seen: Seen, id: string) => evaluate(seen).find(({ control }) => control.id === id)!.verdict;
+
+/** A world in which all doors say something else of the signer. */
+function told(change: Partial<SignerStatus>): Seen {
+  const seen = structuredClone(goodWorld());
+  for (const door of seen.signers[0]!.doors) {
+    const { signer } = (door.status as unknown as { value: { signer: SignerStatus } }).value;
+    Object.assign(signer, change);
+  }
+  return seen;
+}
+
+it('keys that no door has seen, since nobody has logged in, are neither good nor bad, also while a door restarts', () => {
+  const seen = told({ keys: [] });
+  const verdict = verdictOf(seen, 'hsm.keys-in-hsm');
+  expect(verdict).toMatchObject({
+    verdict: 'NotApplicable',
+    reason: expect.stringContaining('nobody has been logged in'),
+  });
+  const before = reportOf(evaluate(seen), NOW);
+  const failing = evaluate(goodWorld()).map((row) => ({ ...row, verdict: pending('not seen', 'Wait.') }));
+  const kept = withPending(failing, before, NOW).find(({ control }) => control.id === 'hsm.keys-in-hsm');
+  expect(kept?.verdict).toMatchObject({ verdict: 'NotApplicable', reason: verdict.reason });
+});
+
+it('a key that may do more than sign is named with what to do, and is no reason to fail', () => {
+  const look = (signOnly: boolean | undefined) => {
+    const keys = [{ id: '01', address: '0x1', attributes: { ...ATTRIBUTES, signOnly } }];
+    return verdictOf(told({ keys: keys as never }), 'hsm.keys-in-hsm');
+  };
+  const hint = 'keys that may do more than sign: first (rotate these accounts, see docs/hsm.md)';
+  const plain = { verdict: 'Pass', reason: 'all keys were made in the token and never leave it' };
+  expect(look(false)).toMatchObject({
+    verdict: 'Pass',
+    reason: expect.stringContaining(hint),
+    evidence: expect.stringContaining('signOnly false'),
+  });
+  expect(look(true)).toMatchObject(plain);
+  expect(look(undefined), 'an older sidecar does not tell').toMatchObject(plain);
+});
+
+it('the key of an account that signs no more may be gone, or do more than sign, and still must not leave the token', () => {
+  const look = (change: object) => {
+    const first = { id: '01', address: '0x1', attributes: ATTRIBUTES };
+    const retired = [{ name: 'old', address: '0x2', keyId: '02' }];
+    const old = { id: '02', address: '0x2', attributes: { ...ATTRIBUTES, ...change } };
+    return [[first, old], [first]].map((keys) => verdictOf(told({ keys: keys as never, retired }), 'hsm.keys-in-hsm'));
+  };
+  const plain = { verdict: 'Pass', reason: 'all keys were made in the token and never leave it' };
+  expect(look({ signOnly: false })).toMatchObject([plain, plain]);
+  expect(look({ extractable: true })).toMatchObject([{ reason: 'key old can be shown or exported' }, plain]);
+});
+
+it('a door that does not tell its keys is no proof', () => {
+  expect(verdictOf(told({ keys: undefined as never }), 'hsm.keys-in-hsm')).toMatchObject({
+    verdict: 'Fail',
+    remedy: 'Update the sidecar.',
+  });
+});
+
+it('doors of an older sidecar, which do not tell their database, are as good as the replicas that they see', () => {
+  expect(verdictOf(told({ database: undefined as never }), 'hsm.redundancy')).toMatchObject({
+    verdict: 'Pass',
+    evidence: expect.stringContaining('database not told'),
+  });
+});
+
+it('a database whose replicas do not show is redundant as far as somebody attests it, and by that name', () => {
+  const time = goodWorld().now.toISOString();
+  for (const replication of [undefined, { time, connected: 0, following: 0 }, { time, connected: 2, following: 0 }]) {
+    const seen = told({ replication: replication as never });
+    expect(verdictOf(seen, 'hsm.redundancy')).toMatchObject({
+      verdict: 'Attested',
+      reason: expect.stringContaining('that database and HSM are replicated'),
+    });
+    Object.assign(seen.consortium.declared.spec, { attestations: [] });
+    expect(verdictOf(seen, 'hsm.redundancy')).toMatchObject({
+      verdict: 'Fail',
+      reason: expect.stringContaining('nobody attests that database and HSM'),
+    });
+  }
+  expect(verdictOf(goodWorld(), 'hsm.redundancy')).toMatchObject({ verdict: 'Pass' });
+});
+
+describe('an imported key', () => {
+  const attributes = { ...ATTRIBUTES, local: false, alwaysSensitive: false, neverExtractable: false };
+  const optIn = { name: 'first', imported: { address: '0x1' } };
+
+  function look(entry: object, { attested = false, extractable = false, loggedIn = true } = {}) {
+    const keys = loggedIn ? [{ id: '01', address: '0x1', attributes: { ...attributes, extractable } }] : [];
+    const seen = told({ keys });
+    Object.assign(seen.signers[0]!.declared.spec, { keys: [entry] });
+    const { attestations = [] } = seen.consortium.declared.spec;
+    if (attested) attestations.push({ ...attestations[0]!, control: 'hsm.keys-in-hsm' });
+    return verdictOf(seen, 'hsm.keys-in-hsm');
+  }
+
+  it.each([
+    ['fails without the opt-in', { name: 'first' }, { attested: true }, 'Fail', /^key first was not always in the/],
+    ['fails without an attestation', optIn, {}, 'Fail', /^imported, not generated in the HSM: first; nobody attests/],
+    ['is reported before any login', optIn, { loggedIn: false }, 'Fail', /^imported, not generated in the HSM/],
+    ['is Attested, never Pass', optIn, { attested: true }, 'Attested', /^imported, not generated in the HSM: first/],
+    ['fails when it is extractable', optIn, { attested: true, extractable: true }, 'Fail', /can be shown or exported/],
+    ['is still named when retired', { ...optIn, retired: true }, {}, 'Pass', /imported and retired: first$/],
+    [
+      'is not covered by the opt-in of another address',
+      { name: 'first', imported: { address: '0x2' } },
+      { attested: true },
+      'Fail',
+      /not always/,
+    ],
+  ])('%s', (_, entry, world, verdict, reason) => {
+    expect(look(entry, world)).toMatchObject({ verdict, reason: expect.stringMatching(reason) });
+  });
+});

@@ -1,0 +1,67 @@
+import { isInFuture } from '@quorum-operator/common/kube/server-clock.ts';
+import { certificatesOf, inspect } from '../../domain/pki/inspect.ts';
+import type { Observation } from './observation.ts';
+
+/** Warn this long before a certificate authority expires: members have to exchange the new one. */
+const AUTHORITY_WARNING_MS = 90 * 86_400_000;
+
+/** Expired or soon expiring authorities, of members elsewhere too unless only what is here matters. */
+export function expiringAuthorities(
+  observation: Observation,
+  only?: 'here',
+): { expired: string[]; expiring: string[] } {
+  const expired: string[] = [];
+  const expiring: string[] = [];
+  for (const { name, notAfter } of authorityEnds(observation, only)) {
+    const text = `${name} at ${notAfter.toISOString().slice(0, 10)}`;
+    if (notAfter <= observation.now) expired.push(text);
+    else if (notAfter.getTime() - observation.now.getTime() < AUTHORITY_WARNING_MS) expiring.push(text);
+  }
+  return { expired, expiring };
+}
+
+/** Organizations none of whose CA certificates is valid yet, each with the time from which one is. Unreadable bundles are left out. */
+export function prematureAuthorities({ consortium, organizations, now }: Observation): string[] {
+  const bundles = [
+    ...organizations.map(({ name, authority }) => ({ name, pem: authority.kind === 'present' ? authority.value : '' })),
+    ...consortium.spec.organizations.map(({ name, remote }) => ({ name, pem: remote?.caBundle ?? '' })),
+  ];
+  return bundles.flatMap(({ name, pem }) => {
+    try {
+      const [start] = certificatesOf(pem)
+        .map((one) => inspect(one).notBefore)
+        .sort((a, b) => a.getTime() - b.getTime());
+      return start && isInFuture(start, now) ? [`organization ${name} from ${start.toISOString()}`] : [];
+    } catch {
+      return [];
+    }
+  });
+}
+
+function authorityEnds(observation: Observation, only?: 'here'): { name: string; notAfter: Date }[] {
+  const own = [
+    { name: 'the operator', pem: observation.operatorAuthority.caPem },
+    ...observation.organizations.flatMap(({ name, authority }) =>
+      authority.kind === 'present' ? [{ name: `organization ${name}`, pem: authority.value }] : [],
+    ),
+  ];
+  return [
+    ...own.map(({ name, pem }) => ({ name, notAfter: inspect(pem).notAfter })),
+    ...remoteAuthorities(observation).flatMap(({ organization, notAfter }) =>
+      notAfter && only !== 'here' ? [{ name: `organization ${organization}`, notAfter }] : [],
+    ),
+  ];
+}
+
+/** What members elsewhere gave as their authorities. Of several, while one is replaced, the last to end counts; none: they cannot be read. */
+export function remoteAuthorities({ consortium }: Observation): { organization: string; notAfter: Date | undefined }[] {
+  return consortium.spec.organizations.flatMap(({ name: organization, hosted, remote }) => {
+    if (hosted || remote?.caBundle === undefined) return [];
+    try {
+      const ends = certificatesOf(remote.caBundle).map((pem) => inspect(pem).notAfter.getTime());
+      return [{ organization, notAfter: ends.length > 0 ? new Date(Math.max(...ends)) : undefined }];
+    } catch {
+      return [{ organization, notAfter: undefined }];
+    }
+  });
+}

@@ -1,0 +1,94 @@
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { GROUP } from '@quorum-operator/common/base/names.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { DomainCondition } from '../../domain/reasons/consortium.ts';
+import { type Reason, reasons } from '../../domain/reasons/consortium.ts';
+
+/** What somebody of the break-glass group says on a namespace; admission policies ask for all three. */
+export const breakGlass = {
+  until: `${GROUP}/break-glass-until`,
+  reason: `${GROUP}/break-glass-reason`,
+  by: `${GROUP}/break-glass-by`,
+} as const;
+
+export const BREAK_GLASS = 'BreakGlass';
+
+/** An emergency lasts no longer; who needs more says so again. */
+const LONGEST_MS = 8 * 3_600_000;
+
+/** An emergency that is declared on a namespace. */
+export interface Emergency {
+  readonly namespace: string;
+  readonly by: string;
+  readonly reason: string;
+  /** As it was written. */
+  readonly until: string;
+}
+
+/** Why an emergency is over, or never was one. */
+export interface EndedEmergency extends Emergency {
+  readonly event: { readonly type: 'Normal' | 'Warning'; readonly reason: Reason; readonly message: string };
+}
+
+/** What is declared on a namespace, whole or not. */
+function declared({ metadata }: KubeObject): Emergency | undefined {
+  const { annotations = {}, name } = metadata;
+  if (!Object.values(breakGlass).some((key) => key in annotations)) return undefined;
+  const said = (key: string) => (annotations[key] ?? '').slice(0, 200);
+  return {
+    namespace: name,
+    by: said(breakGlass.by),
+    reason: said(breakGlass.reason),
+    until: said(breakGlass.until),
+  };
+}
+
+/** Emergencies that hold, and those that are to be ended: the API server has no clock, so the operator is it. */
+export function emergencies(
+  namespaces: readonly KubeObject[],
+  now: Date,
+): { open: Emergency[]; ended: EndedEmergency[] } {
+  const open: Emergency[] = [];
+  const ended: EndedEmergency[] = [];
+  for (const emergency of namespaces.flatMap((namespace) => declared(namespace) ?? [])) {
+    const end = Date.parse(emergency.until);
+    const { namespace, until } = emergency;
+    if (Number.isNaN(end) || end - now.getTime() > LONGEST_MS) {
+      const message = `the emergency in ${namespace} until "${until}" is refused: it must end within eight hours; ${breakGlass.until} says when`;
+      ended.push({ ...emergency, event: { type: 'Warning', reason: reasons.BreakGlassRefused, message } });
+    } else if (end <= now.getTime()) {
+      const message = `the emergency in ${namespace} is over since ${until}: nobody may exec there any more`;
+      ended.push({ ...emergency, event: { type: 'Normal', reason: reasons.BreakGlassEnded, message } });
+    } else open.push(emergency);
+  }
+  return { open, ended };
+}
+
+/** Condition BreakGlass, which is there only while somebody may do what is refused otherwise. */
+export function breakGlassOpen(open: readonly Emergency[]): DomainCondition | undefined {
+  if (open.length === 0) return undefined;
+  const message = open
+    .map(({ namespace, by, reason, until }) => `${namespace} until ${until}, declared by ${by}: ${reason}`)
+    .join('; ');
+  return { type: BREAK_GLASS, status: 'True', reason: reasons.BreakGlassOpened, message };
+}
+
+/** When the next emergency ends. */
+export function breakGlassDue(open: readonly Emergency[]): Date | undefined {
+  const times = open.map(({ until }) => Date.parse(until));
+  return times.length === 0 ? undefined : new Date(Math.min(...times));
+}
+
+/** Debug containers: the one use that leaves a trace in what the operator follows. Exec and its kin are in the audit log alone. */
+export function debugContainers(pods: readonly KubeObject[]): string[] {
+  return pods.flatMap(({ metadata, spec }) =>
+    ((spec?.ephemeralContainers ?? []) as { name: string }[]).map(
+      ({ name }) => `${metadata.namespace}/${metadata.name}, container ${name}`,
+    ),
+  );
+}
+
+/** Namespaces of one Consortium. */
+export function namespacesOf(consortium: Consortium, all: readonly KubeObject[]): KubeObject[] {
+  return all.filter(({ metadata }) => metadata.labels?.[`${GROUP}/consortium`] === consortium.metadata.name);
+}

@@ -1,0 +1,29 @@
+import { labels, ports } from '@quorum-operator/common/base/names.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { manifest } from '../../../domain/workload/manifest.ts';
+import { podsIn } from '../../../domain/workload/network-policy.ts';
+import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
+
+/**
+ * Lets the pods of one namespace, where Prometheus is, reach the ops port of every ledger pod of the organization. What they may ask there is
+ * said by their certificate. Without owner, see default-deny.
+ */
+export function allowMonitoring(place: Place, monitoringNamespace: string): KubeObject {
+  const components = ['node', 'tessera', 'signer'];
+  return manifest(
+    {
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'NetworkPolicy',
+      name: 'allow-monitoring',
+      namespace: place.namespace,
+      labels: organizationLabels(place.consortium, place.organization),
+    },
+    {
+      spec: {
+        podSelector: { matchExpressions: [{ key: labels.component, operator: 'In', values: components }] },
+        policyTypes: ['Ingress'],
+        ingress: [{ from: [podsIn(monitoringNamespace)], ports: [{ port: ports.ops, protocol: 'TCP' }] }],
+      },
+    },
+  );
+}

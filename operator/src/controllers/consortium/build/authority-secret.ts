@@ -1,0 +1,25 @@
+import { NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
+import { objectNames } from '@quorum-operator/common/base/names.ts';
+import type { Authority } from '@quorum-operator/common/formats/x509.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { secretData } from '../../../domain/pki/secrets.ts';
+import { manifest } from '../../../domain/workload/manifest.ts';
+import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
+
+/** Secret `organization-ca`: the organization's authority. Created once, never applied over, without owner; its key never leaves the namespace. */
+export function authoritySecret(place: Place, authority: Authority): KubeObject {
+  return manifest(
+    {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      name: objectNames.organizationCa,
+      namespace: place.namespace,
+      labels: organizationLabels(place.consortium, place.organization),
+      annotations: NO_PRUNE_MARKS,
+    },
+    {
+      type: 'kubernetes.io/tls',
+      data: secretData({ 'tls.crt': authority.certificatePem, 'tls.key': authority.keyPem }),
+    },
+  );
+}

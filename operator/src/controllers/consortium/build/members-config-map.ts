@@ -1,0 +1,19 @@
+import { objectNames } from '@quorum-operator/common/base/names.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { MEMBERS_KEY, type MemberDirectory, renderDirectory } from '../../../domain/directory/directory.ts';
+import { manifest } from '../../../domain/workload/manifest.ts';
+import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
+
+/** ConfigMap `<consortium>-members`: who belongs to the network, for the other controllers and for people. */
+export function membersConfigMap(place: Place, directory: MemberDirectory): KubeObject {
+  return manifest(
+    {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      name: objectNames.members(place.consortium),
+      namespace: place.namespace,
+      labels: organizationLabels(place.consortium, place.organization),
+    },
+    { data: { [MEMBERS_KEY]: renderDirectory(directory) } },
+  );
+}

@@ -1,0 +1,21 @@
+import { ORGANIZATION_CLUSTER_ROLE } from '@quorum-operator/common/base/names.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { manifest } from '../../../domain/workload/manifest.ts';
+import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
+
+/** Gives the operator its rights in one organization's namespace, and in no other: Secrets are never readable cluster-wide. */
+export function roleBinding(place: Place, operator: { namespace: string; serviceAccount: string }): KubeObject {
+  return manifest(
+    {
+      apiVersion: 'rbac.authorization.k8s.io/v1',
+      kind: 'RoleBinding',
+      name: 'quorum-operator',
+      namespace: place.namespace,
+      labels: organizationLabels(place.consortium, place.organization),
+    },
+    {
+      roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: ORGANIZATION_CLUSTER_ROLE },
+      subjects: [{ kind: 'ServiceAccount', name: operator.serviceAccount, namespace: operator.namespace }],
+    },
+  );
+}

@@ -1,0 +1,272 @@
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { certificatesOf } from '../../domain/pki/inspect.ts';
+import { type Finding, reasons, stalled, waiting } from '../../domain/reasons/consortium.ts';
+import { type GenesisResolution, type KnownGenesis, resolveGenesis } from './genesis-source.ts';
+import { hostedValidators, identityOf, type Observation, type ObservedNode } from './observation.ts';
+import { seatName } from './seats.ts';
+import { type ForkPlan, planForks } from './transitions/plan.ts';
+
+/** Something precious to be made once, now. */
+export type Step =
+  | { readonly kind: 'authority'; readonly organization: string; readonly namespace: string }
+  | { readonly kind: 'nodeKey'; readonly node: ObservedNode }
+  | { readonly kind: 'peerService'; readonly node: ObservedNode }
+  | { readonly kind: 'genesis'; readonly organization: string; readonly namespace: string }
+  /** Deletes the stored copy of an imported genesis that was corrected. */
+  | { readonly kind: 'discardGenesis'; readonly namespace: string };
+
+export interface Decision {
+  /** What stands in the way, in the order in which a person would want to know. */
+  readonly findings: readonly Finding[];
+  readonly genesis: GenesisResolution;
+  /** The chain configuration that nodes are given; undefined while the genesis is not known. */
+  readonly forks?: ForkPlan | undefined;
+  /** What to make before anything else is decided. Empty while something is stalled: a key made in a wrong state is made for ever. */
+  readonly steps: readonly Step[];
+}
+
+/** Looks at one thing; no finding when it is as it should be. */
+export type Policy = (observation: Observation, genesis: GenesisResolution) => readonly Finding[];
+
+export const namespacesOurs: Policy = ({ claims, segments = [] }) =>
+  [...claims, ...segments].flatMap((claim) => claim.finding ?? []);
+
+export const discoverySupported: Policy = ({ consortium }) =>
+  consortium.spec.discovery === 'Enabled'
+    ? [
+        stalled(
+          'nodes',
+          reasons.DiscoveryUnsupported,
+          'spec.discovery Enabled is not supported by this version of the operator: nodes know each other by lists; it cannot be changed, so delete this Consortium, of which no key was made, and create it with discovery: Static',
+        ),
+      ]
+    : [];
+
+export const authoritiesUsable: Policy = ({ organizations }) =>
+  organizations.flatMap(({ namespace, authority }) =>
+    authority.kind === 'invalid'
+      ? [
+          stalled(
+            'certificates',
+            reasons.AuthorityInvalid,
+            `Secret ${namespace}/organization-ca: ${authority.message}; restore it from your backup`,
+          ),
+        ]
+      : [],
+  );
+
+export const authoritiesNotLost: Policy = ({ consortium, organizations }) =>
+  organizations.flatMap(({ name, namespace, authority, managed }) => {
+    const known = consortium.status?.organizations?.find((organization) => organization.name === name)?.caNotAfter;
+    if (authority.kind !== 'absent' || managed || known === undefined) return [];
+    return [
+      stalled(
+        'certificates',
+        reasons.KeyLost,
+        `Secret ${namespace}/organization-ca, the certificate authority of organization ${name}, is gone and is never made anew, since members trust the old one; restore the Secret with tls.crt and tls.key from your backup (docs/runbooks/KeyLost.md)`,
+      ),
+    ];
+  });
+
+export const issuersReady: Policy = ({ organizations }) =>
+  organizations.flatMap(({ name, managed }) =>
+    managed?.problem === undefined
+      ? []
+      : [waiting('certificates', reasons.IssuerNotReady, `organization ${name}: ${managed.problem}`)],
+  );
+
+/**
+ * Transaction manager and database let in whom the organization's authority vouches for, so an authority must be one organization's alone. A
+ * ClusterIssuer serves whoever may create a Certificate anywhere in the cluster.
+ */
+export const authoritiesOwn: Policy = (observation) => {
+  const shared = sharedAuthority(observation);
+  return shared === undefined || mayBeTrusted(observation)
+    ? []
+    : [
+        stalled(
+          'certificates',
+          reasons.AuthorityShared,
+          `${shared}; whoever gets a certificate of it opens the transaction managers of all of them: create an Issuer with an authority of its own in each organization's namespace and write issuerRef.kind: Issuer, or remove spec.issuerRef`,
+        ),
+      ];
+};
+
+/** Why organizations do not have an authority each; undefined when they do. */
+export function sharedAuthority({ consortium, organizations }: Observation): string | undefined {
+  const { spec } = consortium;
+  if (spec.issuerRef?.kind === 'ClusterIssuer')
+    return `spec.issuerRef names ClusterIssuer ${spec.issuerRef.name}, so all organizations share one certificate authority`;
+  const owners = new Map<string, string>();
+  for (const { name, managed } of organizations) {
+    for (const pem of certificatesOf(managed?.bundle ?? '')) {
+      const other = owners.get(pem);
+      if (other !== undefined && other !== name)
+        return `the issuers of organizations ${other} and ${name} have the same certificate authority`;
+      owners.set(pem, name);
+    }
+  }
+  return undefined;
+}
+
+/** One authority for several organizations is for try-outs only. */
+export function mayBeTrusted(observation: Observation): boolean {
+  return observation.consortium.spec.environment === 'Development' || sharedAuthority(observation) === undefined;
+}
+
+export const keysValid: Policy = (observation) =>
+  hostedValidators(observation).flatMap(({ namespace, name, key }) =>
+    key.kind === 'invalid'
+      ? [
+          stalled(
+            'nodes',
+            reasons.KeyInvalid,
+            `Secret ${namespace}/${name}-nodekey: ${key.message}; correct the Secret or restore it from your backup`,
+          ),
+        ]
+      : [],
+  );
+
+/**
+ * A key that existed is never replaced: the chain knows its address. It existed when the status recorded its address, when a volume of the node is
+ * there, or when the validator sat in the genesis. A validator that was declared later is none of these, and gets a key.
+ */
+export const keysNotLost: Policy = (observation, genesis) =>
+  hostedValidators(observation).flatMap((node) => {
+    if (node.key.kind !== 'absent') return [];
+    const proof = proofOfKey(observation, genesis, node);
+    if (!proof) return [];
+    const secret = `Secret ${node.namespace}/${node.name}-nodekey`;
+    return [
+      stalled(
+        'nodes',
+        reasons.KeyLost,
+        `${secret} is gone, but ${proof}; a key is never made anew: restore the Secret with key nodekey (64 hex digits) from your backup (docs/runbooks/KeyLost.md)`,
+      ),
+    ];
+  });
+
+/** The validators of a network that is taken over have keys already, so none is made for them before the genesis is in use here. */
+export const keysBrought: Policy = ({ consortium, nodes }) => {
+  if (!consortium.spec.genesis.import || consortium.status?.genesis) return [];
+  return nodes
+    .filter((node) => node.declared && node.key.kind === 'absent' && !node.volume)
+    .map((node) =>
+      stalled(
+        'nodes',
+        reasons.KeyRequired,
+        `Secret ${node.namespace}/${node.name}-nodekey does not exist; the genesis is imported, so the key of this validator exists already: create the Secret with key nodekey (64 hex digits) from it (docs/runbooks/KeyRequired.md)`,
+      ),
+    );
+};
+
+export const keysUnchanged: Policy = (observation) =>
+  hostedValidators(observation).flatMap((node) => {
+    const [known, found] = [recordedAddress(observation, node), identityOf(node)?.address];
+    if (known === undefined || found === undefined || known === found) return [];
+    return [
+      stalled(
+        'nodes',
+        reasons.KeyMismatch,
+        `Secret ${node.namespace}/${node.name}-nodekey holds the key of ${found}, but the network knows this validator as ${known}; restore the right Secret from your backup`,
+      ),
+    ];
+  });
+
+export const genesisKnown: Policy = (_, genesis) => (genesis.kind === 'pending' ? [genesis.finding] : []);
+
+export const addressesKnown: Policy = (observation) =>
+  hostedValidators(observation).flatMap((node) =>
+    identityOf(node) && node.clusterIP === undefined
+      ? [
+          waiting(
+            'nodes',
+            reasons.AddressPending,
+            `waiting for an address of Service ${node.namespace}/${node.name}-p2p`,
+          ),
+        ]
+      : [],
+  );
+
+const policies: readonly Policy[] = [
+  namespacesOurs,
+  discoverySupported,
+  authoritiesUsable,
+  authoritiesNotLost,
+  authoritiesOwn,
+  issuersReady,
+  keysValid,
+  keysBrought,
+  keysNotLost,
+  keysUnchanged,
+  genesisKnown,
+  addressesKnown,
+];
+
+/** What is wrong and what to make next. */
+export function decide(observation: Observation): Decision {
+  const genesis = resolveGenesis(observation);
+  const findings = policies.flatMap((policy) => policy(observation, genesis));
+  const steps = findings.some((finding) => finding.kind === 'stalled') ? [] : nextSteps(observation, genesis);
+  const forks = genesis.kind === 'known' ? planForks(observation, genesis) : undefined;
+  return { findings, genesis, forks, steps };
+}
+
+/** A node that is taken over has its key elsewhere. In a network that was imported only the QuorumNode tells it from a new one, so its word is waited for. */
+function isNew({ quorumNode }: ObservedNode, { spec }: Consortium): boolean {
+  return quorumNode ? !quorumNode.spec.adopt : !spec.genesis.import;
+}
+
+/** Keys first, genesis when every key is known. A step appears only while what it makes is absent, so the chain of steps ends. */
+function nextSteps(observation: Observation, genesis: GenesisResolution): Step[] {
+  const { organizations } = observation;
+  const keys: Step[] = [
+    ...organizations
+      .filter(({ authority, managed }) => authority.kind === 'absent' && !managed)
+      .map(({ name, namespace }) => ({ kind: 'authority' as const, organization: name, namespace })),
+    ...hostedValidators(observation)
+      .filter((node) => node.key.kind === 'absent' && isNew(node, observation.consortium))
+      .map((node) => ({ kind: 'nodeKey' as const, node })),
+    ...hostedValidators(observation)
+      .filter(({ clusterIP }) => clusterIP === undefined)
+      .map((node) => ({ kind: 'peerService' as const, node })),
+  ];
+  // A claim that waits (a namespace that is being deleted) may hide keys that would be missed in the genesis.
+  if (keys.length > 0 || genesis.kind !== 'known' || observation.claims.length !== organizations.length) return keys;
+  const outdated = organizations.filter((one) => genesis.provisional && (one.genesis ?? genesis.text) !== genesis.text);
+  if (outdated.length > 0) return outdated.map(({ namespace }) => ({ kind: 'discardGenesis', namespace }));
+  return organizations
+    .filter((organization) => organization.genesis === undefined)
+    .map(({ name, namespace }) => ({ kind: 'genesis', organization: name, namespace }));
+}
+
+function recordedAddress({ consortium }: Observation, node: ObservedNode): string | undefined {
+  return consortium.status?.validators
+    ?.find((validator) => validator.organization === node.organization && validator.node === node.name)
+    ?.address.toLowerCase();
+}
+
+function proofOfKey(observation: Observation, genesis: GenesisResolution, node: ObservedNode): string | undefined {
+  const address = recordedAddress(observation, node);
+  if (address) return `the network knows it as ${address}`;
+  if (node.volume) return `volume ${node.namespace}/data-${node.name}-0 belongs to it`;
+  if (genesis.kind !== 'known') return undefined;
+  if (genesis.seats) {
+    const seat = genesis.seats[seatName({ organization: node.organization, node: node.name })];
+    return seat && `the genesis has it as ${seat}`;
+  }
+  // Nobody wrote down who sat in the genesis. Once the status has recorded it, it has recorded every validator of that time, too.
+  if (observation.consortium.status?.genesis) return undefined;
+  const unheld = unheldValidators(observation, genesis);
+  return unheld.length > 0 ? `the genesis names ${unheld.join(', ')}, whose key nobody here holds` : undefined;
+}
+
+/** Validators of the genesis whose key is neither here nor declared elsewhere. */
+function unheldValidators(observation: Observation, genesis: KnownGenesis): string[] {
+  const held = new Set([
+    ...observation.nodes.flatMap((node) => identityOf(node)?.address ?? []),
+    ...observation.organizations.flatMap(({ keyAddresses }) => keyAddresses ?? []),
+    ...observation.consortium.spec.validators.flatMap(({ address }) => address?.toLowerCase() ?? []),
+  ]);
+  return genesis.validators.filter((address) => !held.has(address));
+}

@@ -1,0 +1,80 @@
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { NAMESPACES, PODS } from '@quorum-operator/common/kube/resources.ts';
+import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import { reasons } from '../../domain/reasons/consortium.ts';
+import { getCondition } from '../../runtime/conditions.ts';
+import {
+  BREAK_GLASS,
+  breakGlass,
+  breakGlassOpen,
+  debugContainers,
+  type Emergency,
+  emergencies,
+  namespacesOf,
+} from './break-glass.ts';
+
+type EmergencyDeps = Pick<ControllerDeps, 'client' | 'informers' | 'events' | 'now'>;
+
+const DEBUGGED = ' Debug containers: ';
+
+/**
+ * Ends emergencies whose time is over, and tells of those that hold: when one is declared, when it leaves a trace, when it ends.
+ * @returns those that hold
+ */
+export async function watchEmergencies(deps: EmergencyDeps, consortium: Consortium & KubeObject): Promise<Emergency[]> {
+  const open = await endEmergencies(deps, consortium);
+  tell(deps, consortium, open);
+  return open;
+}
+
+/**
+ * Ends emergencies whose time is over.
+ * @returns those that hold
+ */
+export async function endEmergencies(deps: EmergencyDeps, consortium: Consortium & KubeObject): Promise<Emergency[]> {
+  const namespaces = namespacesOf(consortium, deps.informers.of(NAMESPACES).list());
+  const { open, ended } = emergencies(namespaces, deps.now());
+  for (const { namespace, event } of ended) {
+    const annotations = Object.fromEntries(Object.values(breakGlass).map((key) => [key, null]));
+    await deps.client.patch(NAMESPACES, { name: namespace }, { metadata: { annotations } });
+    deps.events.event(consortium, event);
+  }
+  return open;
+}
+
+/** The emergencies that hold, without ending any. */
+export function openEmergencies(deps: EmergencyDeps, consortium: Consortium & KubeObject): Emergency[] {
+  return emergencies(namespacesOf(consortium, deps.informers.of(NAMESPACES).list()), deps.now()).open;
+}
+
+/** The condition of before says what was told already, also by an operator that ran before this one. */
+function tell(
+  { informers, events }: Pick<ControllerDeps, 'informers' | 'events'>,
+  consortium: Consortium,
+  open: readonly Emergency[],
+): void {
+  const told = getCondition(consortium.status?.conditions as Condition[] | undefined, BREAK_GLASS)?.message ?? '';
+  for (const emergency of open) {
+    const message = breakGlassOpen([emergency])!.message;
+    if (!told.includes(message))
+      events.event(consortium, { type: 'Warning', reason: reasons.BreakGlassOpened, message });
+  }
+  for (const { namespace, by } of open) {
+    for (const container of debugContainers(informers.of(PODS).list(namespace))) {
+      if (told.includes(container)) continue;
+      const message = `a debug container is in ${container}; the emergency in ${namespace} was declared by ${by}. Delete the pod when it is over`;
+      events.event(consortium, { type: 'Warning', reason: reasons.BreakGlassUsed, message });
+    }
+  }
+}
+
+/** Condition BreakGlass with the traces that there are. */
+export function emergencyCondition({ informers }: Pick<ControllerDeps, 'informers'>, open: readonly Emergency[]) {
+  const condition = breakGlassOpen(open);
+  if (condition === undefined) return undefined;
+  const used = open.flatMap(({ namespace }) => debugContainers(informers.of(PODS).list(namespace)));
+  return used.length === 0
+    ? condition
+    : { ...condition, message: `${condition.message}.${DEBUGGED}${used.join('; ')}` };
+}

@@ -1,0 +1,31 @@
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { CertificateStatus } from '../../domain/pki/status.ts';
+
+/** When a certificate expires, by where it is. Authorities of members elsewhere: no namespace, `<consortium>/<organization>`. */
+export interface Expiry {
+  readonly namespace: string;
+  readonly name: string;
+  readonly notAfter: string;
+}
+
+/** All that a Consortium's status tells. */
+export function expiries({ metadata, spec, status }: Consortium): Expiry[] {
+  const own = (status?.certificates ?? []).map(({ name: path, notAfter }) => {
+    const [namespace = '', name = ''] = path.split('/');
+    return { namespace, name, notAfter };
+  });
+  const elsewhere = spec.organizations.filter(({ hosted }) => !hosted).map(({ name }) => name);
+  const authorities = (status?.organizations ?? []).flatMap(({ name, caNotAfter: notAfter }) =>
+    notAfter !== undefined && elsewhere.includes(name)
+      ? [{ namespace: '', name: `${metadata.name}/${name}`, notAfter }]
+      : [],
+  );
+  return [...own, ...authorities];
+}
+
+/** All that the status of a QuorumNode, TesseraNode or HsmSigner tells: also of Secrets that users bring, which are in no cache. */
+export function expiriesOfOwner({ metadata, status }: KubeObject): Expiry[] {
+  const certificates = (status?.certificates ?? []) as CertificateStatus[];
+  return certificates.map(({ name, notAfter }) => ({ namespace: metadata.namespace ?? '', name, notAfter }));
+}

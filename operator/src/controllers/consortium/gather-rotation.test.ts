@@ -1,0 +1,130 @@
+import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
+import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { CONFIGMAPS, PODS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
+import { type KubeObject, type ResourceType, typeName } from '@quorum-operator/common/kube/types.ts';
+import { describe, expect, it } from 'vitest';
+import { consortium } from '../../../test/consortium/testing.ts';
+import type { Claim } from '../../domain/directory/claims.ts';
+import { TRUSTS_ANNOTATION } from '../../domain/pki/annotations.ts';
+import { authorityState, bundle } from '../../domain/pki/authority.ts';
+import { certificatesOf, shortFingerprint } from '../../domain/pki/inspect.ts';
+import { gatherRotation } from './gather-rotation.ts';
+
+const [alpha] = consortium().spec.organizations;
+const claim = (namespace: string, segment: boolean): Claim => ({
+  organization: alpha!,
+  namespace,
+  segment,
+  state: 'ours',
+});
+const claims = [claim('demo-alpha', false), claim('demo-alpha-tessera', true)];
+const namespaces = claims.map(({ namespace }) => namespace);
+const now = new Date();
+const [current, next] = await Promise.all(
+  ['one', 'two'].map((commonName) => createAuthority({ commonName, now, days: 10 })),
+);
+const encode = (text: string) => Buffer.from(text).toString('base64');
+const secret: KubeObject = {
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata: { name: objectNames.organizationCa, namespace: 'demo-alpha', resourceVersion: '1' },
+  type: 'kubernetes.io/tls',
+  data: {
+    'tls.crt': encode(current!.certificatePem),
+    'tls.key': encode(current!.keyPem),
+    'next.crt': encode(next!.certificatePem),
+    'next.key': encode(next!.keyPem),
+  },
+};
+const both = bundle([current!.certificatePem, next!.certificatePem]);
+const trusted = (pem: string) => certificatesOf(pem).map(shortFingerprint).join('-');
+
+/**
+ * Everything trusts the next authority, but for what the test says of the namespace of transaction managers.
+ * @param says.volume the pods are those of nodes, with this volume
+ * @param says.backup certificate and pod are those of a backup, and so far is the pod
+ */
+function untrusting(says: {
+  configMaps: string;
+  leaf: string;
+  pod: string;
+  volume?: string;
+  backup?: 'Running' | 'Succeeded';
+}): readonly string[] {
+  const of = (namespace: string, own: string, theirs: string) => (namespace === 'demo-alpha' ? own : theirs);
+  const objects = (type: ResourceType, namespace: string): KubeObject[] => {
+    const metadata = { namespace, name: 'box-0' };
+    const ofBackup = { [labels.component]: 'backup', [labels.instance]: 'box' };
+    switch (typeName(type)) {
+      case typeName(SECRETS):
+        return [
+          {
+            apiVersion: 'v1',
+            kind: 'Secret',
+            metadata: { namespace, name: 'box-tls', ...(says.backup ? { labels: ofBackup } : {}) },
+            type: 'kubernetes.io/tls',
+            data: { 'ca.crt': encode(of(namespace, both, says.leaf)) },
+          },
+        ];
+      case typeName(PODS): {
+        if (says.backup) {
+          const pod = { ...metadata, labels: ofBackup };
+          return [{ apiVersion: 'v1', kind: 'Pod', metadata: pod, status: { phase: says.backup } }];
+        }
+        const annotations = { [TRUSTS_ANNOTATION]: trusted(of(namespace, both, says.pod)) };
+        const component = says.volume ? 'node' : 'tessera';
+        const pod = { ...metadata, annotations, labels: { [labels.component]: component } };
+        const volumes = [{ name: says.volume }];
+        return [{ apiVersion: 'v1', kind: 'Pod', metadata: pod, spec: { volumes } }];
+      }
+      default:
+        return [];
+    }
+  };
+  const informers = {
+    of: (type: ResourceType) => ({
+      list: (namespace: string) => objects(type, namespace),
+      get: ({ namespace = '', name }: { namespace?: string; name: string }): KubeObject | undefined =>
+        typeName(type) === typeName(CONFIGMAPS)
+          ? {
+              apiVersion: 'v1',
+              kind: 'ConfigMap',
+              metadata: { namespace, name },
+              data: { 'ca.crt': of(namespace, both, says.configMaps) },
+            }
+          : undefined,
+    }),
+  };
+  return gatherRotation({ informers } as never, secret, namespaces, claims)!.untrusting;
+}
+
+describe('an authority that is replaced', () => {
+  const old = current!.certificatePem;
+
+  it('is read as one with a next', () => expect(authorityState(secret)?.next).toBeDefined());
+
+  it('goes on when everybody trusts the next one', () =>
+    expect(untrusting({ configMaps: both, leaf: both, pod: both })).toEqual([]));
+
+  it('waits for the namespace of transaction managers: its bundles, its certificates, its pods', () => {
+    expect(untrusting({ configMaps: old, leaf: both, pod: both })).toEqual([
+      'ConfigMap demo-alpha-tessera/organization-ca',
+      'ConfigMap demo-alpha-tessera/members-ca',
+    ]);
+    expect(untrusting({ configMaps: both, leaf: old, pod: both })).toEqual(['Secret demo-alpha-tessera/box-tls']);
+    expect(untrusting({ configMaps: both, leaf: both, pod: old })).toEqual(['Pod demo-alpha-tessera/box-0']);
+  });
+
+  it('waits for a node with a transaction manager, and for no other node', () => {
+    const node = (volume: string) => untrusting({ configMaps: both, leaf: both, pod: old, volume });
+    expect(node('ptm-tls')).toEqual(['Pod demo-alpha-tessera/box-0']);
+    expect(node('tls')).toEqual([]);
+  });
+
+  it('waits for the certificate of a backup while that is made, and not for one that is over', () => {
+    const backup = (phase: 'Running' | 'Succeeded') =>
+      untrusting({ configMaps: both, leaf: old, pod: both, backup: phase });
+    expect(backup('Running')).toEqual(['Secret demo-alpha-tessera/box-tls']);
+    expect(backup('Succeeded')).toEqual([]);
+  });
+});

@@ -1,0 +1,70 @@
+import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
+import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import type { Claim } from '../../domain/directory/claims.ts';
+import { TRUSTS_ANNOTATION } from '../../domain/pki/annotations.ts';
+import { type AuthorityState, authorityState } from '../../domain/pki/authority.ts';
+import { holding, leaves, pods } from '../../domain/pki/holding.ts';
+import { certificatesOf, shortFingerprint } from '../../domain/pki/inspect.ts';
+import { secretText } from '../../domain/pki/secrets.ts';
+import { MANAGER_TLS_VOLUME } from '../../domain/tessera/node-link.ts';
+import type { ObservedRotation } from './observation.ts';
+
+type GatherDeps = Pick<ControllerDeps, 'informers'>;
+
+/**
+ * Who does not trust the next authority yet, or still shows a certificate of the previous one; from the caches, and only while one is replaced.
+ * @param secret Secret `organization-ca`, which must be usable
+ * @param namespaces of the organization: its own, and that of its transaction managers
+ * @param all every namespace of the Consortium here: other organizations' managers trust this authority, too
+ */
+export function gatherRotation(
+  deps: GatherDeps,
+  secret: KubeObject,
+  namespaces: readonly string[],
+  all: readonly Claim[],
+): ObservedRotation | undefined {
+  const state = authorityState(secret);
+  if (!state) return undefined;
+  return {
+    state,
+    untrusting: state.next === undefined ? [] : untrusting(deps, state, namespaces, all),
+    holding: state.previous === undefined ? [] : holding(deps, state.previous, namespaces),
+  };
+}
+
+function untrusting(
+  deps: GatherDeps,
+  state: AuthorityState,
+  namespaces: readonly string[],
+  all: readonly Claim[],
+): string[] {
+  const [next] = certificatesOf(state.next!);
+  const lacks = (pem: unknown) => !certificatesOf(String(pem ?? '')).includes(next!);
+  const configMap = (where: string, name: string) => {
+    const found = deps.informers.of(CONFIGMAPS).get({ namespace: where, name });
+    return lacks(found?.data?.['ca.crt']) ? [`ConfigMap ${where}/${name}`] : [];
+  };
+  const word = shortFingerprint(next!);
+  return [
+    ...namespaces.flatMap((namespace) => configMap(namespace, objectNames.organizationCa)),
+    ...all.flatMap((claim) => configMap(claim.namespace, objectNames.membersCa)),
+    ...leaves(deps, namespaces)
+      .filter((secret) => lacks(secretText(secret, 'ca.crt')))
+      .map((secret) => `Secret ${secret.metadata.namespace}/${secret.metadata.name}`),
+    ...all
+      .flatMap((claim) => pods(deps, claim.namespace))
+      .filter((pod) => readsAtStart(pod, namespaces.includes(pod.metadata.namespace!)))
+      .filter((pod) => !(pod.metadata.annotations?.[TRUSTS_ANNOTATION] ?? '').split('-').includes(word))
+      .map((pod) => `Pod ${pod.metadata.namespace}/${pod.metadata.name}`),
+  ];
+}
+
+/** Tessera reads all members' authorities at its start, geth that of its own transaction manager's organization. */
+function readsAtStart(pod: KubeObject, own: boolean): boolean {
+  const component = pod.metadata.labels?.[labels.component];
+  if (component === 'tessera') return true;
+  const volumes = (pod.spec?.volumes ?? []) as { name: string }[];
+  return own && component === 'node' && volumes.some(({ name }) => name === MANAGER_TLS_VOLUME);
+}

@@ -1,0 +1,263 @@
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { CONSORTIUMS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import { objectNames } from '@quorum-operator/common/base/names.ts';
+import { configMapFile, decodeGenesisFile, storedGenesis } from '@quorum-operator/common/ethereum/genesis-file.ts';
+import { type NodeIdentity, nodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
+import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
+import {
+  CONFIGMAPS,
+  NAMESPACES,
+  PERSISTENTVOLUMECLAIMS,
+  SECRETS,
+  SERVICES,
+  STATEFULSETS,
+} from '@quorum-operator/common/kube/resources.ts';
+import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { forkKeys } from '../../domain/consensus/forks.ts';
+import { isProvisional } from '../../domain/consensus/genesis-use.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import { type Claim, decideClaims, namespacesOf } from '../../domain/directory/claims.ts';
+import { storedDirectory } from '../../domain/directory/directory.ts';
+import type { OperatorAuthority } from '../../domain/pki/operator-authority.ts';
+import { secretText } from '../../domain/pki/secrets.ts';
+import { gatherRotation } from './gather-rotation.ts';
+import { gatherManaged } from './managed.ts';
+import type { Held, ImportSource, Observation, ObservedNode, ObservedOrganization } from './observation.ts';
+import { parseSeats, SEATS_KEY } from './seats.ts';
+
+export type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
+
+/**
+ * Reads one object, from the cache first. One that the cache does not have is asked for at the API server: a key that only the cache has not seen
+ * yet must not look lost, nor be made twice.
+ */
+export async function read<T extends KubeObject>(
+  deps: Pick<GatherDeps, 'client' | 'informers'>,
+  type: ResourceType,
+  key: Key,
+): Promise<T | undefined> {
+  return deps.informers.of<T>(type).get(key) ?? (await deps.client.get<T>(type, key));
+}
+
+/** Reads what decides which namespaces this Consortium may work in. */
+export async function gatherClaims(deps: GatherDeps, consortium: Consortium): Promise<Claim[]> {
+  const namespaces = new Map<string, KubeObject>();
+  for (const { namespace: name } of namespacesOf(consortium)) {
+    const found = await read(deps, NAMESPACES, { name });
+    if (found) namespaces.set(name, found);
+  }
+  return decideClaims(consortium, deps.informers.of<Consortium>(CONSORTIUMS).list(), namespaces);
+}
+
+/** Reads everything else; the namespaces of `claims` that are ours must be in the caches. */
+export async function gather(
+  deps: GatherDeps,
+  consortium: Consortium,
+  claims: readonly Claim[],
+  operatorAuthority: OperatorAuthority,
+): Promise<Observation> {
+  const usable = claims.filter((claim) => claim.state !== 'blocked');
+  const ours = usable.filter(({ segment }) => !segment);
+  return {
+    consortium,
+    now: deps.now(),
+    operator: {
+      namespace: deps.config.namespace,
+      serviceAccount: deps.config.serviceAccount,
+      monitoringNamespace: deps.config.monitoringNamespace,
+    },
+    trustSpreadSeconds: deps.config.trustSpreadSeconds,
+    operatorAuthority,
+    claims: claims.filter(({ segment }) => !segment),
+    segments: claims.filter(({ segment }) => segment),
+    organizations: await Promise.all(ours.map((claim) => gatherOrganization(deps, consortium, claim, usable))),
+    nodes: (await Promise.all(ours.map((claim) => gatherNodes(deps, consortium, claim)))).flat(),
+    imported: await gatherImport(deps, consortium),
+    stored: storedDirectory(
+      ours.map(({ namespace }) =>
+        deps.informers.of(CONFIGMAPS).get({ namespace, name: objectNames.members(consortium.metadata.name) }),
+      ),
+    ),
+  };
+}
+
+async function gatherOrganization(
+  deps: GatherDeps,
+  consortium: Consortium,
+  claim: Claim,
+  all: readonly Claim[],
+): Promise<ObservedOrganization> {
+  const { namespace, organization } = claim;
+  const segment = all.find((one) => one.segment && one.organization.name === organization.name)?.namespace;
+  const namespaces = segment === undefined ? [namespace] : [namespace, segment];
+  const genesisKey = { namespace, name: objectNames.genesis(consortium.metadata.name) };
+  const [authority, genesis] = await Promise.all([
+    gatherAuthority(deps, consortium, namespaces, all),
+    // The cache may still hold a copy that was just replaced.
+    isProvisional(consortium) ? deps.client.get(CONFIGMAPS, genesisKey) : read(deps, CONFIGMAPS, genesisKey),
+  ]);
+  return {
+    name: organization.name,
+    namespace,
+    segment,
+    ...authority,
+    // A ConfigMap without the key is a damaged genesis, not an absent one.
+    genesis: genesis && (storedGenesis(genesis) ?? ''),
+    storedForks: storedForks(deps, namespace, consortium.metadata.name),
+    genesisSeats: parseSeats(genesis?.data?.[SEATS_KEY]),
+    keyAddresses: keyAddresses(deps, namespace),
+    tesseraNodes: namespaces
+      .flatMap((one) => deps.informers.of<TesseraNode & KubeObject>(TESSERANODES).list(one))
+      .filter((tessera) => belongs(tessera, consortium, claim)),
+  };
+}
+
+/** Of all configurations that nodes were ever given; their names begin with that of the genesis. */
+function storedForks(deps: GatherDeps, namespace: string, consortium: string): string[] {
+  return deps.informers
+    .of<KubeObject>(CONFIGMAPS)
+    .list(namespace)
+    .filter(({ metadata }) => metadata.name.startsWith(`${objectNames.genesis(consortium)}-`))
+    .flatMap((configMap) => forkKeys(storedGenesis(configMap) ?? ''));
+}
+
+/**
+ * Of the organization's own Secret, or of cert-manager where the Consortium names an issuer.
+ * @param namespaces the organization's own first, then that of its transaction managers
+ */
+async function gatherAuthority(
+  deps: GatherDeps,
+  consortium: Consortium,
+  namespaces: readonly string[],
+  all: readonly Claim[],
+): Promise<Pick<ObservedOrganization, 'authority' | 'rotation' | 'managed'>> {
+  const { issuerRef } = consortium.spec;
+  const namespace = namespaces[0]!;
+  if (issuerRef) {
+    const managed = await gatherManaged(deps, namespaces, issuerRef);
+    const authority: Held<string> =
+      managed.bundle === undefined ? { kind: 'absent' } : { kind: 'present', value: managed.bundle };
+    return { authority, managed };
+  }
+  const secret = await read(deps, SECRETS, { namespace, name: objectNames.organizationCa });
+  if (!secret) return { authority: { kind: 'absent' } };
+  const rotation = held(() => gatherRotation(deps, secret, namespaces, all));
+  if (rotation.kind !== 'present') return { authority: rotation };
+  return rotation.value
+    ? { authority: { kind: 'present', value: rotation.value.state.current }, rotation: rotation.value }
+    : { authority: { kind: 'invalid', message: 'tls.crt or tls.key is missing' } };
+}
+
+/** Keys that stayed when their nodes were deleted, too. */
+function keyAddresses(deps: GatherDeps, namespace: string): string[] {
+  return deps.informers
+    .of(SECRETS)
+    .list(namespace)
+    .filter(({ metadata }) => metadata.name.endsWith(objectNames.nodeKey('')))
+    .flatMap((secret) => secretText(secret, 'address')?.trim().toLowerCase() ?? []);
+}
+
+async function gatherNodes(deps: GatherDeps, consortium: Consortium, claim: Claim): Promise<ObservedNode[]> {
+  const quorumNodes = deps.informers
+    .of<QuorumNode & KubeObject>(QUORUMNODES)
+    .list(claim.namespace)
+    .filter((node) => belongs(node, consortium, claim));
+  const declared = consortium.spec.validators.flatMap(({ organization, node }) =>
+    organization === claim.organization.name && node !== undefined ? [node] : [],
+  );
+  const others = quorumNodes.map((node) => node.metadata.name).filter((name) => !declared.includes(name));
+  return Promise.all(
+    [...declared, ...others.sort()].map((name) =>
+      gatherNode(deps, claim, name, {
+        declared: declared.includes(name),
+        quorumNode: quorumNodes.find((node) => node.metadata.name === name),
+      }),
+    ),
+  );
+}
+
+async function gatherNode(
+  deps: GatherDeps,
+  claim: Claim,
+  name: string,
+  rest: Pick<ObservedNode, 'declared' | 'quorumNode'>,
+): Promise<ObservedNode> {
+  const { namespace } = claim;
+  // A member that never had a key is being made by its own controller, which the caches tell: no need to ask for each.
+  const existed = rest.declared || rest.quorumNode?.status?.address !== undefined;
+  const find = async (type: ResourceType, key: Key) =>
+    existed ? read(deps, type, key) : deps.informers.of<KubeObject>(type).get(key);
+  const [secret, service] = await Promise.all([
+    find(SECRETS, { namespace, name: objectNames.nodeKey(name) }),
+    find(SERVICES, { namespace, name: objectNames.peerService(name) }),
+  ]);
+  const key = heldNodeKey(secret);
+  const volume = { namespace, name: `data-${name}-0` };
+  const clusterIP: unknown = service?.spec?.clusterIP;
+  return {
+    organization: claim.organization.name,
+    namespace,
+    name,
+    ...rest,
+    key,
+    statefulSet: deps.informers.of(STATEFULSETS).get({ namespace, name }) !== undefined,
+    volume:
+      rest.declared && key.kind === 'absent' && (await deps.client.get(PERSISTENTVOLUMECLAIMS, volume)) !== undefined,
+    clusterIP: typeof clusterIP === 'string' && clusterIP !== '' && clusterIP !== 'None' ? clusterIP : undefined,
+  };
+}
+
+async function gatherImport(deps: GatherDeps, consortium: Consortium): Promise<ImportSource | undefined> {
+  const source = consortium.spec.genesis.import;
+  if (!source) return undefined;
+  if (source.genesis !== undefined) return { kind: 'text', text: source.genesis };
+  const { namespace, name, key } = source.configMapRef!;
+  const where = `ConfigMap ${namespace}/${name}, named by spec.genesis.import.configMapRef,`;
+  try {
+    const configMap = await deps.client.get(CONFIGMAPS, { namespace, name });
+    const file = configMap && configMapFile(configMap, key);
+    if (!file) {
+      const problem = configMap ? `has no key ${key}; add it` : 'does not exist; create it';
+      return { kind: 'missing', message: `${where} ${problem} with the genesis.json of the network` };
+    }
+    const text = held(() => decodeGenesisFile(file));
+    return text.kind === 'present' ? { kind: 'text', text: text.value } : text;
+  } catch (error) {
+    if (!(error instanceof KubeApiError && error.isForbidden)) throw error;
+    return {
+      kind: 'missing',
+      message: `${where} may not be read by the operator; put it into an organization's namespace`,
+    };
+  }
+}
+
+function belongs(resource: QuorumNode | TesseraNode, consortium: Consortium, claim: Claim): boolean {
+  return (
+    resource.spec.consortiumRef.name === consortium.metadata.name &&
+    resource.spec.organization === claim.organization.name
+  );
+}
+
+function heldNodeKey(secret: KubeObject | undefined): Held<NodeIdentity> {
+  if (!secret) return { kind: 'absent' };
+  const nodekey = secretText(secret, 'nodekey');
+  if (nodekey === undefined) return { kind: 'invalid', message: 'key nodekey is missing' };
+  return held(() => {
+    const identity = nodeIdentity(nodekey);
+    const address = secretText(secret, 'address')?.trim().toLowerCase();
+    if (address !== undefined && address !== identity.address) {
+      throw new Error(`its address is ${address}, but its nodekey is that of ${identity.address}`);
+    }
+    return identity;
+  });
+}
+
+function held<T>(value: () => T): Exclude<Held<T>, { kind: 'absent' }> {
+  try {
+    return { kind: 'present', value: value() };
+  } catch (error) {
+    return { kind: 'invalid', message: error instanceof Error ? error.message : String(error) };
+  }
+}

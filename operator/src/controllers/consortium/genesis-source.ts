@@ -1,0 +1,273 @@
+import { createGenesis } from '@quorum-operator/common/ethereum/genesis.ts';
+import type { ImportedGenesis } from '@quorum-operator/common/ethereum/import.ts';
+import type { GenesisVerdict } from '@quorum-operator/common/ethereum/import-verdicts.ts';
+import { withForks } from '../../domain/consensus/forks.ts';
+import type { SettingsFrom } from '../../domain/consensus/import-settings.ts';
+import { type Finding, reasons, stalled, waiting } from '../../domain/reasons/consortium.ts';
+import { isInUse, parseWithFlags, readImport } from './genesis-import.ts';
+import { hostedValidators, identityOf, type Observation } from './observation.ts';
+import { type GenesisSeats, renderSeats, SEATS_KEY, seatName } from './seats.ts';
+
+/** The one genesis of a network, wherever it came from. */
+export interface KnownGenesis {
+  readonly kind: 'known';
+  /** Bytes of genesis.json. */
+  readonly text: string;
+  readonly sha256: string;
+  readonly configHash: string;
+  readonly chainId: number;
+  /** Lower case, sorted. */
+  readonly validators: readonly string[];
+  /** Of an imported genesis; empty for one made here. */
+  readonly verdicts: readonly GenesisVerdict[];
+  /** Of an imported genesis; in one made here they are those of the spec. */
+  readonly consensus?: readonly SettingsFrom[] | undefined;
+  readonly privacyEnhancements?: boolean | undefined;
+  readonly initializesOnce?: boolean | undefined;
+  /** Imported, and no node has started on it: it replaces stored copies that differ. */
+  readonly provisional?: boolean | undefined;
+  /** Who sits in it; unknown of an imported one, and of one that was stored without. */
+  readonly seats?: GenesisSeats | undefined;
+}
+
+export type GenesisResolution = KnownGenesis | { readonly kind: 'pending'; readonly finding: Finding };
+
+/**
+ * The genesis of this network.
+ *
+ * Only a text with the checksum in the status is used, whether stored or computed again. Without a recorded checksum, a stored copy is used if it
+ * matches the spec: the Consortium was restored or applied again. The exception is an import that no node has started on, which follows its source.
+ */
+export function resolveGenesis(observation: Observation): GenesisResolution {
+  const { spec, status } = observation.consortium;
+  const stored = storedCopies(observation);
+  const candidate = candidateGenesis(observation);
+  const digests = stored.map(({ sha256 }) => sha256);
+  if (!spec.genesis.import || isInUse(observation, digests)) return fixedGenesis(observation, stored, candidate);
+  const sourceIsGone = (observation.imported?.kind ?? 'missing') === 'missing';
+  const resolved = status?.genesis && !sourceIsGone ? candidate : fixedGenesis(observation, stored, candidate);
+  if (resolved.kind === 'pending') return resolved;
+  // A restored copy that differs from the source is what nodes ran on before. The source must not replace it.
+  const restored = !status?.genesis && (candidate.kind === 'pending' || candidate.sha256 !== resolved.sha256);
+  return { ...resolved, provisional: !restored };
+}
+
+function fixedGenesis(
+  observation: Observation,
+  stored: readonly StoredCopy[],
+  candidate: GenesisResolution,
+): GenesisResolution {
+  const recorded = observation.consortium.status?.genesis?.sha256;
+  const foreign = stored.find((copy) => copy.sha256 !== (recorded ?? stored[0]!.sha256));
+  if (foreign) {
+    const [expected, where] = recorded
+      ? [recorded, 'status.genesis.sha256']
+      : [stored[0]!.sha256, `that of namespace ${stored[0]!.namespace}`];
+    return pending(
+      stalled(
+        'genesis',
+        reasons.GenesisConflict,
+        `ConfigMap ${foreign.namespace}/${observation.consortium.metadata.name}-genesis has SHA-256 ${foreign.sha256}, but ${where} is ${expected}; delete the wrong ConfigMap and the operator writes the right one`,
+      ),
+    );
+  }
+  const resolved = recorded
+    ? recordedGenesis(observation, recorded, stored[0], candidate)
+    : stored[0]
+      ? adoptedGenesis(observation, stored[0], candidate)
+      : candidate;
+  return resolved.kind === 'known' ? { ...resolved, seats: seatsOf(observation, resolved, candidate) } : resolved;
+}
+
+/** As stored beside any copy; else of the same genesis computed again, which only the same validators give. */
+function seatsOf(
+  { organizations }: Observation,
+  { sha256 }: KnownGenesis,
+  candidate: GenesisResolution,
+): GenesisSeats | undefined {
+  const stored = organizations.find(({ genesisSeats }) => genesisSeats !== undefined)?.genesisSeats;
+  return stored ?? (candidate.kind === 'known' && candidate.sha256 === sha256 ? candidate.seats : undefined);
+}
+
+interface StoredCopy {
+  readonly namespace: string;
+  readonly sha256: string;
+  /** Undefined when the ConfigMap is damaged. */
+  readonly genesis?: ImportedGenesis;
+}
+
+function storedCopies({ organizations, consortium }: Observation): StoredCopy[] {
+  return organizations.flatMap(({ namespace, genesis: text }) => {
+    if (text === undefined) return [];
+    const genesis = parseWithFlags(text, consortium.spec);
+    return genesis.kind === 'genesis'
+      ? { namespace, sha256: genesis.sha256, genesis }
+      : { namespace, sha256: 'of no genesis at all' };
+  });
+}
+
+function recordedGenesis(
+  observation: Observation,
+  recorded: string,
+  stored: StoredCopy | undefined,
+  candidate: GenesisResolution,
+): GenesisResolution {
+  if (stored?.genesis) return known(observation, stored.genesis);
+  if (candidate.kind === 'known' && candidate.sha256 === recorded) return candidate;
+  return pending(
+    stalled(
+      'genesis',
+      reasons.KeyLost,
+      `no ConfigMap ${observation.consortium.metadata.name}-genesis is left, and the genesis cannot be computed again with SHA-256 ${recorded}; restore the ConfigMap with keys genesis.json and configHash in one organization's namespace from your backup (docs/runbooks/KeyLost.md)`,
+    ),
+  );
+}
+
+function adoptedGenesis(
+  observation: Observation,
+  { namespace, genesis: stored }: StoredCopy,
+  candidate: GenesisResolution,
+): GenesisResolution {
+  const where = `ConfigMap ${namespace}/${observation.consortium.metadata.name}-genesis`;
+  const { chainId } = observation.consortium.spec;
+  if (stored?.chainId !== chainId) {
+    return pending(
+      stalled(
+        'genesis',
+        reasons.ChainIdMismatch,
+        `spec.chainId is ${chainId}, but ${where} has chain id ${stored?.chainId ?? 'none'}; ${undo}`,
+      ),
+    );
+  }
+  if (candidate.kind === 'known' && candidate.configHash !== stored.configHash) {
+    return pending(
+      stalled(
+        'genesis',
+        reasons.GenesisConflict,
+        `the spec gives a genesis with configHash ${candidate.configHash}, but ${where} has ${stored.configHash}; ${undo}`,
+      ),
+    );
+  }
+  return known(observation, stored);
+}
+
+const undo = 'apply the Consortium as it was, or use a name and namespaces of their own for a new network';
+
+function known(observation: Observation, genesis: ImportedGenesis): KnownGenesis {
+  const { json: text, sha256, configHash, chainId, validators } = genesis;
+  const { privacyEnhancements, initializesOnce } = genesis.effective;
+  const known = {
+    kind: 'known',
+    text,
+    sha256,
+    configHash,
+    chainId,
+    validators,
+    privacyEnhancements,
+    initializesOnce,
+  } as const;
+  return observation.consortium.spec.genesis.import
+    ? { ...known, verdicts: verdictsNow(observation, genesis), consensus: genesis.consensus }
+    : { ...known, verdicts: [] };
+}
+
+/** A transition that has passed is the remedy for what the genesis began with. */
+function verdictsNow({ consortium }: Observation, genesis: ImportedGenesis): readonly GenesisVerdict[] {
+  const passed = (consortium.status?.transitions ?? []).filter((transition) => transition.passed);
+  const now = passed.length > 0 ? parseWithFlags(withForks(genesis.json, passed).text, consortium.spec) : genesis;
+  return now.kind === 'genesis' ? now.verdicts : genesis.verdicts;
+}
+
+/** What the spec says, computed from nothing but spec, keys and the time of creation. */
+function candidateGenesis(observation: Observation): GenesisResolution {
+  return observation.consortium.spec.genesis.import ? importedGenesis(observation) : createdGenesis(observation);
+}
+
+function importedGenesis(observation: Observation): GenesisResolution {
+  const read = readImport(observation);
+  return read.kind === 'genesis' ? known(observation, read) : pending(read);
+}
+
+function createdGenesis(observation: Observation): GenesisResolution {
+  const { consortium } = observation;
+  const { spec } = consortium;
+  const { algorithm } = spec.consensus;
+  const create = spec.genesis.create;
+  if (!create) return pending(stalled('genesis', reasons.GenesisInvalid, 'spec.genesis has neither create nor import'));
+  if (algorithm === 'Raft') {
+    return pending(
+      stalled(
+        'genesis',
+        reasons.ConsensusUnsupported,
+        'spec.consensus.algorithm is Raft, for which this operator makes no genesis; use QBFT',
+      ),
+    );
+  }
+  const addresses = validatorAddresses(observation);
+  if (addresses.missing.length > 0) {
+    return pending(
+      waiting(
+        'genesis',
+        reasons.GenesisPending,
+        `the genesis needs the keys of all validators; missing: ${addresses.missing.join(', ')}`,
+      ),
+    );
+  }
+  const genesis = createGenesis({
+    ...spec.consensus,
+    algorithm,
+    chainId: spec.chainId,
+    gasLimit: create.gasLimit,
+    alloc: create.alloc,
+    privacy: create.privacy,
+    privacyEnhancements: create.privacyEnhancements,
+    validators: addresses.known,
+    createdAt: consortium.metadata.creationTimestamp ?? '',
+  });
+  const { json: text, sha256, configHash } = genesis;
+  return {
+    kind: 'known',
+    text,
+    sha256,
+    configHash,
+    chainId: spec.chainId,
+    validators: [...addresses.known].sort(),
+    verdicts: [],
+    privacyEnhancements: create.privacyEnhancements,
+    seats: addresses.seats,
+  };
+}
+
+function validatorAddresses(observation: Observation): {
+  known: string[];
+  missing: string[];
+  seats: Record<string, string>;
+} {
+  const known: string[] = [];
+  const seats: Record<string, string> = {};
+  const missing: string[] = [];
+  for (const { organization, node, address } of observation.consortium.spec.validators) {
+    const observed = hostedValidators(observation).find(
+      (candidate) => candidate.organization === organization && candidate.name === node,
+    );
+    const found = address?.toLowerCase() ?? (observed && identityOf(observed)?.address);
+    if (found) known.push(found);
+    else missing.push(`${organization}/${node}`);
+    if (found && node !== undefined) seats[seatName({ organization, node })] = found;
+  }
+  return { known, missing, seats };
+}
+
+function pending(finding: Finding): GenesisResolution {
+  return { kind: 'pending', finding };
+}
+
+/** `data` of the genesis ConfigMap. */
+export function genesisData(genesis: KnownGenesis): Record<string, string> {
+  const seats = renderSeats(genesis.seats);
+  return {
+    'genesis.json': genesis.text,
+    configHash: genesis.configHash,
+    ...(seats === undefined ? {} : { [SEATS_KEY]: seats }),
+  };
+}

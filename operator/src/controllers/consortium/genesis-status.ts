@@ -1,0 +1,104 @@
+import type { ConsortiumStatus } from '@quorum-operator/common/api/consortium.ts';
+import type { GenesisVerdict } from '@quorum-operator/common/ethereum/import-verdicts.ts';
+import { type DomainCondition, type Finding, reasons } from '../../domain/reasons/consortium.ts';
+import type { Decision } from './decide.ts';
+import { sourceChange } from './genesis-import.ts';
+import { hostedValidators, identityOf, type Observation } from './observation.ts';
+
+export function failed(type: string, { reason, message }: Finding): DomainCondition {
+  return { type, status: 'False', reason, message };
+}
+
+/** Condition GenesisReady. */
+export function genesisReady(observation: Observation, decision: Decision): DomainCondition {
+  const type = 'GenesisReady';
+  const { genesis } = decision;
+  if (genesis.kind === 'pending') return failed(type, genesis.finding);
+  if (!isStored(observation)) {
+    return {
+      type,
+      status: 'False',
+      reason: reasons.GenesisPending,
+      message: 'the genesis is not stored in every namespace yet',
+    };
+  }
+  const foreign = foreignBlocks(observation);
+  if (foreign !== undefined) return { type, status: 'False', reason: reasons.GenesisConflict, message: foreign };
+  const questionable = genesis.verdicts.filter(({ verdict }) => verdict !== 'Safe');
+  const identity = `chain ${genesis.chainId}, SHA-256 ${genesis.sha256}`;
+  if (questionable.length === 0) return { type, status: 'True', reason: reasons.GenesisStored, message: identity };
+  const list = verdictRecords(questionable)
+    .slice(0, 16)
+    .map(({ setting, verdict, message }) => `${verdict}: ${setting}: ${message}`)
+    .join('; ');
+  return { type, status: 'True', reason: reasons.GenesisRisky, message: `${identity}; verdicts: ${list}` };
+}
+
+export const GENESIS_SOURCE = 'GenesisSourceMatches';
+
+/** Condition GenesisSourceMatches, present only while the source differs from the genesis in use. */
+export function genesisSourceMatches(observation: Observation, { genesis }: Decision): DomainCondition | undefined {
+  const message = genesis.kind === 'known' ? sourceChange(observation, genesis.sha256) : undefined;
+  return message === undefined
+    ? undefined
+    : { type: GENESIS_SOURCE, status: 'False', reason: reasons.GenesisSourceChanged, message };
+}
+
+/** Each namespace of ours has its copy; a namespace that is blocked cannot have one. */
+export function isStored({ organizations }: Observation): boolean {
+  return organizations.every(({ genesis }) => genesis !== undefined);
+}
+
+/** `status.genesis`. */
+export function genesisRecord(observation: Observation, { genesis }: Decision): ConsortiumStatus['genesis'] {
+  const { consortium, organizations } = observation;
+  const previous = consortium.status?.genesis;
+  // First together with the address of every validator: a key that is away by then would pass for one that never was.
+  if (!previous && hostedValidators(observation).some((node) => !identityOf(node))) return undefined;
+  if (genesis.kind !== 'known' || !organizations.some((organization) => organization.genesis === genesis.text))
+    return previous;
+  const { sha256, configHash, chainId } = genesis;
+  return {
+    sha256,
+    configHash,
+    chainId,
+    ...genesisHash(observation),
+    ...(consortium.spec.genesis.import && !genesis.provisional ? { inUse: true } : {}),
+    ...(genesis.privacyEnhancements ? { privacyEnhancements: true } : {}),
+    ...(genesis.verdicts.length === 0 ? {} : { verdicts: verdictRecords(genesis.verdicts) }),
+    ...(genesis.consensus ? { consensus: genesis.consensus.slice(-64) } : {}),
+  };
+}
+
+/** Hash of block 0: what was recorded once, else what all nodes that have reported one agree on. */
+function genesisHash({ consortium, nodes }: Observation): { hash?: string } {
+  const recorded = consortium.status?.genesis?.hash;
+  const [reported, ...others] = new Set(nodes.flatMap(({ quorumNode }) => quorumNode?.status?.genesisHash ?? []));
+  const hash = recorded ?? (others.length === 0 ? reported : undefined);
+  return hash === undefined ? {} : { hash };
+}
+
+/** Nodes that run on another block 0 than the network, or than each other. */
+function foreignBlocks(observation: Observation): string | undefined {
+  const { hash } = genesisHash(observation);
+  const reported = observation.nodes.flatMap(({ namespace, name, quorumNode }) => {
+    const found = quorumNode?.status?.genesisHash;
+    return found === undefined || found === hash ? [] : [`QuorumNode ${namespace}/${name} has ${found}`];
+  });
+  if (reported.length === 0) return undefined;
+  return `block 0 differs: ${hash === undefined ? '' : `the network has ${hash}, but `}${reported.join(', ')}`;
+}
+
+const SEVERITY = { Fatal: 0, Risky: 1, Safe: 2 } as const;
+
+/** Worst first and within the bounds of the schema: keys of an imported genesis are of any number and length. */
+function verdictRecords(verdicts: readonly GenesisVerdict[]): GenesisVerdict[] {
+  return [...verdicts]
+    .sort((a, b) => SEVERITY[a.verdict] - SEVERITY[b.verdict])
+    .slice(0, 64)
+    .map(({ setting, verdict, message }) => ({
+      setting: setting.slice(0, 256),
+      verdict,
+      message: message.slice(0, 1024),
+    }));
+}

@@ -1,0 +1,87 @@
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
+import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import type { Claim } from '../../domain/directory/claims.ts';
+import { PROBE } from '../../domain/pki/annotations.ts';
+import { bundle } from '../../domain/pki/authority.ts';
+import { CERTIFICATES } from '../../domain/pki/cert-manager/issuer.ts';
+import { certificateManifest } from '../../domain/pki/cert-manager/manifest.ts';
+import { certificatesOf, inspect } from '../../domain/pki/inspect.ts';
+import { secretText } from '../../domain/pki/secrets.ts';
+import { organizationLabels } from '../../domain/workload/organization-labels.ts';
+import type { ManagedAuthority } from './observation.ts';
+
+/** Renewed after some 14 hours, so that another authority behind the issuer is known and trusted long before most leaves change to it. */
+const PROBE_HOURS = 24;
+
+type ManagedDeps = Pick<ControllerDeps, 'client' | 'applier' | 'informers' | 'now'>;
+
+/** Asks each namespace's issuer for a certificate of no use but that its `ca.crt` tells what the organization is to trust. */
+export async function applyProbes(deps: ManagedDeps, consortium: Consortium, claims: readonly Claim[]): Promise<void> {
+  const { issuerRef: issuer } = consortium.spec;
+  if (!issuer) return;
+  const name = consortium.metadata.name;
+  for (const { namespace, organization } of claims.filter(({ state, segment }) => state !== 'blocked' && !segment)) {
+    const desired = certificateManifest({
+      namespace,
+      name: PROBE,
+      labels: organizationLabels(name, organization.name),
+      issuer,
+      hours: PROBE_HOURS,
+      commonName: `${name}/${organization.name}`,
+      usages: ['server'],
+    });
+    try {
+      const live = await deps.client.get(CERTIFICATES, { namespace, name: PROBE });
+      await deps.applier.apply(CERTIFICATES, desired, live ?? null);
+    } catch (error) {
+      // Told by gatherManaged, which meets the same.
+      if (!unavailable(error)) throw error;
+    }
+  }
+}
+
+/**
+ * What cert-manager says that an organization is to trust: of the probe, and of every certificate that is still in use.
+ * @param namespaces the organization's own, where the probe is, and that of its transaction managers
+ */
+export async function gatherManaged(
+  deps: Pick<ManagedDeps, 'client' | 'informers' | 'now'>,
+  namespaces: readonly string[],
+  issuer: NonNullable<Consortium['spec']['issuerRef']>,
+): Promise<ManagedAuthority> {
+  const namespace = namespaces[0]!;
+  let certificate: KubeObject | undefined;
+  try {
+    certificate = await deps.client.get(CERTIFICATES, { namespace, name: PROBE });
+  } catch (error) {
+    if (!unavailable(error)) throw error;
+    return { issuer, problem: `cert-manager cannot be used: ${(error as KubeApiError).message}` };
+  }
+  if (!certificate) return { issuer, problem: 'cert-manager is not installed: the API server knows no Certificates' };
+  const secrets = namespaces
+    .flatMap((one) => deps.informers.of(SECRETS).list(one))
+    .filter(({ type }) => type === 'kubernetes.io/tls');
+  const probe = secrets.find(({ metadata }) => metadata.name === PROBE);
+  const trusted = certificatesOf(secretText(probe, 'ca.crt') ?? '');
+  if (trusted.length === 0) return { issuer, problem: problemOf(certificate, probe, namespace) };
+  const inUse = secrets.flatMap((secret) => certificatesOf(secretText(secret, 'ca.crt') ?? ''));
+  const valid = (pem: string) => inspect(pem).notAfter > deps.now();
+  return { issuer, bundle: bundle([...trusted, ...[...new Set(inUse)].filter(valid).sort()]) };
+}
+
+function problemOf(certificate: KubeObject, secret: KubeObject | undefined, namespace: string): string {
+  const where = `Certificate ${namespace}/${PROBE}`;
+  if (secretText(secret, 'tls.crt')) {
+    return `${where} came without ca.crt: its issuer does not say by which authority its certificates are verified; use one that does (CA, Vault)`;
+  }
+  const conditions = (certificate.status?.conditions ?? []) as { type: string; status: string; message?: string }[];
+  const ready = conditions.find(({ type, status }) => type === 'Ready' && status !== 'True');
+  return `waiting for cert-manager to issue ${where}${ready?.message ? `: ${ready.message}` : ''}`;
+}
+
+function unavailable(error: unknown): boolean {
+  return error instanceof KubeApiError && (error.isNotFound || error.isForbidden);
+}

@@ -1,0 +1,145 @@
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { enodeUrl, identityOfPublicKey, parseEnode } from '@quorum-operator/common/ethereum/node-key.ts';
+import {
+  type MemberDirectory,
+  type MemberNode,
+  type MemberOrganization,
+  type MemberTessera,
+  sortDirectory,
+} from '../../domain/directory/directory.ts';
+import { knownUrl } from '../../domain/tessera/frame.ts';
+import { hostedValidators, identityOf, type Observation, type ObservedNode } from './observation.ts';
+
+type Organization = Consortium['spec']['organizations'][number];
+
+/**
+ * The member directory.
+ * @returns undefined while key or address of a declared validator here is unknown: geth reads its list of peers once, at its start, so no node may
+ * start with half of it, and a directory never loses a validator because a Secret is away.
+ */
+export function memberDirectory(observation: Observation): MemberDirectory | undefined {
+  const { spec, metadata } = observation.consortium;
+  const complete = hostedValidators(observation).every((node) => identityOf(node) && node.clusterIP);
+  if (!complete || observation.claims.length !== observation.organizations.length) return undefined;
+  const organizations = spec.organizations.map((organization) =>
+    organization.hosted ? hosted(observation, organization) : remote(observation, organization),
+  );
+  return sortDirectory({
+    consortium: metadata.name,
+    chainId: spec.chainId,
+    organizations: withLeaving(organizations, observation),
+  });
+}
+
+/**
+ * Whoever was declared a validator and is no longer keeps its entry until the chain does not count it any more: a validator that its peers refuse while it has a
+ * seat is one that is down. Its organization stays for it, should that be gone as well.
+ */
+function withLeaving(
+  organizations: readonly MemberOrganization[],
+  { stored, votes }: Observation,
+): MemberOrganization[] {
+  const declared = new Set(
+    organizations.flatMap(({ nodes }) => nodes.flatMap(({ validator, address }) => (validator ? address : []))),
+  );
+  const mayBeSeated = ({ validator, leaving, address }: MemberNode) =>
+    (validator || leaving) && !declared.has(address) && votes?.set?.includes(address) !== false;
+  const result = new Map(organizations.map((organization) => [organization.name, organization]));
+  for (const before of stored?.organizations ?? []) {
+    const leaving = before.nodes.filter(mayBeSeated);
+    if (leaving.length === 0) continue;
+    const now = result.get(before.name) ?? { ...before, nodes: [], tesseras: [] };
+    const nodes = new Map(now.nodes.map((node) => [node.publicKey, node]));
+    for (const node of leaving) {
+      nodes.set(node.publicKey, { ...(nodes.get(node.publicKey) ?? node), validator: false, leaving: true });
+    }
+    result.set(before.name, { ...now, nodes: [...nodes.values()] });
+  }
+  return [...result.values()];
+}
+
+function hosted(observation: Observation, organization: Organization): MemberOrganization {
+  const observed = observation.organizations.find((candidate) => candidate.name === organization.name);
+  return {
+    name: organization.name,
+    hosted: true,
+    namespace: observed?.namespace,
+    jurisdictions: organization.jurisdictions ?? [],
+    nodes: observation.nodes
+      .filter((node) => node.organization === organization.name)
+      .flatMap((node) => hostedNode(node) ?? []),
+    tesseras: (observed?.tesseraNodes ?? []).flatMap((tessera): MemberTessera[] => {
+      const { name, namespace } = tessera.metadata;
+      const keys = tessera.status?.publicKeys ?? [];
+      const url = knownUrl(tessera);
+      return url === undefined ? [] : [{ name, namespace, url, keys: keys.length > 0 ? keys : undefined }];
+    }),
+    cidrs: [],
+  };
+}
+
+function hostedNode(node: ObservedNode): MemberNode | undefined {
+  const identity = identityOf(node);
+  if (!identity || !node.clusterIP) return undefined;
+  return {
+    name: node.name,
+    namespace: node.namespace,
+    role: node.declared ? 'Validator' : (node.quorumNode?.spec.role ?? 'Member'),
+    publicKey: identity.publicKey,
+    address: identity.address,
+    enode: enodeUrl(identity.publicKey, node.clusterIP),
+    validator: node.declared,
+  };
+}
+
+/** A validator's enode is taken once, also when `remote.enodes` repeats it. */
+function remote(observation: Observation, organization: Organization): MemberOrganization {
+  const { enodes = [], tesseraUrls = [], cidrs = [] } = organization.remote ?? {};
+  const validators = observation.consortium.spec.validators.filter(
+    (validator) => validator.organization === organization.name,
+  );
+  const nodes = new Map<string, MemberNode>();
+  for (const { enode } of validators) {
+    const node = enode === undefined ? undefined : remoteNode(enode, true);
+    if (node) nodes.set(node.publicKey, node);
+  }
+  for (const enode of enodes) {
+    const node = remoteNode(enode, false);
+    if (node && !nodes.has(node.publicKey)) nodes.set(node.publicKey, node);
+  }
+  return {
+    name: organization.name,
+    hosted: false,
+    jurisdictions: organization.jurisdictions ?? [],
+    nodes: [...nodes.values()],
+    // One that is no URL is older than the rule of the schema against it, and no reason to stop all others.
+    tesseras: tesseraUrls
+      .map(managerUrl)
+      .filter((url) => URL.canParse(url))
+      .map((url) => ({ name: new URL(url).hostname, url })),
+    cidrs,
+  };
+}
+
+/**
+ * A URL as Tessera writes its own, always with a port. It takes another manager's keys only from a URL that is in its list of peers, compared letter by letter but
+ * for the slash of an empty path.
+ */
+function managerUrl(url: string): string {
+  const [, authority = '', path] = /^https:\/\/([^/]+)(.*)$/.exec(url) ?? [];
+  return `https://${authority}${/:\d+$/.test(authority) ? '' : ':443'}${path || '/'}`;
+}
+
+function remoteNode(enode: string, validator: boolean): MemberNode | undefined {
+  const parsed = parseEnode(enode);
+  if (!parsed) return undefined;
+  const { publicKey, address, nodeId } = identityOfPublicKey(parsed.publicKey);
+  return {
+    name: `remote-${nodeId.slice(0, 12)}`,
+    role: validator ? 'Validator' : 'Member',
+    publicKey,
+    address,
+    enode: enode.replace(/^enode:\/\/\w+/, `enode://${publicKey}`),
+    validator,
+  };
+}

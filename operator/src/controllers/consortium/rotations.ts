@@ -1,0 +1,42 @@
+import { certificatesOf, shortFingerprint } from '../../domain/pki/inspect.ts';
+import { decideRotation, type RotationDecision } from '../../domain/pki/rotation.ts';
+import { named, rotationSentence } from '../../domain/pki/rotation-message.ts';
+import type { Observation } from './observation.ts';
+
+/** On the Consortium: the authorities that all members elsewhere trust by now, by the first 16 digits of their SHA-256, with commas between. */
+export const ACCEPTED_ANNOTATION = 'quorum-operator.io/authority-accepted';
+
+export interface OrganizationRotation {
+  readonly organization: string;
+  readonly namespace: string;
+  readonly decision: RotationDecision;
+}
+
+/** The next step of each organization hosted here that has an authority of its own. */
+export function decideRotations(observation: Observation): OrganizationRotation[] {
+  const { consortium, now, trustSpreadSeconds, organizations } = observation;
+  const elsewhere = consortium.spec.organizations.filter(({ hosted }) => !hosted).map(({ name }) => name);
+  const accepted = (consortium.metadata.annotations?.[ACCEPTED_ANNOTATION] ?? '').split(',').map((text) => text.trim());
+  return organizations.flatMap(({ name, namespace, rotation }) => {
+    if (!rotation) return [];
+    const { next } = rotation.state;
+    const awaited = next === undefined || accepted.includes(shortFingerprint(next)) ? [] : elsewhere;
+    const spreadMs = trustSpreadSeconds * 1000;
+    return [{ organization: name, namespace, decision: decideRotation({ ...rotation, now, spreadMs, awaited }) }];
+  });
+}
+
+/** What people are told of the rotations under way, one sentence an organization; undefined when there is none. */
+export function rotationMessage(observation: Observation): string | undefined {
+  const sentences = decideRotations(observation).flatMap((rotation) => sentence(observation, rotation) ?? []);
+  return sentences.length > 0 ? sentences.join('; ') : undefined;
+}
+
+function sentence(observation: Observation, { organization, namespace, decision }: OrganizationRotation) {
+  const state = observation.organizations.find(({ name }) => name === organization)?.rotation?.state;
+  if (!state) return undefined;
+  const what = `organization ${organization} gets a new certificate authority`;
+  if (decision.kind !== 'wait' || decision.reason.kind !== 'awaited') return rotationSentence(what, decision);
+  const fingerprint = shortFingerprint(certificatesOf(state.next!)[0]!);
+  return `${what}: give the bundle in ConfigMap ${namespace}/organization-ca to ${named(decision.reason.who)}; once each trusts it, run: kubectl annotate consortium ${observation.consortium.metadata.name} --overwrite ${ACCEPTED_ANNOTATION}=${fingerprint}`;
+}

@@ -1,0 +1,314 @@
+import type { Consortium, ConsortiumStatus } from '@quorum-operator/common/api/consortium.ts';
+import { objectNames } from '@quorum-operator/common/base/names.ts';
+import { KubeApiError, KubeConnectionError } from '@quorum-operator/common/kube/errors.ts';
+import type { Condition } from '@quorum-operator/common/kube/types.ts';
+import { ATTESTATIONS, attestationsCurrent } from '../../domain/directory/attestations.ts';
+import { inspect } from '../../domain/pki/inspect.ts';
+import { type DomainCondition, headline, reasons } from '../../domain/reasons/consortium.ts';
+import { VALIDATORS_AGREED } from '../../domain/voting/words.ts';
+import {
+  getCondition,
+  isTrue,
+  readyFrom,
+  removeCondition,
+  setCondition,
+  type Verdict,
+} from '../../runtime/conditions.ts';
+import { expiringAuthorities, prematureAuthorities, remoteAuthorities } from './authority-ends.ts';
+import { BREAK_GLASS } from './break-glass.ts';
+import { type Decision, sharedAuthority } from './decide.ts';
+import {
+  failed,
+  GENESIS_SOURCE,
+  genesisReady,
+  genesisRecord,
+  genesisSourceMatches,
+  isStored,
+} from './genesis-status.ts';
+import { hostedValidators, identityOf, type Observation, type ObservedNode } from './observation.ts';
+import { rotationMessage } from './rotations.ts';
+import { TRANSITION_READY, transitionReady, transitionStatus } from './transitions/status.ts';
+
+/** Conditions that are there only while there is something to tell. */
+const PASSING: ReadonlySet<string> = new Set([
+  ATTESTATIONS,
+  TRANSITION_READY,
+  BREAK_GLASS,
+  VALIDATORS_AGREED,
+  GENESIS_SOURCE,
+]);
+
+/** How many missing validators a message names. */
+const NAMED = 4;
+
+/**
+ * The whole status of a Consortium.
+ *
+ * What it recorded of keys, authorities and genesis stays recorded while the thing itself is away: these records are how a loss is told from a beginning.
+ */
+export function statusOf(
+  observation: Observation,
+  decision: Decision,
+  emergency?: DomainCondition | undefined,
+): ConsortiumStatus {
+  const { consortium, now } = observation;
+  const generation = consortium.metadata.generation ?? 0;
+  const attestations = attestationsCurrent(consortium, now);
+  const transition = decision.forks && transitionReady(observation, decision.forks);
+  const source = genesisSourceMatches(observation, decision);
+  const passing = [attestations, transition, emergency, validatorsAgreed(observation), source].filter(
+    (condition) => condition !== undefined,
+  );
+  let conditions = ((consortium.status?.conditions ?? []) as readonly Condition[]).filter(
+    ({ type }) => !PASSING.has(type) || passing.some((condition) => condition.type === type),
+  );
+  for (const condition of [
+    namespacesReady(decision),
+    genesisReady(observation, decision),
+    certificatesValid(observation, decision),
+    ...passing,
+  ]) {
+    conditions = setCondition(conditions, { ...condition, observedGeneration: generation }, now);
+  }
+  const { observedGeneration } = consortium.status ?? {};
+  const previous = { conditions, ...(observedGeneration === undefined ? {} : { observedGeneration }) };
+  return {
+    ...readyFrom(previous, verdictOf(observation, decision), generation, now),
+    ...(consortium.status?.checklist ? { checklist: consortium.status.checklist } : {}),
+    genesis: genesisRecord(observation, decision),
+    ...transitionRecord(observation, decision),
+    validators: validatorRecords(observation),
+    organizations: organizationRecords(observation),
+    certificates: certificateRecords(observation),
+    summary: summary(observation),
+  };
+}
+
+/** Condition ValidatorsAgreed; what was told stays until the validators were asked again. */
+export function validatorsAgreed({ consortium, votes }: Observation): DomainCondition | undefined {
+  return votes
+    ? votes.condition
+    : getCondition(consortium.status?.conditions as Condition[] | undefined, VALIDATORS_AGREED);
+}
+
+/** Once the genesis is stored; what was recorded stays while it is away. */
+function transitionRecord(
+  observation: Observation,
+  { forks }: Decision,
+): Pick<ConsortiumStatus, 'transitions' | 'chainConfiguration'> {
+  const { transitions, chainConfiguration } = observation.consortium.status ?? {};
+  if (forks && isStored(observation)) return transitionStatus(observation, forks);
+  return { ...(transitions ? { transitions } : {}), ...(chainConfiguration ? { chainConfiguration } : {}) };
+}
+
+/**
+ * The status after a reconcile that failed in a way that people have to know of: all that was recorded, and Ready=False with the error.
+ * @returns undefined for what passes by itself: a conflict, an overloaded or unreachable API server.
+ */
+export function statusOfFailure(consortium: Consortium, error: unknown, now: Date): ConsortiumStatus | undefined {
+  const message = failureMessage(error);
+  if (message === undefined) return undefined;
+  return withReadiness(consortium, { kind: 'failing', reason: reasons.ReconcileFailed, message }, now);
+}
+
+/** The status of a Consortium that nobody looks at: all that was recorded, Ready=False with the word of why, and emergencies, which end all the same. */
+export function statusOfSuspended(consortium: Consortium, now: Date, emergency?: DomainCondition): ConsortiumStatus {
+  const recorded = consortium.status?.conditions as readonly Condition[] | undefined;
+  const conditions = emergency
+    ? setCondition(recorded, { ...emergency, observedGeneration: consortium.metadata.generation ?? 0 }, now)
+    : removeCondition(recorded, BREAK_GLASS);
+  const message = 'spec.suspend is true: nothing is looked at or changed until it is removed; what runs keeps running';
+  const watched = { ...consortium, status: { ...consortium.status, conditions } };
+  return withReadiness(watched, { kind: 'suspended', reason: reasons.Suspended, message }, now);
+}
+
+function withReadiness(consortium: Consortium, verdict: Verdict, now: Date): ConsortiumStatus {
+  const generation = consortium.metadata.generation ?? 0;
+  const { conditions, observedGeneration } = consortium.status ?? {};
+  const previous = {
+    conditions: (conditions ?? []) as readonly Condition[],
+    ...(observedGeneration === undefined ? {} : { observedGeneration }),
+  };
+  return { ...consortium.status, ...readyFrom(previous, verdict, generation, now) };
+}
+
+/** Of an object that the API server calls invalid only the request is told: its words can quote what was sent. */
+function failureMessage(error: unknown): string | undefined {
+  if (error instanceof KubeConnectionError) return undefined;
+  if (!(error instanceof KubeApiError)) return error instanceof Error ? error.message : String(error);
+  if (error.isForbidden) return error.message;
+  return error.isInvalid
+    ? `${error.request}: the API server calls the object invalid; see the log of the operator`
+    : undefined;
+}
+
+/** Whether the network is as declared, and if not, the one thing to tell. */
+export function verdictOf(observation: Observation, decision: Decision): Verdict {
+  const finding = headline(decision.findings);
+  if (finding) {
+    const kind = finding.kind === 'stalled' ? 'stalled' : 'progressing';
+    return { kind, reason: finding.reason, message: finding.message };
+  }
+  // A member elsewhere whose authority has ended is no fault of the network here: condition CertificatesValid tells of it.
+  const { expired } = expiringAuthorities(observation, 'here');
+  if (expired.length > 0)
+    return { kind: 'failing', reason: reasons.CertificateExpired, message: expiredMessage(expired) };
+  if (decision.genesis.kind === 'known' && !isStored(observation)) {
+    return {
+      kind: 'progressing',
+      reason: reasons.GenesisPending,
+      message: 'the genesis is not stored in every namespace yet',
+    };
+  }
+  const transition = decision.forks && transitionReady(observation, decision.forks);
+  if (transition?.reason === reasons.TransitionRefused)
+    return { kind: 'stalled', reason: reasons.TransitionRefused, message: transition.message };
+  if (transition?.reason === reasons.TransitionMissed)
+    return { kind: 'failing', reason: reasons.TransitionMissed, message: transition.message };
+  const waiting = hostedValidators(observation).flatMap((node) => notReady(node) ?? []);
+  if (waiting.length > 0) {
+    const more = waiting.length > NAMED ? `; and ${waiting.length - NAMED} more` : '';
+    return {
+      kind: 'progressing',
+      reason: reasons.ValidatorsNotReady,
+      message: `waiting for ${waiting.slice(0, NAMED).join('; ')}${more}`,
+    };
+  }
+  return { kind: 'ready', reason: reasons.Running, message: summary(observation) };
+}
+
+function notReady({ namespace, name, quorumNode }: ObservedNode): string | undefined {
+  if (!quorumNode) return `QuorumNode ${namespace}/${name}: not found`;
+  const ready = getCondition(quorumNode.status?.conditions as Condition[] | undefined, 'Ready');
+  if (ready?.status === 'True') return undefined;
+  return `QuorumNode ${namespace}/${name}: ${ready ? `${ready.reason}: ${ready.message}` : 'not seen by its controller yet'}`;
+}
+
+function namespacesReady(decision: Decision): DomainCondition {
+  const finding = headline(decision.findings.filter(({ about }) => about === 'namespaces'));
+  return finding
+    ? failed('NamespacesReady', finding)
+    : {
+        type: 'NamespacesReady',
+        status: 'True',
+        reason: reasons.NamespacesPrepared,
+        message: 'every organization hosted here has its namespace',
+      };
+}
+
+function certificatesValid(observation: Observation, decision: Decision): DomainCondition {
+  const type = 'CertificatesValid';
+  const finding = headline(decision.findings.filter(({ about }) => about === 'certificates'));
+  if (finding) return failed(type, finding);
+  if (observation.organizations.some(({ authority }) => authority.kind !== 'present')) {
+    return {
+      type,
+      status: 'False',
+      reason: reasons.CertificatesPending,
+      message: 'certificate authorities are not made yet',
+    };
+  }
+  const { expired, expiring } = expiringAuthorities(observation);
+  if (expired.length > 0)
+    return { type, status: 'False', reason: reasons.CertificateExpired, message: expiredMessage(expired) };
+  const unreadable = remoteAuthorities(observation).filter(({ notAfter }) => notAfter === undefined);
+  if (unreadable.length > 0) {
+    const names = unreadable.map(({ organization }) => organization).join(', ');
+    const message = `spec.organizations[].remote.caBundle of ${names} is no bundle of PEM certificates; ask for it again`;
+    return { type, status: 'False', reason: reasons.CertificateInvalid, message };
+  }
+  const premature = prematureAuthorities(observation);
+  if (premature.length > 0) {
+    const message = `CA certificates are not yet valid: ${premature.join(', ')}; check the clock of whoever issued them`;
+    return { type, status: 'False', reason: reasons.CertificateInvalid, message };
+  }
+  const rotating = rotationMessage(observation);
+  if (rotating !== undefined) return { type, status: 'True', reason: reasons.AuthorityRotating, message: rotating };
+  if (expiring.length > 0) {
+    const message = `certificate authorities expire soon: ${expiring.join(', ')}`;
+    return { type, status: 'True', reason: reasons.CertificateExpiring, message };
+  }
+  const shared = sharedAuthority(observation);
+  if (shared !== undefined) return { type, status: 'True', reason: reasons.AuthorityShared, message: shared };
+  return { type, status: 'True', reason: reasons.CertificatesValid, message: 'every certificate authority is valid' };
+}
+
+function expiredMessage(expired: readonly string[]): string {
+  return `certificate authorities expired: ${expired.join(', ')}; no certificate of theirs is trusted any more`;
+}
+
+function validatorRecords(observation: Observation): ConsortiumStatus['validators'] {
+  const { spec, status } = observation.consortium;
+  return spec.validators.flatMap(({ organization, node, address }): NonNullable<ConsortiumStatus['validators']> => {
+    if (node === undefined)
+      return address === undefined ? [] : [{ organization, address: address.toLowerCase(), ready: false }];
+    const observed = hostedValidators(observation).find(
+      (candidate) => candidate.organization === organization && candidate.name === node,
+    );
+    // A recorded address wins over a key that was swapped, or the swap would be accepted by the next reconcile.
+    const recorded = status?.validators?.find(
+      (validator) => validator.organization === organization && validator.node === node,
+    )?.address;
+    const known = recorded ?? (observed && identityOf(observed)?.address);
+    return known === undefined
+      ? []
+      : [{ organization, node, address: known, ready: observed !== undefined && notReady(observed) === undefined }];
+  });
+}
+
+function organizationRecords(observation: Observation): ConsortiumStatus['organizations'] {
+  const { consortium, claims, organizations } = observation;
+  return consortium.spec.organizations.map(({ name }) => {
+    const claim = claims.find(({ organization }) => organization.name === name);
+    const { authority, managed } = organizations.find((organization) => organization.name === name) ?? {};
+    const elsewhere = remoteAuthorities(observation).find(({ organization }) => organization === name);
+    const recorded = consortium.status?.organizations?.find((organization) => organization.name === name)?.caNotAfter;
+    // By this record an authority of our own is missed. One behind an issuer is not, so that spec.issuerRef can be taken away again.
+    const here = authority?.kind !== 'present' ? recorded : managed ? undefined : expiry(authority.value);
+    const caNotAfter = elsewhere ? elsewhere.notAfter && seconds(elsewhere.notAfter) : here;
+    return {
+      name,
+      ...(claim ? { namespace: claim.namespace } : {}),
+      ...(caNotAfter === undefined ? {} : { caNotAfter }),
+    };
+  });
+}
+
+/** The operator's own and each organization's authority; the certificates of nodes are told by these. */
+function certificateRecords(observation: Observation): ConsortiumStatus['certificates'] {
+  const { operator, operatorAuthority, organizations } = observation;
+  const { client, caNotAfter } = operatorAuthority;
+  return [
+    { name: `${operator.namespace}/${objectNames.operatorCaSecret}`, notAfter: caNotAfter },
+    { name: `${operator.namespace}/${client.secretName}`, notAfter: client.notAfter },
+    ...organizations.flatMap(({ namespace, authority }) =>
+      authority.kind === 'present'
+        ? [{ name: `${namespace}/${objectNames.organizationCa}`, notAfter: expiry(authority.value) }]
+        : [],
+    ),
+  ];
+}
+
+function expiry(pem: string): string {
+  return seconds(inspect(pem).notAfter);
+}
+
+function seconds(time: Date): string {
+  return `${time.toISOString().slice(0, 19)}Z`;
+}
+
+function summary(observation: Observation): string {
+  const { spec } = observation.consortium;
+  const validators = hostedValidators(observation);
+  const ready = validators.filter((node) => notReady(node) === undefined).length;
+  const members = observation.nodes.filter((node) => !node.declared);
+  const serving = members.filter((node) =>
+    isTrue(node.quorumNode?.status?.conditions as Condition[] | undefined, 'Ready'),
+  ).length;
+  const elsewhere = spec.validators.length - spec.validators.filter(({ node }) => node !== undefined).length;
+  return [
+    `${spec.organizations.length} organizations`,
+    `${ready}/${spec.validators.length - elsewhere} validators ready${elsewhere > 0 ? ` and ${elsewhere} elsewhere` : ''}`,
+    ...(members.length > 0 ? [`${serving}/${members.length} members ready`] : []),
+  ].join(', ');
+}

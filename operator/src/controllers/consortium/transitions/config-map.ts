@@ -1,0 +1,28 @@
+import { objectNames } from '@quorum-operator/common/base/names.ts';
+import { genesisContent } from '@quorum-operator/common/ethereum/genesis-file.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ChainConfiguration } from '../../../domain/consensus/forks.ts';
+import { manifest } from '../../../domain/workload/manifest.ts';
+import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
+
+/** Name by content, so that each restart of a node takes the configuration that its pod's template names, and no other. */
+export function configurationName(consortium: string, { sha256 }: Pick<ChainConfiguration, 'sha256'>): string {
+  return `${objectNames.genesis(consortium)}-${sha256.slice(0, 12)}`;
+}
+
+/** ConfigMap `<consortium>-genesis-<digest>`: the genesis with transitions. Immutable, and kept: it proves what nodes were given. */
+export function configurationConfigMap(place: Place, configuration: ChainConfiguration): KubeObject {
+  return manifest(
+    {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      name: configurationName(place.consortium, configuration),
+      namespace: place.namespace,
+      labels: organizationLabels(place.consortium, place.organization),
+    },
+    {
+      immutable: true,
+      ...genesisContent({ 'genesis.json': configuration.text, configHash: configuration.configHash }),
+    },
+  );
+}

@@ -1,0 +1,32 @@
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { Gauge, type Registry } from 'prom-client';
+
+/** Tells monitoring of transitions to come: at which block, and how many nodes and organizations lack the newest configuration. */
+export function transitionMetrics(registry: Registry, consortiums: () => readonly Consortium[]): void {
+  const missing: Gauge<'consortium'> = new Gauge({
+    name: 'quorum_transition_missing_nodes',
+    help: 'Nodes and organizations that do not have the chain configuration with all declared transitions',
+    labelNames: ['consortium'],
+    registers: [registry],
+    collect: () => {
+      missing.reset();
+      for (const { metadata, status } of consortiums()) {
+        const { chainConfiguration, transitions } = status ?? {};
+        if (transitions) missing.set({ consortium: metadata.name }, chainConfiguration?.missing.length ?? 0);
+      }
+    },
+  });
+  const next: Gauge<'consortium'> = new Gauge({
+    name: 'quorum_transition_next_block',
+    help: 'Block of the next declared transition; absent without one',
+    labelNames: ['consortium'],
+    registers: [registry],
+    collect: () => {
+      next.reset();
+      for (const { metadata, status } of consortiums()) {
+        const coming = status?.transitions?.find(({ passed }) => !passed);
+        if (coming) next.set({ consortium: metadata.name }, coming.block);
+      }
+    },
+  });
+}

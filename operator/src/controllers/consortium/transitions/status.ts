@@ -1,0 +1,104 @@
+import type { Consortium, ConsortiumStatus } from '@quorum-operator/common/api/consortium.ts';
+import { transitionReasons } from '../../../domain/reasons/transitions.ts';
+import type { NewCondition } from '../../../runtime/conditions.ts';
+import type { Observation } from '../observation.ts';
+import type { ForkPlan } from './plan.ts';
+
+/** Condition of a Consortium; absent without transitions. */
+export const TRANSITION_READY = 'TransitionReady';
+
+/** How many a message names. */
+const NAMED = 8;
+
+type Told = Omit<NewCondition, 'observedGeneration'>;
+
+/** Who does not run with the configuration that nodes are given: nodes here by what they report, organizations elsewhere by their word. */
+export function missingNodes({ consortium, nodes }: Observation, plan: ForkPlan): string[] {
+  if (plan.accepted.length === 0) return [];
+  const coming = upcoming(plan).length > 0;
+  const here = nodes.flatMap(({ namespace, name, quorumNode }) => {
+    const reported = quorumNode?.status?.configHash;
+    // One that has reported nothing starts with what there is now; before a transition even that has to be seen.
+    const lacks = reported === undefined ? coming : reported !== plan.configuration.configHash;
+    return quorumNode && lacks ? [`${namespace}/${name}`] : [];
+  });
+  return [...here, ...(coming ? silentOrganizations(consortium, plan) : [])];
+}
+
+/** Organizations elsewhere that run nodes and have not given their word for each transition to come. */
+function silentOrganizations({ spec }: Consortium, plan: ForkPlan): string[] {
+  const blocks = upcoming(plan).map(({ block }) => block);
+  return spec.organizations
+    .filter(({ hosted, name, remote }) => {
+      const runs =
+        (remote?.enodes.length ?? 0) > 0 || spec.validators.some(({ organization }) => organization === name);
+      const given = (spec.transitions ?? []).filter(({ confirmedBy = [] }) => confirmedBy.includes(name));
+      return !hosted && runs && !blocks.every((block) => given.some((one) => one.block === block));
+    })
+    .map(({ name }) => `organization ${name}`);
+}
+
+function upcoming({ accepted, reported = 0 }: ForkPlan): ForkPlan['accepted'] {
+  return accepted.filter(({ block }) => block > reported);
+}
+
+/** Condition TransitionReady; undefined without transitions. */
+export function transitionReady(observation: Observation, plan: ForkPlan): Told | undefined {
+  const told = (status: Told['status'], reason: Told['reason'], message: string): Told => ({
+    type: TRANSITION_READY,
+    status,
+    reason,
+    message,
+  });
+  if (plan.refusal !== undefined) return told('False', transitionReasons.TransitionRefused, plan.refusal);
+  if (plan.accepted.length === 0) return undefined;
+  const [next] = upcoming(plan);
+  const missing = missingNodes(observation, plan);
+  const names = `${missing.slice(0, NAMED).join(', ')}${missing.length > NAMED ? ` and ${missing.length - NAMED} more` : ''}`;
+  if (missing.length === 0) {
+    const message = next
+      ? `every node is ready for the transition at block ${next.block}`
+      : `every node runs with the transition of block ${plan.accepted.at(-1)!.block}`;
+    return told('True', transitionReasons.TransitionConfirmed, message);
+  }
+  if (!next) {
+    const message = `the chain has passed block ${plan.accepted.at(-1)!.block}, and these do not run with the settings that hold since: ${names}`;
+    return told('False', transitionReasons.TransitionMissed, message);
+  }
+  const near = next.block - (plan.head ?? 0) <= plan.margin;
+  return near
+    ? told(
+        'False',
+        transitionReasons.TransitionImminent,
+        `the transition at block ${next.block} is near, and these do not have it: ${names}; a validator without it proposes blocks that the others refuse, or the other way round`,
+      )
+    : told(
+        'False',
+        transitionReasons.TransitionUnconfirmed,
+        `the transition at block ${next.block} is on its way to the nodes; still without it: ${names}`,
+      );
+}
+
+/** What the status records of it. */
+export function transitionStatus(
+  observation: Observation,
+  plan: ForkPlan,
+): Pick<NonNullable<ConsortiumStatus>, 'transitions' | 'chainConfiguration'> {
+  const { configuration, configMap, accepted, reported = 0 } = plan;
+  return {
+    ...(accepted.length === 0
+      ? {}
+      : { transitions: accepted.map((fork) => ({ ...fork, passed: fork.block <= reported })) }),
+    chainConfiguration: {
+      configMap,
+      sha256: configuration.sha256,
+      configHash: configuration.configHash,
+      missing: missingNodes(observation, plan).slice(0, 256),
+    },
+  };
+}
+
+/** A transition has not come yet, so time alone changes what is to be said. */
+export function awaitsTransition(plan: ForkPlan): boolean {
+  return upcoming(plan).length > 0;
+}

@@ -1,0 +1,117 @@
+import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import type { ConsensusMethod } from '@quorum-operator/common/contracts/status.ts';
+import { generateNodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { CONFIGMAPS, EVENTS, PODS, SERVICEACCOUNTS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
+import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import {
+  podOf,
+  prepareCluster,
+  startOperator,
+  type TestOperator,
+  testConsortium,
+  testMember,
+} from '../../../../test/workload/operator-testing.ts';
+import { allNodes, type MemberNode, storedDirectory } from '../../../domain/directory/directory.ts';
+import { DoorClient, type DoorTarget } from '../../../domain/gateway-client/client.ts';
+import { VALIDATORS_AGREED } from '../../../domain/voting/words.ts';
+import { getCondition } from '../../../runtime/conditions.ts';
+import { quorumNodeController } from '../../quorum-node/controller.ts';
+
+const unique = Date.now().toString(36);
+const name = `vo${unique}`;
+const namespace = `${name}-alpha`;
+const NODE = 'alpha-validator';
+const remote = generateNodeKey();
+const here = { organization: 'alpha', node: NODE };
+const elsewhere = {
+  organization: 'echo',
+  address: remote.address,
+  enode: `enode://${remote.publicKey}@192.0.2.9:30303`,
+};
+
+/** A chain of two validators, of which one is here; it does what the one here proposes. */
+const chain: { set: string[]; proposals: Record<string, boolean> } = { set: [], proposals: {} };
+
+class TestDoors extends DoorClient {
+  override async consensus(_: DoorTarget, method: ConsensusMethod, params: readonly unknown[] = []): Promise<unknown> {
+    const [address, authorize] = params as [string, boolean];
+    if (method === 'istanbul_getSnapshot') return { number: 9, validators: chain.set };
+    if (method === 'istanbul_candidates') return { ...chain.proposals };
+    if (method === 'istanbul_status') return { sealerActivity: Object.fromEntries(chain.set.map((one) => [one, 1])) };
+    if (method === 'istanbul_propose') chain.proposals[address] = authorize;
+    if (method === 'istanbul_discard') delete chain.proposals[address];
+    return null;
+  }
+}
+
+let client: KubeClient;
+let operator: TestOperator;
+
+const condition = async () =>
+  getCondition(
+    (await client.get<KubeObject>(CONSORTIUMS, { name }))?.status?.conditions as Condition[],
+    VALIDATORS_AGREED,
+  );
+const entry = async (): Promise<MemberNode | undefined> => {
+  const directory = storedDirectory([await client.get<KubeObject>(CONFIGMAPS, { namespace, name: `${name}-members` })]);
+  return allNodes(directory!).find(({ publicKey }) => publicKey === remote.publicKey);
+};
+
+beforeAll(async () => {
+  client = await prepareCluster(apiServer().kubeconfig, `vo-operator-${unique}`);
+  const doors = new TestDoors({ credentials: () => undefined });
+  operator = await startOperator(apiServer().kubeconfig, `vo-operator-${unique}`, [quorumNodeController], doors);
+  const consortium = testConsortium(name);
+  consortium.spec.validators = [here, elsewhere];
+  consortium.spec.organizations = [{ name: 'alpha' }, { name: 'echo', hosted: false, remote: {} }];
+  await client.create(CONSORTIUMS, consortium);
+  await eventually(() => client.get(CONFIGMAPS, { namespace, name: `${name}-members` }), 'the directory is there');
+  await client.create(QUORUMNODES, testMember(name, 'QuorumNode', NODE, { role: 'Validator' }));
+  const node = await eventually(async () => {
+    const found = await client.get<KubeObject>(QUORUMNODES, { namespace, name: NODE });
+    return found?.status?.address ? found : undefined;
+  }, 'the QuorumNode is known by its address');
+  chain.set = [node.status.address, remote.address].sort();
+  const statefulSet = await eventually(
+    () => client.get<KubeObject>(STATEFULSETS, { namespace, name: NODE }),
+    'the StatefulSet is there',
+  );
+  // Without the controller that makes one, a namespace has none, and its pods are refused.
+  const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } };
+  await client.create(SERVICEACCOUNTS, account);
+  await client.create(PODS, podOf(statefulSet));
+  const status = { phase: 'Running', podIP: '192.0.2.1' };
+  await client.patch(PODS, { namespace, name: `${NODE}-0` }, { status }, { subresource: 'status' });
+});
+
+afterAll(async () => {
+  await operator?.stop();
+  await client?.close();
+});
+
+it('a validator elsewhere that is declared no longer stays a peer, waits for a word, is voted out, and goes then', async () => {
+  await client.patch(CONSORTIUMS, { name }, { spec: { validators: [here] } });
+  const needed = await eventually(condition, 'the Consortium tells of the vote', 40_000);
+  expect(needed).toMatchObject({ status: 'False', reason: 'RemovalNeedsConfirmation' });
+  expect(needed.message).toContain('of echo is not voted out: only 1 of 2 validators would remain');
+  expect(await entry()).toMatchObject({ validator: false, leaving: true });
+  expect(chain.proposals).toEqual({});
+
+  const annotations = { 'quorum-operator.io/confirm-removal': remote.address };
+  await client.patch(CONSORTIUMS, { name }, { metadata: { annotations } });
+  await eventually(async () => chain.proposals[remote.address] === false, 'the validator here votes');
+  expect(await entry()).toMatchObject({ leaving: true });
+
+  chain.set = chain.set.filter((address) => address !== remote.address);
+  await eventually(async () => (await entry()) === undefined, 'the directory lacks it', 20_000);
+  await eventually(async () => (await condition()) === undefined, 'there is nothing left to tell', 20_000);
+  await eventually(async () => Object.keys(chain.proposals).length === 0, 'the proposal is taken back', 20_000);
+  await operator.deps.events.flush();
+  const { items } = await client.list<KubeObject>(EVENTS, { namespace: 'default' });
+  const told = items.filter(({ regarding }) => regarding?.name === name).map(({ reason }) => reason);
+  expect(told).toEqual(expect.arrayContaining(['RemovalNeedsConfirmation', 'VotedOut']));
+});

@@ -1,0 +1,133 @@
+import { tokenConfigSchema } from '@quorum-operator/common/contracts/token-config.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { expect, it } from 'vitest';
+import { signer } from '../../../../test/hsm-signer/fixtures.ts';
+import { modulePlan } from '../../../domain/gateway/module.ts';
+import { keyOpeningUrl } from '../../../domain/gateway/signer.ts';
+import { frameOf } from '../frame.ts';
+import { postgresNetworkPolicy, postgresService, postgresStatefulSet } from './postgres.ts';
+import { postgresConfigMap } from './postgres-config.ts';
+import { generatePin, pinSecret, tokenSecret } from './secrets.ts';
+import { signerOpsService, signerService } from './service.ts';
+import { tokenNetworkPolicy, tokenRole, tokenRoleBinding, tokenServiceAccount } from './token-access.ts';
+import { type TokenPlan, tokenConfig, tokenConfigMap, tokenJob } from './token-job.ts';
+
+const frame = frameOf(signer());
+const plan: TokenPlan = {
+  sidecarImage: 'sidecar:1',
+  module: modulePlan(signer(), 'softhsm:1'),
+  pinSecret: 'alpha-signer-pin',
+  pinVersion: '7',
+  token: { label: 'alpha-signer' },
+  service: { label: 'alpha-signer-service' },
+  keys: [{ name: 'default', label: 'default' }],
+};
+const apiServer = [
+  { address: '192.0.2.1', port: 6443 },
+  { address: '2001:db8::1', port: 6443 },
+];
+/** As for a network HSM with a client of its vendor's. */
+const vendor: TokenPlan = {
+  ...plan,
+  module: modulePlan(
+    signer({
+      token: { pinSecretRef: { name: 'pins' } },
+      module: {
+        image: `registry.example/cloudhsm@sha256:${'ab'.repeat(32)}`,
+        path: '/opt/cloudhsm/lib/libcloudhsm_pkcs11.so',
+        libraries: ['/opt/cloudhsm/lib/libhelper.so.2'],
+        config: { configMapRef: { name: 'cloudhsm' }, secretRef: { name: 'cloudhsm-client' } },
+        environment: [{ name: 'CLOUDHSM_PKCS11_CONFIG', value: '/etc/quorum/hsm-config/cloudhsm-pkcs11.cfg' }],
+        egress: [{ cidr: '192.0.2.128/25', ports: [2223, 2224] }],
+      },
+    }),
+    undefined,
+  ),
+  token: { label: 'hsm1', serial: '0001' },
+  service: { label: 'hsm1', serial: '0001' },
+  keys: [{ name: 'default', label: 'default', address: `0x${'11'.repeat(20)}` }],
+};
+const database = { image: 'postgres:1', storage: { size: '1Gi' }, deletionPolicy: 'Retain', regions: [] } as const;
+
+const manifests: Record<string, KubeObject[]> = {
+  token: [
+    pinSecret(frame, () => 'a-pin'),
+    tokenSecret(frame),
+    tokenServiceAccount(frame),
+    tokenRole(frame),
+    tokenRoleBinding(frame),
+    tokenNetworkPolicy(frame, apiServer, []),
+    tokenConfigMap(frame, plan),
+    tokenJob(frame, plan),
+  ],
+  'token-of-a-device': [
+    tokenNetworkPolicy(frame, apiServer, vendor.module.egress),
+    tokenConfigMap(frame, vendor),
+    tokenJob(frame, vendor),
+  ],
+  service: [signerService(frame), signerOpsService(frame)],
+  postgres: [
+    postgresService(frame),
+    postgresNetworkPolicy(frame),
+    postgresConfigMap(frame),
+    postgresStatefulSet(frame, database),
+  ],
+};
+
+it.each(Object.entries(manifests))('%s: the manifests are as reviewed', async (name, objects) => {
+  await expect(`${JSON.stringify(objects, null, 2)}\n`).toMatchFileSnapshot(
+    `../../../../test/golden/hsm-signer/${name}.json`,
+  );
+});
+
+it("the Job's configuration is one that the Job takes", () => {
+  for (const each of [plan, vendor]) expect(() => tokenConfigSchema.parse(tokenConfig(frame, each))).not.toThrow();
+});
+
+it('PINs are long, random, and of characters that every token takes', () => {
+  const pins = new Set(Array.from({ length: 100 }, generatePin));
+  expect(pins.size).toBe(100);
+  for (const pin of pins) expect(pin).toMatch(/^[A-Za-z0-9_-]{32}$/);
+});
+
+it('keys and PINs have an owner only where deletion is to destroy them', () => {
+  expect(pinSecret(frame).metadata.ownerReferences).toBeUndefined();
+  expect(tokenSecret(frame).metadata.ownerReferences).toBeUndefined();
+  const destroyed = frameOf(signer({ deletionPolicy: 'Delete' }));
+  expect(pinSecret(destroyed).metadata.ownerReferences?.[0]?.uid).toBe('uid-of-signer');
+});
+
+it('no pod of these carries the label by which the Service finds signing doors', () => {
+  for (const object of [tokenJob(frame, plan), postgresStatefulSet(frame, database)]) {
+    expect(Object.keys(object.spec.template.metadata.labels)).not.toContain('quorum-operator.io/signer');
+  }
+});
+
+it('the database and its volume stay in the regions that may keep the data of the organization', () => {
+  const spec = (regions: string[]) => postgresStatefulSet(frame, { ...database, regions }).spec.template.spec;
+  expect(spec([])).not.toHaveProperty('affinity');
+  const terms = spec(['eu-2', 'eu-1']).affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution;
+  expect(terms.nodeSelectorTerms).toEqual([
+    { matchExpressions: [{ key: 'topology.kubernetes.io/region', operator: 'In', values: ['eu-1', 'eu-2'] }] },
+  ]);
+});
+
+it('every container is restricted: own user, no privilege, read-only root', () => {
+  for (const object of [tokenJob(frame, plan), postgresStatefulSet(frame, database)]) {
+    const { initContainers = [], containers } = object.spec.template.spec;
+    for (const container of [...initContainers, ...containers]) {
+      expect(container.securityContext).toMatchObject({
+        runAsNonRoot: true,
+        readOnlyRootFilesystem: true,
+        allowPrivilegeEscalation: false,
+        capabilities: { drop: ['ALL'] },
+      });
+    }
+  }
+});
+
+it('keys are opened at a name that leads to doors which are not ready, too', () => {
+  const { metadata, spec } = signerOpsService(frame);
+  expect(keyOpeningUrl('alpha-signer', 'demo-alpha')).toBe(`https://${metadata.name}.${metadata.namespace}.svc:9443`);
+  expect(spec).toMatchObject({ clusterIP: 'None', publishNotReadyAddresses: true });
+});

@@ -1,0 +1,21 @@
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import { objectNames } from '@quorum-operator/common/base/names.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { POLICIES_FILE, policiesDocument } from '@quorum-operator/common/policies/document.ts';
+import { manifest } from '../../../domain/workload/manifest.ts';
+import { type SignerFrame, signerLabels } from '../frame.ts';
+
+/** ConfigMap `<signer>-policies`: mounted as a folder, so that doors see a change without a restart. */
+export function policiesConfigMap(frame: SignerFrame, policies: HsmSigner['spec']['policies']): KubeObject {
+  return manifest(
+    {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      name: objectNames.policies(frame.name),
+      namespace: frame.namespace,
+      labels: signerLabels(frame, 'signer-token'),
+      owner: frame.owner,
+    },
+    { data: { [POLICIES_FILE]: policiesDocument(policies) } },
+  );
+}

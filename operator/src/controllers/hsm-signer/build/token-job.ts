@@ -1,0 +1,190 @@
+import { objectNames, uids } from '@quorum-operator/common/base/names.ts';
+import type { TokenConfig } from '@quorum-operator/common/contracts/token-config.ts';
+import { EXIT_PIN_REFUSED } from '@quorum-operator/common/contracts/token-exit-codes.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import {
+  type ModulePlan,
+  moduleContainer,
+  moduleFile,
+  moduleMounts,
+  moduleVolumes,
+} from '../../../domain/gateway/module.ts';
+import { hardenedCommand } from '../../../domain/workload/hardened-command.ts';
+import { stableJson } from '../../../domain/workload/hash.ts';
+import { manifest } from '../../../domain/workload/manifest.ts';
+import { containerResources } from '../../../domain/workload/resources.ts';
+import { containerSecurityContext, podDefaults, SECRET_MODE } from '../../../domain/workload/security.ts';
+import { type SignerFrame, signerLabels } from '../frame.ts';
+import { PIN_VERSION_ANNOTATION } from '../observation.ts';
+
+/** Without serial: the only token with this label. */
+interface TokenName {
+  readonly label: string;
+  readonly serial?: string | undefined;
+}
+
+export interface TokenPlan {
+  readonly sidecarImage: string;
+  readonly module: ModulePlan;
+  readonly pinSecret: string;
+  /** Its resourceVersion: a PIN that was refused is not tried again. */
+  readonly pinVersion?: string | undefined;
+  readonly token: TokenName;
+  readonly service: TokenName;
+  readonly keys: readonly {
+    readonly name: string;
+    readonly label: string;
+    /** Of a key that was made before. */
+    readonly address?: string | undefined;
+    readonly imported?: { readonly address: string } | undefined;
+  }[];
+}
+
+const paths = {
+  config: '/etc/quorum/token-init',
+  pin: '/etc/quorum/pin',
+  softhsm: '/run/softhsm',
+  apiServer: '/var/run/secrets/quorum-operator',
+} as const;
+
+/** Label of the key that signs checkpoints; the service user may share a device with others. */
+const SERVICE_KEY_LABEL = 'service';
+
+/** Seconds that the Job's own API token lives; the shortest that Kubernetes issues. */
+const TOKEN_SECONDS = 600;
+
+/** Content of the Job's configuration; it names files, never a PIN. */
+export function tokenConfig(frame: SignerFrame, plan: TokenPlan): TokenConfig {
+  return {
+    modulePath: moduleFile(plan.module),
+    ...(plan.module.softhsm
+      ? { softhsm: { directory: paths.softhsm, securityOfficerPinFile: `${paths.pin}/so-pin` } }
+      : {}),
+    pins: { serviceFile: `${paths.pin}/service-pin`, accountFile: `${paths.pin}/account-pin` },
+    account: { ...tokenName(plan.token), keys: plan.keys.map(wantedKey) },
+    service: { ...tokenName(plan.service), keys: [{ name: 'service', label: SERVICE_KEY_LABEL }], sealing: true },
+    secret: { namespace: frame.namespace, name: objectNames.token(frame.name) },
+    apiServer: { tokenFile: `${paths.apiServer}/token`, caFile: `${paths.apiServer}/ca.crt` },
+  };
+}
+
+function wantedKey({
+  name,
+  label,
+  address,
+  imported,
+}: TokenPlan['keys'][number]): TokenConfig['account']['keys'][number] {
+  return { name, label, ...(address === undefined ? {} : { address }), ...(imported ? { imported } : {}) };
+}
+
+function tokenName({ label, serial }: TokenName): { label: string; serial?: string } {
+  return serial === undefined ? { label } : { label, serial };
+}
+
+/** ConfigMap `<signer>-token`: what the Job is to make. */
+export function tokenConfigMap(frame: SignerFrame, plan: TokenPlan): KubeObject {
+  return manifest(
+    {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      name: objectNames.token(frame.name),
+      namespace: frame.namespace,
+      labels: signerLabels(frame, 'signer-token'),
+      owner: frame.owner,
+    },
+    { data: { 'config.json': `${stableJson(tokenConfig(frame, plan), 2)}\n` } },
+  );
+}
+
+/**
+ * Job `<signer>-token`: makes the keys that are missing, with SoftHSM the token, too, and tells of them in Secret
+ * `<signer>-token`. Created, not applied: a Job's template cannot change, and a key that is there is left alone however
+ * often it runs. A refused PIN ends it for good: tokens lock after a few.
+ */
+export function tokenJob(frame: SignerFrame, plan: TokenPlan): KubeObject {
+  const labels = signerLabels(frame, 'signer-token');
+  return manifest(
+    {
+      apiVersion: 'batch/v1',
+      kind: 'Job',
+      name: objectNames.token(frame.name),
+      namespace: frame.namespace,
+      labels,
+      owner: frame.owner,
+      annotations: { [PIN_VERSION_ANNOTATION]: plan.pinVersion ?? '' },
+    },
+    {
+      spec: {
+        backoffLimit: 4,
+        podFailurePolicy: {
+          rules: [
+            {
+              action: 'FailJob',
+              onExitCodes: { containerName: 'token-init', operator: 'In', values: [EXIT_PIN_REFUSED] },
+            },
+          ],
+        },
+        activeDeadlineSeconds: 600,
+        template: {
+          metadata: { labels },
+          spec: {
+            ...podDefaults(uids.sidecar),
+            shareProcessNamespace: false,
+            serviceAccountName: objectNames.token(frame.name),
+            restartPolicy: 'Never',
+            terminationGracePeriodSeconds: 5,
+            initContainers: [moduleContainer(frame.environment, plan.module)],
+            containers: [container(frame, plan)],
+            volumes: volumes(frame, plan),
+          },
+        },
+      },
+    },
+  );
+}
+
+function container(frame: SignerFrame, plan: TokenPlan): Record<string, unknown> {
+  const { environment } = plan.module;
+  return {
+    name: 'token-init',
+    image: plan.sidecarImage,
+    imagePullPolicy: 'IfNotPresent',
+    command: hardenedCommand('/usr/local/bin/node'),
+    args: ['/app/main.mjs', 'token-init', '--config', `${paths.config}/config.json`],
+    ...(Object.keys(environment).length > 0
+      ? { env: Object.entries(environment).map(([name, value]) => ({ name, value })) }
+      : {}),
+    securityContext: containerSecurityContext(uids.sidecar),
+    resources: containerResources('init', frame.environment),
+    volumeMounts: [
+      { name: 'config', mountPath: paths.config, readOnly: true },
+      ...moduleMounts(plan.module),
+      { name: 'pin', mountPath: paths.pin, readOnly: true },
+      // a device's client may keep logs and caches, there as in the doors' pods
+      plan.module.softhsm ? { name: 'softhsm', mountPath: paths.softhsm } : { name: 'tmp', mountPath: '/tmp' },
+      { name: 'api-server', mountPath: paths.apiServer, readOnly: true },
+    ],
+  };
+}
+
+function volumes(frame: SignerFrame, plan: TokenPlan): Record<string, unknown>[] {
+  return [
+    { name: 'config', configMap: { name: objectNames.token(frame.name), defaultMode: 0o444 } },
+    ...moduleVolumes(plan.module),
+    { name: 'pin', secret: { secretName: plan.pinSecret, defaultMode: SECRET_MODE } },
+    // The token lies unpacked in memory only, never on a node's disk.
+    plan.module.softhsm
+      ? { name: 'softhsm', emptyDir: { medium: 'Memory', sizeLimit: '8Mi' } }
+      : { name: 'tmp', emptyDir: { sizeLimit: '64Mi' } },
+    {
+      name: 'api-server',
+      projected: {
+        defaultMode: SECRET_MODE,
+        sources: [
+          { serviceAccountToken: { path: 'token', expirationSeconds: TOKEN_SECONDS } },
+          { configMap: { name: 'kube-root-ca.crt', items: [{ key: 'ca.crt', path: 'ca.crt' }] } },
+        ],
+      },
+    },
+  ];
+}

@@ -1,0 +1,231 @@
+import { certificateUri, objectNames } from '@quorum-operator/common/base/names.ts';
+import {
+  CONFIGMAPS,
+  JOBS,
+  NETWORKPOLICIES,
+  PODS,
+  ROLEBINDINGS,
+  ROLES,
+  SECRETS,
+  SERVICEACCOUNTS,
+  SERVICES,
+  STATEFULSETS,
+} from '@quorum-operator/common/kube/resources.ts';
+import {
+  controllerReference,
+  type Key,
+  type KubeObject,
+  type ResourceType,
+} from '@quorum-operator/common/kube/types.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import { isSoftHsm, modulePlan } from '../../domain/gateway/module.ts';
+import {
+  type CertificateRequest,
+  type EnsuredCertificate,
+  ensureCertificate,
+  keepCertificate,
+} from '../../domain/pki/certificate.ts';
+import { regionsOf } from '../../domain/workload/affinity.ts';
+import { growVolume } from '../../domain/workload/grow-volume.ts';
+import { podName, podRevision } from '../../domain/workload/pod.ts';
+import { policiesConfigMap } from './build/policies.ts';
+import {
+  type PostgresPlan,
+  postgresDnsNames,
+  postgresNetworkPolicy,
+  postgresService,
+  postgresStatefulSet,
+} from './build/postgres.ts';
+import { databaseCommonName, postgresConfigMap } from './build/postgres-config.ts';
+import { pinSecret, tokenSecret } from './build/secrets.ts';
+import { signerOpsService, signerService } from './build/service.ts';
+import { tokenNetworkPolicy, tokenRole, tokenRoleBinding, tokenServiceAccount } from './build/token-access.ts';
+import { type TokenPlan, tokenConfigMap, tokenJob } from './build/token-job.ts';
+import { frameOf, type SignerFrame, signerLabels } from './frame.ts';
+import {
+  pinSecretName,
+  type SignerObservation,
+  serviceTokenLabel,
+  tokenKnown,
+  tokenLabel,
+  wantedKeys,
+} from './observation.ts';
+import { policiesProblem } from './policies.ts';
+
+type ChildDeps = Pick<ControllerDeps, 'client' | 'applier' | 'informers' | 'events' | 'now'>;
+
+/** Applies a manifest against what the cache holds; null tells the applier that there is nothing yet. */
+function apply(deps: ChildDeps, type: ResourceType, manifest: KubeObject) {
+  return deps.applier.apply(type, manifest, cached(deps, type, manifest.metadata.namespace!, manifest.metadata.name));
+}
+
+function cached(deps: ChildDeps, type: ResourceType, namespace: string, name: string): KubeObject | null {
+  return deps.informers.of<KubeObject>(type).get({ namespace, name }) ?? null;
+}
+
+/** What a signer has from its first moment. */
+export async function applyGround(deps: ChildDeps, observation: SignerObservation): Promise<void> {
+  const frame = frameOf(observation.signer);
+  await apply(deps, SERVICES, signerService(frame));
+  await apply(deps, SERVICES, signerOpsService(frame));
+  // doors would refuse what is not valid, and a door that starts anew would have nothing to go by
+  if (policiesProblem(observation.signer) === undefined) {
+    await apply(deps, CONFIGMAPS, policiesConfigMap(frame, observation.signer.spec.policies));
+  }
+  await followDeletionPolicy(deps, frame);
+}
+
+/** Whether the Secrets with keys go when the HsmSigner goes: by `deletionPolicy`, also when that changes later. */
+export async function followDeletionPolicy(deps: ChildDeps, frame: SignerFrame): Promise<void> {
+  await Promise.all(
+    [objectNames.pin(frame.name), objectNames.token(frame.name)].map((name) => followPolicy(deps, frame, name)),
+  );
+}
+
+async function followPolicy(deps: ChildDeps, frame: SignerFrame, name: string): Promise<void> {
+  const secret = cached(deps, SECRETS, frame.namespace, name);
+  if (!secret) return;
+  const wanted = frame.keyOwner ? [controllerReference(frame.keyOwner)] : [];
+  const uids = (references: readonly { uid: string }[]) => references.map((reference) => reference.uid).join();
+  if (uids(secret.metadata.ownerReferences ?? []) === uids(wanted)) return;
+  const key = { name, namespace: frame.namespace };
+  await deps.client.patch(SECRETS, key, { metadata: { ownerReferences: wanted } });
+}
+
+/** PINs, unless the user brings them, and the empty Secret for the token; PINs only while no token is known. */
+export async function createSecrets(deps: ChildDeps, observation: SignerObservation): Promise<void> {
+  const frame = frameOf(observation.signer);
+  const { pin, signer, token } = observation;
+  if (pin.kind === 'absent' && !signer.spec.token.pinSecretRef && isSoftHsm(signer) && !tokenKnown(observation)) {
+    await deps.applier.createOnly(SECRETS, pinSecret(frame), null);
+  }
+  if (token.kind === 'absent') await deps.applier.createOnly(SECRETS, tokenSecret(frame), null);
+}
+
+/** Everything that the Job needs, then the Job. */
+export async function makeToken(deps: ChildDeps, observation: SignerObservation): Promise<void> {
+  const frame = frameOf(observation.signer);
+  const plan = tokenPlan(observation);
+  await createSecrets(deps, observation);
+  await Promise.all([
+    apply(deps, SERVICEACCOUNTS, tokenServiceAccount(frame)),
+    apply(deps, ROLES, tokenRole(frame)),
+    apply(deps, ROLEBINDINGS, tokenRoleBinding(frame)),
+    apply(deps, NETWORKPOLICIES, tokenNetworkPolicy(frame, observation.apiServer, plan.module.egress)),
+    apply(deps, CONFIGMAPS, tokenConfigMap(frame, plan)),
+  ]);
+  await deps.applier.createOnly(JOBS, tokenJob(frame, plan), observation.job ?? null);
+}
+
+function tokenPlan({ signer, operator, pin }: SignerObservation): TokenPlan {
+  const { serial, service } = signer.spec.token;
+  return {
+    sidecarImage: operator.sidecarImage,
+    module: modulePlan(signer, operator.defaultSofthsmImage),
+    pinSecret: pinSecretName(signer),
+    pinVersion: pin.kind === 'present' ? pin.version : undefined,
+    token: { label: tokenLabel(signer), serial },
+    service: { label: serviceTokenLabel(signer), serial: service.serial },
+    keys: wantedKeys(signer),
+  };
+}
+
+/** Removes a Job with its pods. */
+export async function deleteJob(deps: ChildDeps, job: KubeObject): Promise<void> {
+  const { name, namespace, uid } = job.metadata;
+  await deps.client.delete(JOBS, { name, namespace: namespace! }, { uid: uid!, propagationPolicy: 'Background' });
+}
+
+/**
+ * Takes away what only the Job needed, its rights first and the Job last: while the Job is there, the rest is looked for.
+ * A right to write the token's Secret must not stay behind.
+ */
+export async function removeTokenJob(deps: ChildDeps, observation: SignerObservation, job: KubeObject): Promise<void> {
+  const { name, namespace } = observation.signer.metadata;
+  const key: Key = { namespace: namespace!, name: objectNames.token(name) };
+  await deps.client.delete(ROLEBINDINGS, key, {});
+  await Promise.all(
+    [ROLES, SERVICEACCOUNTS, NETWORKPOLICIES, CONFIGMAPS].map((type) => deps.client.delete(type, key, {})),
+  );
+  await deleteJob(deps, job);
+}
+
+/** The database and the certificate that opens it. */
+export async function applyDatabase(deps: ChildDeps, observation: SignerObservation): Promise<EnsuredCertificate[]> {
+  const { provision, postgres } = observation.signer.spec.database;
+  const frame = frameOf(observation.signer);
+  const [client, server] = [clientCertificate(frame), serverCertificate(frame)];
+  if (!provision) {
+    const issued = postgres?.certificate && !postgres.certificate.secretRef;
+    const certificates = await Promise.all([
+      issued ? ensureCertificate(deps, { ...client, commonName: postgres.user }) : keepCertificate(deps, client),
+      // the database that the operator ran before runs on
+      keepCertificate(deps, server),
+    ]);
+    return certificates.filter((certificate) => certificate !== undefined);
+  }
+  const certificates = await Promise.all([
+    ensureCertificate(deps, { ...client, commonName: databaseCommonName(frame.name) }),
+    ensureCertificate(deps, { ...server, commonName: objectNames.postgres(frame.name) }),
+  ]);
+  await applyPostgres(deps, observation, frame);
+  return certificates;
+}
+
+function clientCertificate(frame: SignerFrame): Omit<CertificateRequest, 'commonName'> {
+  return {
+    namespace: frame.namespace,
+    secretName: objectNames.databaseTls(frame.name),
+    uris: [certificateUri(frame.consortium, frame.organization, 'signer', frame.name)],
+    usages: ['client'],
+    labels: signerLabels(frame, 'postgres'),
+    owner: frame.owner,
+  };
+}
+
+function serverCertificate(frame: SignerFrame): Omit<CertificateRequest, 'commonName'> {
+  return {
+    namespace: frame.namespace,
+    secretName: objectNames.postgresTls(frame.name),
+    dnsNames: postgresDnsNames(frame),
+    uris: [certificateUri(frame.consortium, frame.organization, 'postgres', frame.name)],
+    usages: ['server'],
+    labels: signerLabels(frame, 'postgres'),
+    owner: frame.owner,
+  };
+}
+
+async function applyPostgres(deps: ChildDeps, observation: SignerObservation, frame: SignerFrame): Promise<void> {
+  const live = observation.postgres?.statefulSet;
+  const plan = postgresPlan(observation, live);
+  await Promise.all([
+    apply(deps, SERVICES, postgresService(frame)),
+    apply(deps, NETWORKPOLICIES, postgresNetworkPolicy(frame)),
+    apply(deps, CONFIGMAPS, postgresConfigMap(frame)),
+  ]);
+  await apply(deps, STATEFULSETS, postgresStatefulSet(frame, plan));
+  const { size } = observation.signer.spec.database.provision!.storage;
+  const claim = `data-${podName(objectNames.postgres(frame.name))}`;
+  if (size !== plan.storage.size) await growVolume(deps, observation.signer, claim, size);
+  await replaceOutdatedPod(deps, observation);
+}
+
+function postgresPlan({ signer, consortium, operator }: SignerObservation, live: KubeObject | undefined): PostgresPlan {
+  const provision = signer.spec.database.provision!;
+  const image = provision.image ?? operator.defaultPostgresImage;
+  if (!image) throw new Error(`HsmSigner ${signer.metadata.name} has no image of Postgres`);
+  // The claim template of an existing StatefulSet cannot change; a larger volume is asked for at the claim.
+  const size: unknown = live?.spec?.volumeClaimTemplates?.[0]?.spec?.resources?.requests?.storage;
+  const storage = { ...provision.storage, size: typeof size === 'string' ? size : String(provision.storage.size) };
+  const regions = regionsOf(consortium, signer.spec.organization);
+  return { image, storage, deletionPolicy: signer.spec.deletionPolicy, regions };
+}
+
+/** The database is not part of the chain's quorum, so an outdated server is replaced at once. */
+async function replaceOutdatedPod(deps: ChildDeps, { postgres }: SignerObservation): Promise<void> {
+  const { statefulSet, pod } = postgres ?? {};
+  if (!statefulSet || !pod || pod.metadata.deletionTimestamp) return;
+  if (podRevision(statefulSet, pod) !== 'outdated') return;
+  const { name, namespace, uid } = pod.metadata;
+  await deps.client.delete(PODS, { name, namespace: namespace! }, { uid: uid! });
+}

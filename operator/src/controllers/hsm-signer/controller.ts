@@ -1,0 +1,79 @@
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
+import {
+  CONFIGMAPS,
+  DEPLOYMENTS,
+  JOBS,
+  NETWORKPOLICIES,
+  PERSISTENTVOLUMECLAIMS,
+  PODDISRUPTIONBUDGETS,
+  PODS,
+  SECRETS,
+  SERVICES,
+  STATEFULSETS,
+} from '@quorum-operator/common/kube/resources.ts';
+import { type Key, type KubeObject, keyOf } from '@quorum-operator/common/kube/types.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import { Controller, type Watch } from '../../runtime/controller.ts';
+import { DoorPolicyWatch } from './door-policies.ts';
+import { reconcileSigner } from './reconcile.ts';
+
+const CONCURRENCY = 4;
+
+/** The controller of HsmSigners. */
+export function hsmSignerController(deps: ControllerDeps): Controller {
+  const doors = new DoorPolicyWatch(deps);
+  return new Controller({
+    name: 'hsmsigner',
+    primary: deps.informers.of<KubeObject>(HSMSIGNERS),
+    concurrency: CONCURRENCY,
+    log: deps.log,
+    now: deps.now,
+    reconcile: (key) => reconcileSigner(deps, key, doors),
+    watches: watches(deps),
+  });
+}
+
+function watches(deps: ControllerDeps): Watch[] {
+  const signers = deps.informers.of<KubeObject>(HSMSIGNERS);
+  const all = (namespace: string | undefined, chosen: (signer: HsmSigner) => boolean): Key[] =>
+    (signers.list(namespace) as unknown as HsmSigner[]).filter(chosen).map(keyOf);
+  const children = [
+    ...[JOBS, SECRETS, STATEFULSETS, DEPLOYMENTS, PODS, SERVICES],
+    ...[NETWORKPOLICIES, PODDISRUPTIONBUDGETS, PERSISTENTVOLUMECLAIMS],
+  ];
+  return [
+    ...children.map((type) => ({ informer: deps.informers.of<KubeObject>(type), keys: instanceKeys })),
+    {
+      informer: deps.informers.of<KubeObject>(CONFIGMAPS),
+      keys: (configMap: KubeObject) => {
+        const { name, namespace } = configMap.metadata;
+        // The first object that the Consortium's controller puts into a namespace tells that it is prepared.
+        if (name === objectNames.organizationCa) return all(namespace, () => true);
+        const directory = all(namespace, ({ spec }) => name === objectNames.members(spec.consortiumRef.name));
+        return [...directory, ...instanceKeys(configMap)];
+      },
+    },
+    {
+      // the doors of its organization's nodes, which signers with pods of their own ask
+      informer: deps.informers.of<KubeObject>(QUORUMNODES),
+      keys: (node: KubeObject) => all(node.metadata.namespace, ({ spec }) => spec.placement === 'Deployment'),
+    },
+    {
+      informer: deps.informers.of<KubeObject>(CONSORTIUMS),
+      keys: (consortium: KubeObject) =>
+        all(undefined, (signer) => signer.spec.consortiumRef.name === consortium.metadata.name),
+    },
+  ];
+}
+
+/** The signer that an object belongs to by its labels; keys have no owner to go by. Pods of nodes name the signer they carry. */
+function instanceKeys({ metadata }: KubeObject): Key[] {
+  const carried = metadata.labels?.[labels.signer];
+  if (carried) return [{ namespace: metadata.namespace!, name: carried }];
+  const instance = metadata.labels?.[labels.instance];
+  const component = metadata.labels?.[labels.component];
+  if (!instance || (component !== 'signer' && component !== 'signer-token' && component !== 'postgres')) return [];
+  return [{ namespace: metadata.namespace!, name: instance }];
+}

@@ -1,0 +1,367 @@
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { objectNames } from '@quorum-operator/common/base/names.ts';
+import { isSoftHsm } from '../../domain/gateway/module.ts';
+import { type Finding, type Reason, reasons } from '../../domain/reasons/hsm-signer.ts';
+import { podFindings } from './deployment/decide.ts';
+import { importConflict } from './imported-keys.ts';
+import {
+  jobNeeded,
+  missingKeys,
+  PIN_VERSION_ANNOTATION,
+  pinSecretName,
+  pinsOfJob,
+  type SignerObservation,
+  tokenKnown,
+  tokenLabel,
+} from './observation.ts';
+import { policiesProblem } from './policies.ts';
+
+/** Looks at one thing; undefined when it is as it should be. */
+export type Policy = (observation: SignerObservation) => Finding | undefined;
+
+const waiting = (reason: Reason, message: string, blocks: Finding['blocks']): Finding => ({
+  kind: 'waiting',
+  reason,
+  message,
+  blocks,
+});
+const stalled = (reason: Reason, message: string, blocks: Finding['blocks'] = 'children'): Finding => ({
+  kind: 'stalled',
+  reason,
+  message,
+  blocks,
+});
+
+export const consortiumExists: Policy = ({ signer, consortium }) =>
+  consortium
+    ? undefined
+    : waiting(
+        reasons.ConsortiumNotFound,
+        `Consortium ${signer.spec.consortiumRef.name} does not exist; create it, or correct spec.consortiumRef.name.`,
+        'children',
+      );
+
+/** The resource says where it belongs, and the Consortium must say the same. */
+export const membershipAgrees: Policy = ({ signer, consortium }) => {
+  if (!consortium) return undefined;
+  const { organization: name, environment } = signer.spec;
+  const organization = consortium.spec.organizations.find((entry) => entry.name === name);
+  if (!organization) {
+    const listed = consortium.spec.organizations.map((entry) => entry.name).join(', ');
+    return stalled(
+      reasons.OrganizationUnknown,
+      `spec.organization is ${name}, but Consortium ${consortium.metadata.name} lists ${listed}.`,
+    );
+  }
+  if (!organization.hosted) {
+    return stalled(
+      reasons.OrganizationNotHosted,
+      `Consortium ${consortium.metadata.name} says that organization ${name} runs elsewhere (hosted: false), so it cannot have a signer in this cluster.`,
+    );
+  }
+  const expected = namespaceOf(consortium, organization);
+  if (expected !== signer.metadata.namespace) {
+    return stalled(
+      reasons.NamespaceMismatch,
+      `The signer is in namespace ${signer.metadata.namespace}, but organization ${name} has namespace ${expected}; create the signer there.`,
+    );
+  }
+  if (consortium.spec.environment !== environment) {
+    return stalled(
+      reasons.EnvironmentMismatch,
+      `spec.environment is ${environment}, but Consortium ${consortium.metadata.name} has ${consortium.spec.environment}; they must be equal.`,
+    );
+  }
+  return undefined;
+};
+
+function namespaceOf(consortium: Consortium, organization: { name: string; namespace?: string | undefined }): string {
+  return organization.namespace ?? `${consortium.metadata.name}-${organization.name}`;
+}
+
+export const modulePresent: Policy = ({ signer, operator }) => {
+  if (signer.spec.module.image) return undefined;
+  if (!isSoftHsm(signer)) {
+    return stalled(
+      reasons.ImageMissing,
+      `spec.module.image is not set; name the image that holds ${signer.spec.module.path}.`,
+    );
+  }
+  return operator.defaultSofthsmImage
+    ? undefined
+    : stalled(
+        reasons.ImageMissing,
+        'spec.module.image is not set and the operator has no default (DEFAULT_SOFTHSM_IMAGE); set one of them.',
+      );
+};
+
+export const databaseUsable: Policy = ({ signer, operator }) => {
+  const { provision, postgres } = signer.spec.database;
+  if (postgres?.passwordSecretRef) {
+    return stalled(
+      reasons.DatabasePasswordNotSupported,
+      'spec.database.postgres.passwordSecretRef: a signing sidecar authenticates by client certificate; write spec.database.postgres.certificate: {} instead.',
+      'database',
+    );
+  }
+  if (provision && !provision.image && !operator.defaultPostgresImage) {
+    return stalled(
+      reasons.ImageMissing,
+      'spec.database.provision.image is not set and the operator has no default (DEFAULT_POSTGRES_IMAGE); set one of them.',
+      'database',
+    );
+  }
+  return undefined;
+};
+
+export const namespacePrepared: Policy = ({ signer, consortium, prepared }) =>
+  !consortium || prepared
+    ? undefined
+    : waiting(
+        reasons.OrganizationNotPrepared,
+        `ConfigMap ${objectNames.organizationCa} does not exist in namespace ${signer.metadata.namespace} yet; the Consortium's controller makes it.`,
+        'children',
+      );
+
+const RESTORE =
+  'Keys are never made anew. Restore it from your backup; to give the account up, delete this HsmSigner and its Secrets and create one under another name.';
+
+/** What was made once is never made again: another PIN or token would be another account. */
+export const keyNotLost: Policy = (observation) => {
+  const { signer, pin, token } = observation;
+  if (!tokenKnown(observation)) return undefined;
+  const accounts = (signer.status?.accounts ?? []).map((account) => account.address).join(', ') || 'its accounts';
+  const secret = objectNames.token(signer.metadata.name);
+  const known = signer.status?.token;
+  // a device still has them: the Job finds them there, by their addresses
+  if (isSoftHsm(signer) && (token.kind === 'absent' || token.kind === 'empty')) {
+    return stalled(
+      reasons.KeyLost,
+      `Secret ${secret}, which holds the token with ${accounts}, is gone or empty. ${RESTORE}`,
+      'token',
+    );
+  }
+  if (token.kind === 'made' && known && token.file.serial !== known.serial) {
+    return stalled(
+      reasons.KeyLost,
+      `Secret ${secret} holds token ${token.file.serial}, but ${accounts} were in token ${known.serial}. ${RESTORE}`,
+      'token',
+    );
+  }
+  const exchanged = exchangedKey(observation);
+  if (exchanged) return stalled(reasons.KeyLost, `Secret ${secret}: ${exchanged}. ${RESTORE}`, 'token');
+  if (pin.kind === 'absent' || pin.missing.includes('service-pin')) {
+    const what = pin.kind === 'absent' ? 'is gone' : 'lacks service-pin';
+    return stalled(
+      reasons.KeyLost,
+      `Secret ${pinSecretName(signer)} ${what}; without its PINs the tokens with ${accounts} cannot be opened. ${RESTORE}`,
+      'token',
+    );
+  }
+  return undefined;
+};
+
+/** An account that status knows with another key. */
+function exchangedKey({ signer, token }: SignerObservation): string | undefined {
+  if (token.kind !== 'made') return undefined;
+  for (const { name, address } of signer.status?.accounts ?? []) {
+    const now = token.file.keys.find((key) => key.name === name);
+    if (now && now.address.toLowerCase() !== address.toLowerCase()) {
+      return `key ${name} is the one of ${now.address}, but it was the one of ${address}`;
+    }
+  }
+  return undefined;
+}
+
+export const tokenValid: Policy = ({ signer, token }) => {
+  const secret = objectNames.token(signer.metadata.name);
+  if (token.kind === 'invalid') {
+    return stalled(
+      reasons.TokenInvalid,
+      `Secret ${secret} cannot be used: ${token.message}. Restore it from your backup.`,
+      'token',
+    );
+  }
+  if (token.kind === 'made' && token.file.label !== tokenLabel(signer)) {
+    return stalled(
+      reasons.TokenMismatch,
+      `Secret ${secret} holds a token with label ${token.file.label}, but this resource asks for ${tokenLabel(signer)}; write spec.token.label: ${token.file.label}, or use another name.`,
+      'token',
+    );
+  }
+  const { serial } = signer.spec.token;
+  if (token.kind === 'made' && serial !== undefined && token.file.serial !== serial) {
+    return stalled(
+      reasons.TokenMismatch,
+      `Secret ${secret} tells of a token with serial ${token.file.serial}, but this resource asks for ${serial}; use another HsmSigner for another token.`,
+      'token',
+    );
+  }
+  return undefined;
+};
+
+/** A conflict freezes the accounts in status. A refusal by the Job blocks nothing: the Job retries until the key is there. */
+export const importedKeysAccepted: Policy = (observation) => {
+  const conflict = importConflict(observation);
+  if (conflict !== undefined) return stalled(reasons.ImportedKeyRefused, conflict, 'token');
+  const { importRefusal } = observation;
+  if (importRefusal === undefined || !jobNeeded(observation)) return undefined;
+  return stalled(reasons.ImportedKeyRefused, importRefusal, 'nothing');
+};
+
+/** Keys that were added to the spec; the token that is there serves meanwhile. */
+export const keysInToken: Policy = (observation) => {
+  if (observation.token.kind !== 'made') return undefined;
+  const missing = missingKeys(observation);
+  if (missing.length === 0) return undefined;
+  const job = objectNames.token(observation.signer.metadata.name);
+  const imports = observation.signer.spec.keys.some(({ name, imported }) => imported && missing.includes(name));
+  const verb = imports ? 'looking for' : 'making';
+  return waiting(reasons.KeysNotInToken, `Job ${job} is ${verb} ${missing.join(', ')} in the token.`, 'nothing');
+};
+
+/** The user's own PINs, for the Job. Generated ones are simply made. */
+export const pinsGiven: Policy = (observation) => {
+  const { signer, pin } = observation;
+  if (!jobNeeded(observation)) return undefined;
+  const name = pinSecretName(signer);
+  const needed = pinsOfJob(observation);
+  if (pin.kind === 'absent') {
+    return signer.spec.token.pinSecretRef && !tokenKnown(observation)
+      ? waiting(
+          reasons.PinSecretNotFound,
+          `Secret ${name}, named by spec.token.pinSecretRef, does not exist; create it with keys ${needed.join(', ')}.`,
+          'token',
+        )
+      : undefined;
+  }
+  const missing = needed.filter((key) => pin.missing.includes(key));
+  if (missing.length === 0) return undefined;
+  const what =
+    observation.token.kind === 'made'
+      ? `making ${missingKeys(observation).join(', ') || 'the sealing key'}`
+      : 'making the keys';
+  return stalled(
+    reasons.PinSecretInvalid,
+    `Secret ${name} lacks ${missing.join(', ')}; add them, for ${what}.`,
+    observation.token.kind === 'made' ? 'nothing' : 'token',
+  );
+};
+
+/** A token locks after a few wrong PINs, so the next attempt is a person's: it comes when the Secret has changed, or the Job is gone. */
+export const pinAccepted: Policy = (observation) => {
+  const { signer, job } = observation;
+  if (!pinRefused(observation)) return undefined;
+  return stalled(
+    reasons.PinRefused,
+    `The token refused a PIN of Secret ${pinSecretName(signer)}, or has locked it (see the logs of Job ${job?.metadata.name}). Correct a wrong one there, and it is tried again, once; a right one is tried again when you have unlocked it at the HSM and deleted the Job.`,
+    observation.token.kind === 'made' ? 'nothing' : 'token',
+  );
+};
+
+function pinRefused({ job, pin }: SignerObservation): boolean {
+  if (jobCondition(job, 'Failed')?.reason !== 'PodFailurePolicy') return false;
+  return pin.kind === 'present' && job?.metadata.annotations?.[PIN_VERSION_ANNOTATION] === pin.version;
+}
+
+export const policiesValid: Policy = ({ signer }) => {
+  const problem = policiesProblem(signer);
+  return problem === undefined ? undefined : stalled(reasons.PoliciesInvalid, `${problem}.`, 'nothing');
+};
+
+export const apiServerKnown: Policy = (observation) =>
+  !jobNeeded(observation) || observation.apiServer.length > 0
+    ? undefined
+    : waiting(
+        reasons.ApiServerUnknown,
+        'EndpointSlice default/kubernetes lists no address of the API server, to which the Job that makes the keys must get.',
+        observation.token.kind === 'made' ? 'nothing' : 'token',
+      );
+
+/** In the order in which a person would want to know. */
+const policies: readonly Policy[] = [
+  consortiumExists,
+  membershipAgrees,
+  modulePresent,
+  databaseUsable,
+  namespacePrepared,
+  keyNotLost,
+  tokenValid,
+  importedKeysAccepted,
+  keysInToken,
+  policiesValid,
+  pinsGiven,
+  pinAccepted,
+  apiServerKnown,
+];
+
+/** Everything that stands in the way, in order. */
+export function decide(observation: SignerObservation): Finding[] {
+  return [...policies.flatMap((policy) => policy(observation) ?? []), ...podFindings(observation)];
+}
+
+/** What to tell first: a fault that needs a person before one that passes. */
+export function headline(findings: readonly Finding[]): Finding | undefined {
+  return findings.find((finding) => finding.kind === 'stalled') ?? findings[0];
+}
+
+/** Seconds that a failed Job stays, so that its logs can be read, before another one tries. */
+export const JOB_RETRY_SECONDS = 60;
+
+/** What is to be done about the token next. */
+export type TokenStep =
+  | { readonly kind: 'none' }
+  /** Make what the Job needs, and the Job. */
+  | { readonly kind: 'make' }
+  /** The Job has given up; remove it, after a while. */
+  | { readonly kind: 'retry'; readonly afterSeconds: number; readonly message: string }
+  /** The token is there: take the Job and its rights away. */
+  | { readonly kind: 'cleanUp' };
+
+export function tokenStep(observation: SignerObservation, findings: readonly Finding[], now: Date): TokenStep {
+  const { job } = observation;
+  if (!jobNeeded(observation)) return job && !running(job) ? { kind: 'cleanUp' } : { kind: 'none' };
+  const stands = (finding: Finding) =>
+    finding.blocks === 'children' || finding.blocks === 'token' || standsInJobsWay.has(finding.reason);
+  if (findings.some(stands)) return { kind: 'none' };
+  // A Job that is complete has made what it was told; what is missing was asked for later, or somebody emptied the Secret.
+  const ended = jobCondition(job, 'Failed') ?? jobCondition(job, 'Complete');
+  if (!ended) return { kind: 'make' };
+  const age = (now.getTime() - Date.parse(ended.lastTransitionTime ?? '')) / 1000;
+  const wait = ended.reason === 'PodFailurePolicy' ? 0 : JOB_RETRY_SECONDS;
+  return {
+    kind: 'retry',
+    afterSeconds: Math.max(0, Math.ceil(wait - (Number.isFinite(age) ? age : 0))),
+    message:
+      ended.type === 'Complete'
+        ? 'it ended well, but the Secret does not name all keys'
+        : (ended.message ?? ended.reason ?? 'no reason given'),
+  };
+}
+
+/** Findings that leave the rest alone while there is a token, and the Job still cannot run. */
+const standsInJobsWay = new Set<Reason>([
+  reasons.PinSecretInvalid,
+  reasons.PinSecretNotFound,
+  reasons.PinRefused,
+  reasons.ApiServerUnknown,
+]);
+
+function running(job: KubeJob): boolean {
+  return !jobCondition(job, 'Complete') && !jobCondition(job, 'Failed');
+}
+
+interface JobCondition {
+  readonly type: string;
+  readonly status: string;
+  readonly reason?: string;
+  readonly message?: string;
+  readonly lastTransitionTime?: string;
+}
+
+type KubeJob = NonNullable<SignerObservation['job']>;
+
+function jobCondition(job: KubeJob | undefined, type: string): JobCondition | undefined {
+  const conditions = (job?.status?.conditions ?? []) as JobCondition[];
+  return conditions.find((condition) => condition.type === type && condition.status === 'True');
+}

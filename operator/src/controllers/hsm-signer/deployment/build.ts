@@ -1,0 +1,196 @@
+import { labels, objectNames, ports, uids } from '@quorum-operator/common/base/names.ts';
+import type { OtherDoor } from '@quorum-operator/common/contracts/door-config.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { MemberDirectory } from '../../../domain/directory/directory.ts';
+import { DOOR_CONFIG_LABEL, type DoorPlan, doorConfig, doorPaths } from '../../../domain/gateway/config.ts';
+import { DOORS_KEY, doorsJson, MEMBERS_KEY, membersJson } from '../../../domain/gateway/peers.ts';
+import {
+  configMap,
+  moduleInit,
+  type SignerVolumes,
+  secret,
+  signerMounts,
+  signerVolumes,
+} from '../../../domain/gateway/volumes.ts';
+import { podAffinity } from '../../../domain/workload/affinity.ts';
+import { shortHash, stableJson } from '../../../domain/workload/hash.ts';
+import { base64Values, manifest } from '../../../domain/workload/manifest.ts';
+import {
+  operatorPods,
+  type PolicyPeer,
+  type PolicyRule,
+  podsHere,
+  podsIn,
+  policySpec,
+} from '../../../domain/workload/network-policy.ts';
+import { podDefaults } from '../../../domain/workload/security.ts';
+import { sidecarContainer } from '../../../domain/workload/sidecar.ts';
+import { type SignerFrame, signerLabels, signerSelector } from '../frame.ts';
+
+/** Two pods: one can go at any time. They share accounts, nonces and the audit log in the database. */
+const REPLICAS = 2;
+/** The gateway exits within 29 s. It keeps serving after SIGTERM until its endpoint is removed, so it needs no preStop hook. */
+const GRACE_SECONDS = 30;
+
+export interface DeploymentPlan {
+  readonly sidecarImage: string;
+  /** Without transaction manager: private payloads go through the doors of nodes that have one. */
+  readonly door: DoorPlan;
+  readonly volumes: SignerVolumes;
+  readonly regions: readonly string[];
+}
+
+export interface DeploymentAccess {
+  readonly operatorNamespace: string;
+  /** Namespace of the organization's transaction managers, where they have one of their own. */
+  readonly tesseraNamespace?: string | undefined;
+  /** `spec.rpc.clients`. */
+  readonly clients: readonly {
+    readonly namespace: string;
+    readonly podLabels?: Readonly<Record<string, string>> | undefined;
+  }[];
+  readonly database: { readonly peers: readonly PolicyPeer[]; readonly port: number };
+  /** Where the HSM is. */
+  readonly hsm: readonly PolicyRule[];
+}
+
+function head(frame: SignerFrame, apiVersion: string, kind: string, name = frame.name) {
+  const { namespace, owner } = frame;
+  return { apiVersion, kind, name, namespace, labels: signerLabels(frame, 'signer'), owner };
+}
+
+/** Host names of the door. */
+export function signerDnsNames({ name, namespace }: SignerFrame): string[] {
+  return [`${name}.${namespace}.svc`, `${name}.${namespace}.svc.cluster.local`];
+}
+
+/** ConfigMap `<signer>-doors`: the doors of the organization's nodes, and who is who in the network; both change without a restart. */
+export function doorsConfigMap(
+  frame: SignerFrame,
+  doors: readonly OtherDoor[],
+  directory: MemberDirectory | undefined,
+): KubeObject {
+  return manifest(head(frame, 'v1', 'ConfigMap', objectNames.doors(frame.name)), {
+    data: { [DOORS_KEY]: doorsJson(doors), ...(directory ? { [MEMBERS_KEY]: membersJson(directory) } : {}) },
+  });
+}
+
+/**
+ * Immutable Secret `<signer>-door-<hash>`: another configuration is another pod template. These doors observe the ledger for the organization, as
+ * they have its database and the doors of nodes do not.
+ */
+export function signerDoorSecret(frame: SignerFrame, plan: DoorPlan): KubeObject {
+  const config = doorConfig({ ...frame, role: 'Member' }, plan);
+  const text = stableJson({
+    ...config,
+    node: { ...config.node, role: 'Signer' },
+    upstream: null,
+    evidence: { processes: [{ container: 'door', uid: uids.sidecar, command: 'main.mjs' }] },
+  });
+  const { labels: own, ...rest } = head(frame, 'v1', 'Secret', `${frame.name}-door-${shortHash(text)}`);
+  return manifest(
+    { ...rest, labels: { ...own, [DOOR_CONFIG_LABEL]: 'door' } },
+    { type: 'Opaque', immutable: true, data: base64Values({ 'door.json': text }) },
+  );
+}
+
+/** Deployment `<signer>`: doors that sign, without a node. */
+export function signerDeployment(frame: SignerFrame, plan: DeploymentPlan, doorSecret: string): KubeObject {
+  const podLabels = { ...signerLabels(frame, 'signer'), [labels.signer]: frame.name };
+  return manifest(head(frame, 'apps/v1', 'Deployment'), {
+    spec: {
+      replicas: REPLICAS,
+      revisionHistoryLimit: 1,
+      minReadySeconds: 5,
+      // one at a time, and no third beside them: machines that may run it can be few
+      strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 1, maxSurge: 0 } },
+      selector: { matchLabels: signerSelector(frame, 'signer') },
+      template: { metadata: { labels: podLabels }, spec: podSpec(frame, plan, doorSecret) },
+    },
+  });
+}
+
+function podSpec(frame: SignerFrame, plan: DeploymentPlan, doorSecret: string): Record<string, unknown> {
+  // here it is the pod's program, not the companion of one
+  const { restartPolicy: _, ...container } = sidecarContainer({
+    name: 'door',
+    image: plan.sidecarImage,
+    configFile: `${doorPaths.config}/door.json`,
+    environment: frame.environment,
+    ports: [{ name: 'door', containerPort: ports.door }],
+    mounts: [
+      { name: 'door-config', mountPath: doorPaths.config, readOnly: true },
+      { name: 'tls', mountPath: doorPaths.tls, readOnly: true },
+      { name: 'operator-ca', mountPath: doorPaths.operatorCa, readOnly: true },
+      { name: 'organization-ca', mountPath: doorPaths.organizationCa, readOnly: true },
+      { name: 'doors', mountPath: doorPaths.doors, readOnly: true },
+      { name: 'door-tmp', mountPath: '/tmp' },
+      ...signerMounts(plan.volumes),
+    ],
+  });
+  return {
+    ...podDefaults(uids.sidecar),
+    terminationGracePeriodSeconds: GRACE_SECONDS,
+    affinity: affinity(frame, plan.regions),
+    initContainers: [moduleInit(frame, plan.volumes)],
+    containers: [container],
+    volumes: [
+      secret('door-config', doorSecret),
+      secret('tls', objectNames.tls(frame.name)),
+      configMap('operator-ca', objectNames.operatorCa),
+      configMap('organization-ca', objectNames.organizationCa),
+      configMap('doors', objectNames.doors(frame.name)),
+      { name: 'door-tmp', emptyDir: { sizeLimit: '64Mi' } },
+      ...signerVolumes(plan.volumes),
+    ],
+  };
+}
+
+/** Not two on one machine: in Production never, in Development where there are machines enough. */
+function affinity(frame: SignerFrame, regions: readonly string[]): Record<string, unknown> {
+  const { affinity: { nodeAffinity } = {} } = podAffinity({ ...frame, regions }) as {
+    affinity?: { nodeAffinity?: unknown };
+  };
+  const term = {
+    topologyKey: 'kubernetes.io/hostname',
+    labelSelector: { matchLabels: signerSelector(frame, 'signer') },
+  };
+  const podAntiAffinity =
+    frame.environment === 'Production'
+      ? { requiredDuringSchedulingIgnoredDuringExecution: [term] }
+      : { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: term }] };
+  return { ...(nodeAffinity ? { nodeAffinity } : {}), podAntiAffinity };
+}
+
+/**
+ * NetworkPolicy `<signer>`: users to its door; from it to the organization's doors, the database
+ * and the HSM, and nowhere else.
+ */
+export function signerNetworkPolicy(frame: SignerFrame, access: DeploymentAccess): KubeObject {
+  const clients = access.clients.map((client) => podsIn(client.namespace, client.podLabels));
+  const nodes = podsHere({ [labels.component]: 'node', [labels.organization]: frame.organization });
+  // whose keys it opens
+  const managerLabels = { [labels.component]: 'tessera', [labels.organization]: frame.organization };
+  const transactionManagers = [
+    podsHere(managerLabels),
+    ...(access.tesseraNamespace === undefined ? [] : [podsIn(access.tesseraNamespace, managerLabels)]),
+  ];
+  const backups = podsHere({ [labels.component]: 'backup', [labels.organization]: frame.organization });
+  return manifest(head(frame, 'networking.k8s.io/v1', 'NetworkPolicy'), {
+    spec: policySpec(
+      signerSelector(frame, 'signer'),
+      [
+        { port: ports.door, peers: clients },
+        { port: ports.ops, peers: [operatorPods(access.operatorNamespace), ...transactionManagers, backups] },
+      ],
+      [{ port: ports.door, peers: [nodes] }, access.database, ...access.hsm],
+    ),
+  });
+}
+
+/** A drain takes one at a time. */
+export function signerDisruptionBudget(frame: SignerFrame): KubeObject {
+  return manifest(head(frame, 'policy/v1', 'PodDisruptionBudget'), {
+    spec: { maxUnavailable: 1, selector: { matchLabels: signerSelector(frame, 'signer') } },
+  });
+}

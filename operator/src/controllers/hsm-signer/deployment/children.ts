@@ -1,0 +1,116 @@
+import { certificateUri, labels, objectNames } from '@quorum-operator/common/base/names.ts';
+import {
+  CONFIGMAPS,
+  DEPLOYMENTS,
+  NETWORKPOLICIES,
+  PODDISRUPTIONBUDGETS,
+  SECRETS,
+} from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { ControllerDeps } from '../../../domain/deps.ts';
+import { DOOR_CONFIG_LABEL } from '../../../domain/gateway/config.ts';
+import { type EnsuredCertificate, ensureCertificate } from '../../../domain/pki/certificate.ts';
+import { holds } from '../../../runtime/holds.ts';
+import { frameOf, type SignerFrame, signerLabels } from '../frame.ts';
+import type { DeploymentReading, SignerObservation } from '../observation.ts';
+import {
+  doorsConfigMap,
+  signerDeployment,
+  signerDisruptionBudget,
+  signerDnsNames,
+  signerDoorSecret,
+  signerNetworkPolicy,
+} from './build.ts';
+import { deploymentAccessOf, deploymentPlanOf } from './plan.ts';
+
+type ChildDeps = Pick<ControllerDeps, 'client' | 'applier' | 'informers' | 'now'>;
+
+/**
+ * The pods of a signer that has its own, and what they need. Nothing for one whose doors are in the nodes' pods; what it had when
+ * it was otherwise is taken away.
+ * @returns their certificate, by role and name that of a node, for the organization's doors; and the Deployment as it is now
+ */
+export async function applyDeployment(
+  deps: ChildDeps,
+  observation: SignerObservation,
+): Promise<{ certificates: EnsuredCertificate[]; reading: Pick<DeploymentReading, 'deployment' | 'changing'> }> {
+  const frame = frameOf(observation.signer);
+  const { namespace, name } = frame;
+  const { doors = [], directory } = observation.pods ?? {};
+  if (observation.signer.spec.placement !== 'Deployment') {
+    await removeDeployment(deps, frame);
+    return { certificates: [], reading: {} };
+  }
+  const certificate = await ensureCertificate(deps, {
+    namespace,
+    secretName: objectNames.tls(name),
+    commonName: name,
+    dnsNames: signerDnsNames(frame),
+    uris: [certificateUri(frame.consortium, frame.organization, 'node', name)],
+    usages: ['server', 'client'],
+    labels: signerLabels(frame, 'signer'),
+    owner: frame.owner,
+  });
+  const plan = deploymentPlanOf(observation);
+  const secret = signerDoorSecret(frame, plan.door);
+  await Promise.all([
+    apply(deps, NETWORKPOLICIES, signerNetworkPolicy(frame, deploymentAccessOf(observation))),
+    apply(deps, CONFIGMAPS, doorsConfigMap(frame, doors, directory)),
+    apply(deps, PODDISRUPTIONBUDGETS, signerDisruptionBudget(frame)),
+    deps.applier.createOnly(SECRETS, secret, cached(deps, SECRETS, namespace, secret.metadata.name)),
+  ]);
+  const wanted = signerDeployment(frame, plan, secret.metadata.name);
+  const { object, changed } = await apply(deps, DEPLOYMENTS, wanted);
+  await removeOldConfigurations(deps, frame, observation);
+  // the cache may show what was there before a change that this process has made already
+  const changing = changed || !holds(wanted, object);
+  return { certificates: [certificate], reading: { deployment: object, changing } };
+}
+
+function apply(deps: ChildDeps, type: ResourceType, manifest: KubeObject) {
+  return deps.applier.apply(type, manifest, cached(deps, type, manifest.metadata.namespace!, manifest.metadata.name));
+}
+
+function cached(deps: ChildDeps, type: ResourceType, namespace: string, name: string): KubeObject | null {
+  return deps.informers.of<KubeObject>(type).get({ namespace, name }) ?? null;
+}
+
+/** Configurations that neither the template nor a pod names. There is no roll-back to one: the next change makes it anew. */
+async function removeOldConfigurations(
+  deps: ChildDeps,
+  { namespace, name }: SignerFrame,
+  { pods }: SignerObservation,
+): Promise<void> {
+  const live = cached(deps, DEPLOYMENTS, namespace, name);
+  const named = JSON.stringify([live?.spec, ...(pods?.pods ?? []).map((pod) => pod.spec)]);
+  // while the cache lags behind what was applied just now, nothing is known to be old
+  if (!live) return;
+  const old = deps.informers
+    .of<KubeObject>(SECRETS)
+    .list(namespace)
+    .filter(({ metadata }) => metadata.labels?.[labels.instance] === name)
+    .filter(({ metadata }) => metadata.labels?.[labels.component] === 'signer' && metadata.labels[DOOR_CONFIG_LABEL])
+    .filter(({ metadata }) => !named.includes(`"${metadata.name}"`) && olderThanAMinute(metadata, deps.now()));
+  for (const { metadata } of old) {
+    await deps.client.delete(SECRETS, { namespace, name: metadata.name }, metadata.uid ? { uid: metadata.uid } : {});
+  }
+}
+
+function olderThanAMinute({ creationTimestamp }: KubeObject['metadata'], now: Date): boolean {
+  return creationTimestamp !== undefined && now.getTime() - Date.parse(creationTimestamp) > 60_000;
+}
+
+/** After a change to placement Sidecar. What is left, a PodDisruptionBudget, concerns no pod any more. */
+async function removeDeployment(deps: ChildDeps, { namespace, name, owner }: SignerFrame): Promise<void> {
+  const live = cached(deps, DEPLOYMENTS, namespace, name);
+  if (!live?.metadata.ownerReferences?.some(({ uid }) => uid === owner.metadata.uid)) return;
+  await deps.client.delete(DEPLOYMENTS, { namespace, name }, { uid: live.metadata.uid! });
+  for (const [type, child] of [
+    [NETWORKPOLICIES, name],
+    [CONFIGMAPS, objectNames.doors(name)],
+    [SECRETS, objectNames.tls(name)],
+  ] as const) {
+    const object = cached(deps, type, namespace, child);
+    if (object?.metadata.uid) await deps.client.delete(type, { namespace, name: child }, { uid: object.metadata.uid });
+  }
+}

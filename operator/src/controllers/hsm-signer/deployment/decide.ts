@@ -1,0 +1,95 @@
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { isProvisional } from '../../../domain/consensus/genesis-use.ts';
+import type { Finding } from '../../../domain/reasons/hsm-signer.ts';
+import { reasons } from '../../../domain/reasons/hsm-signer.ts';
+import { podIsReady, podTrouble } from '../../../domain/workload/pod.ts';
+import type { NewCondition, Verdict } from '../../../runtime/conditions.ts';
+import type { SignerObservation } from '../observation.ts';
+
+/** What stands in the way of the pods of a signer that has its own. */
+export function podFindings({ signer, consortium, prepared, pods }: SignerObservation): Finding[] {
+  if (signer.spec.placement !== 'Deployment' || !consortium || !prepared) return [];
+  const waiting = (reason: Finding['reason'], message: string): Finding[] => [
+    { kind: 'waiting', reason, message, blocks: 'pods' },
+  ];
+  if (!pods?.genesis) {
+    return waiting(
+      reasons.GenesisNotReady,
+      `The genesis of Consortium ${consortium.metadata.name} is not there yet; see the conditions of the Consortium.`,
+    );
+  }
+  // Accounts are bound to the genesis at the first start, so it must be final.
+  if (isProvisional(consortium) && !pods.deployment) {
+    return waiting(
+      reasons.GenesisNotReady,
+      `No node has started on the imported genesis of Consortium ${consortium.metadata.name}; the signer starts after the first node.`,
+    );
+  }
+  for (const { field, keys } of pods.issuers) {
+    if (keys.kind === 'missing') {
+      return waiting(
+        reasons.JwksNotFound,
+        `${keys.source}, named by ${field}, does not exist; create it with the issuer's JWK Set.`,
+      );
+    }
+    if (keys.kind === 'invalid') {
+      const message = `${keys.source}, named by ${field}, is no JWK Set: ${keys.problem}.`;
+      return [{ kind: 'stalled', reason: reasons.JwksInvalid, message, blocks: 'pods' }];
+    }
+  }
+  return [];
+}
+
+/** The pods can be made: the token is known to status, from which their configuration is written. */
+export function podsCanBeMade(signer: HsmSigner): boolean {
+  return signer.status?.token !== undefined && (signer.status.accounts ?? []).length > 0;
+}
+
+/** How it stands with the pods; undefined when enough of them serve, and for a signer without its own. */
+export function podsVerdict({ signer, pods }: SignerObservation): Verdict | undefined {
+  if (signer.spec.placement !== 'Deployment') return undefined;
+  const { wanted, ready, settled } = counts(pods?.deployment);
+  if (ready > 0 && settled && !pods?.changing) return undefined;
+  const trouble = (pods?.pods ?? [])
+    .filter((pod) => !podIsReady(pod) && !pod.metadata.deletionTimestamp)
+    .flatMap((pod) => podTrouble(pod) ?? [])[0];
+  if (trouble)
+    return { kind: 'failing', reason: reasons.SignersFailing, message: `A pod of the signer: ${trouble.message}.` };
+  const message = `${ready} of ${wanted} pods of the signer serve.`;
+  return { kind: 'progressing', reason: reasons.SignersStarting, message };
+}
+
+function counts(deployment: KubeObject | undefined): { wanted: number; ready: number; settled: boolean } {
+  const { replicas = 2 } = (deployment?.spec ?? {}) as { replicas?: number };
+  const status = (deployment?.status ?? {}) as {
+    observedGeneration?: number;
+    readyReplicas?: number;
+    updatedReplicas?: number;
+  };
+  const ready = status.readyReplicas ?? 0;
+  const settled =
+    (status.observedGeneration ?? 0) >= (deployment?.metadata.generation ?? 1) &&
+    (status.updatedReplicas ?? 0) >= replicas &&
+    ready >= replicas;
+  return { wanted: replicas, ready, settled };
+}
+
+/** Condition SignersReady, for a signer that has pods of its own. */
+export function podsCondition(observation: SignerObservation): Omit<NewCondition, 'observedGeneration'>[] {
+  const { signer, pods } = observation;
+  if (signer.spec.placement !== 'Deployment') return [];
+  const trouble = podsVerdict(observation);
+  if (trouble) {
+    return [{ type: 'SignersReady', status: 'False', reason: trouble.reason!, message: trouble.message }];
+  }
+  const { ready } = counts(pods?.deployment);
+  return [
+    {
+      type: 'SignersReady',
+      status: 'True',
+      reason: reasons.SignersServing,
+      message: `${ready} pods of the signer serve.`,
+    },
+  ];
+}

@@ -1,0 +1,176 @@
+import { doorConfigSchema } from '@quorum-operator/common/contracts/door-config.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { describe, expect, it } from 'vitest';
+import { knownStatus, made, observation, signer } from '../../../../test/hsm-signer/fixtures.ts';
+import {
+  demoConsortium,
+  directory,
+  hsmSigner,
+  observe,
+  organizations,
+  quorumNode,
+} from '../../../../test/quorum-node/testing.ts';
+import { carriedSigner } from '../../quorum-node/observation.ts';
+import { accessOf, doorPlanOf, frameOf as nodeFrameOf, podPlanOf } from '../../quorum-node/plan.ts';
+import { signerService } from '../build/service.ts';
+import { decide } from '../decide.ts';
+import { frameOf } from '../frame.ts';
+import type { DeploymentReading, SignerObservation } from '../observation.ts';
+import {
+  doorsConfigMap,
+  signerDeployment,
+  signerDisruptionBudget,
+  signerDoorSecret,
+  signerNetworkPolicy,
+} from './build.ts';
+import { podsCondition, podsVerdict } from './decide.ts';
+import { deploymentAccessOf, deploymentPlanOf } from './plan.ts';
+
+const reading: DeploymentReading = {
+  genesis: { sha256: 'a'.repeat(64), configHash: 'b'.repeat(64), chainId: 83210, gasLimit: '60000000' },
+  issuers: [
+    {
+      issuer: 'https://login.alpha.example',
+      audience: 'quorum-operator:demo:alpha',
+      field: 'spec.issuers[0]',
+      keys: { kind: 'ok', jwks: { keys: [{ kty: 'EC', crv: 'P-256', kid: 'one', x: 'AA', y: 'AA' }] } },
+    },
+  ],
+  doors: [
+    { name: 'alpha-validator', url: 'https://alpha-validator.demo-alpha.svc:8443' },
+    { name: 'alpha-member', url: 'https://alpha-member.demo-alpha.svc:8443', tessera: 'alpha-tessera' },
+  ],
+  directory: directory(),
+  pods: [],
+};
+
+const spec = { placement: 'Deployment', rpc: { clients: [{ namespace: 'quorum-clients' }] } };
+const placed = (changes: Partial<SignerObservation> = {}, more: Record<string, unknown> = {}) =>
+  observation({
+    signer: signer({ ...spec, ...more }, knownStatus),
+    token: made,
+    pin: { kind: 'present', missing: [], version: '1' },
+    pods: reading,
+    ...changes,
+  });
+
+function manifests(of: SignerObservation): KubeObject[] {
+  const frame = frameOf(of.signer);
+  const plan = deploymentPlanOf(of);
+  const secret = signerDoorSecret(frame, plan.door);
+  return [
+    signerService(frame),
+    signerNetworkPolicy(frame, deploymentAccessOf(of)),
+    signerDisruptionBudget(frame),
+    doorsConfigMap(frame, of.pods!.doors, of.pods!.directory),
+    secret,
+    signerDeployment(frame, plan, secret.metadata.name),
+  ];
+}
+
+const deployment = (status: object): KubeObject => ({
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  metadata: { name: 'alpha-signer', namespace: 'demo-alpha', generation: 2 },
+  spec: { replicas: 2 },
+  status,
+});
+
+describe('a signer with pods of its own', () => {
+  it('gets these manifests', async () => {
+    const objects = manifests(placed());
+    const [secret] = objects.filter(({ kind }) => kind === 'Secret');
+    const decoded = JSON.parse(Buffer.from(secret!.data['door.json'], 'base64').toString('utf8'));
+    const text = JSON.stringify([...objects, { decoded }], null, 2);
+    await expect(`${text}\n`).toMatchFileSnapshot('../../../../test/golden/hsm-signer/deployment.json');
+  });
+
+  it('has a configuration that the door accepts: it signs, and has no node', () => {
+    const [secret] = manifests(placed()).filter(({ kind }) => kind === 'Secret');
+    const config = doorConfigSchema.parse(JSON.parse(Buffer.from(secret!.data['door.json'], 'base64').toString()));
+    expect(config).toMatchObject({ node: { role: 'Signer' }, upstream: null, signer: { name: 'alpha-signer' } });
+    expect(config.tessera).toBeUndefined();
+  });
+
+  it('is found by its Service, and its pods reach doors and database only', () => {
+    const objects = manifests(placed());
+    const kind = (name: string) => objects.find((object) => object.kind === name)!;
+    expect(kind('Deployment').spec.template.metadata.labels).toMatchObject(kind('Service').spec.selector);
+    const to = kind('NetworkPolicy').spec.egress.map((rule: { ports: { port: number }[] }) => rule.ports[0]?.port);
+    expect(to).toEqual([8443, 5432]);
+  });
+
+  it('lets in the transaction managers of the organization, also those in a namespace of their own', () => {
+    const segmented = demoConsortium({
+      organizations: organizations.map((name) => ({ name, transactionManagers: 'Namespace' })),
+    });
+    const from = (of: SignerObservation) =>
+      JSON.stringify(manifests(of).find(({ kind }) => kind === 'NetworkPolicy')!.spec.ingress);
+    expect(from(placed({ consortium: segmented }))).toContain('demo-alpha-tessera');
+    expect(from(placed())).not.toContain('demo-alpha-tessera');
+  });
+
+  it('in Production never has two pods on one machine', () => {
+    const term = (environment: string) => {
+      const frame = { ...frameOf(placed().signer), environment: environment as 'Production' };
+      const plan = deploymentPlanOf(placed());
+      return signerDeployment(frame, plan, 'x').spec.template.spec.affinity.podAntiAffinity;
+    };
+    expect(Object.keys(term('Production'))).toEqual(['requiredDuringSchedulingIgnoredDuringExecution']);
+    expect(Object.keys(term('Development'))).toEqual(['preferredDuringSchedulingIgnoredDuringExecution']);
+  });
+
+  it.each([
+    ['nothing', {}, undefined],
+    ['no genesis', { pods: { ...reading, genesis: undefined } }, 'GenesisNotReady'],
+    [
+      'no keys of an issuer',
+      { pods: { ...reading, issuers: [{ ...reading.issuers[0]!, keys: { kind: 'missing', source: 'ConfigMap x' } }] } },
+      'JwksNotFound',
+    ],
+  ] as const)('finds in its way: %s', (_, changes, reason) => {
+    expect(decide(placed(changes as Partial<SignerObservation>))[0]?.reason).toBe(reason);
+  });
+
+  it.each([
+    ['none yet', undefined, 'SignersStarting'],
+    ['one of two', { observedGeneration: 2, readyReplicas: 1, updatedReplicas: 2 }, 'SignersStarting'],
+    [
+      'both, of the template before',
+      { observedGeneration: 1, readyReplicas: 2, updatedReplicas: 2 },
+      'SignersStarting',
+    ],
+    ['both', { observedGeneration: 2, readyReplicas: 2, updatedReplicas: 2 }, undefined],
+  ])('says how its pods are: %s', (_, status, reason) => {
+    const of = placed({ pods: { ...reading, ...(status ? { deployment: deployment(status) } : {}) } });
+    expect(podsVerdict(of)?.reason).toBe(reason);
+    expect(podsCondition(of)[0]).toMatchObject({ type: 'SignersReady', status: reason ? 'False' : 'True' });
+  });
+
+  it('is not Ready by what its pods were before a change', () => {
+    const both = deployment({ observedGeneration: 2, readyReplicas: 2, updatedReplicas: 2 });
+    expect(podsVerdict(placed({ pods: { ...reading, deployment: both, changing: true } }))?.reason).toBe(
+      'SignersStarting',
+    );
+  });
+
+  it('is a condition of these signers alone', () => {
+    expect(podsCondition(observation())).toEqual([]);
+    expect(podsVerdict(observation())).toBeUndefined();
+  });
+});
+
+describe("a node that names it: its pod has no path to HSM and database, and its door doesn't sign", () => {
+  const node = observe({
+    node: quorumNode({ signerRef: { name: 'alpha-signer' } }),
+    signer: hsmSigner({ placement: 'Deployment' }),
+  });
+
+  it('carries nothing of it', () => {
+    expect(carriedSigner(node)).toBeUndefined();
+    expect(doorPlanOf(node).signer).toBeUndefined();
+    expect(podPlanOf(node, 'x').signer).toBeUndefined();
+    expect(accessOf(node).database).toBeUndefined();
+    expect(nodeFrameOf(node).signer).toBeUndefined();
+  });
+});

@@ -1,0 +1,42 @@
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
+import { CONFIGMAPS, DEPLOYMENTS, PODS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { ControllerDeps } from '../../../domain/deps.ts';
+import { doorsOf, readDirectory, readGenesis, readJwksOf } from '../../../domain/gateway/inputs.ts';
+import type { DeploymentReading } from '../observation.ts';
+
+type Deps = Pick<ControllerDeps, 'client' | 'informers'>;
+
+/** @returns undefined for a signer whose doors are in the nodes' pods, and while the namespace is not prepared */
+export async function readDeployment(
+  deps: Deps,
+  signer: HsmSigner,
+  prepared: boolean,
+): Promise<DeploymentReading | undefined> {
+  if (signer.spec.placement !== 'Deployment' || !prepared) return undefined;
+  const { name, namespace } = signer.metadata;
+  const { consortiumRef, organization, issuers } = signer.spec;
+  const cached = (type: ResourceType, child: string) =>
+    deps.informers.of<KubeObject>(type).get({ namespace: namespace!, name: child });
+  const nodes = (deps.informers.of<KubeObject>(QUORUMNODES).list(namespace) as unknown as QuorumNode[]).filter(
+    ({ spec }) => spec.consortiumRef.name === consortiumRef.name,
+  );
+  return {
+    genesis: readGenesis(cached(CONFIGMAPS, objectNames.genesis(consortiumRef.name))),
+    issuers: await readJwksOf(
+      deps,
+      { namespace: namespace!, consortium: consortiumRef.name, organization },
+      issuers.map((spec, index) => ({ spec, field: `spec.issuers[${index}]` })),
+    ),
+    doors: doorsOf(nodes, organization, namespace!),
+    directory: readDirectory(cached(CONFIGMAPS, objectNames.members(consortiumRef.name))),
+    deployment: cached(DEPLOYMENTS, name),
+    pods: deps.informers
+      .of<KubeObject>(PODS)
+      .list(namespace)
+      .filter(({ metadata }) => metadata.labels?.[labels.signer] === name),
+  };
+}

@@ -1,0 +1,43 @@
+import { moduleSettings } from '../../../domain/gateway/module.ts';
+import { databaseAccess, doorSigner, signerVolumesFor } from '../../../domain/gateway/signer.ts';
+import { regionsOf } from '../../../domain/workload/affinity.ts';
+import { organizationOf, tesseraNamespaceOf } from '../../../domain/workload/membership.ts';
+import type { SignerObservation } from '../observation.ts';
+import type { DeploymentAccess, DeploymentPlan } from './build.ts';
+
+/** The pods' plan. The observation must have no finding that blocks the pods. */
+export function deploymentPlanOf({ signer, consortium, operator, pods }: SignerObservation): DeploymentPlan {
+  if (!pods?.genesis) throw new Error(`the genesis for HsmSigner ${signer.metadata.name} is unknown`);
+  const { genesis, issuers } = pods;
+  const { cors, limits } = signer.spec.rpc;
+  return {
+    sidecarImage: operator.sidecarImage,
+    door: {
+      chain: { chainId: genesis.chainId, genesisSha256: genesis.sha256, configHash: genesis.configHash },
+      issuers: issuers.flatMap(({ issuer, audience, keys }) =>
+        keys.kind === 'ok' ? [{ issuer, audience, jwks: keys.jwks }] : [],
+      ),
+      cors,
+      limits,
+      signer: doorSigner(signer),
+    },
+    // its replicas share a database, so there is no claim of an embedded one
+    volumes: signerVolumesFor(signer, operator.defaultSofthsmImage, ''),
+    regions: regionsOf(consortium, signer.spec.organization),
+  };
+}
+
+export function deploymentAccessOf({ signer, consortium, operator }: SignerObservation): DeploymentAccess {
+  const database = databaseAccess(signer);
+  if (database === undefined) throw new Error(`HsmSigner ${signer.metadata.name} has an embedded database`);
+  return {
+    operatorNamespace: operator.namespace,
+    tesseraNamespace: tesseraNamespaceOf(consortium, organizationOf(signer, consortium)),
+    clients: signer.spec.rpc.clients.map(({ namespace, podSelector }) => ({
+      namespace,
+      podLabels: podSelector?.matchLabels,
+    })),
+    database,
+    hsm: moduleSettings(signer).egress,
+  };
+}

@@ -1,0 +1,56 @@
+import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
+import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import { DoorWatch } from '../../domain/gateway-client/door-watch.ts';
+import type { DoorPolicies } from './policies.ts';
+
+/** Milliseconds that an answer is used: short while a door goes by others than it should. */
+const KEPT_MS = { same: 20_000, other: 2_000 } as const;
+
+type Deps = Pick<ControllerDeps, 'informers' | 'doors' | 'now'>;
+
+/** Asks the doors of a signer which policies they go by. */
+export class DoorPolicyWatch {
+  readonly #deps: Deps;
+  readonly #watch: DoorWatch;
+
+  constructor(deps: Deps) {
+    this.#deps = deps;
+    this.#watch = new DoorWatch(deps.doors, deps.now);
+  }
+
+  /** @param hash of the policies that they should go by */
+  async read(namespace: string, signer: string, hash: string): Promise<DoorPolicies[]> {
+    const authority = this.#deps.informers
+      .of<KubeObject>(CONFIGMAPS)
+      .get({ namespace, name: objectNames.organizationCa });
+    const caBundle: unknown = authority?.data?.['ca.crt'];
+    if (typeof caBundle !== 'string') return [];
+    const pods = this.#deps.informers
+      .of<KubeObject>(PODS)
+      .list(namespace)
+      .filter(({ metadata }) => metadata.labels?.[labels.signer] === signer && !metadata.deletionTimestamp);
+    const read = pods.map((pod) => this.#ask(namespace, signer, pod, caBundle, hash));
+    return (await Promise.all(read)).flatMap((door) => door ?? []);
+  }
+
+  async #ask(
+    namespace: string,
+    signer: string,
+    { metadata, status }: KubeObject,
+    caBundle: string,
+    hash: string,
+  ): Promise<DoorPolicies | undefined> {
+    const address: unknown = (status as { podIP?: unknown } | undefined)?.podIP;
+    if (typeof address !== 'string') return undefined;
+    const isNode = metadata.labels?.[labels.component] === 'node';
+    const instance = metadata.labels?.[labels.instance] ?? metadata.name;
+    const key = `${namespace}/${metadata.name}`;
+    const last = this.#watch.last(key, metadata.uid)?.status?.signer?.policies?.hash;
+    const target = { address, servername: `${isNode ? instance : signer}.${namespace}.svc`, caBundle };
+    const reading = await this.#watch.read(key, metadata.uid!, target, last === hash ? KEPT_MS.same : KEPT_MS.other);
+    const node = isNode ? instance : metadata.name;
+    return { node, policies: reading.status?.signer?.policies, error: reading.error };
+  }
+}

@@ -1,0 +1,122 @@
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import { CONSORTIUMS } from '@quorum-operator/common/api/resources.ts';
+import { objectNames } from '@quorum-operator/common/base/names.ts';
+import type { TokenFile } from '@quorum-operator/common/contracts/token-file.ts';
+import {
+  CONFIGMAPS,
+  ENDPOINTSLICES,
+  JOBS,
+  PODS,
+  SECRETS,
+  SERVICES,
+  STATEFULSETS,
+} from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import { isSoftHsm } from '../../domain/gateway/module.ts';
+import { type GivenCertificate, givenCertificate } from '../../domain/pki/given.ts';
+import { secretText } from '../../domain/pki/secrets.ts';
+import { podName } from '../../domain/workload/pod.ts';
+import { readDeployment } from './deployment/observe.ts';
+import { importRefusal } from './imported-keys.ts';
+import {
+  type ApiServerAddress,
+  jobNeeded,
+  PIN_KEYS,
+  type PinReading,
+  pinSecretName,
+  type SignerObservation,
+  type TokenReading,
+} from './observation.ts';
+
+type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
+
+/** Reads everything about a signer once: from the caches, but for a PIN Secret of the user's and for what the caches lack. */
+export async function gather(deps: GatherDeps, signer: HsmSigner): Promise<SignerObservation> {
+  const { name, namespace } = signer.metadata;
+  const cached = (type: ResourceType, child: string) =>
+    deps.informers.of<KubeObject>(type).get({ namespace: namespace!, name: child });
+  const consortium = deps.informers.of<KubeObject>(CONSORTIUMS).get({ name: signer.spec.consortiumRef.name });
+  const token = readToken(await secret(deps, namespace!, objectNames.token(name)), isSoftHsm(signer));
+  const prepared = cached(CONFIGMAPS, objectNames.organizationCa) !== undefined;
+  const job = cached(JOBS, objectNames.token(name));
+  return {
+    signer,
+    consortium: consortium as Consortium | undefined,
+    operator: {
+      namespace: deps.config.namespace,
+      sidecarImage: deps.config.sidecarImage,
+      defaultSofthsmImage: deps.config.defaultImages.softhsm,
+      defaultPostgresImage: deps.config.defaultImages.postgres,
+    },
+    prepared,
+    pods: await readDeployment(deps, signer, prepared),
+    givenCertificate: await readGiven(deps, signer),
+    pin: readPins(await secret(deps, namespace!, pinSecretName(signer))),
+    token,
+    apiServer: jobNeeded({ signer, token }) ? await apiServerAddresses(deps) : [],
+    job,
+    importRefusal: job && importRefusal(job, deps.informers.of<KubeObject>(PODS).list(namespace)),
+    postgres: signer.spec.database.provision && {
+      statefulSet: cached(STATEFULSETS, objectNames.postgres(name)),
+      pod: cached(PODS, podName(objectNames.postgres(name))),
+    },
+  };
+}
+
+/** A Secret that the cache does not have is asked for: a cache that lags must not make a key look lost, or be made twice. */
+async function secret(deps: GatherDeps, namespace: string, name: string): Promise<KubeObject | undefined> {
+  const key = { namespace, name };
+  return deps.informers.of<KubeObject>(SECRETS).get(key) ?? (await deps.client.get(SECRETS, key));
+}
+
+async function readGiven(deps: GatherDeps, { spec, metadata }: HsmSigner): Promise<GivenCertificate | undefined> {
+  const name = spec.database.postgres?.certificate?.secretRef?.name;
+  return name === undefined
+    ? undefined
+    : givenCertificate(name, await secret(deps, metadata.namespace!, name), deps.now());
+}
+
+function readPins(found: KubeObject | undefined): PinReading {
+  if (!found) return { kind: 'absent' };
+  const missing = PIN_KEYS.filter((key) => !secretText(found, key)?.trim());
+  return { kind: 'present', missing, version: found.metadata.resourceVersion ?? '' };
+}
+
+/** @param packed the token itself is in the Secret (SoftHSM); a device keeps its own */
+export function readToken(found: KubeObject | undefined, packed: boolean): TokenReading {
+  if (!found) return { kind: 'absent' };
+  const text = secretText(found, 'token.json');
+  const archive: unknown = found.data?.['token.tar.gz'];
+  if (text === undefined && archive === undefined) return { kind: 'empty' };
+  if (text === undefined || (packed && (typeof archive !== 'string' || archive === ''))) {
+    return { kind: 'invalid', message: `it must hold ${packed ? 'both token.json and token.tar.gz' : 'token.json'}` };
+  }
+  try {
+    const file = JSON.parse(text) as TokenFile;
+    const complete = (record: Partial<TokenFile>) =>
+      typeof record.label === 'string' && typeof record.serial === 'string' && Array.isArray(record.keys);
+    if (file.version === 1 && complete(file) && file.service && complete(file.service)) return { kind: 'made', file };
+    return { kind: 'invalid', message: 'token.json is not of a form that this operator knows' };
+  } catch {
+    return { kind: 'invalid', message: 'token.json is no JSON' };
+  }
+}
+
+/** Addresses behind Service default/kubernetes, and its own: which of them a policy sees depends on the network plugin. */
+async function apiServerAddresses(deps: GatherDeps): Promise<ApiServerAddress[]> {
+  const key = { namespace: 'default', name: 'kubernetes' };
+  const [slice, service] = await Promise.all([
+    deps.client.get<KubeObject>(ENDPOINTSLICES, key),
+    deps.client.get<KubeObject>(SERVICES, key),
+  ]);
+  const endpoints = (slice?.endpoints ?? []) as { addresses: string[] }[];
+  const ports = (slice?.ports ?? []) as { port: number }[];
+  const found = endpoints.flatMap(({ addresses }) =>
+    addresses.flatMap((address) => ports.map(({ port }) => ({ address, port }))),
+  );
+  const own = (service?.spec?.clusterIPs ?? []) as string[];
+  const servicePorts = (service?.spec?.ports ?? []) as { port: number }[];
+  return [...found, ...own.flatMap((address) => servicePorts.map(({ port }) => ({ address, port })))];
+}

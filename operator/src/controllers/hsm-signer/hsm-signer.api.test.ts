@@ -1,0 +1,631 @@
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import { GROUP, labels, MANAGED_BY } from '@quorum-operator/common/base/names.ts';
+import type { TokenConfig } from '@quorum-operator/common/contracts/token-config.ts';
+import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import {
+  CONFIGMAPS,
+  DEPLOYMENTS,
+  JOBS,
+  NAMESPACES,
+  NETWORKPOLICIES,
+  PODDISRUPTIONBUDGETS,
+  PODS,
+  ROLEBINDINGS,
+  ROLES,
+  SECRETS,
+  SERVICEACCOUNTS,
+  SERVICES,
+  STATEFULSETS,
+} from '@quorum-operator/common/kube/resources.ts';
+import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts';
+import { readAuditLog, writes } from '@quorum-operator/common/test/api-server/audit.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { initToken } from '@quorum-operator/signer-sidecar/domain/token/init.ts';
+import { SOFTHSM_MODULE } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
+import pino from 'pino';
+import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
+import { parse } from 'yaml';
+import { prepareCluster, startControllers, type TestOperator } from '../../../test/workload/operator-testing.ts';
+import { inspect } from '../../domain/pki/inspect.ts';
+import { secretData, secretText } from '../../domain/pki/secrets.ts';
+import { hsmSignerController } from './controller.ts';
+
+/** Nothing runs Jobs or pods here, so the test does what they would: the Job with the real program, SoftHSM and rights. */
+
+const unique = Date.now().toString(36);
+const folder = mkdtempSync(join(tmpdir(), 'hsm-signer-api-'));
+const running: TestOperator[] = [];
+let client: KubeClient;
+let api: ApiClient;
+
+/** An operator that runs this controller only; the Consortium's would tell it which namespaces to follow. */
+async function startOperator(): Promise<void> {
+  const environment = {
+    OPERATOR_NAMESPACE: 'operator',
+    SIDECAR_IMAGE: 'sidecar:1',
+    DEFAULT_SOFTHSM_IMAGE: 'softhsm:1',
+    DEFAULT_POSTGRES_IMAGE: 'postgres:1',
+  };
+  running.push(await startControllers(apiServer().kubeconfig, environment, (deps) => [hsmSignerController(deps)]));
+}
+
+beforeAll(async () => {
+  api = new ApiClient(apiServer().kubeconfig);
+  client = await prepareCluster(apiServer().kubeconfig, `hs-operator-${unique}`);
+});
+afterEach(() => Promise.all(running.splice(0).map((operator) => operator.stop())));
+afterAll(async () => {
+  api.close();
+  await client.close();
+  rmSync(folder, { recursive: true });
+});
+
+/** A consortium of one organization and its namespace, as the Consortium's controller leaves it. */
+async function prepare(name: string): Promise<string> {
+  const namespace = `${name}-alpha`;
+  const own = {
+    [labels.managedBy]: MANAGED_BY,
+    [labels.consortium]: name,
+    [labels.organization]: 'alpha',
+    'pod-security.kubernetes.io/enforce': 'restricted',
+  };
+  const authority = await createAuthority({ commonName: name, now: new Date(), days: 10 });
+  await api.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: own } });
+  await client.create(SECRETS, {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: 'organization-ca', namespace, labels: own },
+    type: 'kubernetes.io/tls',
+    data: secretData({ 'tls.crt': authority.certificatePem, 'tls.key': authority.keyPem }),
+  });
+  await client.create(CONFIGMAPS, {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'organization-ca', namespace, labels: own },
+    data: { 'ca.crt': authority.certificatePem },
+  });
+  await client.create(CONSORTIUMS, {
+    apiVersion: `${GROUP}/v1alpha1`,
+    kind: 'Consortium',
+    metadata: { name },
+    spec: {
+      environment: 'Development',
+      chainId: 83210,
+      genesis: { create: {} },
+      validators: [{ organization: 'alpha', node: 'alpha-validator' }],
+      organizations: [{ name: 'alpha' }],
+    },
+  });
+  return namespace;
+}
+
+function createSigner(consortium: string, spec: object = {}): Promise<KubeObject> {
+  return client.create(HSMSIGNERS, {
+    apiVersion: `${GROUP}/v1alpha1`,
+    kind: 'HsmSigner',
+    metadata: { name: 'alpha-signer', namespace: `${consortium}-alpha` },
+    spec: {
+      consortiumRef: { name: consortium },
+      organization: 'alpha',
+      environment: 'Development',
+      database: { provision: { storage: { size: '1Gi' } } },
+      ...spec,
+    },
+  });
+}
+
+async function signer(namespace: string): Promise<HsmSigner> {
+  return (await client.get(HSMSIGNERS, { namespace, name: 'alpha-signer' })) as unknown as HsmSigner;
+}
+
+async function condition(namespace: string, type: string): Promise<Condition | undefined> {
+  return ((await signer(namespace)).status?.conditions as Condition[] | undefined)?.find((each) => each.type === type);
+}
+
+function settled(namespace: string, reason: string, type = 'Ready'): Promise<void> {
+  return vi.waitFor(async () => expect((await condition(namespace, type))?.reason).toBe(reason), {
+    timeout: 30_000,
+    interval: 50,
+  });
+}
+
+const get = (type: ResourceType, namespace: string, name: string) => client.get<KubeObject>(type, { namespace, name });
+
+function appears(type: ResourceType, namespace: string, name: string): Promise<KubeObject> {
+  return vi.waitFor(
+    async () => {
+      const found = await get(type, namespace, name);
+      expect(found, `${type.plural} ${name}`).toBeDefined();
+      return found!;
+    },
+    { timeout: 30_000, interval: 50 },
+  );
+}
+
+/** A token of a ServiceAccount, as the kubelet would project it. */
+async function serviceAccountToken(namespace: string, name: string): Promise<string> {
+  const path = `/api/v1/namespaces/${namespace}/serviceaccounts/${name}/token`;
+  const body = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: { expirationSeconds: 600 } };
+  const reply = await api.request('POST', path, { body });
+  expect(reply.status, reply.text).toBe(201);
+  return JSON.parse(reply.text).status.token;
+}
+
+/** Does what the Job's pod does: the program, with the files that its volumes hold. */
+async function runJob(namespace: string): Promise<string> {
+  const home = mkdtempSync(join(folder, 'job-'));
+  const cluster = parse(readFileSync(apiServer().kubeconfig, 'utf8')).clusters[0].cluster;
+  const pins = await get(SECRETS, namespace, 'alpha-signer-pin');
+  const given = await get(CONFIGMAPS, namespace, 'alpha-signer-token');
+  const file = (name: string, text: string): string => {
+    writeFileSync(join(home, name), text);
+    return join(home, name);
+  };
+  mkdirSync(join(home, 'softhsm'));
+  const config: TokenConfig = {
+    ...(JSON.parse(given!.data['config.json']) as TokenConfig),
+    modulePath: SOFTHSM_MODULE,
+    softhsm: { directory: join(home, 'softhsm'), securityOfficerPinFile: file('so', secretText(pins, 'so-pin')!) },
+    pins: {
+      serviceFile: file('service', secretText(pins, 'service-pin')!),
+      accountFile: file('account', secretText(pins, 'account-pin')!),
+    },
+    apiServer: {
+      url: cluster.server,
+      tokenFile: file('token', await serviceAccountToken(namespace, 'alpha-signer-token')),
+      caFile: file('ca', Buffer.from(cluster['certificate-authority-data'], 'base64').toString()),
+    },
+  };
+  const made = await initToken(config, pino({ level: 'silent' }));
+  await endJob(namespace, 'Complete');
+  return made;
+}
+
+async function endJob(namespace: string, type: 'Complete' | 'Failed', at = new Date(), reason = 'Test'): Promise<void> {
+  const time = `${at.toISOString().slice(0, 19)}Z`;
+  const before = type === 'Complete' ? 'SuccessCriteriaMet' : 'FailureTarget';
+  const conditions = [before, type].map((each) => ({
+    type: each,
+    status: 'True',
+    reason,
+    message: 'as the test says',
+    lastTransitionTime: time,
+    lastProbeTime: time,
+  }));
+  const ended = type === 'Complete' ? { succeeded: 1, completionTime: time } : { failed: 1 };
+  await client.patch(
+    JOBS,
+    { namespace, name: 'alpha-signer-token' },
+    { status: { startTime: time, ...ended, conditions } },
+    { subresource: 'status' },
+  );
+}
+
+/** A pod of the database that is ready, as StatefulSet controller and kubelet would leave it. */
+async function runDatabase(namespace: string): Promise<void> {
+  const statefulSet = await appears(STATEFULSETS, namespace, 'alpha-signer-postgres');
+  const name = 'alpha-signer-postgres-0';
+  const { spec } = statefulSet.spec.template;
+  // No controller makes it here, and no pod is admitted without.
+  await client.create(SERVICEACCOUNTS, {
+    apiVersion: 'v1',
+    kind: 'ServiceAccount',
+    metadata: { name: 'default', namespace },
+  });
+  await client.create(PODS, {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name, namespace, labels: statefulSet.spec.template.metadata.labels },
+    // Pod Security is enforced here, so this also shows that the template keeps to it.
+    spec: {
+      ...spec,
+      volumes: [...spec.volumes, { name: 'data', persistentVolumeClaim: { claimName: `data-${name}` } }],
+    },
+  });
+  const ready = { type: 'Ready', status: 'True', lastTransitionTime: '2026-01-01T00:00:00Z' };
+  await client.patch(PODS, { namespace, name }, { status: { conditions: [ready] } }, { subresource: 'status' });
+}
+
+/** Each state of the signer from now on: how many accounts it has, and the reason of Ready. */
+function watchSigner({ metadata: { namespace, resourceVersion } }: HsmSigner): {
+  stop(): Promise<{ accounts: number; reason: string | undefined }[]>;
+} {
+  const stop = new AbortController();
+  const seen: { accounts: number; reason: string | undefined }[] = [];
+  const options = {
+    namespace: namespace!,
+    resourceVersion: resourceVersion!,
+    timeoutSeconds: 120,
+    signal: stop.signal,
+  };
+  const watching = (async () => {
+    for await (const { object } of client.watch(HSMSIGNERS, options)) {
+      const { accounts = [], conditions = [] } = (object as unknown as HsmSigner).status ?? {};
+      const ready = (conditions as Condition[]).find(({ type }) => type === 'Ready');
+      seen.push({ accounts: accounts.length, reason: ready?.reason });
+    }
+  })().catch((error: unknown) => {
+    if (!stop.signal.aborted) throw error;
+  });
+  return {
+    stop: async () => {
+      stop.abort();
+      await watching;
+      return seen;
+    },
+  };
+}
+
+/** All writes to the namespace by now, events left out; waits until none was made for two seconds. */
+async function quiet(namespace: string): Promise<string[]> {
+  for (let last = -1; ; ) {
+    const made = writes(await readAuditLog(apiServer().auditLog))
+      .filter((entry) => entry.namespace === namespace && entry.resource !== 'events')
+      .map(({ verb, resource, name }) => `${verb} ${resource} ${name}`);
+    if (made.length === last) return made;
+    last = made.length;
+    await sleep(2000);
+  }
+}
+
+it('makes a token by a Job of few rights, then takes the rights away, and is Ready with its account', async () => {
+  const namespace = await prepare(`good-${unique}`);
+  await startOperator();
+  await createSigner(`good-${unique}`);
+  await settled(namespace, 'TokenPending');
+  const job = await appears(JOBS, namespace, 'alpha-signer-token');
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'dry', namespace }, spec: job.spec.template.spec };
+  const admitted = await api.create(pod, { query: { dryRun: 'All' } });
+  expect(admitted.status, admitted.text).toBe(201);
+  expect((await get(SERVICES, namespace, 'alpha-signer'))?.spec.selector).toEqual({ [labels.signer]: 'alpha-signer' });
+  const pins = await get(SECRETS, namespace, 'alpha-signer-pin');
+  expect(new Set(Object.values(pins!.data)).size).toBe(3);
+  const policy = await get(NETWORKPOLICIES, namespace, 'alpha-signer-token');
+  expect(policy!.spec.egress.length).toBeGreaterThan(0);
+  for (const { to, ports } of policy!.spec.egress) {
+    expect(to[0].ipBlock.cidr).toMatch(/\/(32|128)$/);
+    expect(ports).toHaveLength(1);
+  }
+
+  const secrets = `/api/v1/namespaces/${namespace}/secrets`;
+  const as = { user: `system:serviceaccount:${namespace}:alpha-signer-token`, groups: ['system:serviceaccounts'] };
+  const mayRead = async (path: string) => (await api.request('GET', path, { as })).status;
+  expect(await mayRead(`${secrets}/alpha-signer-token`)).toBe(200);
+  expect(await mayRead(`${secrets}/alpha-signer-pin`)).toBe(403);
+  expect(await mayRead(`${secrets}/organization-ca`)).toBe(403);
+  expect(await mayRead(secrets)).toBe(403);
+  expect(await runJob(namespace)).toBe('made');
+  await settled(namespace, 'DatabaseStarting');
+  await runDatabase(namespace);
+  await settled(namespace, 'Usable');
+
+  const { status } = await signer(namespace);
+  expect(status?.accounts).toEqual([
+    {
+      name: 'default',
+      address: expect.stringMatching(/^0x[0-9a-fA-F]{40}$/),
+      publicKey: expect.stringMatching(/^0x04[0-9a-f]{128}$/),
+      keyId: expect.stringMatching(/^[0-9a-f]{32}$/),
+      attributes: expect.objectContaining({ sensitive: true, extractable: false, sign: true, signOnly: true }),
+    },
+  ]);
+  expect(status?.service).toMatchObject({ label: 'alpha-signer-service', publicKey: expect.stringMatching(/^0x04/) });
+  expect(status?.token?.label).toBe('alpha-signer');
+  expect(status?.database).toMatchObject({ kind: 'Provision', ready: true });
+  const client509 = inspect(secretText(await get(SECRETS, namespace, 'alpha-signer-database-tls'), 'tls.crt')!);
+  expect(client509).toMatchObject({ commonName: 'alpha-signer.signer.database', usages: ['client'] });
+  expect(client509.uris).toEqual([`quorum-operator://good-${unique}/alpha/signer/alpha-signer`]);
+
+  expect(await mayRead(`${secrets}/alpha-signer-token`)).toBe(403);
+  await vi.waitFor(async () => {
+    for (const type of [JOBS, ROLES, ROLEBINDINGS, SERVICEACCOUNTS, NETWORKPOLICIES, CONFIGMAPS]) {
+      const found = await get(type, namespace, 'alpha-signer-token');
+      expect(found?.metadata.deletionTimestamp ?? found, type.plural).toSatisfy(
+        (left) => left === undefined || typeof left === 'string',
+      );
+    }
+  }, 30_000);
+});
+
+it('makes the keys that are added to the spec, keeps those that are there, and says which are retired', async () => {
+  const namespace = await prepare(`grow-${unique}`);
+  await startOperator();
+  await createSigner(`grow-${unique}`, { database: { embedded: {} } });
+  await settled(namespace, 'TokenPending');
+  await appears(JOBS, namespace, 'alpha-signer-token');
+  await runJob(namespace);
+  await settled(namespace, 'Usable');
+  const [first] = (await signer(namespace)).status!.accounts!;
+  await vi.waitFor(async () => expect(await get(JOBS, namespace, 'alpha-signer-token')).toBeUndefined(), 30_000);
+
+  const keys = [{ name: 'default', retired: true }, { name: 'treasury' }];
+  await client.patch(HSMSIGNERS, { namespace, name: 'alpha-signer' }, { spec: { keys } });
+  await settled(namespace, 'KeysNotInToken');
+  expect(await condition(namespace, 'TokenPresent')).toMatchObject({ status: 'True' });
+  await appears(JOBS, namespace, 'alpha-signer-token');
+  expect(await runJob(namespace)).toBe('keys added');
+  await settled(namespace, 'Usable');
+  const { accounts } = (await signer(namespace)).status!;
+  expect(accounts).toEqual([
+    { ...first, retired: true },
+    expect.objectContaining({ name: 'treasury', address: expect.not.stringMatching(first!.address) }),
+  ]);
+  expect((await condition(namespace, 'Ready'))?.message).not.toContain(first!.address);
+});
+
+it('keeps the certificates of a database that it uses no more: what mounts them runs on', async () => {
+  const namespace = await prepare(`left-${unique}`);
+  await startOperator();
+  await createSigner(`left-${unique}`);
+  const names = ['alpha-signer-postgres-tls', 'alpha-signer-database-tls'];
+  for (const name of names) await appears(SECRETS, namespace, name);
+  const database = { provision: null, embedded: {} };
+  await client.patch(HSMSIGNERS, { namespace, name: 'alpha-signer' }, { spec: { database } });
+  await vi.waitFor(async () => expect((await signer(namespace)).status?.database?.kind).toBe('Embedded'), 30_000);
+  for (const name of names) {
+    await client.patch(SECRETS, { namespace, name }, { data: secretData({ 'ca.crt': 'of before' }) });
+    await vi.waitFor(async () => {
+      expect(secretText(await get(SECRETS, namespace, name), 'ca.crt')).toContain('BEGIN CERTIFICATE');
+    }, 30_000);
+  }
+});
+
+it('uses any other module: the Job gets its files, its way to the HSM and no SoftHSM, and no second try of a PIN', async () => {
+  const namespace = await prepare(`device-${unique}`);
+  await startOperator();
+  await client.create(SECRETS, {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: 'pins', namespace },
+    data: secretData({ 'service-pin': 'cu-service:22222222', 'account-pin': 'cu-accounts:33333333' }),
+  });
+  await createSigner(`device-${unique}`, {
+    module: {
+      image: 'vendor:1',
+      path: '/opt/cloudhsm/lib/libcloudhsm_pkcs11.so',
+      config: { configMapRef: { name: 'cloudhsm' } },
+      environment: [{ name: 'CLOUDHSM_PKCS11_CONFIG', value: '/etc/quorum/hsm-config/cloudhsm-pkcs11.cfg' }],
+      egress: [{ cidr: '192.0.2.0/24', ports: [2223] }],
+    },
+    token: { label: 'hsm1', service: { label: 'hsm1' }, pinSecretRef: { name: 'pins' } },
+    database: { embedded: {} },
+  });
+  const job = await appears(JOBS, namespace, 'alpha-signer-token');
+  const { spec } = job.spec.template;
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'dry', namespace }, spec };
+  expect((await api.create(pod, { query: { dryRun: 'All' } })).status).toBe(201);
+  expect(spec.volumes.map(({ name }: { name: string }) => name)).toEqual(expect.arrayContaining(['hsm-config']));
+  expect(JSON.stringify(spec)).not.toContain('softhsm');
+  expect(spec.containers[0].env).toEqual([
+    { name: 'CLOUDHSM_PKCS11_CONFIG', value: '/etc/quorum/hsm-config/cloudhsm-pkcs11.cfg' },
+  ]);
+  const policy = await get(NETWORKPOLICIES, namespace, 'alpha-signer-token');
+  expect(policy!.spec.egress).toContainEqual({
+    to: [{ ipBlock: { cidr: '192.0.2.0/24' } }],
+    ports: [{ port: 2223, protocol: 'TCP' }],
+  });
+
+  await endJob(namespace, 'Failed', new Date(Date.now() - 3_600_000), 'PodFailurePolicy');
+  await settled(namespace, 'PinRefused');
+  await sleep(1_500);
+  expect((await get(JOBS, namespace, 'alpha-signer-token'))?.metadata.uid).toBe(job.metadata.uid);
+  const changed = { data: secretData({ 'account-pin': 'cu-accounts:44444444' }) };
+  await client.patch(SECRETS, { namespace, name: 'pins' }, changed);
+  await vi.waitFor(
+    async () => {
+      const found = await get(JOBS, namespace, 'alpha-signer-token');
+      expect(found?.metadata.uid !== job.metadata.uid || found?.metadata.deletionTimestamp).toBeTruthy();
+    },
+    { timeout: 30_000, interval: 100 },
+  );
+
+  const key = (name: string, byte: string) => ({
+    name,
+    label: name,
+    id: byte.repeat(16),
+    address: `0x${byte.repeat(20)}`,
+    publicKey: `0x04${byte.repeat(64)}`,
+    attributes: {
+      sensitive: true,
+      extractable: false,
+      alwaysSensitive: true,
+      neverExtractable: true,
+      local: true,
+      sign: true,
+      derive: true,
+      modifiable: true,
+    },
+  });
+  const file = { version: 1, label: 'hsm1', serial: '0001', keys: [key('default', 'aa')] };
+  const record = { ...file, service: { label: 'hsm1', serial: '0001', keys: [key('service', 'bb')] } };
+  const data = secretData({ 'token.json': JSON.stringify(record) });
+  await client.patch(SECRETS, { namespace, name: 'alpha-signer-token' }, { data });
+  await settled(namespace, 'Usable');
+  expect((await signer(namespace)).status).toMatchObject({
+    token: { label: 'hsm1', serial: '0001' },
+    service: { serial: '0001', keyId: 'bb'.repeat(16) },
+    accounts: [{ name: 'default', address: `0x${'aa'.repeat(20)}` }],
+  });
+});
+
+it('writes nothing more once all is there, also after a restart of the operator', async () => {
+  const namespace = await prepare(`calm-${unique}`);
+  await startOperator();
+  await createSigner(`calm-${unique}`);
+  await settled(namespace, 'TokenPending');
+  await appears(JOBS, namespace, 'alpha-signer-token');
+  await runJob(namespace);
+  await runDatabase(namespace);
+  await settled(namespace, 'Usable');
+  const before = await quiet(namespace);
+  await running.pop()!.stop();
+  await startOperator();
+  await sleep(1500);
+  expect(await quiet(namespace)).toEqual(before);
+});
+
+it('tells a lost key, never makes another, and goes on when it is restored', async () => {
+  const namespace = await prepare(`lost-${unique}`);
+  await startOperator();
+  await createSigner(`lost-${unique}`, { database: { embedded: {} } });
+  await settled(namespace, 'TokenPending');
+  await appears(JOBS, namespace, 'alpha-signer-token');
+  await runJob(namespace);
+  await settled(namespace, 'Usable');
+  const { address } = (await signer(namespace)).status!.accounts![0]!;
+  for (const name of ['alpha-signer-token', 'alpha-signer-pin']) {
+    const kept = (await get(SECRETS, namespace, name))!;
+    await client.delete(SECRETS, { namespace, name }, {});
+    await settled(namespace, 'KeyLost');
+    const stalled = await condition(namespace, 'Stalled');
+    expect(stalled).toMatchObject({ status: 'True', reason: 'KeyLost' });
+    expect(stalled?.message).toContain(address);
+    await sleep(500);
+    expect(await get(SECRETS, namespace, name)).toBeUndefined();
+    const { name: _, uid: __, resourceVersion: ___, creationTimestamp: ____, ...rest } = kept.metadata;
+    await client.create(SECRETS, { ...kept, metadata: { ...rest, name } });
+    await settled(namespace, 'Usable');
+    expect((await signer(namespace)).status!.accounts![0]!.address).toBe(address);
+  }
+});
+
+it("converges in any order: signer first, then consortium, and with the user's own PINs at last", async () => {
+  const name = `order-${unique}`;
+  const namespace = `${name}-alpha`;
+  await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
+  await startOperator();
+  await createSigner(name, { token: { pinSecretRef: { name: 'pins' } }, database: { embedded: {} } });
+  await settled(namespace, 'ConsortiumNotFound');
+  await prepare(name);
+  await settled(namespace, 'PinSecretNotFound');
+  expect(await get(JOBS, namespace, 'alpha-signer-token')).toBeUndefined();
+  await client.create(SECRETS, {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: 'pins', namespace },
+    data: secretData({ 'so-pin': '11111111', 'service-pin': '22222222', 'account-pin': '33333333' }),
+  });
+  const job = await appears(JOBS, namespace, 'alpha-signer-token');
+  const pin = job.spec.template.spec.volumes.find((volume: { name: string }) => volume.name === 'pin');
+  expect(pin.secret.secretName).toBe('pins');
+  expect(await get(SECRETS, namespace, 'alpha-signer-pin')).toBeUndefined();
+});
+
+it('says that the Job failed, and lets another one try a minute later', async () => {
+  const namespace = await prepare(`fail-${unique}`);
+  await startOperator();
+  await createSigner(`fail-${unique}`, { database: { embedded: {} } });
+  await settled(namespace, 'TokenPending');
+  const first = await appears(JOBS, namespace, 'alpha-signer-token');
+  await endJob(namespace, 'Failed', new Date(Date.now() - 45_000));
+  await settled(namespace, 'TokenJobFailed');
+  await vi.waitFor(
+    async () => {
+      const job = await get(JOBS, namespace, 'alpha-signer-token');
+      expect(
+        job === undefined || job.metadata.uid !== first.metadata.uid || job.metadata.deletionTimestamp,
+      ).toBeTruthy();
+    },
+    { timeout: 30_000, interval: 100 },
+  );
+});
+
+it('with placement Deployment signs in pods of its own, which know the doors of nodes as they come; with Sidecar they go', async () => {
+  const name = `placed-${unique}`;
+  const namespace = await prepare(name);
+  await startOperator();
+  const clients = [{ namespace: 'quorum-clients' }];
+  await createSigner(name, { placement: 'Deployment', rpc: { clients } });
+  await appears(JOBS, namespace, 'alpha-signer-token');
+  await runJob(namespace);
+  await runDatabase(namespace);
+  await settled(namespace, 'GenesisNotReady');
+  const own = { [labels.managedBy]: MANAGED_BY };
+  await client.create(CONFIGMAPS, {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: `${name}-genesis`, namespace, labels: own },
+    data: { 'genesis.json': JSON.stringify({ gasLimit: '0x3938700', config: { chainId: 83210 } }), configHash: 'c' },
+  });
+  // what follows the genesis is told by the Consortium's status, which nobody writes here
+  await client.patch(HSMSIGNERS, { namespace, name: 'alpha-signer' }, { metadata: { annotations: { look: 'again' } } });
+  const deployment = await appears(DEPLOYMENTS, namespace, 'alpha-signer');
+  expect(deployment.spec.replicas).toBe(2);
+  const { labels: podLabels } = deployment.spec.template.metadata;
+  expect((await get(SERVICES, namespace, 'alpha-signer'))?.spec.selector).toEqual({ [labels.signer]: 'alpha-signer' });
+  expect(podLabels).toMatchObject({ [labels.signer]: 'alpha-signer', [labels.component]: 'signer' });
+  const pod = {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'dry', namespace },
+    spec: deployment.spec.template.spec,
+  };
+  const admitted = await api.create(pod, { query: { dryRun: 'All' } });
+  expect(admitted.status, admitted.text).toBe(201);
+  const certificate = inspect(secretText(await get(SECRETS, namespace, 'alpha-signer-tls'), 'tls.crt')!);
+  expect(certificate.uris).toEqual([`quorum-operator://${name}/alpha/node/alpha-signer`]);
+  await appears(PODDISRUPTIONBUDGETS, namespace, 'alpha-signer');
+  await appears(NETWORKPOLICIES, namespace, 'alpha-signer');
+  await settled(namespace, 'SignersStarting');
+
+  await client.create(QUORUMNODES, {
+    apiVersion: `${GROUP}/v1alpha1`,
+    kind: 'QuorumNode',
+    metadata: { name: 'alpha-member', namespace },
+    spec: {
+      consortiumRef: { name },
+      organization: 'alpha',
+      environment: 'Development',
+      role: 'Member',
+      tesseraRef: { name: 'alpha-tessera' },
+    },
+  });
+  await vi.waitFor(
+    async () => {
+      const doors = JSON.parse((await get(CONFIGMAPS, namespace, 'alpha-signer-doors'))!.data['doors.json']);
+      expect(doors.doors).toEqual([
+        { name: 'alpha-member', url: `https://alpha-member.${namespace}.svc:8443`, tessera: 'alpha-tessera' },
+      ]);
+    },
+    { timeout: 30_000, interval: 50 },
+  );
+  // told by a file: the pods are as they were
+  expect((await get(DEPLOYMENTS, namespace, 'alpha-signer'))?.metadata.generation).toBe(deployment.metadata.generation);
+
+  const status = { observedGeneration: 1, replicas: 2, readyReplicas: 2, updatedReplicas: 2, availableReplicas: 2 };
+  const key = { namespace, name: 'alpha-signer' };
+  await client.patch(DEPLOYMENTS, key, { status }, { subresource: 'status' });
+  await settled(namespace, 'Usable');
+  expect((await condition(namespace, 'SignersReady'))?.reason).toBe('SignersServing');
+
+  // another key: as soon as status has its account, the pods are wanted otherwise, and the signer is not Ready before they are
+  await vi.waitFor(async () => expect(await get(JOBS, namespace, 'alpha-signer-token')).toBeUndefined(), 30_000);
+  const told = watchSigner(await signer(namespace));
+  await client.patch(HSMSIGNERS, key, { spec: { keys: [{ name: 'default' }, { name: 'second' }] } });
+  await appears(JOBS, namespace, 'alpha-signer-token');
+  expect(await runJob(namespace)).toBe('keys added');
+  await vi.waitFor(async () => expect((await signer(namespace)).status?.accounts).toHaveLength(2), 30_000);
+  await settled(namespace, 'SignersStarting');
+  const next = await get(DEPLOYMENTS, namespace, 'alpha-signer');
+  expect(next?.metadata.generation).toBeGreaterThan(deployment.metadata.generation!);
+  const settledStatus = { ...status, observedGeneration: next!.metadata.generation };
+  await client.patch(DEPLOYMENTS, key, { status: settledStatus }, { subresource: 'status' });
+  await settled(namespace, 'Usable');
+  const withBoth = (await told.stop()).filter(({ accounts }) => accounts === 2).map(({ reason }) => reason);
+  expect([...new Set(withBoth)]).toEqual(['SignersStarting', 'Usable']);
+
+  await client.patch(HSMSIGNERS, key, { spec: { placement: 'Sidecar' } });
+  await vi.waitFor(async () => expect(await get(DEPLOYMENTS, namespace, 'alpha-signer')).toBeUndefined(), {
+    timeout: 30_000,
+    interval: 50,
+  });
+  await client.patch(HSMSIGNERS, key, { spec: { placement: 'Deployment' } });
+  await appears(DEPLOYMENTS, namespace, 'alpha-signer');
+}, 90_000);

@@ -1,0 +1,105 @@
+import { IMPORTED_KEY_REFUSED } from '@quorum-operator/common/contracts/token-exit-codes.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { describe, expect, it } from 'vitest';
+import { account, job, knownStatus, made, observation, pins, signer } from '../../../test/hsm-signer/fixtures.ts';
+import { doorConfig } from '../../domain/gateway/config.ts';
+import { modulePlan } from '../../domain/gateway/module.ts';
+import { doorSigner } from '../../domain/gateway/signer.ts';
+import { tokenConfig } from './build/token-job.ts';
+import { decide, tokenStep } from './decide.ts';
+import { frameOf } from './frame.ts';
+import { importRefusal } from './imported-keys.ts';
+import { type SignerObservation, wantedKeys } from './observation.ts';
+import { status } from './status.ts';
+
+const now = new Date('2026-01-01T00:00:30Z');
+const OWNER = '0x00000000000000000000000000000000000000B1';
+const OTHER = '0x00000000000000000000000000000000000000B2';
+const attributes = { ...account.attributes, local: false, alwaysSensitive: false, neverExtractable: false };
+const ownerKey = { ...made.file.keys[0]!, name: 'owner', id: '01', address: OWNER, attributes };
+const token = { ...made, file: { ...made.file, keys: [...made.file.keys, ownerKey] } };
+const generated = { name: 'default' };
+const imported = (name: string, address: string) => ({ name, imported: { address } });
+
+function reconciled(keys: readonly object[], changes: Partial<SignerObservation> = {}) {
+  const seen = observation({
+    signer: signer({ keys }, knownStatus),
+    token,
+    pin: pins,
+    postgres: undefined,
+    ...changes,
+  });
+  const findings = decide(seen);
+  const step = tokenStep(seen, findings, now);
+  const { accounts, conditions } = status(seen, findings, step, now);
+  return { step, accounts, ready: conditions?.find(({ type }) => type === 'Ready') };
+}
+
+it('status marks the imported account, and no other', () => {
+  const { accounts, ready } = reconciled([generated, imported('owner', OWNER.toLowerCase())]);
+  expect(ready?.status).toBe('True');
+  expect(accounts).toEqual([account, expect.objectContaining({ address: OWNER, imported: true, attributes })]);
+});
+
+it('the token Job gets the opt-in of that key only', () => {
+  const declared = signer({ keys: [generated, imported('owner', OWNER)] });
+  const tokens = { token: { label: 'accounts' }, service: { label: 'service' } };
+  const plan = { ...tokens, sidecarImage: 'sidecar:1', module: modulePlan(declared, 'softhsm:1'), pinSecret: 'pins' };
+  expect(tokenConfig(frameOf(declared), { ...plan, keys: wantedKeys(declared) }).account.keys).toStrictEqual([
+    { name: 'default', label: 'default' },
+    { name: 'owner', label: 'owner', imported: { address: OWNER } },
+  ]);
+});
+
+it('the gateway configuration marks that account only', () => {
+  const keys = [generated, imported('owner', OWNER)];
+  const declared = signer({ keys }, { ...knownStatus, accounts: reconciled(keys).accounts });
+  expect(doorConfig({} as never, { cors: [], signer: doorSigner(declared) } as never).signer?.accounts).toStrictEqual([
+    { name: 'default', address: account.address, keyId: account.keyId },
+    { name: 'owner', address: OWNER, keyId: '01', imported: true },
+  ]);
+});
+
+it.each([
+  ['the opt-in is removed', [generated, { name: 'owner' }], `Set spec.keys[1].imported.address to ${OWNER}`],
+  ['the address is changed', [generated, imported('owner', OTHER)], `key owner already has address ${OWNER}`],
+  ['a generated key is to be replaced', [imported('default', OTHER)], 'add the imported key under a new name'],
+  ['a second name is added', [imported('owner', OWNER), imported('alias', OWNER)], 'spec.keys[1].imported.address'],
+  ['a generated key gets a second name', [generated, imported('alias', account.address)], 'address of key default'],
+  ['two new entries have one address', [imported('one', OTHER), imported('two', OTHER)], 'List each address once'],
+])('no Job runs and the accounts stay when %s', (_, keys, message) => {
+  expect(reconciled(keys)).toMatchObject({
+    step: { kind: 'none' },
+    accounts: [account],
+    ready: { status: 'False', reason: 'ImportedKeyRefused', message: expect.stringContaining(message) },
+  });
+});
+
+describe('a refusal by the token Job', () => {
+  const refusal = `${IMPORTED_KEY_REFUSED}spec.keys[1].imported.address is ${OWNER}, but the token has no such key.`;
+  const keys = [generated, imported('owner', OWNER)];
+  const pod = (finishedAt: string, message?: string, uid = 'uid-of-job') =>
+    ({
+      metadata: { ownerReferences: [{ uid }] },
+      status: { containerStatuses: [{ state: { terminated: { finishedAt, message } } }] },
+    }) as unknown as KubeObject;
+
+  it("is read from the Job's last terminated pod", () => {
+    const [early, late] = ['2026-01-01T00:00:01Z', '2026-01-01T00:00:02Z'];
+    expect(importRefusal(job(), [pod(late, refusal), pod(early)])).toBe(refusal);
+    expect(importRefusal(job(), [pod(late, 'out of memory'), pod(early, refusal)])).toBeUndefined();
+    expect(importRefusal(job(), [pod(late, refusal, 'uid-of-another-job')])).toBeUndefined();
+  });
+
+  it('appears in the Ready condition while the Job is retried and the other accounts stay', () => {
+    expect(reconciled(keys, { token: made, job: job('Failed'), importRefusal: refusal })).toMatchObject({
+      step: { kind: 'retry' },
+      accounts: [account],
+      ready: { reason: 'ImportedKeyRefused', message: refusal },
+    });
+  });
+
+  it('is dropped once the key is found', () => {
+    expect(reconciled(keys, { job: job(), importRefusal: refusal }).ready?.status).toBe('True');
+  });
+});

@@ -1,0 +1,51 @@
+import { neverLeftToken } from '@quorum-operator/common/contracts/hsm-keys.ts';
+import { IMPORTED_KEY_REFUSED } from '@quorum-operator/common/contracts/token-exit-codes.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { SignerObservation } from './observation.ts';
+
+/**
+ * Where `spec.keys[].imported` contradicts the keys that the signer already has. The token Job checks a key once, when
+ * its entry is new; this covers later edits of the entry.
+ * @returns a message that names the field, or undefined
+ */
+export function importConflict({ signer, token }: Pick<SignerObservation, 'signer' | 'token'>): string | undefined {
+  const known = [...(token.kind === 'made' ? token.file.keys : []), ...(signer.status?.accounts ?? [])];
+  const entries = signer.spec.keys.map((key) => ({ ...key, held: known.find(({ name }) => name === key.name) }));
+  for (const [index, { name, imported, held }] of entries.entries()) {
+    const field = `spec.keys[${index}].imported.address`;
+    if (imported === undefined) {
+      if (held?.attributes === undefined || neverLeftToken(held.attributes)) continue;
+      return `Key ${name} was imported, or could once be exported. Set ${field} to ${held.address}. To stop using the key, also set retired: true.`;
+    }
+    if (held && !sameAddress(held.address, imported.address)) {
+      return `${field} is ${imported.address}, but key ${name} already has address ${held.address}. An account never changes its key: undo the change, and add the imported key under a new name.`;
+    }
+    // Policies and `retired` go by name, so a second name for one address would bypass them.
+    const other = entries.find(
+      (entry) => entry.name !== name && sameAddress(entry.held?.address ?? entry.imported?.address, imported.address),
+    );
+    if (other && !(held && !other.held)) {
+      return `${field} is ${imported.address}, which is also the address of key ${other.name}. List each address once.`;
+    }
+  }
+  return undefined;
+}
+
+function sameAddress(one: string | undefined, other: string): boolean {
+  return one?.toLowerCase() === other.toLowerCase();
+}
+
+/** Why the token Job's most recently terminated pod refused an imported key; undefined when it did not. */
+export function importRefusal(job: KubeObject, pods: readonly KubeObject[]): string | undefined {
+  const last = pods
+    .filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === job.metadata.uid))
+    .flatMap((pod): Terminated | [] => pod.status?.containerStatuses?.[0]?.state?.terminated ?? [])
+    .sort((one, other) => (one.finishedAt ?? '').localeCompare(other.finishedAt ?? ''))
+    .at(-1);
+  return last?.message?.startsWith(IMPORTED_KEY_REFUSED) ? last.message : undefined;
+}
+
+interface Terminated {
+  readonly message?: string;
+  readonly finishedAt?: string;
+}

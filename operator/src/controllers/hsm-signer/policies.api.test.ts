@@ -1,0 +1,162 @@
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import { CONSORTIUMS, HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
+import { GROUP, labels, MANAGED_BY } from '@quorum-operator/common/base/names.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
+import type { Condition } from '@quorum-operator/common/kube/types.ts';
+import { parsePolicies, policiesHash } from '@quorum-operator/common/policies/document.ts';
+import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { shortenRequeues } from '../../../test/kube/requeues.ts';
+import { prepareCluster, startControllers, type TestOperator } from '../../../test/workload/operator-testing.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import type { DoorTarget } from '../../domain/gateway-client/client.ts';
+import { DoorError } from '../../domain/gateway-client/errors.ts';
+import { hsmSignerController } from './controller.ts';
+
+/** Policies from spec to ConfigMap, and from the doors' answers to status. Doors are played; one is asked by its servername. */
+
+const consortium = `pol${Date.now().toString(36)}`;
+const namespace = `${consortium}-alpha`;
+const doors = new Map<string, { hash?: string; error?: string }>();
+let api: ApiClient;
+let client: KubeClient;
+let operator: TestOperator;
+
+shortenRequeues();
+
+function startOperator(): Promise<TestOperator> {
+  const status = async ({ servername }: DoorTarget) => {
+    const policies = doors.get(servername.split('.')[0]!);
+    if (policies === undefined) throw new DoorError('unreachable', `${servername} cannot be reached`);
+    return { signer: { policies: { count: 0, ...policies } } };
+  };
+  const environment = {
+    OPERATOR_NAMESPACE: 'operator',
+    SIDECAR_IMAGE: 'sidecar:1',
+    DEFAULT_SOFTHSM_IMAGE: 'softhsm:1',
+    DEFAULT_POSTGRES_IMAGE: 'postgres:1',
+  };
+  const played = { status } as unknown as ControllerDeps['doors'];
+  return startControllers(apiServer().kubeconfig, environment, (deps) => [hsmSignerController(deps)], played);
+}
+
+beforeAll(async () => {
+  api = new ApiClient(apiServer().kubeconfig);
+  client = await prepareCluster(apiServer().kubeconfig, `${consortium}-operator`);
+  const own = { [labels.managedBy]: MANAGED_BY, [labels.consortium]: consortium, [labels.organization]: 'alpha' };
+  await api.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: own } });
+  // pods are let in only with one, and nobody makes it in a cluster without controllers
+  await api.apply({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } });
+  await client.create(CONFIGMAPS, {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'organization-ca', namespace, labels: own },
+    data: { 'ca.crt': 'for doors that are played' },
+  });
+  await client.create(CONSORTIUMS, {
+    apiVersion: `${GROUP}/v1alpha1`,
+    kind: 'Consortium',
+    metadata: { name: consortium },
+    spec: {
+      environment: 'Development',
+      chainId: 83210,
+      genesis: { create: {} },
+      validators: [{ organization: 'alpha', node: 'alpha-validator' }],
+      organizations: [{ name: 'alpha' }],
+    },
+  });
+  await client.create(HSMSIGNERS, {
+    apiVersion: `${GROUP}/v1alpha1`,
+    kind: 'HsmSigner',
+    metadata: { name: 'alpha-signer', namespace },
+    spec: { consortiumRef: { name: consortium }, organization: 'alpha', environment: 'Development' },
+  });
+  operator = await startOperator();
+}, 60_000);
+afterAll(async () => {
+  await operator?.stop();
+  api.close();
+  await client.close();
+});
+
+/** A pod of a node that carries the signer, with an address, as kubelet reports it. */
+async function pod(node: string): Promise<void> {
+  const path = `/api/v1/namespaces/${namespace}/pods`;
+  const metadata = {
+    name: `${node}-0`,
+    namespace,
+    labels: {
+      [labels.managedBy]: MANAGED_BY,
+      [labels.signer]: 'alpha-signer',
+      [labels.component]: 'node',
+      [labels.instance]: node,
+    },
+  };
+  const spec = { containers: [{ name: 'geth', image: 'none' }] };
+  const made = await api.request('POST', path, { body: { apiVersion: 'v1', kind: 'Pod', metadata, spec } });
+  expect(made.status, made.text).toBe(201);
+  const key = { namespace, name: `${node}-0` };
+  await client.patch(PODS, key, { status: { podIP: '192.0.2.1', phase: 'Running' } }, { subresource: 'status' });
+}
+
+const signer = async () => (await client.get(HSMSIGNERS, { namespace, name: 'alpha-signer' })) as unknown as HsmSigner;
+const declare = (policies: object[]) =>
+  client.patch(HSMSIGNERS, { namespace, name: 'alpha-signer' }, { spec: { policies } });
+const delivered = async () =>
+  (await client.get(CONFIGMAPS, { namespace, name: 'alpha-signer-policies' }))?.data?.['policies.json'] as string;
+const eventually = (check: () => Promise<void>) => vi.waitFor(check, { timeout: 30_000, interval: 100 });
+
+async function condition(): Promise<Condition | undefined> {
+  const conditions = (await signer()).status?.conditions as Condition[] | undefined;
+  return conditions?.find(({ type }) => type === 'PoliciesLoaded');
+}
+
+test('a signer without policies has an empty list delivered, so that a door knows that there are none', async () => {
+  await eventually(async () => expect(parsePolicies(await delivered())).toEqual([]));
+  await eventually(async () =>
+    expect(await condition()).toMatchObject({ status: 'Unknown', reason: 'PoliciesPending' }),
+  );
+});
+
+test('a change is delivered, and status says which doors go by it', async () => {
+  await Promise.all([pod('alpha-one'), pod('alpha-two')]);
+  const before = policiesHash([]);
+  doors.set('alpha-one', { hash: before });
+  doors.set('alpha-two', { hash: before });
+  await eventually(async () => expect((await condition())?.status).toBe('True'));
+
+  await declare([{ name: 'payments', everyone: true, maxValuePerDay: '1000' }]);
+  await eventually(async () => expect(parsePolicies(await delivered())).toHaveLength(1));
+  const hash = policiesHash((await signer()).spec.policies);
+  doors.set('alpha-one', { hash });
+  await eventually(async () => {
+    expect(await condition()).toMatchObject({
+      status: 'False',
+      reason: 'PoliciesPending',
+      message: 'Not every door goes by the policies in spec: alpha-two (has not loaded them yet).',
+    });
+    expect((await signer()).status?.policies).toEqual({
+      hash,
+      count: 1,
+      doors: [
+        { node: 'alpha-one', hash },
+        { node: 'alpha-two', hash: before, message: 'has not loaded them yet' },
+      ],
+    });
+  });
+  doors.delete('alpha-two');
+  await eventually(async () => expect((await condition())?.message).toContain('alpha-two.'));
+  doors.set('alpha-two', { hash });
+  await eventually(async () => expect(await condition()).toMatchObject({ status: 'True', reason: 'PoliciesLoaded' }));
+});
+
+test('policies that cannot be used are not delivered: the former stay', async () => {
+  const former = await delivered();
+  await declare([{ name: 'payments', everyone: true, timeZone: 'Mars/Base' }]);
+  await eventually(async () => expect(await condition()).toMatchObject({ status: 'False', reason: 'PoliciesInvalid' }));
+  expect(await delivered()).toBe(former);
+  await declare([{ name: 'payments', everyone: true }]);
+  await eventually(async () => expect(await delivered()).not.toBe(former));
+});

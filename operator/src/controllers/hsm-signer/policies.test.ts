@@ -1,0 +1,73 @@
+import { parsePolicies, policiesHash } from '@quorum-operator/common/policies/document.ts';
+import { describe, expect, test } from 'vitest';
+import { signer } from '../../../test/hsm-signer/fixtures.ts';
+import { policiesConfigMap } from './build/policies.ts';
+import { frameOf } from './frame.ts';
+import { policiesCondition, policiesProblem, policyStatus } from './policies.ts';
+
+const policies = [{ name: 'payments', roles: ['payer'], maxValuePerDay: '1000', timeZone: 'Europe/Berlin' }];
+const declared = signer({ policies });
+const hash = policiesHash(declared.spec.policies);
+const other = policiesHash([]);
+
+test('the ConfigMap holds what the sidecar reads, defaults filled in', () => {
+  const { metadata, data } = policiesConfigMap(frameOf(declared), declared.spec.policies);
+  expect(metadata.name).toBe('alpha-signer-policies');
+  expect(parsePolicies(data['policies.json'])).toEqual(declared.spec.policies);
+  expect(policiesHash(parsePolicies(data['policies.json']))).toBe(hash);
+});
+
+test('a time zone that does not exist is found by the operator', () => {
+  expect(policiesProblem(declared)).toBeUndefined();
+  expect(policiesProblem(signer({ policies: [{ ...policies[0], timeZone: 'Europe/Berlinn' }] }))).toBe(
+    'spec.policies: policy payments: timeZone Europe/Berlinn does not exist; write one of the IANA database, for example Europe/Berlin or UTC',
+  );
+});
+
+describe('condition PoliciesLoaded', () => {
+  const of = (...doors: Parameters<typeof policyStatus>[1]) =>
+    policiesCondition(declared, policyStatus(declared, doors));
+
+  test('is true when every door goes by the policies in spec', () => {
+    const doors = ['b', 'a'].map((node) => ({ node, policies: { hash, count: 1 } }));
+    expect(policyStatus(declared, doors)).toEqual({
+      hash,
+      count: 1,
+      doors: [
+        { node: 'a', hash },
+        { node: 'b', hash },
+      ],
+    });
+    expect(of(...doors)).toMatchObject({ status: 'True', reason: 'PoliciesLoaded' });
+  });
+
+  test.each([
+    ['one with others', { policies: { hash: other, count: 0 } }, 'has not loaded them yet'],
+    [
+      'one whose file is not valid',
+      { policies: { hash: other, count: 0, error: 'policies.json is not JSON' } },
+      'policies.json is not JSON',
+    ],
+    [
+      'one with the right ones whose file went away',
+      { policies: { hash, count: 1, error: 'cannot read it' } },
+      'cannot read it',
+    ],
+    ['one that cannot be asked', { error: 'no answer' }, 'no answer'],
+    ['one that knows nothing of policies', {}, 'has not loaded them yet'],
+  ])('is false for %s, and names it', (_name, door, message) => {
+    const result = of({ node: 'good', policies: { hash, count: 1 } }, { node: 'late', ...door });
+    expect(result).toMatchObject({ status: 'False', reason: 'PoliciesPending' });
+    expect(result.message).toBe(`Not every door goes by the policies in spec: late (${message}).`);
+  });
+
+  test('is unknown while no door signs, and false for policies that cannot be used', () => {
+    expect(of()).toMatchObject({ status: 'Unknown', reason: 'PoliciesPending' });
+    const wrong = signer({ policies: [{ ...policies[0], timeZone: 'Mars/Base' }] });
+    expect(policiesCondition(wrong, policyStatus(wrong, []))).toMatchObject({
+      status: 'False',
+      reason: 'PoliciesInvalid',
+      message: expect.stringMatching(/Mars\/Base .* The doors go on with the former policies\.$/),
+    });
+  });
+});

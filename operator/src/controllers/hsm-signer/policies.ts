@@ -1,0 +1,84 @@
+import type { HsmSigner, HsmSignerStatus } from '@quorum-operator/common/api/hsm-signer.ts';
+import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
+import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
+import { PoliciesInvalidError, policiesHash } from '@quorum-operator/common/policies/document.ts';
+import { type Reason, reasons } from '../../domain/reasons/hsm-signer.ts';
+
+/** What one door that signs says of its policies. */
+export interface DoorPolicies {
+  /** Name of the node, or of the pod where there is no node. */
+  readonly node: string;
+  /** Absent: the door cannot be asked, or says nothing of policies. */
+  readonly policies?: SignerStatus['policies'] | undefined;
+  /** Why it cannot be asked. */
+  readonly error?: string | undefined;
+}
+
+/** What a schema cannot find: a time zone that does not exist. */
+export function policiesProblem({ spec }: Pick<HsmSigner, 'spec'>): string | undefined {
+  try {
+    compilePolicies(spec.policies);
+    return undefined;
+  } catch (error) {
+    if (error instanceof PoliciesInvalidError) return `spec.policies: ${error.message}`;
+    throw error;
+  }
+}
+
+/** `status.policies`. */
+export function policyStatus(
+  { spec }: Pick<HsmSigner, 'spec'>,
+  doors: readonly DoorPolicies[],
+): NonNullable<HsmSignerStatus['policies']> {
+  const hash = policiesHash(spec.policies);
+  return {
+    hash,
+    count: spec.policies.length,
+    doors: [...doors]
+      .sort((a, b) => (a.node < b.node ? -1 : 1))
+      .map(({ node, policies, error }) => {
+        const message = error ?? policies?.error ?? (policies?.hash === hash ? undefined : 'has not loaded them yet');
+        return {
+          node,
+          ...(policies?.hash === undefined ? {} : { hash: policies.hash }),
+          ...(message === undefined ? {} : { message: message.slice(0, 1024) }),
+        };
+      }),
+  };
+}
+
+export interface PoliciesCondition {
+  readonly type: 'PoliciesLoaded';
+  readonly status: 'True' | 'False' | 'Unknown';
+  readonly reason: Reason;
+  readonly message: string;
+}
+
+/** Condition PoliciesLoaded: whether every door goes by the policies in spec. */
+export function policiesCondition(
+  signer: Pick<HsmSigner, 'spec'>,
+  status: NonNullable<HsmSignerStatus['policies']>,
+): PoliciesCondition {
+  const type = 'PoliciesLoaded';
+  const problem = policiesProblem(signer);
+  if (problem !== undefined) {
+    const message = `${problem}. The doors go on with the former policies.`;
+    return { type, status: 'False', reason: reasons.PoliciesInvalid, message };
+  }
+  const doors = status.doors ?? [];
+  if (doors.length === 0) {
+    return { type, status: 'Unknown', reason: reasons.PoliciesPending, message: 'No door signs yet.' };
+  }
+  const others = doors.filter(({ hash, message }) => hash !== status.hash || message !== undefined);
+  if (others.length === 0) {
+    const message = `${doors.length === 1 ? 'The door goes' : `All ${doors.length} doors go`} by the ${status.count} policies in spec.`;
+    return { type, status: 'True', reason: reasons.PoliciesLoaded, message };
+  }
+  const which = others.slice(0, 8).map(({ node, message }) => `${node} (${message})`);
+  return {
+    type,
+    status: 'False',
+    reason: reasons.PoliciesPending,
+    message: `Not every door goes by the policies in spec: ${which.join('; ')}.`,
+  };
+}

@@ -1,0 +1,217 @@
+import type { HsmSigner, HsmSignerStatus } from '@quorum-operator/common/api/hsm-signer.ts';
+import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
+import type { TokenFile, TokenKey } from '@quorum-operator/common/contracts/token-file.ts';
+import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { DATABASE } from '../../domain/gateway/signer.ts';
+import { certificatesValid } from '../../domain/pki/condition.ts';
+import type { GivenCertificate } from '../../domain/pki/given.ts';
+import { certificateStatuses } from '../../domain/pki/status.ts';
+import { type Finding, type Reason, reasons } from '../../domain/reasons/hsm-signer.ts';
+import { podIsReady, podTrouble } from '../../domain/workload/pod.ts';
+import { type NewCondition, readyFrom, setCondition, type Verdict } from '../../runtime/conditions.ts';
+import { headline, type TokenStep } from './decide.ts';
+import { podsCondition, podsVerdict } from './deployment/decide.ts';
+import type { SignerObservation } from './observation.ts';
+import { policiesCondition, policyStatus } from './policies.ts';
+
+const progressing = (reason: Reason, message: string): Verdict => ({ kind: 'progressing', reason, message });
+const failing = (reason: Reason, message: string): Verdict => ({ kind: 'failing', reason, message });
+
+/** How it stands with the signer, in the terms of kstatus. */
+export function verdict(observation: SignerObservation, findings: readonly Finding[], step: TokenStep): Verdict {
+  const first = headline(findings);
+  // that keys are being made is no news when it failed
+  if (first && !(step.kind === 'retry' && first.reason === reasons.KeysNotInToken)) {
+    const kind = first.kind === 'stalled' ? 'stalled' : 'progressing';
+    return { kind, reason: first.reason, message: first.message };
+  }
+  return (
+    tokenVerdict(observation, step) ?? databaseVerdict(observation) ?? podsVerdict(observation) ?? usable(observation)
+  );
+}
+
+function tokenVerdict({ signer, token }: SignerObservation, step: TokenStep): Verdict | undefined {
+  const job = objectNames.token(signer.metadata.name);
+  if (step.kind === 'retry') {
+    return failing(
+      reasons.TokenJobFailed,
+      `Job ${job} could not make the keys: ${step.message}. See the logs of its pods; another one tries in ${step.afterSeconds} s.`,
+    );
+  }
+  if (token.kind !== 'made') return progressing(reasons.TokenPending, `Job ${job} is making the token's keys.`);
+  return undefined;
+}
+
+function databaseVerdict({ signer, postgres }: SignerObservation): Verdict | undefined {
+  if (!postgres) return undefined;
+  const name = objectNames.postgres(signer.metadata.name);
+  const { pod } = postgres;
+  if (pod && podIsReady(pod) && !pod.metadata.deletionTimestamp) return undefined;
+  const trouble = pod && podTrouble(pod);
+  if (trouble) return failing(reasons.DatabaseFailing, `Pod ${pod.metadata.name}: ${trouble.message}.`);
+  return progressing(reasons.DatabaseStarting, `The database ${name} is starting.`);
+}
+
+function usable({ signer, token }: SignerObservation): Verdict {
+  const inUse = new Set(signer.spec.keys.filter(({ retired }) => !retired).map(({ name }) => name));
+  const keys = token.kind === 'made' ? token.file.keys.filter(({ name }) => inUse.has(name)) : [];
+  const accounts = keys.map((key) => key.address);
+  return {
+    kind: 'ready',
+    reason: reasons.Usable,
+    message: `${signer.spec.placement === 'Deployment' ? 'Its pods sign' : 'Nodes that name this signer sign'} for ${accounts.join(', ')}.`,
+  };
+}
+
+/** The whole status of the signer. */
+export function status(
+  observation: SignerObservation,
+  findings: readonly Finding[],
+  step: TokenStep,
+  now: Date,
+): HsmSignerStatus {
+  const { signer } = observation;
+  const generation = signer.metadata.generation ?? 0;
+  const previous = signer.status;
+  const result = verdict(observation, findings, step);
+  let conditions = (previous?.conditions ?? []) as Condition[];
+  const policies = observation.doors && policyStatus(signer, observation.doors);
+  const domain = [
+    ...domainConditions(observation, findings, step),
+    ...podsCondition(observation),
+    ...certificateCondition(observation, now),
+    ...(policies ? [policiesCondition(signer, policies)] : []),
+  ];
+  for (const condition of domain) {
+    conditions = setCondition(conditions, { ...condition, observedGeneration: generation }, now);
+  }
+  const readiness = readyFrom({ ...previous, conditions }, result, generation, now);
+  const database = databaseStatus(observation);
+  return {
+    ...readiness,
+    ...optional('checklist', previous?.checklist),
+    ...tokenStatus(observation, findings),
+    ...optional('database', database),
+    ...optional('policies', policies ?? previous?.policies),
+    ...certificateStatuses(observation.certificates, previous?.certificates, givenOf(observation)),
+  };
+}
+
+/** What is known of the token now. One that is lost keeps its accounts here: that is how the loss is known. */
+export function tokenStatus(
+  { signer, token }: SignerObservation,
+  findings: readonly Finding[],
+): Pick<HsmSignerStatus, 'token' | 'accounts' | 'service'> {
+  const previous = signer.status;
+  if (token.kind !== 'made' || findings.some((finding) => finding.blocks === 'token')) {
+    return {
+      ...optional('token', previous?.token),
+      ...optional('accounts', previous?.accounts),
+      ...optional('service', previous?.service),
+    };
+  }
+  const { label, serial, keys } = token.file;
+  const wanted = keys.filter((key) => signer.spec.keys.some(({ name }) => name === key.name));
+  return {
+    token: { label, serial },
+    accounts: wanted.map((key) => accountStatus(signer, key)),
+    ...optional('service', serviceStatus(token.file)),
+  };
+}
+
+/** Nothing while nobody could look at them yet: the namespace is not prepared. */
+function certificateCondition(observation: SignerObservation, now: Date): Domain[] {
+  const { signer, certificates, certificateProblem: problem } = observation;
+  const known = signer.status?.certificates;
+  const given = givenOf(observation);
+  if (!certificates && !problem && !known && !given) return [];
+  const owner = signer as unknown as KubeObject;
+  return [certificatesValid({ owner, now, certificates, known, given, problem })];
+}
+
+function givenOf({ givenCertificate }: SignerObservation): GivenCertificate[] | undefined {
+  return givenCertificate && [givenCertificate];
+}
+
+function accountStatus(signer: HsmSigner, key: TokenKey): NonNullable<HsmSignerStatus['accounts']>[number] {
+  const { name, address, publicKey, id, attributes } = key;
+  const { retired, imported } = signer.spec.keys.find((wanted) => wanted.name === name) ?? {};
+  return {
+    name,
+    address,
+    publicKey,
+    keyId: id,
+    ...(retired ? { retired } : {}),
+    ...(imported ? { imported: true } : {}),
+    attributes,
+  };
+}
+
+function serviceStatus({ service }: TokenFile): HsmSignerStatus['service'] {
+  const [key] = service.keys;
+  const { label, serial, sealing } = service;
+  if (key === undefined) return undefined;
+  const made = sealing?.kind === 'made' ? sealing : undefined;
+  return {
+    label,
+    serial,
+    address: key.address,
+    publicKey: key.publicKey,
+    keyId: key.id,
+    ...(made ? { sealingKey: made.publicKey, sealingKeyId: made.id, sealingKeyAttributes: made.attributes } : {}),
+    ...(sealing?.kind === 'refused' ? { sealingKeyProblem: sealing.message.slice(0, 1024) } : {}),
+  };
+}
+
+function databaseStatus({ signer, postgres }: SignerObservation): HsmSignerStatus['database'] {
+  const { name, namespace } = signer.metadata;
+  const external = signer.spec.database.postgres;
+  if (external) return { kind: 'Postgres', host: external.host, port: external.port, name: external.name };
+  if (!postgres) return { kind: 'Embedded' };
+  return {
+    kind: 'Provision',
+    host: `${objectNames.postgres(name)}.${namespace}.svc`,
+    port: ports.postgres,
+    name: DATABASE,
+    ready: postgres.pod !== undefined && podIsReady(postgres.pod),
+  };
+}
+
+type Domain = Omit<NewCondition, 'observedGeneration'>;
+
+function domainConditions(observation: SignerObservation, findings: readonly Finding[], step: TokenStep): Domain[] {
+  const conditions: Domain[] = [];
+  const add = (
+    type: string,
+    trouble: { reason?: string; message: string } | undefined,
+    reason: Reason,
+    message: string,
+  ) =>
+    conditions.push(
+      trouble
+        ? { type, status: 'False', reason: trouble.reason ?? reason, message: trouble.message }
+        : { type, status: 'True', reason, message },
+    );
+  const blocking = (what: Finding['blocks']) =>
+    findings.find((finding) => finding.blocks === what || finding.blocks === 'children');
+  const serial = observation.token.kind === 'made' ? observation.token.file.serial : '';
+  add(
+    'TokenPresent',
+    blocking('token') ?? (observation.token.kind === 'made' ? undefined : tokenVerdict(observation, step)),
+    reasons.TokenPresent,
+    `The token ${serial} is there.`,
+  );
+  if (observation.postgres) {
+    add(
+      'DatabaseReady',
+      blocking('database') ?? databaseVerdict(observation),
+      reasons.DatabaseRunning,
+      'The database takes connections.',
+    );
+  }
+  return conditions;
+}
+
+function optional<K extends string, V>(key: K, value: V | undefined): { [P in K]?: V } {
+  return (value === undefined ? {} : { [key]: value }) as { [P in K]?: V };
+}

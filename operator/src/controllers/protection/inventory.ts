@@ -1,0 +1,100 @@
+import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
+import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { hostedOrganizations, organizationNamespace } from '../../domain/directory/claims.ts';
+import { baseSecretName, KEY_LABEL } from '../../domain/tessera/key-names.ts';
+import { databasePasswordName } from '../../domain/tessera/secrets.ts';
+import { podName } from '../../domain/workload/pod.ts';
+import { getCondition } from '../../runtime/conditions.ts';
+
+/** The cached contents of one namespace. Secrets, claims and Jobs are those with the operator's label. */
+export interface NamespaceContents {
+  readonly namespace: string;
+  readonly consortium: Consortium | undefined;
+  readonly nodes: readonly QuorumNode[];
+  readonly signers: readonly HsmSigner[];
+  readonly tesseras: readonly TesseraNode[];
+  readonly backups: readonly QuorumBackup[];
+  readonly secrets: readonly KubeObject[];
+  readonly claims: readonly KubeObject[];
+  readonly jobs: readonly KubeObject[];
+}
+
+/** Names of the Secrets with keys: those that a resource uses, and those retained from a deleted one. Some may not exist. */
+export function keySecrets(contents: NamespaceContents): string[] {
+  const { nodes, signers, tesseras, secrets, jobs } = contents;
+  const held = signers.filter((signer) => !isTokenSettled(signer, jobs)).flatMap(signerSecrets);
+  return unique([
+    ...consortiumSecrets(contents),
+    ...nodes.map(({ metadata }) => objectNames.nodeKey(metadata.name)),
+    ...signers.flatMap(signerSecrets),
+    ...tesseras.flatMap(tesseraSecrets),
+    ...secrets.filter(holdsKey).map(({ metadata }) => metadata.name),
+  ]).filter((name) => !held.includes(name));
+}
+
+/** Names of the claims with chain data, databases or backups. Some may not exist. */
+export function dataClaims({ nodes, signers, tesseras, backups, claims }: NamespaceContents): string[] {
+  const dataClaim = (statefulSet: string): string => `data-${podName(statefulSet)}`;
+  return unique([
+    ...nodes.flatMap(({ metadata, spec }) =>
+      spec.adopt?.mode === 'InPlace' ? spec.adopt.claimName : dataClaim(metadata.name),
+    ),
+    ...signers.flatMap(({ metadata, spec }) =>
+      spec.database.provision ? dataClaim(objectNames.postgres(metadata.name)) : [],
+    ),
+    ...tesseras.flatMap(({ metadata, spec }) => (spec.database.embedded ? dataClaim(metadata.name) : [])),
+    ...backups.flatMap(({ spec }) => spec.destination.volume?.claimName ?? []),
+    ...claims.map(({ metadata }) => metadata.name),
+  ]);
+}
+
+/**
+ * A write to a signer's Secrets changes their resourceVersion. Until the token Job has succeeded, that would fail the Job's own
+ * write, or count as a corrected PIN and spend another login attempt at the HSM.
+ */
+function isTokenSettled({ metadata, status }: HsmSigner, jobs: readonly KubeObject[]): boolean {
+  const present = getCondition(status?.conditions as Condition[] | undefined, 'TokenPresent')?.status === 'True';
+  return present && !jobs.some((job) => job.metadata.name === objectNames.token(metadata.name));
+}
+
+function consortiumSecrets({ consortium, namespace }: NamespaceContents): string[] {
+  if (!consortium) return [];
+  const organization = hostedOrganizations(consortium).find(
+    (one) => organizationNamespace(consortium, one) === namespace,
+  );
+  if (!organization) return [];
+  const validators = (consortium.spec.validators ?? []).filter((one) => one.organization === organization.name);
+  return [
+    ...(consortium.spec.issuerRef ? [] : [objectNames.organizationCa]),
+    ...validators.flatMap(({ node }) => (node ? objectNames.nodeKey(node) : [])),
+  ];
+}
+
+function signerSecrets({ metadata, spec }: HsmSigner): string[] {
+  return [objectNames.token(metadata.name), spec.token.pinSecretRef?.name ?? objectNames.pin(metadata.name)];
+}
+
+function tesseraSecrets({ metadata, spec, status }: TesseraNode): string[] {
+  return [
+    ...spec.keys.flatMap((key) => baseSecretName(metadata.name, key) ?? []),
+    ...(status?.keys ?? []).flatMap(({ secretName }) => secretName ?? []),
+    ...(spec.database.embedded ? [databasePasswordName(metadata.name)] : []),
+  ];
+}
+
+function holdsKey({ metadata: { name, labels: own = {} } }: KubeObject): boolean {
+  const instance = own[labels.instance] ?? '';
+  const names = [objectNames.nodeKey, objectNames.token, objectNames.pin, databasePasswordName].map((of) =>
+    of(instance),
+  );
+  return KEY_LABEL in own || name === objectNames.organizationCa || names.includes(name);
+}
+
+function unique(names: readonly string[]): string[] {
+  return [...new Set(names)];
+}

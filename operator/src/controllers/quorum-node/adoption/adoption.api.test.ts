@@ -1,0 +1,163 @@
+import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import { generateNodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import {
+  CONFIGMAPS,
+  JOBS,
+  PODS,
+  SECRETS,
+  SERVICEACCOUNTS,
+  STATEFULSETS,
+} from '@quorum-operator/common/kube/resources.ts';
+import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { reportAdoption } from '../../../../test/adoption/testing.ts';
+import {
+  prepareCluster,
+  startOperator,
+  type TestOperator,
+  testConsortium,
+  testMember,
+} from '../../../../test/workload/operator-testing.ts';
+import { getCondition } from '../../../runtime/conditions.ts';
+import { quorumNodeController } from '../controller.ts';
+
+const unique = Date.now().toString(36);
+const consortium = `ad${unique}`;
+const namespace = `${consortium}-alpha`;
+const operatorNamespace = `ad-operator-${unique}`;
+const key = generateNodeKey();
+const hash = 'ab'.repeat(32);
+
+let client: KubeClient;
+let operator: TestOperator;
+
+const node = (name: string) => client.get<KubeObject>(QUORUMNODES, { namespace, name });
+const condition = async (name: string, type: string) =>
+  getCondition((await node(name))?.status?.conditions as Condition[] | undefined, type);
+const statefulSet = (name: string) => client.get<KubeObject>(STATEFULSETS, { namespace, name });
+const jobs = async (name: string) =>
+  (await client.list<KubeObject>(JOBS, { namespace })).items.filter(({ metadata }) =>
+    metadata.name.startsWith(`${name}-adopt-`),
+  );
+const reason = (name: string, wanted: string) =>
+  eventually(
+    async () => {
+      const ready = await condition(name, 'Ready');
+      return ready?.reason === wanted ? ready : undefined;
+    },
+    `${name} has reason ${wanted}`,
+    40_000,
+  );
+
+const report = (name: string, lines: readonly string[]) => reportAdoption(client, namespace, name, lines);
+
+beforeAll(async () => {
+  client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
+  operator = await startOperator(apiServer().kubeconfig, operatorNamespace, [quorumNodeController]);
+  await client.create(CONSORTIUMS, testConsortium(consortium));
+  await eventually(
+    () => client.get(CONFIGMAPS, { namespace, name: `${consortium}-genesis` }),
+    'the Consortium has prepared the namespace',
+  );
+  const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } };
+  await client.create(SERVICEACCOUNTS, account).catch(() => undefined);
+});
+afterAll(async () => {
+  await operator.stop();
+  await client.close();
+});
+
+describe('a node that takes data over', () => {
+  const adopt = { claimName: 'old-data', path: 'quorum/data' };
+
+  it('waits for its key, of which none is made', async () => {
+    await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', 'taken', { role: 'Member', adopt }));
+    expect((await reason('taken', 'KeyRequired')).message).toContain('create the Secret with key nodekey');
+    expect(await client.get(SECRETS, { namespace, name: 'taken-nodekey' })).toBeUndefined();
+    // As docs/import.md says it, with `kubectl create secret`: without any label.
+    await client.create(SECRETS, {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { name: 'taken-nodekey', namespace },
+      data: { nodekey: Buffer.from(key.nodekey).toString('base64') },
+    });
+  });
+
+  it('is not started before a Job has looked at the data, which it cannot write to', async () => {
+    await reason('taken', 'DataUnderProof');
+    expect(await statefulSet('taken')).toBeUndefined();
+    const [job] = await jobs('taken');
+    const { containers, volumes } = job!.spec.template.spec;
+    const mount = (containers[0].volumeMounts as { name: string }[]).find(({ name }) => name === 'data');
+    expect(mount).toEqual({ name: 'data', mountPath: '/adopt', readOnly: true, subPath: 'quorum/data' });
+    expect(volumes).toContainEqual({ name: 'data', persistentVolumeClaim: { claimName: 'old-data' } });
+  });
+
+  it('is Stalled with what differs, and nothing is made', async () => {
+    await report('taken', [`declared=${hash}`, `found=${'cd'.repeat(32)}`, 'state=other', 'config=']);
+    expect((await reason('taken', 'DataRefused')).message).toContain(`0x${'cd'.repeat(32)}`);
+    expect(await condition('taken', 'DataAdopted')).toMatchObject({ status: 'False', reason: 'DataRefused' });
+    expect(await condition('taken', 'Stalled')).toMatchObject({ status: 'True' });
+    expect(await statefulSet('taken')).toBeUndefined();
+  });
+
+  it('is looked at again once the Job is gone, and starts on the volume as it is when the data fits', async () => {
+    const [job] = await jobs('taken');
+    await client.delete(PODS, { namespace, name: `${job!.metadata.name}-1` }, { gracePeriodSeconds: 0 });
+    await client.delete(JOBS, { namespace, name: job!.metadata.name }, { propagationPolicy: 'Background' });
+    await reason('taken', 'DataUnderProof');
+    const genesis = await client.get<KubeObject>(CONFIGMAPS, { namespace, name: `${consortium}-genesis` });
+    const { config } = JSON.parse(genesis!.data['genesis.json']) as { config: object };
+    const lines = [`declared=${hash}`, `found=${hash}`, 'head=0000000000000010', 'state=read'];
+    await report('taken', [...lines, `config=${JSON.stringify(config)}`]);
+    const made = await eventually(() => statefulSet('taken'), 'the StatefulSet is made', 60_000);
+    expect(made.spec.volumeClaimTemplates ?? []).toEqual([]);
+    const { volumes, containers } = made.spec.template.spec;
+    expect(volumes).toContainEqual({ name: 'data', persistentVolumeClaim: { claimName: 'old-data' } });
+    const geth = (containers as { name: string; volumeMounts: object[] }[]).find(({ name }) => name === 'geth');
+    expect(geth?.volumeMounts).toContainEqual({ name: 'data', mountPath: '/data', subPath: 'quorum/data' });
+    // Told after the StatefulSet is made.
+    await eventually(async () => (await node('taken'))?.status?.adoption, 'the proof is told');
+    expect((await node('taken'))?.status).toMatchObject({
+      address: key.address,
+      adoption: { genesisHash: `0x${hash}`, block: 16 },
+    });
+  }, 90_000);
+});
+
+describe('a transition', () => {
+  it('reaches the template of the node as a configuration of its own, and is told as missing until the node reports it', async () => {
+    const transition = {
+      block: 900_000,
+      blockPeriodSeconds: 5,
+      requestTimeoutSeconds: 10,
+      maxRequestTimeoutSeconds: 60,
+    };
+    await client.patch(CONSORTIUMS, { name: consortium }, { spec: { transitions: [transition] } });
+    const name = await eventually(
+      async () => {
+        const { template } = (await statefulSet('taken'))!.spec;
+        const volume = (template.spec.volumes as { name: string; configMap?: { name: string } }[]).find(
+          (one) => one.name === 'genesis',
+        );
+        return volume?.configMap?.name === `${consortium}-genesis` ? undefined : volume?.configMap?.name;
+      },
+      'the template has the new configuration',
+      30_000,
+    );
+    const stored = await client.get<KubeObject>(CONFIGMAPS, { namespace, name });
+    expect(stored?.immutable).toBe(true);
+    expect(
+      (JSON.parse(stored!.data['genesis.json']) as { config: { transitions: object[] } }).config.transitions,
+    ).toEqual([{ block: 900_000, blockperiodseconds: 5, requesttimeoutseconds: 10, maxRequestTimeoutSeconds: 60 }]);
+    const { status } = (await client.get<KubeObject>(CONSORTIUMS, { name: consortium }))!;
+    expect(status?.chainConfiguration).toMatchObject({ configMap: name, missing: [`${namespace}/taken`] });
+    expect(getCondition(status?.conditions as Condition[], 'TransitionReady')).toMatchObject({
+      status: 'False',
+      reason: 'TransitionUnconfirmed',
+    });
+  }, 60_000);
+});

@@ -1,0 +1,97 @@
+import { storedGenesis } from '@quorum-operator/common/ethereum/genesis-file.ts';
+import { CONFIGMAPS, JOBS, PODS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { parseReport } from '../../../domain/chain-data/report.ts';
+import type { ControllerDeps } from '../../../domain/deps.ts';
+import type { Adoption } from '../adoption-verdict.ts';
+import type { NodeObservation } from '../observation.ts';
+import { gethImage } from '../observation.ts';
+import { frameOf } from '../plan.ts';
+import { judge, wasStarted } from './decide.ts';
+import { type AdoptionPlan, adoptionJob, adoptionJobName } from './job.ts';
+
+type AdoptionDeps = Pick<ControllerDeps, 'client' | 'informers' | 'now'>;
+
+/**
+ * Proves, before the first start, that the data of `spec.adopt` is that of the network, by a Job that mounts it read-only.
+ * @returns undefined without `spec.adopt`, and while the genesis is not known.
+ */
+export async function lookAtData(deps: AdoptionDeps, observation: NodeObservation): Promise<Adoption | undefined> {
+  const { node, genesis } = observation;
+  const image = gethImage(observation);
+  const { adopt } = node.spec;
+  if (!adopt) return undefined;
+  const { adoption: record, startedAt } = node.status ?? {};
+  // Until the node starts, the genesis may be corrected, and the proof holds only for the text that it was made for.
+  if (record && (startedAt || wasStarted(observation) || record.genesisSha256 === genesis?.sha256))
+    return { kind: 'fits', record };
+  // Its own pod uses the data now.
+  if (!genesis?.configMap || !image || wasStarted(observation)) return undefined;
+  const frame = frameOf(observation);
+  const { claimName, path } = adopt;
+  const plan = {
+    image,
+    genesisConfigMap: genesis.configMap,
+    genesisSha256: genesis.sha256,
+    genesisUid: genesis.uid,
+    compressed: genesis.compressed,
+    claimName,
+    path,
+  };
+  const name = adoptionJobName(frame, plan);
+  const namespace = frame.namespace;
+  const job = deps.informers.of(JOBS).get({ namespace, name });
+  if (!job) {
+    await createJob(deps, observation, plan);
+    return { kind: 'checking', message: `Job ${name} looks at the data in PersistentVolumeClaim ${claimName}.` };
+  }
+  const text = storedGenesis(deps.informers.of(CONFIGMAPS).get({ namespace, name: genesis.configMap }));
+  const report = reportOf(deps, namespace, name);
+  const parsed = report === undefined ? undefined : parseReport(report);
+  if (!parsed || text === undefined) return unfinished(job, name, claimName);
+  const verdict = judge(parsed, text);
+  if (verdict.kind !== 'fits') return verdict;
+  const { genesisHash, head, message } = verdict;
+  const time = deps
+    .now()
+    .toISOString()
+    .replace(/\.\d{3}Z$/, 'Z');
+  return {
+    kind: 'fits',
+    record: { time, genesisHash, genesisSha256: genesis.sha256, block: head, message: message.slice(0, 1024) },
+  };
+}
+
+async function createJob(deps: AdoptionDeps, observation: NodeObservation, plan: AdoptionPlan): Promise<void> {
+  const frame = frameOf(observation);
+  try {
+    await deps.client.create(JOBS, adoptionJob(frame, plan));
+  } catch (error) {
+    if (!(error as { isAlreadyExists?: boolean }).isAlreadyExists) throw error;
+  }
+}
+
+/** Words of the newest pod of the Job that has ended. */
+function reportOf(deps: AdoptionDeps, namespace: string, job: string): string | undefined {
+  const ended = deps.informers
+    .of<KubeObject>(PODS)
+    .list(namespace)
+    .filter(({ metadata }) => metadata.ownerReferences?.some(({ kind, name }) => kind === 'Job' && name === job))
+    .flatMap((pod) => {
+      const [status] = (pod.status?.containerStatuses ?? []) as { state?: { terminated?: { message?: string } } }[];
+      return status?.state?.terminated ? [status.state.terminated.message ?? ''] : [];
+    });
+  return ended.find((message) => parseReport(message) !== undefined) ?? ended.at(-1);
+}
+
+function unfinished(job: KubeObject, name: string, claimName: string): Adoption {
+  const failed = ((job.status?.conditions ?? []) as { type: string; status: string; message?: string }[]).find(
+    ({ type, status }) => type === 'Failed' && status === 'True',
+  );
+  return failed
+    ? {
+        kind: 'refused',
+        message: `Job ${name} could not look at PersistentVolumeClaim ${claimName}: ${failed.message ?? 'it failed'}. Nothing was written.`,
+      }
+    : { kind: 'checking', message: `Job ${name} looks at the data in PersistentVolumeClaim ${claimName}.` };
+}

@@ -1,0 +1,157 @@
+import { gzipSync } from 'node:zlib';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { describe, expect, it } from 'vitest';
+import { quorumNode, statefulSet } from '../../../../test/quorum-node/testing.ts';
+import { parseReport } from '../../../domain/chain-data/report.ts';
+import { judge, wasStarted } from './decide.ts';
+
+const config = { chainId: 7, qbft: { blockperiodseconds: 2 }, transitions: [{ block: 9, blockperiodseconds: 1 }] };
+const genesis = JSON.stringify({ config, gasLimit: '0x1' });
+const address = `0x${'12'.repeat(20)}`;
+const [ours, theirs] = ['ab'.repeat(32), 'cd'.repeat(32)];
+const report = (fields: Record<string, string>) =>
+  parseReport(
+    Object.entries(fields)
+      .map(([name, value]) => `${name}=${value}`)
+      .join('\n'),
+  )!;
+const read = (settings: object, fields: Record<string, string> = {}) =>
+  report({
+    declared: ours,
+    found: ours,
+    head: '000000000000002a',
+    state: 'read',
+    config: JSON.stringify(settings),
+    ...fields,
+  });
+
+describe('the report on data', () => {
+  it('fits with the same block 0 and the same settings, as geth writes them out', () => {
+    const zero = `0x${'00'.repeat(20)}`;
+    const written = {
+      ...config,
+      transitions: [{ ...config.transitions[0], validators: null, validatorcontractaddress: zero }],
+    };
+    expect(judge(read(written), genesis)).toMatchObject({ kind: 'fits', genesisHash: `0x${ours}`, head: 42 });
+  });
+
+  it('tells of permissions by contract', () => {
+    const { message } = judge(read(config, { permissions: 'contract' }), genesis);
+    expect(message).toMatch(/permission-config\.json/);
+  });
+
+  it.each([
+    [{ qbft: { blockperiodseconds: 5 } }, 'qbft.blockperiodseconds (declared 2, found 5)'],
+    [{ transitions: [] }, 'transitions (declared [{"block":9,"blockperiodseconds":1}], found none)'],
+    [{ transitions: [{ block: 8, blockperiodseconds: 1 }] }, 'transitions[0].block (declared 9, found 8)'],
+    [{ transitions: [...config.transitions, { block: 10 }] }, 'transitions[1] (declared none, found {"block":10})'],
+    [{ chainId: 8, berlinBlock: 0 }, 'berlinBlock (declared none, found 0); chainId (declared 7, found 8)'],
+    [{ txnSizeLimit: 128 }, 'txnSizeLimit (declared 64, found 128)'],
+    [{ isQuorum: false }, 'isQuorum (declared true, found false)'],
+    [{ maxCodeSize: 35 }, 'maxCodeSizeConfig (declared none, found [{"block":0,"size":35}])'],
+  ])('shows both values of the settings that differ: %j', (settings, difference) => {
+    expect(judge(read({ ...config, ...settings }), genesis)).toEqual({
+      kind: 'refused',
+      message: `Block 0 is the same, but these settings of the data differ from the declared genesis: ${difference}. The Consortium's spec.genesis.import can be corrected until a node has started on it. Nothing was written.`,
+    });
+  });
+
+  it('shows only the first differences', () => {
+    const transitions = Array.from({ length: 50 }, (_, block) => ({ block, validators: Array(9).fill(address) }));
+    const { message } = judge(read({ ...config, transitions }), genesis);
+    expect(message).toContain('; and 47 more.');
+    expect(message.length).toBeLessThan(1024);
+  });
+
+  it.each<[string, object, object]>([
+    ['the defaults of geth init', {}, { isQuorum: true, txnSizeLimit: 64, maxCodeSize: 0, isMPS: false }],
+    ['the 0 that a second geth init stores', { txnSizeLimit: 64 }, { txnSizeLimit: 0 }],
+    ['the default code size of an older GoQuorum', {}, { maxCodeSize: 24 }],
+    ['maxCodeSize of an older GoQuorum', { maxCodeSizeConfig: [{ block: 0, size: 35 }] }, { maxCodeSize: 35 }],
+    [
+      'maxCodeSizeChangeBlock of an older GoQuorum',
+      { maxCodeSizeConfig: [{ block: 70, size: 35 }] },
+      { maxCodeSize: 35, maxCodeSizeChangeBlock: 70 },
+    ],
+    [
+      'Petersburg implied by Constantinople',
+      { constantinopleBlock: 0, petersburgBlock: 0 },
+      { constantinopleBlock: 0 },
+    ],
+    ['no trace of ignored keys', { londonBlock: 0, qbft: { ...config.qbft, epoch: 5 } }, {}],
+    [
+      'privacyEnhancementsBlock in place of the equivalent transition',
+      { transitions: [{ block: 0, privacyEnhancementsEnabled: true }] },
+      { transitions: undefined, privacyEnhancementsBlock: 0 },
+    ],
+  ])('fits when the data has %s', (_, declared, stored) => {
+    const text = JSON.stringify({ config: { ...config, ...declared } });
+    expect(judge(read({ ...config, ...stored }), text).kind).toBe('fits');
+  });
+
+  it.each([
+    ['the key Config', JSON.stringify({ Config: config }), 'fits'],
+    ['a byte order mark', `\uFEFF${genesis}`, 'fits'],
+    ['no config', '{}', 'refused'],
+    ['no JSON', '{', 'refused'],
+  ])('is judged against a genesis with %s', (_, text, kind) => {
+    expect(judge(read(config), text).kind).toBe(kind);
+  });
+
+  it.each([
+    [{ chainId: 7 }, 'Raft is not supported'],
+    [{ chainId: 7, clique: { period: 5 } }, 'Clique is not supported'],
+  ])('names the unsupported algorithm of %j', (stored, message) => {
+    expect(judge(read(stored), genesis)).toMatchObject({ kind: 'refused', message: expect.stringContaining(message) });
+  });
+
+  it.each<[string, object, Record<string, string>, string]>([
+    ['whole', config, {}, 'up to block 42'],
+    [
+      'without the declared transitions',
+      { ...config, transitions: undefined },
+      { transitions: 'declared' },
+      'block 42',
+    ],
+    ['without other transitions', { ...config, transitions: undefined }, { transitions: 'other' }, 'too large to show'],
+    ['with another difference', { qbft: config.qbft, chainId: 8 }, { transitions: 'declared' }, 'found 8'],
+    ['and damaged', config, { 'config.gz': 'H4sI' }, 'damaged'],
+  ])('can have the configuration compressed: %s', (_, stored, fields, message) => {
+    const packed = gzipSync(JSON.stringify(stored)).toString('base64');
+    expect(judge(read({}, { config: '', 'config.gz': packed, ...fields }), genesis).message).toContain(message);
+  });
+
+  it.each([
+    ['other', { declared: ours, found: theirs }, 'refused', `block 0 has hash 0x${theirs}`],
+    ['empty', { words: 'lost+found' }, 'refused', 'spec.adopt.path'],
+    ['unreadable', { words: 'Fatal: permission denied' }, 'refused', 'permission denied'],
+    ['invalid', { words: 'Fatal: bad genesis' }, 'refused', 'bad genesis'],
+    ['other', {}, 'refused', 'spec.genesis.import can be corrected'],
+    ['raft', {}, 'refused', 'Raft is not supported'],
+    ['used', {}, 'used', 'stop the geth that runs on it'],
+  ])('of state %s', (state, fields, kind, words) => {
+    const verdict = judge(report({ state, ...fields } as Record<string, string>), genesis);
+    expect(verdict.kind).toBe(kind);
+    expect(verdict.message).toContain(words);
+  });
+
+  it('is refused when it was cut off, and is none when the container had not come that far', () => {
+    expect(judge(report({ state: 'read', declared: ours, config: '{"chainId":7,' }), genesis).kind).toBe('refused');
+    expect(parseReport('')).toBeUndefined();
+    expect(parseReport('declared=ab')).toBeUndefined();
+    expect(parseReport('state=what')).toBeUndefined();
+  });
+});
+
+it("knows a node's own StatefulSet from that of a deleted one of its name, which says nothing of the data", () => {
+  const node = quorumNode({});
+  const of = (uid?: string): KubeObject => {
+    const made = statefulSet('one');
+    const ownerReferences = uid ? [{ apiVersion: 'v1', kind: 'QuorumNode', name: 'alpha-validator', uid }] : [];
+    return { ...made, metadata: { ...made.metadata, ownerReferences } };
+  };
+  expect(wasStarted({ node, statefulSet: of(node.metadata.uid) })).toBe(true);
+  expect(wasStarted({ node, statefulSet: of() })).toBe(true);
+  expect(wasStarted({ node, statefulSet: of('of-before') })).toBe(false);
+  expect(wasStarted({ node, statefulSet: undefined })).toBe(false);
+});

@@ -1,0 +1,130 @@
+import {
+  type SettingDifference,
+  settingDifferences,
+} from '@quorum-operator/common/ethereum/configuration-differences.ts';
+import {
+  effectiveConfiguration,
+  withoutTesseraRequirement,
+} from '@quorum-operator/common/ethereum/effective-configuration.ts';
+import { cleanGenesis } from '@quorum-operator/common/ethereum/genesis-file.ts';
+import { canonicalJson, type Json } from '@quorum-operator/common/ethereum/genesis-json.ts';
+import { UNSUPPORTED } from '@quorum-operator/common/ethereum/import-verdicts.ts';
+import { isObject, type JsonObject, member } from '@quorum-operator/common/ethereum/json-members.ts';
+import type { DataReport } from '../../../domain/chain-data/report.ts';
+import type { AdoptionVerdict } from '../adoption-verdict.ts';
+import type { NodeObservation } from '../observation.ts';
+
+/**
+ * A node that has a StatefulSet was started by a proof of before. That of a deleted node of the same name, which is about to go or still in the cache, says nothing of
+ * the data that this one is to take over.
+ */
+export function wasStarted({ node, statefulSet }: Pick<NodeObservation, 'node' | 'statefulSet'>): boolean {
+  const owner = statefulSet?.metadata.ownerReferences?.find(({ kind }) => kind === node.kind);
+  return statefulSet !== undefined && (owner === undefined || owner.uid === node.metadata.uid);
+}
+
+/** Keep a refusal readable. */
+const MAX_DIFFERENCES = 5;
+const MAX_VALUE_LENGTH = 120;
+
+const CORRECTABLE = "The Consortium's spec.genesis.import can be corrected until a node has started on it.";
+
+/**
+ * Compares the data with the declared genesis: block 0 by its hash, the settings one by one, since no hash covers them and `geth init` writes
+ * most others over them without a word.
+ * @param genesis text of the genesis.json that the node is given
+ */
+export function judge(report: DataReport, genesis: string): AdoptionVerdict {
+  const refused = (message: string): AdoptionVerdict => ({
+    kind: 'refused',
+    message: `${message} Nothing was written.`,
+  });
+  const said = report.words === undefined ? '' : ` (${report.words.slice(0, 256)})`;
+  switch (report.state) {
+    case 'invalid':
+      return refused(`geth init rejects the declared genesis${said}. ${CORRECTABLE}`);
+    case 'raft':
+      return refused(`The data is that of a Raft node: it has a folder raft-wal or raft-snap. ${UNSUPPORTED.Raft}.`);
+    case 'empty':
+      return refused(
+        `There is no folder geth/chaindata in it${said}: name the folder that was geth's --datadir in spec.adopt.path, or leave spec.adopt out to start with an empty volume.`,
+      );
+    case 'unreadable':
+      return refused(
+        `The chain data cannot be opened${said}: files must be readable for user and group 10001, and the database closed by a clean stop of geth.`,
+      );
+    case 'used':
+      return {
+        kind: 'used',
+        message:
+          'Another process has the chain data open: stop the geth that runs on it. Two with one key endanger the network.',
+      };
+    case 'other':
+      return refused(
+        `It is the data of another network: block 0 has hash ${report.found ?? 'unknown'}, that of the declared genesis has ${report.declared ?? 'unknown'}. ${CORRECTABLE}`,
+      );
+    case 'read':
+      return judgeSettings(report, genesis, refused);
+  }
+}
+
+function judgeSettings(
+  report: DataReport,
+  genesis: string,
+  refused: (message: string) => AdoptionVerdict,
+): AdoptionVerdict {
+  const stored = parseObject(report.config ?? '');
+  if (!stored) return refused('The configuration in the data is damaged, or too large for the report of the Job.');
+  const config = member(parseObject(cleanGenesis(genesis)) ?? {}, 'config');
+  if (!isObject(config)) return refused(`The declared genesis has no object "config". ${CORRECTABLE}`);
+  const problem = settingsProblem(config, stored, report.transitions);
+  if (problem) return refused(problem);
+  const head = report.head ?? 0;
+  const permissions = report.contractPermissions
+    ? ' A permission-config.json is in it: permissions are kept by contract there, which this operator does not manage.'
+    : '';
+  return {
+    kind: 'fits',
+    genesisHash: report.declared!,
+    head,
+    message: `The chain data is that of this network, up to block ${head}.${permissions}`,
+  };
+}
+
+function settingsProblem(
+  declared: JsonObject,
+  stored: JsonObject,
+  omitted: DataReport['transitions'],
+): string | undefined {
+  if (omitted === 'other')
+    return `Block 0 is the same, but the transitions in the data differ from the declared genesis, or an older GoQuorum stored them in another form. They are too large to show: compare them with admin_nodeInfo, and if they are equal, run geth init of GoQuorum 24.4.1 on the data. ${CORRECTABLE}`;
+  const { config: found, section } = effectiveConfiguration(
+    omitted ? { ...stored, transitions: member(declared, 'transitions') } : stored,
+  );
+  if (section === 'clique') return `The data is that of a Clique node. ${UNSUPPORTED.Clique}.`;
+  if (section === undefined)
+    return `The configuration in the data has no qbft, ibft or istanbul section, as in a Raft network. ${UNSUPPORTED.Raft}.`;
+  const differences = settingDifferences(declared, found);
+  if (differences.length === 0 || settingDifferences(declared, withoutTesseraRequirement(found)).length === 0)
+    return undefined;
+  const more = differences.length > MAX_DIFFERENCES ? [`and ${differences.length - MAX_DIFFERENCES} more`] : [];
+  const list = [...differences.slice(0, MAX_DIFFERENCES).map(describeDifference), ...more].join('; ');
+  return `Block 0 is the same, but these settings of the data differ from the declared genesis: ${list}. ${CORRECTABLE}`;
+}
+
+function describeDifference({ setting, declared, found }: SettingDifference): string {
+  const show = (value: Json): string => {
+    const text = value === null ? 'none' : canonicalJson(value);
+    return text.length > MAX_VALUE_LENGTH ? `${text.slice(0, MAX_VALUE_LENGTH)}...` : text;
+  };
+  return `${setting} (declared ${show(declared)}, found ${show(found)})`;
+}
+
+function parseObject(text: string): JsonObject | undefined {
+  try {
+    const value: unknown = JSON.parse(text);
+    return isObject(value) ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,19 @@
+import { NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { manifest } from '../../../domain/workload/manifest.ts';
+import { claimLabels, type NodeFrame } from '../../../domain/workload/node-frame.ts';
+
+/** Volume of a signer's embedded database. Users, nonces and audit are on it, so it is owned by nobody. */
+export function databaseClaim(frame: NodeFrame, name: string): KubeObject {
+  return manifest(
+    {
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      name,
+      namespace: frame.namespace,
+      labels: claimLabels(frame),
+      annotations: NO_PRUNE_MARKS,
+    },
+    { spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } } },
+  );
+}

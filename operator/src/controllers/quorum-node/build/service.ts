@@ -1,0 +1,34 @@
+import { ports } from '@quorum-operator/common/base/names.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { manifest } from '../../../domain/workload/manifest.ts';
+import { frameLabels, frameSelector, type NodeFrame } from '../../../domain/workload/node-frame.ts';
+import { scrapeAnnotations } from '../../../domain/workload/scrape.ts';
+
+/**
+ * Service `<node>`: the door for applications and the ops port for monitoring. A pod that is not ready is reached, too: while geth is
+ * down its door stands, and asks the organization's other nodes.
+ */
+export function doorService(frame: NodeFrame): KubeObject {
+  return manifest(
+    {
+      apiVersion: 'v1',
+      kind: 'Service',
+      name: frame.name,
+      namespace: frame.namespace,
+      labels: frameLabels(frame),
+      annotations: scrapeAnnotations,
+      owner: frame.owner,
+    },
+    {
+      spec: {
+        type: 'ClusterIP',
+        publishNotReadyAddresses: true,
+        selector: frameSelector(frame),
+        ports: [
+          { name: 'door', port: ports.door, targetPort: ports.door, protocol: 'TCP' },
+          { name: 'ops', port: ports.ops, targetPort: ports.ops, protocol: 'TCP' },
+        ],
+      },
+    },
+  );
+}

@@ -1,0 +1,236 @@
+import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import { certificateUri, objectNames } from '@quorum-operator/common/base/names.ts';
+import { generateNodeKey, type NodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
+import {
+  CONFIGMAPS,
+  NETWORKPOLICIES,
+  PERSISTENTVOLUMECLAIMS,
+  PODDISRUPTIONBUDGETS,
+  SECRETS,
+  SERVICES,
+  STATEFULSETS,
+} from '@quorum-operator/common/kube/resources.ts';
+import { type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { peerService } from '../../domain/consensus/peer-service.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import { allNodes } from '../../domain/directory/directory.ts';
+import { nodeKeySecret } from '../../domain/directory/node-key-secret.ts';
+import { doorConfigSecret } from '../../domain/gateway/config.ts';
+import { peersConfigMap } from '../../domain/gateway/peers.ts';
+import { type IssuingAuthority, issuingAuthority } from '../../domain/pki/authority.ts';
+import { AuthorityMissingError, type EnsuredCertificate, ensureCertificate } from '../../domain/pki/certificate.ts';
+import { isSame, managerOf, type TransactionManager } from '../../domain/tessera/node-link.ts';
+import { nodesAuthorityName } from '../../domain/tessera/secrets.ts';
+import { growVolume } from '../../domain/workload/grow-volume.ts';
+import { doorNames, frameLabels, type NodeFrame } from '../../domain/workload/node-frame.ts';
+import { podName } from '../../domain/workload/pod.ts';
+import { databaseClaim } from './build/database-claim.ts';
+import { disruptionBudget } from './build/disruption-budget.ts';
+import { externalPeerService } from './build/external-service.ts';
+import { nodeNetworkPolicy } from './build/network-policy.ts';
+import { doorService } from './build/service.ts';
+import { GENERATION_ANNOTATION, IMAGES_ANNOTATION, nodeStatefulSet } from './build/stateful-set.ts';
+import { exposedByService } from './exposure.ts';
+import { isDeclaredValidator, type KeptTemplate, type NodeObservation } from './observation.ts';
+import { accessOf, doorPlanOf, embeddedDatabaseClaim, frameOf, podPlanOf } from './plan.ts';
+import { certificateSecretOf, managersInUse, managersMade } from './transaction-manager.ts';
+
+type ChildDeps = Pick<ControllerDeps, 'client' | 'applier' | 'informers' | 'events' | 'now'>;
+
+/** Applies a manifest against what the cache holds; null tells the applier that there is nothing yet. */
+function apply(deps: ChildDeps, type: ResourceType, manifest: KubeObject) {
+  const { name, namespace } = manifest.metadata;
+  return deps.applier.apply(type, manifest, deps.informers.of(type).get({ name, namespace: namespace! }) ?? null);
+}
+
+/** What a node has from its first moment, whatever it still waits for: address, key, policies. */
+export async function applyGround(deps: ChildDeps, observation: NodeObservation): Promise<void> {
+  const frame = frameOf(observation);
+  const { name, namespace, consortium, organization } = frame;
+  await Promise.all([
+    apply(deps, SERVICES, peerService({ node: name, namespace, consortium, organization })),
+    apply(deps, SERVICES, doorService(frame)),
+    apply(deps, NETWORKPOLICIES, nodeNetworkPolicy(frame, accessOf(observation))),
+    apply(deps, PODDISRUPTIONBUDGETS, disruptionBudget(frame, observation.evictable)),
+    applyExternalService(deps, observation),
+  ]);
+}
+
+/** The way in for peers outside the cluster; closed when it is not asked for any more. */
+async function applyExternalService(deps: ChildDeps, observation: NodeObservation): Promise<void> {
+  const frame = frameOf(observation);
+  const type = observation.node.spec.exposure?.type;
+  if (exposedByService(type)) {
+    await apply(deps, SERVICES, externalPeerService(frame, type, accessOf(observation).remote.cidrs));
+    return;
+  }
+  const { externalService } = observation;
+  const ours = externalService?.metadata.ownerReferences?.some(({ uid }) => uid === frame.owner.metadata.uid);
+  if (!ours) return;
+  const { name, namespace, uid } = externalService!.metadata;
+  await deps.client.delete(SERVICES, { name, namespace: namespace! }, { uid: uid! });
+}
+
+/**
+ * The key of a node that is not a declared validator: made once, in the moment nobody knows the node yet.
+ * @returns the identity when a key was made.
+ */
+export async function createNodeKey(deps: ChildDeps, observation: NodeObservation): Promise<NodeIdentity | undefined> {
+  const { identity, node } = observation;
+  // The key of a node that is taken over exists already: another one would be another node.
+  if (identity || observation.keyProblem || node.status?.address || node.spec.adopt || isDeclaredValidator(observation))
+    return undefined;
+  const key = generateNodeKey();
+  const { name, namespace, consortium, organization } = frameOf(observation);
+  const { created } = await deps.applier.createOnly(
+    SECRETS,
+    nodeKeySecret({ node: name, namespace, consortium, organization }, key),
+    null,
+  );
+  return created ? { address: key.address, publicKey: key.publicKey, nodeId: key.nodeId } : undefined;
+}
+
+/**
+ * Certificates of the door and of the way to the transaction manager, renewed as they age.
+ * @param keepsTemplate its next pod has the transaction manager of before
+ */
+export async function ensureCertificates(
+  deps: ChildDeps,
+  observation: NodeObservation,
+  keepsTemplate: boolean,
+): Promise<EnsuredCertificate[]> {
+  const frame = frameOf(observation);
+  const { name, namespace, consortium, organization } = frame;
+  const common = {
+    namespace,
+    commonName: name,
+    uris: [certificateUri(consortium, organization, 'node', name)],
+    labels: frameLabels(frame),
+    owner: frame.owner,
+  };
+  const door = ensureCertificate(deps, {
+    ...common,
+    secretName: objectNames.tls(name),
+    dnsNames: doorNames(frame),
+    usages: ['server', 'client'],
+  });
+  const made = managersMade(observation);
+  const managers = keepsTemplate && made.length > 0 ? made : managersInUse(observation);
+  const shown = managers.map(async (manager) => {
+    const authority = await nodesAuthority(deps, observation, manager);
+    return authority
+      ? ensureCertificate(deps, {
+          ...common,
+          authority,
+          secretName: certificateSecretOf(manager, observation),
+          usages: ['client'],
+          // geth reads it at its start only, so a new one is a restart.
+          days: 365,
+        })
+      : [];
+  });
+  return (await Promise.all([door, ...shown])).flat();
+}
+
+/**
+ * The transaction manager lets in whom this authority vouches for; the node trusts the organization's, which vouches for the manager.
+ * @returns undefined where a manager of before was deleted with it: what the pod has stays as it is
+ */
+async function nodesAuthority(
+  deps: ChildDeps,
+  { authorities, node }: NodeObservation,
+  manager: TransactionManager,
+): Promise<IssuingAuthority | undefined> {
+  const key = { namespace: manager.namespace, name: nodesAuthorityName(manager.name) };
+  const authority = issuingAuthority(deps.informers.of(SECRETS).get(key) ?? (await deps.client.get(SECRETS, key)));
+  if (authority) return { ...authority, bundle: authorities.organization };
+  if (!isSame(manager, managerOf(node))) return undefined;
+  throw new AuthorityMissingError(
+    `waiting for Secret ${key.namespace}/${key.name}, the authority of nodes that TesseraNode ${manager.name} makes`,
+  );
+}
+
+/** Takes away the certificates for transaction managers that no pod of the node has any more: each opens what its manager keeps. */
+export async function removeOldCertificates(
+  deps: Pick<ChildDeps, 'client' | 'informers'>,
+  observation: NodeObservation,
+): Promise<void> {
+  const { name, namespace, uid: owner } = observation.node.metadata;
+  const used = managersInUse(observation).map((manager) => certificateSecretOf(manager, observation));
+  const old = deps.informers
+    .of<KubeObject>(SECRETS)
+    .list(namespace)
+    .filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === owner))
+    .filter(({ metadata }) => metadata.name.startsWith(`${name}-ptm-`) && !used.includes(metadata.name));
+  for (const { metadata } of old)
+    await deps.client.delete(SECRETS, { namespace: namespace!, name: metadata.name }, { uid: metadata.uid! });
+}
+
+/** The lists of peers. @returns true when a running pod should be told to look at them. */
+export async function applyPeers(deps: ChildDeps, observation: NodeObservation): Promise<boolean> {
+  const { directory, identity, pod } = observation;
+  if (!directory || !identity) return false;
+  const lists = peersConfigMap(frameOf(observation), directory, identity.publicKey, observation.doors);
+  const { name, namespace } = lists.metadata;
+  const live = deps.informers.of(CONFIGMAPS).get({ name, namespace: namespace! });
+  // A new node waits until the directory lists it; lists from before that would only be written again.
+  if (!live && !allNodes(directory).some(({ publicKey }) => publicKey === identity.publicKey)) return false;
+  const { changed } = await deps.applier.apply(CONFIGMAPS, lists, live ?? null);
+  return changed && pod !== undefined;
+}
+
+/** The door's configuration and the pod's template. */
+export async function applyWorkload(deps: ChildDeps, observation: NodeObservation): Promise<KubeObject> {
+  const frame = frameOf(observation);
+  const { statefulSet } = observation;
+  if (statefulSet && (await isOfLaterSpec(deps, statefulSet, frame.owner))) return statefulSet;
+  const config = doorConfigSecret(frame, doorPlanOf(observation));
+  const { name, namespace } = config.metadata;
+  // Immutable and named after its content: what exists under the name is what is wanted.
+  await deps.applier.createOnly(
+    SECRETS,
+    config,
+    deps.informers.of(SECRETS).get({ name, namespace: namespace! }) ?? null,
+  );
+  const plan = podPlanOf(observation, name);
+  if (plan.signer?.embeddedDatabaseClaim) await createDatabaseClaim(deps, frame);
+  const template = claimTemplate(observation.statefulSet);
+  const newest = nodeStatefulSet(frame, { ...plan, storage: template ?? plan.storage });
+  const { kept } = observation;
+  const { object } = await apply(deps, STATEFULSETS, kept ? withKept(newest, kept) : newest);
+  const { adopt, storage } = observation.node.spec;
+  if (template && template.size !== storage.size && adopt?.mode !== 'InPlace')
+    await growVolume(deps, observation.node, `data-${podName(frame.name)}`, storage.size);
+  return object;
+}
+
+function withKept({ metadata, spec, ...rest }: KubeObject, { template, images }: KeptTemplate): KubeObject {
+  const annotations = { ...metadata.annotations, [IMAGES_ANNOTATION]: images };
+  return { ...rest, metadata: { ...metadata, annotations }, spec: { ...spec, template } };
+}
+
+/**
+ * Another operator has seen a later spec than this one's cache shows: the template of before would be a restart more. The annotation alone
+ * proves nothing, since anybody may have written it.
+ */
+async function isOfLaterSpec(deps: ChildDeps, { metadata }: KubeObject, node: KubeObject): Promise<boolean> {
+  const madeFrom = Number(metadata.annotations?.[GENERATION_ANNOTATION]);
+  if (!(madeFrom > (node.metadata.generation ?? 0))) return false;
+  const now = await deps.client.get(QUORUMNODES, keyOf(node));
+  return now?.metadata.uid === node.metadata.uid && (now?.metadata.generation ?? 0) >= madeFrom;
+}
+
+async function createDatabaseClaim(deps: ChildDeps, frame: NodeFrame): Promise<void> {
+  const claim = databaseClaim(frame, embeddedDatabaseClaim(frame.name));
+  const { name, namespace } = claim.metadata;
+  const live = deps.informers.of(PERSISTENTVOLUMECLAIMS).get({ name, namespace: namespace! });
+  await deps.applier.createOnly(PERSISTENTVOLUMECLAIMS, claim, live ?? null);
+}
+
+/** The claim template of an existing StatefulSet, which the API server does not let anybody change. */
+function claimTemplate(statefulSet: KubeObject | undefined): { size: string; storageClassName?: string } | undefined {
+  const claim = statefulSet?.spec?.volumeClaimTemplates?.[0]?.spec;
+  const size: unknown = claim?.resources?.requests?.storage;
+  if (typeof size !== 'string') return undefined;
+  return { size, ...(claim.storageClassName ? { storageClassName: claim.storageClassName } : {}) };
+}

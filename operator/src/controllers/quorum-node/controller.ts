@@ -1,0 +1,123 @@
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import {
+  CONSORTIUMS,
+  HSMSIGNERS,
+  QUORUMBACKUPS,
+  QUORUMNODES,
+  TESSERANODES,
+} from '@quorum-operator/common/api/resources.ts';
+import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
+import {
+  CONFIGMAPS,
+  NETWORKPOLICIES,
+  NODES,
+  PERSISTENTVOLUMECLAIMS,
+  PODDISRUPTIONBUDGETS,
+  PODS,
+  SECRETS,
+  SERVICES,
+  STATEFULSETS,
+} from '@quorum-operator/common/kube/resources.ts';
+import { type Key, type KubeObject, keyOf } from '@quorum-operator/common/kube/types.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import type { ConsortiumLock } from '../../domain/rollout/consortium-lock.ts';
+import { onCordonedMachine } from '../../domain/rollout/machines.ts';
+import { BY_CONSORTIUM, nodesOf } from '../../domain/rollout/others.ts';
+import type { PairedStops } from '../../domain/rollout/paired-stops.ts';
+import type { RemovalLock } from '../../domain/voting/removal-lock.ts';
+import { Controller, type Watch } from '../../runtime/controller.ts';
+import { QuorumNodeReconciler } from './reconciler.ts';
+
+/** A node waits for answers of its door now and then, so several are worked on at once. */
+const CONCURRENCY = 16;
+
+/**
+ * The controller of QuorumNodes.
+ * @param lock of restarts, where others take it as well
+ * @param removals the same of validators that are voted out
+ * @param paired stops of nodes and of their transaction managers
+ */
+export function quorumNodeController(
+  deps: ControllerDeps,
+  lock?: ConsortiumLock,
+  removals?: RemovalLock,
+  paired?: PairedStops,
+): Controller {
+  const nodes = deps.informers.of<KubeObject>(QUORUMNODES);
+  nodes.addIndexer(BY_CONSORTIUM, (node) => [node.spec.consortiumRef.name]);
+  const reconciler = new QuorumNodeReconciler(deps, lock, removals, paired);
+  return new Controller({
+    name: 'quorumnode',
+    primary: nodes,
+    concurrency: CONCURRENCY,
+    log: deps.log,
+    now: deps.now,
+    reconcile: (key, context) => reconciler.reconcile(key, context),
+    watches: watches(deps),
+  });
+}
+
+function watches(deps: ControllerDeps): Watch[] {
+  const nodes = deps.informers.of<KubeObject>(QUORUMNODES);
+  const inNamespace = (namespace: string | undefined, named: (node: QuorumNode) => boolean): Key[] =>
+    (nodes.list(namespace) as unknown as QuorumNode[]).filter(named).map(keyOf);
+  const children = [
+    STATEFULSETS,
+    PODS,
+    SERVICES,
+    SECRETS,
+    NETWORKPOLICIES,
+    PODDISRUPTIONBUDGETS,
+    PERSISTENTVOLUMECLAIMS,
+  ];
+  return [
+    ...children.map((type) => ({ informer: deps.informers.of(type), keys: instanceKeys })),
+    {
+      informer: deps.informers.of(CONFIGMAPS),
+      keys: (configMap: KubeObject) =>
+        isShared(configMap) ? inNamespace(configMap.metadata.namespace, () => true) : instanceKeys(configMap),
+    },
+    {
+      informer: deps.informers.of(CONSORTIUMS),
+      keys: (consortium: KubeObject) => nodesOf(nodes, consortium.metadata.name).map(keyOf),
+    },
+    {
+      // A machine that is closed to new pods is about to be drained.
+      informer: deps.informers.of(NODES),
+      keys: onCordonedMachine(deps.informers, instanceKeys),
+    },
+    {
+      informer: deps.informers.of(HSMSIGNERS),
+      keys: ({ metadata }: KubeObject) =>
+        inNamespace(metadata.namespace, (node) => node.spec.signerRef?.name === metadata.name),
+    },
+    {
+      // A copy of chain data that is asked for, or made.
+      informer: deps.informers.of(QUORUMBACKUPS),
+      keys: ({ metadata, spec }: KubeObject) =>
+        inNamespace(metadata.namespace, (node) => node.metadata.name === spec?.chainData?.nodeRef?.name),
+    },
+    {
+      informer: deps.informers.of(TESSERANODES),
+      keys: ({ metadata }: KubeObject) =>
+        inNamespace(undefined, ({ spec: { tesseraRef }, metadata: own }) => {
+          const namespace = tesseraRef?.namespace ?? own.namespace;
+          return tesseraRef?.name === metadata.name && namespace === metadata.namespace;
+        }),
+    },
+  ];
+}
+
+/** The node that an object belongs to by its labels; keys and peer Services have no owner to go by. */
+function instanceKeys({ metadata }: KubeObject): Key[] {
+  const instance = metadata.labels?.[labels.instance];
+  if (metadata.labels?.[labels.component] !== 'node' || !instance) return [];
+  return [{ namespace: metadata.namespace!, name: instance }];
+}
+
+/** ConfigMaps of the Consortium that every node of the namespace reads. */
+function isShared({ metadata }: KubeObject): boolean {
+  const consortium = metadata.labels?.[labels.consortium] ?? '';
+  const { organizationCa, operatorCa, genesis, members } = objectNames;
+  return [organizationCa, operatorCa, genesis(consortium), members(consortium)].includes(metadata.name);
+}

@@ -1,0 +1,46 @@
+import { effectiveConfiguration } from '@quorum-operator/common/ethereum/effective-configuration.ts';
+import { expect, it } from 'vitest';
+import { demoConsortium, observe, observeServing, statefulSet } from '../../../test/quorum-node/testing.ts';
+import { confirms } from '../../domain/consensus/genesis-use.ts';
+import { decide, requestedGenesis } from './decide.ts';
+import { verdict } from './status.ts';
+
+const genesis = observe().genesis!;
+const withConfig = (config: object) => ({ ...genesis, effective: effectiveConfiguration(config as never) });
+
+function imported(record: object = {}) {
+  const status = { genesis: { ...genesis, ...record }, conditions: [{ type: 'GenesisReady', status: 'True' }] };
+  return { ...demoConsortium({ genesis: { import: { genesis: '{}' } } }), status: status as never };
+}
+
+it.each([
+  ['is not in use', {}, false],
+  ['is in use', { inUse: true }, true],
+  ['was in use before that was recorded', { hash: '0x01' }, true],
+  ['has been replaced', { inUse: true, sha256: 'other' }, false],
+])('an import that %s is confirmed: %j, %s', (_, record, confirmed) => {
+  expect(confirms(imported(record), genesis.sha256)).toBe(confirmed);
+});
+
+it('a first start asks for the genesis and waits; a node that has started does not wait', () => {
+  const first = observe({ consortium: imported(), genesisUnconfirmed: true });
+  expect(decide(first)).toMatchObject([{ reason: 'GenesisNotReady', blocks: 'start' }]);
+  expect(requestedGenesis(first)).toBe(genesis.sha256);
+  expect(decide({ ...first, statefulSet: statefulSet('one') })).toEqual([]);
+});
+
+it('a node without Tessera neither starts on a genesis that requires it nor asks for it', () => {
+  const requiring = withConfig({ qbft: { policy: 0 }, privacyEnhancementsBlock: 0 });
+  const observation = observe({ consortium: imported(), genesis: requiring, genesisUnconfirmed: true });
+  expect(decide(observation)[0]).toMatchObject({ kind: 'stalled', reason: 'TesseraMismatch' });
+  expect(requestedGenesis(observation)).toBeUndefined();
+});
+
+it.each([
+  [{ istanbul: {} }, true, 'BlocksRejected'],
+  [{ istanbul: {} }, false, 'NoPeers'],
+  [{ ibft: { blockperiodseconds: 2 } }, true, 'NoPeers'],
+])('without peers, on %j and syncing %s, the reason is %s', (config, syncing, reason) => {
+  const observation = observeServing({ genesis: withConfig(config) }, { peers: 0, syncing, blockTime: 1 });
+  expect(verdict(observation, [], { kind: 'none' }).reason).toBe(reason);
+});

@@ -1,0 +1,54 @@
+/** Whether a node may start on its genesis and its adopted data. */
+
+import type { Condition } from '@quorum-operator/common/kube/types.ts';
+import { isProvisional } from '../../domain/consensus/genesis-use.ts';
+import { reasons } from '../../domain/reasons/quorum-node.ts';
+import { getCondition } from '../../runtime/conditions.ts';
+import { wasStarted } from './adoption/decide.ts';
+import { type Policy, stalled, waiting } from './finding.ts';
+
+export const genesisExists: Policy = ({ consortium, genesis }) =>
+  !consortium || genesis
+    ? undefined
+    : waiting(
+        reasons.GenesisNotReady,
+        `The genesis of Consortium ${consortium.metadata.name} is not there yet; see the conditions of the Consortium.`,
+      );
+
+/** A start on a genesis that geth cannot run would only end the chance to correct it. */
+export const genesisRunsHere: Policy = ({ node, consortium, genesis, statefulSet }) => {
+  if (!consortium || statefulSet) return undefined;
+  const fatal = consortium.status?.genesis?.verdicts?.filter(({ verdict }) => verdict === 'Fatal') ?? [];
+  if (fatal.length > 0 && isProvisional(consortium)) {
+    const list = fatal.slice(0, 4).map(({ setting, message }) => `${setting}: ${message}`);
+    const message = `GoQuorum cannot run the imported genesis: ${list.join('; ')}. Correct spec.genesis.import of the Consortium.`;
+    return stalled(reasons.GenesisInvalid, message, 'start');
+  }
+  if (!genesis?.effective?.requiresTessera || node.spec.tesseraRef) return undefined;
+  return stalled(
+    reasons.TesseraMismatch,
+    'The genesis requires Tessera at every node, and this node has no spec.tesseraRef; see status.genesis.verdicts of the Consortium.',
+    'start',
+  );
+};
+
+/** Data that is not proved to be that of this network is never started on: `geth init` would write other settings over it without a word. */
+export const dataFits: Policy = (observation) => {
+  const { node, genesis, adoption } = observation;
+  if (!node.spec.adopt || !genesis || wasStarted(observation) || adoption?.kind === 'fits') return undefined;
+  if (adoption?.kind === 'refused') return stalled(reasons.DataRefused, adoption.message, 'start');
+  if (adoption?.kind === 'used') return waiting(reasons.DataInUse, adoption.message, 'start');
+  return waiting(reasons.DataUnderProof, adoption?.message ?? 'The data is being looked at.', 'start');
+};
+
+/** A first start waits until the Consortium no longer replaces its imported genesis. See `requestedGenesis`. */
+export const genesisFinal: Policy = ({ consortium, genesisUnconfirmed, statefulSet }) => {
+  if (!consortium || !genesisUnconfirmed || statefulSet) return undefined;
+  const ready = getCondition(consortium.status?.conditions as Condition[] | undefined, 'GenesisReady');
+  const why = ready?.status === 'False' ? `: ${ready.message}` : '';
+  return waiting(
+    reasons.GenesisNotReady,
+    `Consortium ${consortium.metadata.name} has not confirmed its imported genesis${why}.`,
+    'start',
+  );
+};

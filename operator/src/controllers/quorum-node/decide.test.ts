@@ -1,0 +1,298 @@
+import { labels } from '@quorum-operator/common/base/names.ts';
+import { describe, expect, it } from 'vitest';
+import {
+  demoConsortium,
+  hsmSigner,
+  identities,
+  jwks,
+  observe,
+  organizations,
+  quorumNode,
+  externalService as service,
+  statefulSet,
+  tesseraNode,
+} from '../../../test/quorum-node/testing.ts';
+import type { JwksReading } from '../../domain/gateway/jwks.ts';
+import { readJwks } from '../../domain/gateway/jwks.ts';
+import { decide, headline } from './decide.ts';
+import type { NodeObservation } from './observation.ts';
+
+const issuer = (keys: JwksReading): NodeObservation['issuers'] => [
+  { issuer: 'https://login.alpha.example', audience: 'a', field: 'spec.rpc.issuers[0]', keys },
+];
+const missing: JwksReading = { kind: 'missing', source: 'ConfigMap users-jwks, key jwks.json' };
+const member = (spec: object) => quorumNode({ role: 'Member', ...spec });
+const knownNode = { ...quorumNode(), status: { address: identities.alpha.address } };
+const withoutToken = { ...hsmSigner(), status: {} };
+
+/** name, what differs from a node for which nothing is missing, kind, reason, words that the message holds */
+type Case = [string, Partial<NodeObservation>, 'waiting' | 'stalled', string, string[]];
+
+const cases: Case[] = [
+  [
+    'no Consortium',
+    { consortium: undefined },
+    'waiting',
+    'ConsortiumNotFound',
+    ['Consortium demo', 'spec.consortiumRef.name'],
+  ],
+  [
+    'unknown organization',
+    { node: quorumNode({ organization: 'zulu' }) },
+    'stalled',
+    'OrganizationUnknown',
+    ['zulu', 'alpha, bravo, charlie, delta'],
+  ],
+  [
+    'an organization that runs elsewhere',
+    {
+      consortium: demoConsortium({
+        validators: [{ organization: 'bravo', node: 'b' }],
+        organizations: [{ name: 'alpha', hosted: false, remote: {} }, { name: 'bravo' }],
+      }),
+    },
+    'stalled',
+    'OrganizationNotHosted',
+    ['alpha'],
+  ],
+  [
+    'wrong namespace',
+    { node: quorumNode({}, { namespace: 'elsewhere' }) },
+    'stalled',
+    'NamespaceMismatch',
+    ['elsewhere', 'demo-alpha'],
+  ],
+  [
+    'another environment',
+    { node: quorumNode({ environment: 'Production', image: `q@sha256:${'1'.repeat(64)}` }) },
+    'stalled',
+    'EnvironmentMismatch',
+    ['Production', 'Development'],
+  ],
+  [
+    'a declared validator that is a member, and forgets blocks',
+    {
+      node: quorumNode({
+        role: 'Member',
+        gcMode: 'Full',
+        environment: 'Production',
+        image: `q@sha256:${'1'.repeat(64)}`,
+      }),
+      consortium: demoConsortium({ environment: 'Production' }),
+    },
+    'stalled',
+    'RoleMismatch',
+    ['Consortium demo', 'role Validator'],
+  ],
+  [
+    'no image',
+    { operator: { namespace: 'o', sidecarImage: 's' } },
+    'stalled',
+    'ImageMissing',
+    ['DEFAULT_QUORUM_IMAGE'],
+  ],
+  ['no CA', { authorities: {} }, 'waiting', 'OrganizationNotPrepared', ['organization-ca']],
+  [
+    'no CA of the operator',
+    { authorities: { organization: 'PEM' } },
+    'waiting',
+    'OrganizationNotPrepared',
+    ['operator-ca'],
+  ],
+  ['no key yet', { identity: undefined }, 'waiting', 'NodeKeyNotReady', ['alpha-validator-nodekey', 'Consortium']],
+  [
+    'key gone',
+    { node: knownNode, identity: undefined },
+    'stalled',
+    'KeyLost',
+    ['alpha-validator-nodekey', identities.alpha.address],
+  ],
+  ['another key', { node: knownNode, identity: identities.bravo }, 'stalled', 'KeyLost', [identities.bravo.address]],
+  ['no genesis', { genesis: undefined }, 'waiting', 'GenesisNotReady', ['Consortium demo']],
+  ['no directory', { directory: undefined }, 'waiting', 'DirectoryNotReady', ['alpha-validator']],
+  [
+    'not in the directory',
+    { identity: { ...identities.alpha, publicKey: 'f'.repeat(128) } },
+    'waiting',
+    'DirectoryNotReady',
+    ['alpha-validator'],
+  ],
+  [
+    'no signer',
+    { node: quorumNode({ signerRef: { name: 'pen' } }) },
+    'waiting',
+    'SignerNotFound',
+    ['HsmSigner pen', 'spec.signerRef.name'],
+  ],
+  [
+    'signer without token',
+    { node: quorumNode({ signerRef: { name: 'pen' } }), signer: withoutToken },
+    'waiting',
+    'SignerNotReady',
+    ['HsmSigner pen'],
+  ],
+  [
+    'signer of another organization',
+    { node: quorumNode({ signerRef: { name: 'pen' } }), signer: hsmSigner({ organization: 'bravo' }) },
+    'stalled',
+    'SignerMismatch',
+    ['alpha', 'bravo'],
+  ],
+  [
+    'a signer whose database is on the volume of another node',
+    {
+      node: quorumNode({ signerRef: { name: 'pen' } }),
+      signer: hsmSigner({ database: { embedded: {} } }),
+      signerKeeper: 'alpha-member',
+    },
+    'stalled',
+    'SignerMismatch',
+    ['embedded', 'alpha-member', 'database.provision'],
+  ],
+  [
+    'a load balancer without an address',
+    { node: quorumNode({ exposure: { type: 'LoadBalancer' } }), externalService: service('LoadBalancer') },
+    'waiting',
+    'ExposurePending',
+    ['alpha-validator-p2p-external', 'no address yet'],
+  ],
+  [
+    'a node port that is not allocated',
+    { node: quorumNode({ exposure: { type: 'NodePort', address: '203.0.113.7' } }) },
+    'waiting',
+    'ExposurePending',
+    ['alpha-validator-p2p-external', 'no node port yet'],
+  ],
+  ...(['203.0.113.777', '[2001:db8::g]', '203.0.113.7:99999'] as const).map(
+    (address): Case => [
+      `exposure by ${address}`,
+      { node: { ...quorumNode(), spec: { ...quorumNode().spec, exposure: { type: 'Address', address } } } },
+      'stalled',
+      'ExposureInvalid',
+      [address, 'neither an IP address nor a host name'],
+    ],
+  ),
+  ['no Tessera', { node: member({ tesseraRef: { name: 'box' } }) }, 'waiting', 'TesseraNotFound', ['TesseraNode box']],
+  [
+    'Tessera in the namespace of another organization',
+    { node: member({ tesseraRef: { name: 'box', namespace: 'demo-bravo' } }), tessera: tesseraNode(true) },
+    'stalled',
+    'TesseraMismatch',
+    ['demo-bravo', 'write none'],
+  ],
+  [
+    'Tessera in the namespace of its transaction managers, but not there',
+    {
+      node: member({ tesseraRef: { name: 'box', namespace: 'demo-alpha-tessera' } }),
+      consortium: demoConsortium({
+        organizations: organizations.map((name) => ({ name, transactionManagers: 'Namespace' })),
+      }),
+    },
+    'waiting',
+    'TesseraNotFound',
+    ['TesseraNode box', 'namespace demo-alpha-tessera'],
+  ],
+  [
+    'Tessera not Ready',
+    { node: member({ tesseraRef: { name: 'box' } }), tessera: tesseraNode(false) },
+    'waiting',
+    'TesseraNotReady',
+    ['TesseraNode box'],
+  ],
+  [
+    'no keys of an issuer',
+    { issuers: issuer(missing) },
+    'waiting',
+    'JwksNotFound',
+    ['users-jwks', 'spec.rpc.issuers[0]'],
+  ],
+  [
+    'bad keys',
+    { issuers: issuer(readJwks('[]', 'ConfigMap x, key y')) },
+    'stalled',
+    'JwksInvalid',
+    ['ConfigMap x', 'keys'],
+  ],
+];
+
+describe('what stands in the way of a node', () => {
+  it('is nothing when everything is there', () => expect(decide(observe())).toEqual([]));
+
+  it('is nothing when it is known how peers outside reach the node', () => {
+    for (const exposure of [{ type: 'None' }, { type: 'Address', address: 'node.example.com' }])
+      expect(decide(observe({ node: quorumNode({ exposure }) }))).toEqual([]);
+  });
+
+  it('keeps an exposed node from its first start alone', () => {
+    const [finding] = decide(observe({ node: quorumNode({ exposure: { type: 'LoadBalancer' } }) }));
+    expect(finding).toMatchObject({ reason: 'ExposurePending', blocks: 'template' });
+  });
+
+  it.each(cases)('%s', (_, change, kind, reason, words) => {
+    const finding = headline(decide(observe(change)));
+    expect(finding).toMatchObject({ kind, reason });
+    for (const word of words) expect(finding!.message).toContain(word);
+  });
+
+  describe('a running member', () => {
+    const node = member({ tesseraRef: { name: 'box' } });
+    const running = (manager: string) => {
+      const args = ['--ptm.url', `https://${manager}.demo-alpha.svc:9101`];
+      return { ...statefulSet('one'), spec: { template: { spec: { containers: [{ name: 'geth', args }] } } } };
+    };
+
+    it('has its template changed while its Tessera is away', () => {
+      expect(decide(observe({ node, tessera: tesseraNode(false), statefulSet: running('box') }))).toEqual([]);
+    });
+
+    it('keeps it until the Tessera that it is to have instead is Ready', () => {
+      const findings = (ready: boolean) =>
+        decide(observe({ node, tessera: tesseraNode(ready), statefulSet: running('old-box') }));
+      expect(findings(false)).toMatchObject([{ reason: 'TesseraNotReady', blocks: 'template' }]);
+      expect(findings(true)).toEqual([]);
+    });
+
+    it('does so too where its own door opens the keys, unless that door is yet to come', () => {
+      const signs = member({ tesseraRef: { name: 'box' }, signerRef: { name: 'alpha-signer' } });
+      const tessera = tesseraNode(false);
+      tessera.spec.keys = [{ name: 'sealed', hsmSealed: { signerRef: { name: 'alpha-signer' } } }];
+      const reasonsWith = (signer: string | undefined) => {
+        const there = running('old-box');
+        const template = { metadata: { labels: { [labels.signer]: signer } }, ...there.spec.template };
+        const observation = {
+          node: signs,
+          signer: hsmSigner(),
+          tessera,
+          statefulSet: { ...there, spec: { template } },
+        };
+        return decide(observe(observation)).map(({ reason }) => reason);
+      };
+      expect(reasonsWith('alpha-signer')).toEqual(['TesseraNotReady']);
+      expect(reasonsWith(undefined)).toEqual([]);
+    });
+  });
+
+  it('tells a fault that needs a person before one that passes', () => {
+    const findings = decide(observe({ genesis: undefined, issuers: issuer(readJwks('no', 'x')) }));
+    expect(findings.map((finding) => finding.reason)).toEqual(['GenesisNotReady', 'JwksInvalid']);
+    expect(headline(findings)?.reason).toBe('JwksInvalid');
+  });
+});
+
+describe('a JWK Set', () => {
+  it('is taken when its keys are public and asymmetric', () => {
+    expect(readJwks(JSON.stringify(jwks), 'x')).toEqual({ kind: 'ok', jwks });
+  });
+
+  it.each([
+    ['no JSON', '{'],
+    ['no list', '{"keys":{}}'],
+    ['no key', '{"keys":[]}'],
+    ['a symmetric key', '{"keys":[{"kty":"oct","k":"c2VjcmV0"}]}'],
+    ['a private key', '{"keys":[{"kty":"EC","x":"AA","y":"AA","d":"c2VjcmV0"}]}'],
+  ])('is refused with %s, and the problem quotes nothing of it', (_, text) => {
+    const reading = readJwks(text, 'x');
+    expect(reading.kind).toBe('invalid');
+    expect(JSON.stringify(reading)).not.toContain('c2VjcmV0');
+  });
+});

@@ -1,0 +1,99 @@
+import { CONSORTIUMS, QUORUMBACKUPS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import {
+  CONFIGMAPS,
+  LEASES,
+  PODDISRUPTIONBUDGETS,
+  PODS,
+  STATEFULSETS,
+} from '@quorum-operator/common/kube/resources.ts';
+import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { pino } from 'pino';
+import { expect, it } from 'vitest';
+import { demoConsortium, identities, NOW, pod, quorumNode, statefulSet } from '../../../test/quorum-node/testing.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import { VOTE_OUT_FINALIZER } from '../../domain/voting/voters.ts';
+import { QuorumNodeReconciler } from './reconciler.ts';
+
+const key = { namespace: 'demo-alpha', name: 'alpha-validator' };
+const deleted = { deletionTimestamp: NOW.toISOString(), finalizers: [VOTE_OUT_FINALIZER] };
+const lastBlock = { number: 5000, time: NOW.toISOString() };
+const validator = { ...quorumNode({}, deleted), status: { address: identities.alpha.address, lastBlock } };
+const backup = {
+  metadata: { ...key, name: 'b' },
+  spec: { organization: 'alpha', consortiumRef: { name: 'demo' } },
+  status: { copy: { node: key.name } },
+};
+
+/** What is written besides the status while a deleted validator waits for votes. The one node that may answer catches up, and knows the first set alone. */
+async function written(there: Map<ResourceType, unknown>, purpose: string, secondsAgo = 60): Promise<unknown[]> {
+  const found: unknown[] = [];
+  const lease = {
+    metadata: { annotations: { 'quorum-operator.io/pod': 'uid-pod', 'quorum-operator.io/purpose': purpose } },
+    spec: {
+      holderIdentity: `${key.namespace}/${key.name}`,
+      acquireTime: new Date(NOW.getTime() - secondsAgo * 1000).toISOString(),
+    },
+  };
+  const all = new Map<ResourceType, unknown>([[CONSORTIUMS, demoConsortium()], [QUORUMNODES, validator], ...there]);
+  const of = (type: ResourceType) => ({
+    get: () => all.get(type),
+    list: () => [all.get(type) ?? []].flat(),
+    byIndex: () => [all.get(type)],
+    onChange: () => undefined,
+  });
+  const deps = {
+    now: () => NOW,
+    config: { namespace: 'quorum-operator' },
+    informers: { of },
+    events: { event: () => undefined },
+    doors: {
+      consensus: async (_: unknown, method: string) =>
+        method === 'istanbul_getSnapshot' ? { number: 12, validators: [identities.bravo.address] } : {},
+    },
+    status: { write: async () => undefined },
+    client: {
+      get: async () => lease,
+      patch: async ({ kind }: ResourceType, _: Key, { spec }: KubeObject) => found.push({ kind, ...spec }),
+    },
+  } as unknown as ControllerDeps;
+  const log = pino({ level: 'silent' });
+  const context = { log, signal: new AbortController().signal, now: deps.now };
+  expect(await new QuorumNodeReconciler(deps).reconcile(key, context)).toMatchObject({ kind: 'requeue' });
+  return found;
+}
+const stopped = { ...statefulSet('one'), spec: { replicas: 0 } };
+const free = { kind: LEASES.kind, holderIdentity: '' };
+
+it('a deleted validator that was stopped for a copy is started again once that is made', async () => {
+  expect(await written(new Map([[STATEFULSETS, stopped]]), 'Copy')).toEqual([{ kind: 'StatefulSet', replicas: 1 }]);
+  const copying = new Map<ResourceType, unknown>([
+    [STATEFULSETS, stopped],
+    [QUORUMBACKUPS, backup],
+  ]);
+  expect(await written(copying, 'Copy')).toEqual([]);
+});
+
+it('a deleted validator is not let go by the word of a node that still catches up', async () => {
+  const answers = new Map<ResourceType, unknown>([
+    [PODS, pod()],
+    [CONFIGMAPS, { data: { 'ca.crt': 'PEM' } }],
+  ]);
+  expect(await written(answers, 'Restart', 5)).toEqual([]);
+});
+
+it.each<[string, KubeObject | undefined, string, number, unknown[]]>([
+  ['once its next pod is Ready', { ...pod(), metadata: { ...pod().metadata, uid: 'next' } }, 'Restart', 1, [free]],
+  ['when it was not stopped', pod(), 'Restart', 21, [free]],
+  ['not while it may just have been stopped', pod(), 'Restart', 5, []],
+  ['not while its pod stops', pod({ deleting: true }), 'Restart', 3600, []],
+  ['not while it starts', pod({ ready: false }), 'Restart', 599, []],
+  ['when it does not start', pod({ ready: false }), 'Restart', 601, [free]],
+  ['when there is no pod any more', undefined, 'Restart', 601, [free]],
+  ['after its budget is closed', pod(), 'Drain', 21, [{ kind: 'PodDisruptionBudget', maxUnavailable: 0 }, free]],
+])('a deleted validator gives the roll-out lock back: %s', async (_, its, purpose, secondsAgo, expected) => {
+  const there = new Map<ResourceType, unknown>([
+    [PODS, its],
+    [PODDISRUPTIONBUDGETS, {}],
+  ]);
+  expect(await written(there, purpose, secondsAgo)).toEqual(expected);
+});

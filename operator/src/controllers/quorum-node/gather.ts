@@ -1,0 +1,180 @@
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import {
+  CONSORTIUMS,
+  HSMSIGNERS,
+  QUORUMBACKUPS,
+  QUORUMNODES,
+  TESSERANODES,
+} from '@quorum-operator/common/api/resources.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import { objectNames } from '@quorum-operator/common/base/names.ts';
+import { gethReadsKey, nodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
+import { CONFIGMAPS, PODS, SECRETS, SERVICES, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
+import type { Condition, Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { earlierConfigurations } from '../../domain/consensus/earlier-configurations.ts';
+import { confirms } from '../../domain/consensus/genesis-use.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import type { IssuerReading } from '../../domain/gateway/inputs.ts';
+import { doorsOf, readDirectory, readGenesis, readJwksOf } from '../../domain/gateway/inputs.ts';
+import type { DoorReading } from '../../domain/gateway-client/door-watch.ts';
+import { secretText } from '../../domain/pki/secrets.ts';
+import { reasons } from '../../domain/reasons/quorum-node.ts';
+import { cordonedMachine } from '../../domain/rollout/machines.ts';
+import { nodesOf } from '../../domain/rollout/others.ts';
+import { podName } from '../../domain/workload/pod.ts';
+import { getCondition } from '../../runtime/conditions.ts';
+import type { NodeObservation } from './observation.ts';
+import { isDeclaredValidator } from './observation.ts';
+import { otherNodes } from './rollout/other-nodes.ts';
+
+type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config'>;
+
+/**
+ * Reads everything about a node once, from the caches but for what users own: ConfigMaps with their keys.
+ * @param now.prepared the operator may read in the node's namespace; before that only the caches are looked at
+ */
+export async function gather(
+  deps: GatherDeps,
+  node: QuorumNode,
+  now: { readonly door: DoorReading | undefined; readonly prepared: boolean },
+): Promise<NodeObservation> {
+  const cached = <T extends KubeObject = KubeObject>(
+    type: ResourceType,
+    name: string,
+    namespace = node.metadata.namespace,
+  ) => deps.informers.of<T>(type).get({ name, ...(namespace ? { namespace } : {}) });
+  const { name } = node.metadata;
+  const { consortiumRef, signerRef, tesseraRef } = node.spec;
+  const consortium = deps.informers.of<KubeObject>(CONSORTIUMS).get({ name: consortiumRef.name }) as
+    | Consortium
+    | undefined;
+  const signer = signerRef && (cached(HSMSIGNERS, signerRef.name) as HsmSigner | undefined);
+  const tessera =
+    tesseraRef && (cached(TESSERANODES, tesseraRef.name, tesseraRef.namespace) as TesseraNode | undefined);
+  const operator = {
+    namespace: deps.config.namespace,
+    sidecarImage: deps.config.sidecarImage,
+    defaultQuorumImage: deps.config.defaultImages.quorum,
+    defaultSofthsmImage: deps.config.defaultImages.softhsm,
+  };
+  const genesis = readGenesis(cached(CONFIGMAPS, givenGenesis(consortium, consortiumRef.name) ?? ''));
+  return {
+    node,
+    consortium,
+    operator,
+    genesis,
+    earlierConfigurations:
+      signer &&
+      genesis &&
+      earlierConfigurations(
+        consortiumRef.name,
+        genesis.configMap!,
+        deps.informers.of<KubeObject>(CONFIGMAPS).list(node.metadata.namespace),
+      ),
+    genesisUnconfirmed: consortium && genesis && !confirms(consortium, genesis.sha256),
+    directory: readDirectory(cached(CONFIGMAPS, objectNames.members(consortiumRef.name))),
+    authorities: {
+      organization: cached(CONFIGMAPS, objectNames.organizationCa)?.data?.['ca.crt'],
+      operator: cached(CONFIGMAPS, objectNames.operatorCa)?.data?.['ca.crt'],
+    },
+    ...(now.prepared ? await readNodeKey(deps, node, consortium) : {}),
+    peerService: cached(SERVICES, objectNames.peerService(name)),
+    externalService: cached(SERVICES, objectNames.externalPeerService(name)),
+    signer,
+    signerKeeper: signerRef && signerKeeper(deps, node, signerRef.name),
+    tessera,
+    issuers: now.prepared ? await readIssuers(deps, node, signer) : [],
+    statefulSet: cached(STATEFULSETS, name),
+    pod: cached(PODS, podName(name)),
+    door: now.door,
+    cordoned: cordonedMachine(deps.informers, cached(PODS, podName(name))),
+    copyFor: copyWish(deps, node),
+    others: otherNodes(deps, node, operator),
+    doors: doorsOf(
+      nodesOf(deps.informers.of<KubeObject>(QUORUMNODES), consortiumRef.name).filter(
+        (other) => other.metadata.uid !== node.metadata.uid,
+      ),
+      node.spec.organization,
+      node.metadata.namespace!,
+    ),
+  };
+}
+
+/** The oldest node of the namespace that names the signer. */
+function signerKeeper({ informers }: GatherDeps, { metadata }: QuorumNode, signer: string): string | undefined {
+  const age = ({ metadata: { creationTimestamp, name } }: KubeObject) => `${creationTimestamp} ${name}`;
+  const [first] = informers
+    .of<KubeObject>(QUORUMNODES)
+    .list(metadata.namespace)
+    .filter(({ spec }) => spec.signerRef?.name === signer)
+    .sort((one, other) => (age(one) < age(other) ? -1 : 1));
+  return first?.metadata.name;
+}
+
+/** The QuorumBackup that asks for a cold copy of this node. */
+export function copyWish(
+  { informers }: Pick<GatherDeps, 'informers'>,
+  { metadata, spec }: QuorumNode,
+): string | undefined {
+  const asks = ({ metadata: { deletionTimestamp }, spec: backup, status }: KubeObject) =>
+    !deletionTimestamp &&
+    status?.copy?.node === metadata.name &&
+    backup.organization === spec.organization &&
+    backup.consortiumRef.name === spec.consortiumRef.name;
+  return informers.of<KubeObject>(QUORUMBACKUPS).list(metadata.namespace).find(asks)?.metadata.name;
+}
+
+/**
+ * ConfigMap with the genesis that nodes are given now, transitions included.
+ * @returns undefined while transitions are declared and it is not decided yet which of them nodes get: without them a node that had one does not start.
+ */
+function givenGenesis(consortium: Consortium | undefined, name: string): string | undefined {
+  const given = consortium?.status?.chainConfiguration?.configMap;
+  const undecided = given === undefined && (consortium?.spec.transitions?.length ?? 0) > 0;
+  return undecided ? undefined : (given ?? objectNames.genesis(name));
+}
+
+/**
+ * A key that the cache does not have is asked for before anybody calls it lost, or waits for it: what a person brings, with `kubectl create secret`,
+ * has none of the labels by which caches are filled.
+ */
+async function readNodeKey(
+  deps: GatherDeps,
+  node: QuorumNode,
+  consortium: Consortium | undefined,
+): Promise<Pick<NodeObservation, 'identity' | 'keyProblem' | 'keyNeedsCleaning'>> {
+  const key: Key = { namespace: node.metadata.namespace!, name: objectNames.nodeKey(node.metadata.name) };
+  let secret = deps.informers.of(SECRETS).get(key);
+  const reason = getCondition(node.status?.conditions as Condition[] | undefined, 'Ready')?.reason;
+  const brought =
+    consortium?.spec.genesis.import || reason === reasons.NodeKeyNotReady || reason === reasons.KeyInvalid;
+  const exists = node.status?.address !== undefined || node.spec.adopt || isDeclaredValidator({ node, consortium });
+  if (!secret && (exists || brought)) secret = await deps.client.get(SECRETS, key);
+  if (!secret) return {};
+  const nodekey = secretText(secret, 'nodekey');
+  // A node that had a key reports KeyLost.
+  if (nodekey === undefined) return node.status?.address ? {} : { keyProblem: 'key nodekey is missing' };
+  try {
+    return { identity: nodeIdentity(nodekey), keyNeedsCleaning: !gethReadsKey(nodekey) };
+  } catch (error) {
+    return { keyProblem: (error as Error).message };
+  }
+}
+
+/** The node's issuers, then those of its signer whose name is not among them. */
+function readIssuers(deps: GatherDeps, node: QuorumNode, signer: HsmSigner | undefined): Promise<IssuerReading[]> {
+  const { spec, metadata } = node;
+  return readJwksOf(
+    deps,
+    { namespace: metadata.namespace!, consortium: spec.consortiumRef.name, organization: spec.organization },
+    [
+      ...spec.rpc.issuers.map((issuer, index) => ({ spec: issuer, field: `spec.rpc.issuers[${index}]` })),
+      ...(signer?.spec.issuers ?? []).map((issuer, index) => ({
+        spec: issuer,
+        field: `spec.issuers[${index}] of HsmSigner ${signer!.metadata.name}`,
+      })),
+    ],
+  );
+}

@@ -1,0 +1,188 @@
+import { objectNames } from '@quorum-operator/common/base/names.ts';
+import { configurationDifferences } from '@quorum-operator/common/ethereum/configuration-differences.ts';
+import { storedGenesis } from '@quorum-operator/common/ethereum/genesis-file.ts';
+import { parseImportedGenesis } from '@quorum-operator/common/ethereum/import.ts';
+import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
+import { type Condition, type KubeObject, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import { allNodes } from '../../domain/directory/directory.ts';
+import type { DoorTarget } from '../../domain/gateway-client/client.ts';
+import { type Reason, reasons } from '../../domain/reasons/quorum-node.ts';
+import { gethStartedAt } from '../../domain/rollout/others.ts';
+import { doorTarget } from '../../domain/workload/door-target.ts';
+import { getCondition } from '../../runtime/conditions.ts';
+import { GENESIS_VOLUME } from './build/stateful-set.ts';
+import type { Integrity, NodeObservation } from './observation.ts';
+
+/** A count of reorganizations is asked for no more often than this, and a peer is a stranger after it. Milliseconds. */
+const REORGANIZATIONS_MS = 60_000;
+const STRANGER_MS = 45_000;
+
+interface Known {
+  /** Process that it is about: pod and start of geth. */
+  readonly process: string;
+  differences?: readonly string[];
+  configHash?: string;
+  reorganizations?: number;
+  askedAt: number;
+  /** Since when each unknown peer is there. */
+  readonly strangers: Map<string, number>;
+}
+
+/** Looks at what only shows when it is too late: another configuration, replaced blocks, peers that nobody declared. */
+export class IntegrityWatch {
+  readonly #deps: Pick<ControllerDeps, 'doors' | 'informers' | 'now' | 'log'>;
+  readonly #known = new Map<string, Known>();
+
+  constructor(deps: Pick<ControllerDeps, 'doors' | 'informers' | 'now' | 'log'>) {
+    this.#deps = deps;
+  }
+
+  forget(id: string): void {
+    this.#known.delete(id);
+  }
+
+  async look(observation: NodeObservation): Promise<Integrity> {
+    const { node, pod, door } = observation;
+    const target = doorTarget(this.#deps.informers, node);
+    if (!pod || !target || !door?.status?.reachable) return {};
+    const known = this.#of(keyString(keyOf(node)), `${pod.metadata.uid} ${gethStartedAt(pod)?.toISOString()}`);
+    const now = this.#deps.now().getTime();
+    if (known.differences === undefined) {
+      const found = await this.#compare(observation, target);
+      if (found) Object.assign(known, found);
+    }
+    if (now - known.askedAt >= REORGANIZATIONS_MS) {
+      known.askedAt = now;
+      const reorganizations = await this.#reorganizations(target);
+      if (reorganizations !== undefined) known.reorganizations = reorganizations;
+    }
+    return { ...known, strangers: strangers(observation, known.strangers, now) };
+  }
+
+  #of(id: string, process: string): Known {
+    const before = this.#known.get(id);
+    if (before?.process === process) return before;
+    const known = { process, askedAt: 0, strangers: before?.strangers ?? new Map() };
+    this.#known.set(id, known);
+    return known;
+  }
+
+  /** What the node reports against what its pod was started with; what it is to be started with next is the roll-out's affair. */
+  async #compare(
+    { node, pod }: NodeObservation,
+    target: DoorTarget,
+  ): Promise<Pick<Integrity, 'differences' | 'configHash'> | undefined> {
+    const name = genesisOf(pod) ?? objectNames.genesis(node.spec.consortiumRef.name);
+    const genesis = this.#deps.informers.of(CONFIGMAPS).get({ namespace: node.metadata.namespace!, name });
+    const declared = parseImportedGenesis(storedGenesis(genesis) ?? '');
+    if (declared.kind !== 'genesis') return undefined;
+    try {
+      const info = (await this.#deps.doors.consensus(target, 'admin_nodeInfo')) as {
+        protocols?: { eth?: { config?: object } };
+      } | null;
+      const reported = info?.protocols?.eth?.config;
+      if (!reported) return undefined;
+      const differences = configurationDifferences(declared.effective.config, reported as never);
+      const configHash: unknown = genesis?.data?.configHash;
+      return { differences, ...(differences.length === 0 && typeof configHash === 'string' ? { configHash } : {}) };
+    } catch (error) {
+      this.#deps.log.debug({ err: error }, 'A node did not tell its configuration; asked again');
+      return undefined;
+    }
+  }
+
+  async #reorganizations(target: DoorTarget): Promise<number | undefined> {
+    try {
+      return reorganizationsIn(await this.#deps.doors.metrics(target));
+    } catch (error) {
+      this.#deps.log.debug({ err: error }, 'A node did not tell its metrics; asked again');
+      return undefined;
+    }
+  }
+}
+
+/** How many times a node replaced blocks, by the metrics of its geth; undefined when they do not tell. */
+export function reorganizationsIn(metrics: string): number | undefined {
+  const count = /^chain_reorg_executes\s+(\d+)/m.exec(metrics)?.[1];
+  return count === undefined ? undefined : Number(count);
+}
+
+/** ConfigMap of the genesis that the pod was started with. */
+function genesisOf(pod: KubeObject | undefined): string | undefined {
+  const volumes = (pod?.spec?.volumes ?? []) as { name: string; configMap?: { name?: string } }[];
+  return volumes.find(({ name }) => name === GENESIS_VOLUME)?.configMap?.name;
+}
+
+/** A member that leaves is out of the directory a moment before it is hung up on, so only peers that stay are strangers. */
+function strangers(
+  { directory, door }: NodeObservation,
+  since: Map<string, number>,
+  now: number,
+): string[] | undefined {
+  const { peerIds } = door?.status ?? {};
+  if (!directory || !peerIds) return undefined;
+  const members = new Set(allNodes(directory).map(({ publicKey }) => publicKey.toLowerCase()));
+  const unknown = peerIds.filter((id) => !members.has(id.toLowerCase()));
+  for (const id of since.keys()) if (!unknown.includes(id)) since.delete(id);
+  for (const id of unknown) if (!since.has(id)) since.set(id, now);
+  return unknown.filter((id) => now - since.get(id)! >= STRANGER_MS).sort();
+}
+
+interface Told {
+  readonly type: string;
+  readonly status: 'True' | 'False';
+  readonly reason: Reason;
+  readonly message: string;
+}
+
+/** The conditions about it. What is not known is left as it was. */
+export function integrityConditions({ differences, reorganizations, strangers: peers }: Integrity): Told[] {
+  const told: Told[] = [];
+  const add = (type: string, holds: boolean, yes: [Reason, string], no: [Reason, string]) => {
+    const [reason, message] = holds ? yes : no;
+    told.push({ type, status: holds ? 'True' : 'False', reason, message });
+  };
+  if (differences) {
+    add(
+      'ConfigurationMatches',
+      differences.length === 0,
+      [reasons.ConfigurationMatches, 'The node runs with the configuration of the genesis.'],
+      [
+        reasons.ConfigurationDiffers,
+        `The node runs with another configuration than the genesis has: ${differences.join(', ')}. Its blocks or proposals will not be those of the others.`,
+      ],
+    );
+  }
+  if (reorganizations !== undefined) {
+    add(
+      'BlocksFinal',
+      reorganizations === 0,
+      [reasons.BlocksFinal, 'The node has replaced no block since it started.'],
+      [
+        reasons.ChainReorganized,
+        `The node replaced blocks ${reorganizations} times since it started: blocks that were final are gone, with their transactions.`,
+      ],
+    );
+  }
+  if (peers) {
+    add(
+      'PeersKnown',
+      peers.length === 0,
+      [reasons.PeersKnown, 'All connected peers are in the member directory.'],
+      [
+        reasons.PeerUnknown,
+        `Connected peers that the member directory does not list: ${peers.map((id) => `${id.slice(0, 16)}…`).join(', ')}.`,
+      ],
+    );
+  }
+  return told;
+}
+
+/** What has to be an event: a condition that is False now and was not, or says something else than before. */
+export function integrityNews(before: readonly Condition[] | undefined, told: readonly Told[]): Told[] {
+  return told.filter(({ type, status, message }) => {
+    const known = getCondition(before, type);
+    return status === 'False' && (known?.status !== 'False' || known.message !== message);
+  });
+}

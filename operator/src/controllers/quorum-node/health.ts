@@ -1,0 +1,61 @@
+import type { Condition } from '@quorum-operator/common/kube/types.ts';
+import { blockAge, freshBlockLimit } from '../../domain/consensus/block-age.ts';
+import { timingInForce } from '../../domain/consensus/timing-in-force.ts';
+import { allNodes } from '../../domain/directory/directory.ts';
+import { gethStartedAt } from '../../domain/rollout/others.ts';
+import { getCondition } from '../../runtime/conditions.ts';
+import type { NodeObservation } from './observation.ts';
+
+/** The node has a recent block: the network seals, and the node follows it. */
+export function isFresh(observation: Pick<NodeObservation, 'door' | 'consortium'>): boolean {
+  const { door, consortium } = observation;
+  const age = blockAge(door?.status);
+  return age !== undefined && consortium !== undefined && age <= freshBlockLimit(consortium, door?.status?.blockNumber);
+}
+
+/**
+ * Why geth drops its peers, where the block period comes from a flag. It reports `syncing` only after a peer has shown it newer blocks, and it drops
+ * a peer whose blocks are closer together than its own period.
+ */
+export function rejectedBlocks(
+  observation: Pick<NodeObservation, 'door' | 'consortium' | 'genesis'>,
+): string | undefined {
+  const { door, consortium, genesis } = observation;
+  const { syncing, peers, blockNumber } = door?.status ?? {};
+  if (!consortium || !syncing || peers !== 0 || isFresh(observation)) return undefined;
+  if (!genesis?.effective?.fromFlags.includes('blockPeriodSeconds')) return undefined;
+  const period = timingInForce(consortium, blockNumber).blockPeriodSeconds;
+  if (period === 1) return undefined;
+  return `Peers offered blocks after block ${blockNumber}, and geth dropped them without importing any. The genesis sets no block period, so this node requires ${period} seconds between blocks and rejects faster ones with "invalid timestamp". Set spec.geth.blockPeriodSeconds of the Consortium to the --istanbul.blockperiod of the network.`;
+}
+
+/** Other nodes that the member directory knows. */
+export function expectedPeers(
+  observation: Pick<NodeObservation, 'directory' | 'identity'>,
+): { publicKey: string; enode: string; name: string }[] {
+  const { directory, identity } = observation;
+  if (!directory) return [];
+  return allNodes(directory).filter((node) => node.publicKey !== identity?.publicKey);
+}
+
+/**
+ * A validator that had its turn several times and proposed nothing: geth runs, but does not mine, or the others refuse what it proposes.
+ * Judged only once it has been in the set, and running, for as many turns as that takes.
+ */
+export function proposesNothing(observation: Pick<NodeObservation, 'node' | 'pod' | 'door' | 'consortium'>): boolean {
+  const { node, pod, door, consortium } = observation;
+  const { isValidator, sealers, sealersWindow = 0, validators = [], time } = door?.status ?? {};
+  const address = node.status?.address?.toLowerCase();
+  if (!isValidator || !sealers || !address || !consortium || !time) return false;
+  if (sealersWindow < 3 * validators.length || (sealers[address] ?? 0) > 0) return false;
+  const { blockPeriodSeconds, emptyBlockPeriodSeconds, requestTimeoutSeconds } = timingInForce(consortium);
+  const turn = (emptyBlockPeriodSeconds ?? blockPeriodSeconds) + requestTimeoutSeconds;
+  const since = Date.parse(time) - 3000 * validators.length * turn;
+  const seated = getCondition(node.status?.conditions as Condition[] | undefined, 'InValidatorSet');
+  const runsSince = pod && gethStartedAt(pod);
+  return (
+    seated?.status === 'True' &&
+    Date.parse(seated.lastTransitionTime) < since &&
+    (runsSince?.getTime() ?? since) < since
+  );
+}

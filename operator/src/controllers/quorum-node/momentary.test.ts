@@ -1,0 +1,25 @@
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { expect, it } from 'vitest';
+import type { Verdict } from '../../runtime/conditions.ts';
+import { MOMENT_SECONDS, untilTold } from './momentary.ts';
+
+const created = '2026-01-01T00:00:00Z';
+const after = (seconds: number) => new Date(Date.parse(created) + seconds * 1000);
+const node = (status?: object) => ({ metadata: { creationTimestamp: created }, status }) as unknown as QuorumNode;
+const verdict = (kind: 'progressing' | 'stalled', reason: string) => ({ kind, reason, message: 'm' }) as Verdict;
+const waits = verdict('progressing', 'DirectoryNotReady');
+
+it('keeps a wait for its own work to itself for a moment, and tells it when that is over', () => {
+  expect(untilTold(node({ observedGeneration: -1 }), waits, after(2.5))).toBe(MOMENT_SECONDS - 2);
+  expect(untilTold(node(), waits, after(MOMENT_SECONDS - 0.1))).toBe(1);
+  expect(untilTold(node(), waits, after(MOMENT_SECONDS))).toBe(0);
+});
+
+it.each<[string, object | undefined, Verdict, Date]>([
+  ['a wait for what others must do', undefined, verdict('progressing', 'SignerNotFound'), after(1)],
+  ['what needs a person', undefined, verdict('stalled', 'KeyLost'), after(1)],
+  ['a wait of a node that has told something', { conditions: [{ type: 'Ready' }] }, waits, after(1)],
+  ['a wait of a node whose clock is ahead', undefined, waits, after(-1)],
+])('tells %s at once', (_, status, result, now) => {
+  expect(untilTold(node(status), result, now)).toBe(0);
+});

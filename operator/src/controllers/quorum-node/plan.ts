@@ -1,0 +1,137 @@
+import { isIP } from 'node:net';
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { parseEnode } from '@quorum-operator/common/ethereum/node-key.ts';
+import type { MemberDirectory } from '../../domain/directory/directory.ts';
+import type { DoorPlan } from '../../domain/gateway/config.ts';
+import { moduleSettings } from '../../domain/gateway/module.ts';
+import { databaseAccess, doorSigner, signerVolumesFor } from '../../domain/gateway/signer.ts';
+import type { SignerVolumes } from '../../domain/gateway/volumes.ts';
+import { managerOf } from '../../domain/tessera/node-link.ts';
+import { regionsOf } from '../../domain/workload/affinity.ts';
+import { organizationOf, tesseraNamespaceOf } from '../../domain/workload/membership.ts';
+import type { NodeFrame } from '../../domain/workload/node-frame.ts';
+import type { NodeAccess } from './build/network-policy.ts';
+import type { PodPlan } from './build/stateful-set.ts';
+import { externalEndpoint } from './exposure.ts';
+import { carriedSigner, gethImage, type NodeObservation } from './observation.ts';
+import { certificateSecretOf, managersInUse, transactionManagerOf } from './transaction-manager.ts';
+
+/** Claim of the volume on which a node keeps the signer's embedded database. */
+export const embeddedDatabaseClaim = (node: string) => `${node}-signer-database`;
+
+/** What the resource alone says; see NodeFrame. */
+export function frameOf(observation: Pick<NodeObservation, 'node' | 'signer'>): NodeFrame {
+  const { node } = observation;
+  return {
+    owner: node,
+    name: node.metadata.name,
+    namespace: node.metadata.namespace!,
+    consortium: node.spec.consortiumRef.name,
+    organization: node.spec.organization,
+    environment: node.spec.environment,
+    role: node.spec.role,
+    signer: carriedSigner(observation),
+  };
+}
+
+export function accessOf(observation: NodeObservation): NodeAccess {
+  const { node, consortium, operator, signer } = observation;
+  return {
+    operatorNamespace: operator.namespace,
+    rpcClients: node.spec.rpc.clients.map((client) => ({
+      namespace: client.namespace,
+      podLabels: client.podSelector?.matchLabels,
+    })),
+    remote: consortium ? remoteMembers(consortium, observation.directory) : { cidrs: [], peers: [] },
+    exposed: (node.spec.exposure?.type ?? 'None') !== 'None',
+    managers: managersInUse(observation),
+    tesseraNamespace: tesseraNamespaceOf(consortium, organizationOf(node, consortium)),
+    database: signer && carriedSigner(observation) ? databaseAccess(signer) : undefined,
+    hsm: signer && carriedSigner(observation) ? moduleSettings(signer).egress : [],
+  };
+}
+
+/** Members outside this cluster: the ranges they connect from, and where they are connected to. */
+function remoteMembers({ spec }: Consortium, directory: MemberDirectory | undefined): NodeAccess['remote'] {
+  const remote = spec.organizations.flatMap((organization) => organization.remote ?? []);
+  // Validators that are declared no longer are peers until they are voted out.
+  const leaving = (directory?.organizations ?? [])
+    .filter(({ hosted }) => !hosted)
+    .map(({ nodes, cidrs }) => ({ cidrs, enodes: nodes.flatMap((node) => (node.leaving ? node.enode : [])) }))
+    .filter(({ enodes }) => enodes.length > 0);
+  const enodes = [
+    ...[...remote, ...leaving].flatMap((organization) => organization.enodes),
+    ...spec.validators.flatMap((validator) => validator.enode ?? []),
+  ];
+  const peers = enodes.flatMap((enode) => {
+    const { host, port } = parseEnode(enode) ?? {};
+    return host === undefined || port === undefined ? [] : [{ host, port }];
+  });
+  return { cidrs: [...new Set([...remote, ...leaving].flatMap(({ cidrs }) => cidrs))].sort(), peers };
+}
+
+/** Content of door.json. The observation must have no finding that blocks the template. */
+export function doorPlanOf(observation: NodeObservation): DoorPlan {
+  const { node, genesis, signer, earlierConfigurations: earlier = [] } = observation;
+  if (!genesis) throw new Error('the genesis is unknown');
+  const signs = signer && carriedSigner(observation) !== undefined;
+  return {
+    chain: {
+      chainId: genesis.chainId,
+      genesisSha256: genesis.sha256,
+      configHash: genesis.configHash,
+      ...(signs && earlier.length > 0 ? { earlier } : {}),
+    },
+    issuers: observation.issuers.flatMap(({ issuer, audience, keys }) =>
+      keys.kind === 'ok' ? [{ issuer, audience, jwks: keys.jwks }] : [],
+    ),
+    cors: node.spec.rpc.cors,
+    limits: node.spec.rpc.limits,
+    signer: signs ? doorSigner(signer) : undefined,
+    transactionManager: transactionManagerOf(node),
+  };
+}
+
+/** The pod. The observation must have no finding that blocks the template. */
+export function podPlanOf(observation: NodeObservation, doorConfigSecret: string): PodPlan {
+  const { node, genesis, operator } = observation;
+  const image = gethImage(observation);
+  if (!genesis || !image) throw new Error('genesis or image are unknown');
+  const external = externalEndpoint(observation);
+  const manager = managerOf(node);
+  const transactionManagerSecret = manager && certificateSecretOf(manager, observation);
+  return {
+    images: { geth: image, sidecar: operator.sidecarImage },
+    chainId: genesis.chainId,
+    networkId: observation.consortium?.spec.networkId,
+    gasLimit: genesis.gasLimit,
+    settings: observation.consortium?.spec.geth,
+    compressedGenesis: genesis.compressed,
+    initializesOnce: genesis.effective?.initializesOnce,
+    cleanNodeKey: observation.keyNeedsCleaning,
+    genesisSha256: genesis.sha256,
+    genesisConfigMap: genesis.configMap,
+    verbosity: node.spec.logging.verbosity,
+    // geth can be told an address alone; a name is in the enode that peers get.
+    externalAddress: external.kind === 'known' && isIP(external.host) ? external.host : undefined,
+    transactionManagerUrl: transactionManagerOf(node)?.url,
+    extraArgs: node.spec.extraArgs,
+    gcMode: node.spec.gcMode,
+    resources: node.spec.resources as PodPlan['resources'],
+    doorConfigSecret,
+    transactionManagerSecret,
+    transactionManagerTls: observation.certificates?.find(({ secretName }) => secretName === transactionManagerSecret),
+    signer: signerVolumesOf(observation),
+    storage: { ...node.spec.storage, size: String(node.spec.storage.size) },
+    adopt: node.spec.adopt,
+    deletionPolicy: node.spec.deletionPolicy,
+    stopped: observation.stopped,
+    regions: regionsOf(observation.consortium, node.spec.organization),
+  };
+}
+
+function signerVolumesOf(observation: NodeObservation): SignerVolumes | undefined {
+  const { node, signer, operator } = observation;
+  if (!signer || !carriedSigner(observation)) return undefined;
+  return signerVolumesFor(signer, operator.defaultSofthsmImage, embeddedDatabaseClaim(node.metadata.name));
+}

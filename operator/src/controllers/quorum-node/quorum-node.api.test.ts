@@ -1,0 +1,378 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import type { ConsensusMethod, NodeStatus } from '@quorum-operator/common/contracts/status.ts';
+import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import {
+  CONFIGMAPS,
+  NAMESPACES,
+  NETWORKPOLICIES,
+  PODDISRUPTIONBUDGETS,
+  PODS,
+  SECRETS,
+  SERVICEACCOUNTS,
+  SERVICES,
+  STATEFULSETS,
+} from '@quorum-operator/common/kube/resources.ts';
+import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { readAuditLog, writes } from '@quorum-operator/common/test/api-server/audit.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { jwks, nodeStatus, servingPodStatus } from '../../../test/quorum-node/testing.ts';
+import {
+  podOf,
+  prepareCluster,
+  startOperator,
+  type TestOperator,
+  testConsortium,
+  testMember,
+} from '../../../test/workload/operator-testing.ts';
+import { DoorClient, type DoorTarget } from '../../domain/gateway-client/client.ts';
+import { issuedBy } from '../../domain/pki/inspect.ts';
+import { secretData, secretText } from '../../domain/pki/secrets.ts';
+import { getCondition } from '../../runtime/conditions.ts';
+import { GENERATION_ANNOTATION } from './build/stateful-set.ts';
+import { quorumNodeController } from './controller.ts';
+
+const unique = Date.now().toString(36);
+const consortium = `qn${unique}`;
+const namespace = `${consortium}-alpha`;
+const operatorNamespace = `qn-operator-${unique}`;
+
+/** Stands in for the door of every pod: no pod runs on a bare API server. */
+class TestDoors extends DoorClient {
+  override async status(): Promise<NodeStatus> {
+    const time = new Date();
+    const blockTime = Math.floor(time.getTime() / 1000);
+    const few = fewValidators ? { validators: ['0xa', '0xb'] } : {};
+    return nodeStatus({ time: time.toISOString(), blockTime, peerIds: [], ...few });
+  }
+  override async consensus(_: DoorTarget, method: ConsensusMethod, [peer]: readonly unknown[] = []): Promise<unknown> {
+    calls.push(`${method} ${peer}`);
+    if (method === 'istanbul_getValidators') return fewValidators ? ['0xa', '0xb'] : ['0xa', '0xb', '0xc', '0xd'];
+    if (method === 'istanbul_status') return { sealerActivity: { '0xa': 2, '0xb': 2, '0xc': 2, '0xd': 2 } };
+    if (method === 'eth_getBlockByNumber')
+      return { number: '0x3e8', hash: '0x1', timestamp: `0x${Math.floor(Date.now() / 1000).toString(16)}` };
+    return true;
+  }
+}
+const calls: string[] = [];
+let fewValidators = false;
+const doors = new TestDoors({ credentials: () => undefined });
+
+let client: KubeClient;
+let operator: TestOperator;
+
+const node = (name: string, spec: object) => testMember(consortium, 'QuorumNode', name, spec);
+const get = (type: ResourceType, name: string) => client.get<KubeObject>(type, { namespace, name });
+const ready = async (name: string) =>
+  getCondition((await get(QUORUMNODES, name))?.status?.conditions as Condition[], 'Ready');
+const becomes = (name: string, reason: string) =>
+  eventually(async () => {
+    const condition = await ready(name);
+    return condition?.reason === reason ? condition : undefined;
+  }, `QuorumNode ${name} has reason ${reason}`);
+const exists = (type: ResourceType, name: string) => eventually(() => get(type, name), `${type.kind} ${name} exists`);
+const setStatus = (type: ResourceType, name: string, status: object) =>
+  client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
+
+function createManager(name: string) {
+  const keys = [{ name: 'default', secretRef: { name: `${name}-key`, generate: true } }];
+  return client.create(TESSERANODES, testMember(consortium, 'TesseraNode', name, { keys, database: { embedded: {} } }));
+}
+
+/** Its controller does not run here: what it makes for the nodes that use it, and says. @returns PEM of the authority by which it lets them in */
+async function managerServes(name: string): Promise<string> {
+  const { certificatePem, keyPem } = await createAuthority({ commonName: `${name} nodes`, now: new Date(), days: 1 });
+  await client.create(SECRETS, {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { namespace, name: `${name}-nodes-ca` },
+    data: secretData({ 'tls.crt': certificatePem, 'tls.key': keyPem }),
+  });
+  const condition = {
+    type: 'Ready',
+    status: 'True',
+    reason: 'Serving',
+    message: '',
+    lastTransitionTime: '2026-01-01T00:00:00Z',
+  };
+  await setStatus(TESSERANODES, name, { conditions: [condition] });
+  return certificatePem;
+}
+
+async function writesSeen(): Promise<string[]> {
+  const entries = await readAuditLog(apiServer().auditLog);
+  return writes(entries)
+    .filter((entry) => entry.namespace?.startsWith(`${consortium}-`) || entry.name?.startsWith(consortium))
+    .map(({ verb, resource, name }) => `${verb} ${resource} ${name}`);
+}
+
+/** Waits until nothing was written for two seconds. */
+async function quiet(): Promise<number> {
+  for (let last = -1, attempt = 0; attempt < 15; attempt++) {
+    const { length } = await writesSeen();
+    if (length === last) return length;
+    last = length;
+    await sleep(2000);
+  }
+  throw new Error(`still writing after 30 s: ${(await writesSeen()).slice(-12).join('; ')}`);
+}
+
+beforeAll(async () => {
+  client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
+  operator = await startOperator(apiServer().kubeconfig, operatorNamespace, [quorumNodeController], doors);
+  const held = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
+  await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: held } });
+});
+
+afterAll(async () => {
+  await operator?.stop();
+  await client?.close();
+});
+
+describe('a QuorumNode that comes before all that it refers to', () => {
+  it('names the Consortium that is missing, and is not stalled', async () => {
+    await client.create(QUORUMNODES, node('alpha-validator', { role: 'Validator' }));
+    const condition = await becomes('alpha-validator', 'ConsortiumNotFound');
+    expect(condition.message).toContain(`Consortium ${consortium}`);
+    const conditions = (await get(QUORUMNODES, 'alpha-validator'))!.status.conditions as Condition[];
+    expect(getCondition(conditions, 'Stalled')).toBeUndefined();
+  });
+
+  it('gets its children when the Consortium appears', async () => {
+    await client.create(CONSORTIUMS, testConsortium(consortium));
+    await exists(STATEFULSETS, 'alpha-validator');
+    for (const [type, name] of [
+      [SERVICES, 'alpha-validator'],
+      [SERVICES, 'alpha-validator-p2p'],
+      [SECRETS, 'alpha-validator-tls'],
+      [SECRETS, 'alpha-validator-nodekey'],
+      [CONFIGMAPS, 'alpha-validator-peers'],
+      [NETWORKPOLICIES, 'alpha-validator'],
+      [PODDISRUPTIONBUDGETS, 'alpha-validator'],
+    ] as const) {
+      expect(await get(type, name), `${type.kind} ${name}`).toBeDefined();
+    }
+    const { status } = (await get(QUORUMNODES, 'alpha-validator'))!;
+    expect(status.enode).toMatch(/^enode:\/\/[0-9a-f]{128}@\d+\.\d+\.\d+\.\d+:30303\?discport=0$/);
+    await becomes('alpha-validator', 'PodStarting');
+  });
+
+  it('lets everything go with the node but what its identity and data rest on', async () => {
+    const owners = async (type: ResourceType, name: string) =>
+      (await get(type, name))!.metadata.ownerReferences?.length ?? 0;
+    expect(await owners(STATEFULSETS, 'alpha-validator')).toBe(1);
+    expect(await owners(SECRETS, 'alpha-validator-nodekey')).toBe(0);
+    expect(await owners(SERVICES, 'alpha-validator-p2p')).toBe(0);
+  });
+});
+
+describe('a member with signer, transaction manager and users', () => {
+  it('names one missing thing after the other, and gets its own key', async () => {
+    const spec = {
+      role: 'Member',
+      tesseraRef: { name: 'box' },
+      signerRef: { name: 'pen' },
+      rpc: { issuers: [{ issuer: 'https://login.example', jwksConfigMapRef: { name: 'users-jwks' } }] },
+    };
+    await client.create(QUORUMNODES, node('alpha-member', spec));
+    expect((await becomes('alpha-member', 'SignerNotFound')).message).toContain('HsmSigner pen');
+    await exists(SECRETS, 'alpha-member-nodekey');
+
+    await client.create(HSMSIGNERS, testMember(consortium, 'HsmSigner', 'pen', { database: { provision: {} } }));
+    await becomes('alpha-member', 'SignerNotReady');
+    const account = {
+      name: 'default',
+      address: `0x${'ab'.repeat(20)}`,
+      publicKey: `0x04${'1'.repeat(128)}`,
+      keyId: 'c0ffee',
+    };
+    await setStatus(HSMSIGNERS, 'pen', { token: { label: 'pen', serial: '0123456789abcdef' }, accounts: [account] });
+
+    expect((await becomes('alpha-member', 'TesseraNotFound')).message).toContain('TesseraNode box');
+    await createManager('box');
+    await becomes('alpha-member', 'TesseraNotReady');
+    const authority = await managerServes('box');
+
+    const users = await becomes('alpha-member', 'JwksNotFound');
+    expect(users.message).toContain('ConfigMap users-jwks');
+    const data = { 'jwks.json': JSON.stringify(jwks) };
+    await client.create(CONFIGMAPS, {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { namespace, name: 'users-jwks' },
+      data,
+    });
+    await exists(STATEFULSETS, 'alpha-member');
+    // Tessera lets in whom that authority vouches for; the node trusts the organization's, which vouches for Tessera.
+    const shown = await exists(SECRETS, 'alpha-member-ptm-tls');
+    expect(issuedBy(secretText(shown, 'tls.crt')!, authority)).toBe(true);
+    const organization = (await get(CONFIGMAPS, 'organization-ca'))!.data['ca.crt'];
+    expect(secretText(shown, 'ca.crt')).toBe(organization);
+  });
+
+  it('is known to the validator as a peer', async () => {
+    const publicKey = Buffer.from((await get(SECRETS, 'alpha-member-nodekey'))!.data.publicKey, 'base64').toString();
+    await eventually(
+      async () => (await get(CONFIGMAPS, 'alpha-validator-peers'))!.data['permissioned-nodes.json'].includes(publicKey),
+      "the member is in the validator's list of allowed peers",
+    );
+  });
+});
+
+describe('pods', () => {
+  it.each(['alpha-validator', 'alpha-member'])('of %s are admitted under Pod Security restricted', async (name) => {
+    const enforced = (await client.get(NAMESPACES, { name: namespace }))!.metadata.labels;
+    expect(enforced?.['pod-security.kubernetes.io/enforce']).toBe('restricted');
+    // Without controller-manager nobody makes the account that each pod has.
+    const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace, name: 'default' } };
+    await client.apply(SERVICEACCOUNTS, account, { fieldManager: 'test' });
+    const pod = podOf((await get(STATEFULSETS, name))!);
+    const admitted = await client.apply(PODS, pod, { fieldManager: 'test', dryRun: true });
+    expect(admitted.spec.shareProcessNamespace).toBe(true);
+    const privileged = structuredClone(pod);
+    privileged.spec.containers[0].securityContext.allowPrivilegeEscalation = true;
+    await expect(client.apply(PODS, privileged, { fieldManager: 'test', dryRun: true })).rejects.toThrow(/restricted/);
+  });
+});
+
+describe('what is edited or deleted by hand', () => {
+  it('is put back', async () => {
+    // whatever generation of the node it claims to be of
+    const metadata = { annotations: { [GENERATION_ANNOTATION]: '99' } };
+    await client.patch(STATEFULSETS, { namespace, name: 'alpha-validator' }, { metadata, spec: { replicas: 0 } });
+    await eventually(
+      async () => (await get(STATEFULSETS, 'alpha-validator'))!.spec.replicas === 1,
+      'replicas are 1 again',
+    );
+    const policy = (await get(NETWORKPOLICIES, 'alpha-validator'))!;
+    await client.delete(NETWORKPOLICIES, { namespace, name: 'alpha-validator' });
+    await eventually(async () => {
+      const now = await get(NETWORKPOLICIES, 'alpha-validator');
+      return now !== undefined && now.metadata.uid !== policy.metadata.uid;
+    }, 'the policy exists again');
+  });
+
+  it('but a node key is never made anew', async () => {
+    const key = (await get(SECRETS, 'alpha-member-nodekey'))!;
+    await client.delete(SECRETS, { namespace, name: 'alpha-member-nodekey' });
+    const condition = await becomes('alpha-member', 'KeyLost');
+    expect(condition.message).toContain('restore the Secret');
+    expect(await get(SECRETS, 'alpha-member-nodekey')).toBeUndefined();
+    const { name, labels: held } = key.metadata;
+    await client.create(SECRETS, { ...key, metadata: { name, namespace, labels: held! } });
+    await becomes('alpha-member', 'PodStarting');
+  });
+});
+
+/** What the controller of StatefulSets says of one. */
+async function revision(updateRevision: string, name = 'alpha-validator'): Promise<void> {
+  const observedGeneration = (await get(STATEFULSETS, name))!.metadata.generation;
+  await setStatus(STATEFULSETS, name, { observedGeneration, updateRevision, replicas: 1 });
+}
+
+/** A pod of the node's template, which runs. */
+async function runPod(name: string, updateRevision: string): Promise<KubeObject> {
+  const pod = podOf((await get(STATEFULSETS, name))!);
+  pod.metadata.labels = { ...pod.metadata.labels, 'controller-revision-hash': updateRevision };
+  const created = await client.create(PODS, pod);
+  await revision(updateRevision, name);
+  await setStatus(PODS, `${name}-0`, servingPodStatus);
+  return created;
+}
+
+describe('a validator whose pod runs', () => {
+  let pod: KubeObject;
+
+  it('is Ready by what its door says, and is told about peers that it lacks', async () => {
+    pod = await runPod('alpha-validator', 'one');
+    expect((await becomes('alpha-validator', 'Serving')).status).toBe('True');
+    const { status } = (await get(QUORUMNODES, 'alpha-validator'))!;
+    expect(status).toMatchObject({ peers: 3, validator: true, lastBlock: { number: 1000 } });
+    await eventually(() => calls.some((call) => /^admin_addPeer enode:/.test(call)), 'a missing peer is added');
+  });
+
+  it('gets another template with another configuration, and waits for a word before it halts a chain of few', async () => {
+    const template = async () => JSON.stringify((await get(STATEFULSETS, 'alpha-validator'))!.spec.template);
+    const before = await template();
+    const cors = ['https://app.example.com'];
+    await client.patch(QUORUMNODES, { namespace, name: 'alpha-validator' }, { spec: { rpc: { cors } } });
+    await eventually(async () => (await template()) !== before, 'the template names another configuration');
+    fewValidators = true;
+    await revision('two');
+    const condition = await becomes('alpha-validator', 'RolloutWaiting');
+    expect(condition.message).toContain('quorum-operator.io/allow-halt');
+    expect((await get(PODS, 'alpha-validator-0'))?.metadata.uid).toBe(pod.metadata.uid);
+
+    const annotations = { 'quorum-operator.io/allow-halt': 'true' };
+    await client.patch(QUORUMNODES, { namespace, name: 'alpha-validator' }, { metadata: { annotations } });
+    await eventually(async () => (await get(PODS, 'alpha-validator-0')) === undefined, 'the pod is deleted', 30_000);
+  });
+});
+
+describe('a member that changes to another transaction manager', () => {
+  const name = 'alpha-mover';
+  const mounted = async () => {
+    const volumes = (await get(STATEFULSETS, name))?.spec.template.spec.volumes as {
+      name: string;
+      secret?: { secretName: string };
+    }[];
+    return volumes?.find((volume) => volume.name === 'ptm-tls')?.secret?.secretName;
+  };
+  const isTakenBy = async (authority: string, secretName: string) =>
+    issuedBy(secretText(await get(SECRETS, secretName), 'tls.crt') ?? '', authority);
+
+  it('keeps its certificate for the one of before until its pod is replaced, and no longer', async () => {
+    await createManager('crate');
+    const before = await managerServes('crate');
+    await client.create(QUORUMNODES, node(name, { role: 'Member', tesseraRef: { name: 'crate' } }));
+    await exists(STATEFULSETS, name);
+    const old = (await mounted())!;
+    await runPod(name, 'one');
+    await becomes(name, 'Serving');
+
+    await createManager('trunk');
+    await client.patch(QUORUMNODES, { namespace, name }, { spec: { tesseraRef: { name: 'trunk' } } });
+    await becomes(name, 'TesseraNotReady');
+    const after = await managerServes('trunk');
+    const next = await eventually(async () => {
+      const now = await mounted();
+      return now === old ? undefined : now;
+    }, 'the next pod has a certificate of its own');
+    expect([await isTakenBy(before, old), await isTakenBy(after, next!)]).toEqual([true, true]);
+
+    await client.delete(PODS, { namespace, name: `${name}-0` });
+    await runPod(name, 'two');
+    await eventually(
+      async () => (await get(SECRETS, old)) === undefined,
+      `Secret ${old}, which nobody mounts, is gone`,
+    );
+    expect(await isTakenBy(after, next!)).toBe(true);
+  });
+});
+
+describe('a signer whose database is on the volume of a node', () => {
+  it('is for that node alone: another one would count the nonces of its account by itself', async () => {
+    await client.create(HSMSIGNERS, testMember(consortium, 'HsmSigner', 'ink', { database: { embedded: {} } }));
+    for (const name of ['ink-one', 'ink-two']) {
+      await client.create(QUORUMNODES, node(name, { role: 'Member', signerRef: { name: 'ink' } }));
+      await becomes(name, name === 'ink-one' ? 'SignerNotReady' : 'SignerMismatch');
+    }
+    expect((await ready('ink-two'))?.message).toContain('QuorumNode ink-one');
+  });
+});
+
+describe('a second run', () => {
+  it('writes nothing', async () => {
+    await quiet();
+    await operator.stop();
+    const before = await writesSeen();
+    operator = await startOperator(apiServer().kubeconfig, operatorNamespace, [quorumNodeController], doors);
+    await eventually(() => operator.deps.informers.isFollowing(namespace), 'the namespace is followed');
+    await quiet();
+    expect((await writesSeen()).slice(before.length)).toEqual([]);
+  });
+});

@@ -1,0 +1,340 @@
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import { objectNames } from '@quorum-operator/common/base/names.ts';
+import { CONFIGMAPS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
+import { type Condition, type Key, type KubeObject, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
+import type { Logger } from 'pino';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import { DOOR_CONFIG_LABEL } from '../../domain/gateway/config.ts';
+import type { DoorTarget } from '../../domain/gateway-client/client.ts';
+import { type DoorReading, DoorWatch, POLL_MS } from '../../domain/gateway-client/door-watch.ts';
+import { AuthorityMissingError } from '../../domain/pki/certificate.ts';
+import { secondsUntil } from '../../domain/pki/inspect.ts';
+import { reasons } from '../../domain/reasons/quorum-node.ts';
+import type { ConsortiumLock } from '../../domain/rollout/consortium-lock.ts';
+import type { PairedStops } from '../../domain/rollout/paired-stops.ts';
+import type { Rollout } from '../../domain/rollout/rules.ts';
+import type { RemovalLock } from '../../domain/voting/removal-lock.ts';
+import { removeOldConfigurations } from '../../domain/workload/config-garbage.ts';
+import { followNamespace } from '../../domain/workload/follow.ts';
+import { shortHash } from '../../domain/workload/hash.ts';
+import { podIsReady, podName, podRevision } from '../../domain/workload/pod.ts';
+import type { Verdict } from '../../runtime/conditions.ts';
+import { getCondition, isTrue } from '../../runtime/conditions.ts';
+import type { Outcome, ReconcileContext } from '../../runtime/controller.ts';
+import { APPLIED } from '../../runtime/rejected-status.ts';
+import { type Rejection, rejectionOf } from '../../runtime/rejection.ts';
+import { Rejections } from '../../runtime/rejections.ts';
+import { lookAtData } from './adoption/adoption.ts';
+import {
+  applyGround,
+  applyPeers,
+  applyWorkload,
+  createNodeKey,
+  ensureCertificates,
+  removeOldCertificates,
+} from './children.ts';
+import { decide, type Finding } from './decide.ts';
+import { Deletion } from './deletion.ts';
+import { copyWish, gather } from './gather.ts';
+import { IntegrityWatch, integrityConditions, integrityNews } from './health-integrity.ts';
+import { untilTold } from './momentary.ts';
+import { type NodeObservation, waitsForTurn } from './observation.ts';
+import { PeerReminder } from './peer-reminder.ts';
+import { Rollouts } from './rollout/rollouts.ts';
+import { Stops } from './rollout/stops.ts';
+import { nextLookAtSeat, Seat } from './seat.ts';
+import { SUSPENDED, status, suspendedStatus, verdict } from './status.ts';
+
+/** Seconds until a node is looked at again although nothing was told about it. */
+const LOOK_AGAIN = { ready: 30, notReady: 10, starting: 2, stopping: 1, turn: 5, missingKeys: 2 } as const;
+/** A pod younger than this, in milliseconds, is starting. */
+const STARTING_MS = 120_000;
+
+/** Why a node that takes data over does not start yet. */
+const DATA_REASONS: ReadonlySet<string> = new Set([
+  reasons.DataUnderProof,
+  reasons.DataInUse,
+  reasons.DataRefused,
+  reasons.KeyRequired,
+  reasons.NodeKeyNotReady,
+]);
+
+/** Annotation of a pod that is written to make the kubelet bring its mounted peer lists up to date at once. */
+const PEERS_ANNOTATION = 'quorum-operator.io/peers';
+
+/** One node's way from what is declared to what runs: gather, decide, apply, restart when its turn has come, say how it stands. */
+export class QuorumNodeReconciler {
+  readonly #deps: ControllerDeps;
+  readonly #doors: DoorWatch;
+  readonly #rollouts: Rollouts;
+  readonly #stops: Stops;
+  readonly #integrity: IntegrityWatch;
+  readonly #peers: PeerReminder;
+  readonly #deletion: Deletion;
+  readonly #seat: Seat;
+
+  constructor(deps: ControllerDeps, lock?: ConsortiumLock, removals?: RemovalLock, paired?: PairedStops) {
+    this.#deps = deps;
+    this.#doors = new DoorWatch(deps.doors, deps.now);
+    this.#rollouts = new Rollouts(deps, lock, paired);
+    this.#stops = new Stops(deps);
+    this.#integrity = new IntegrityWatch(deps);
+    this.#peers = new PeerReminder(deps.doors, deps.now);
+    this.#deletion = new Deletion(deps, removals);
+    this.#seat = new Seat(deps);
+  }
+
+  async reconcile(key: Key, { log }: ReconcileContext): Promise<Outcome> {
+    const id = keyString(key);
+    const node = this.#deps.informers.of<KubeObject>(QUORUMNODES).get(key) as QuorumNode | undefined;
+    if (!node) {
+      this.#doors.forget(id);
+      this.#rollouts.forget(id);
+      this.#stops.forget(id);
+      this.#integrity.forget(id);
+      this.#peers.forget(id);
+      this.#deletion.forget(id);
+      return { kind: 'done' };
+    }
+    const rejections = new Rejections(this.#deps, QUORUMNODES, node);
+    return rejections.during(() => this.#reconcile(node, rejections, log));
+  }
+
+  async #reconcile(node: QuorumNode, rejections: Rejections, log: Logger): Promise<Outcome> {
+    const key = keyOf(node);
+    const id = keyString(key);
+    // Children go with the garbage collector once the node is voted out; keys and volumes stay.
+    if (node.metadata.deletionTimestamp) return this.#remove(node, rejections, log);
+    if (node.spec.suspend) {
+      await this.#wake(this.#deps.informers.of<KubeObject>(STATEFULSETS).get(key));
+      await rejections.report(suspendedStatus(node, this.#deps.now()), SUSPENDED);
+      return { kind: 'done' };
+    }
+
+    await rejections.attempt(() => this.#deletion.guard(node));
+    const prepared = await followNamespace(this.#deps, node.metadata.namespace!);
+    let observation = await gather(this.#deps, node, { door: await this.#readDoor(node), prepared });
+    observation = {
+      ...observation,
+      adoption: prepared ? await rejections.attempt(() => lookAtData(this.#deps, observation)) : undefined,
+      lastStop: await this.#stops.look(observation),
+      integrity: await this.#integrity.look(observation),
+    };
+    observation = {
+      ...observation,
+      evictable: this.#rollouts.isOpen(id, observation.pod),
+      kept: prepared ? await this.#rollouts.templateOfBefore(observation) : undefined,
+      stopped: await this.#rollouts.stoppedForCopy(observation),
+    };
+    let findings = decide(observation);
+    let renewSeconds = Number.POSITIVE_INFINITY;
+    if (!findings.some((finding) => finding.blocks === 'children')) {
+      ({ observation, findings, renewSeconds } = await this.#apply(observation, rejections, log));
+    }
+    if (!observation.stopped) await rejections.attempt(() => this.#wake(observation.statefulSet));
+    observation = await this.#lookAgainBeforeRestart(observation);
+    const decision = await this.#step(observation, findings.length > 0, rejections);
+    const serves = verdict(observation, findings, decision);
+    const seat = serves.kind === 'ready' ? await this.#seat.claim(observation, log) : undefined;
+    const result = seat ?? serves;
+    const untold = rejections.first ? 0 : untilTold(node, result, this.#deps.now());
+    if (untold > 0) return { kind: 'requeue', afterSeconds: untold };
+    if (serves.kind === 'ready' && decision.kind === 'none' && !rejections.interrupted)
+      await rejections.attempt(() => this.#removeUnused(observation));
+    await this.#tell(observation, { result, serves }, decision, rejections);
+    const target = this.#target(node, observation.pod);
+    if (target) await this.#peers.remind(id, observation, target, log);
+    if (seat) return { kind: 'requeue', afterSeconds: nextLookAtSeat(seat) };
+    if (decision.kind === 'restart' && decision.copy) return { kind: 'requeue', afterSeconds: LOOK_AGAIN.stopping };
+    if (['wait', 'drain', 'failed'].includes(decision.kind)) return { kind: 'requeue', afterSeconds: LOOK_AGAIN.turn };
+    return this.#next(observation, findings, result, renewSeconds);
+  }
+
+  /** No pod is stopped after a rejection, and a node whose restart is rejected releases the consortium's lock. */
+  async #step(observation: NodeObservation, blocked: boolean, rejections: Rejections): Promise<Rollout> {
+    const step = (isBlocked: boolean) => rejections.attempt(() => this.#rollouts.step(observation, isBlocked));
+    const decision = (await step(blocked || rejections.interrupted)) ?? (await step(true));
+    return decision ?? { kind: 'wait', message: 'a step of its rollout was rejected.' };
+  }
+
+  /** A validator may wait long for its votes. Until then the chain counts on it, also when it was stopped for a copy, and nobody waits for its restart. */
+  async #remove(node: QuorumNode, rejections: Rejections, log: Logger): Promise<Outcome> {
+    const outcome = await this.#deletion.reconcile(node, log);
+    if (outcome.kind !== 'requeue') return outcome;
+    let rejection: Rejection | undefined;
+    try {
+      const statefulSet = this.#deps.informers.of<KubeObject>(STATEFULSETS).get(keyOf(node));
+      if (copyWish(this.#deps, node) === undefined) await this.#wake(statefulSet);
+      await this.#rollouts.leave(node);
+    } catch (error) {
+      rejection = rejectionOf(error);
+      if (!rejection) throw error;
+      // Ready is already False, and reports the vote.
+      rejections.add(rejection, true);
+    }
+    if (rejection || getCondition(node.status?.conditions as Condition[] | undefined, APPLIED))
+      await rejections.report(this.#deps.status.withLatest(QUORUMNODES, node).status ?? {}, undefined);
+    return outcome;
+  }
+
+  /** A node that was stopped for a copy of its data is started again, also when something keeps its template from being applied. */
+  async #wake(statefulSet: KubeObject | undefined): Promise<void> {
+    if (statefulSet?.spec?.replicas !== 0) return;
+    const { name, namespace } = statefulSet.metadata;
+    await this.#deps.client.patch(STATEFULSETS, { name, namespace: namespace! }, { spec: { replicas: 1 } });
+  }
+
+  async #apply(
+    before: NodeObservation,
+    rejections: Rejections,
+    log: Logger,
+  ): Promise<{ observation: NodeObservation; findings: Finding[]; renewSeconds: number }> {
+    const deps = { ...this.#deps, rejections };
+    let observation = before;
+    let renewSeconds = Number.POSITIVE_INFINITY;
+    const identity = await rejections.attempt(() => createNodeKey(deps, observation));
+    if (identity) observation = { ...observation, identity };
+    await rejections.attempt(() => applyGround(deps, observation));
+    const findings = decide(observation);
+    const isBlocked = () =>
+      rejections.interrupted ||
+      this.#rollouts.keepsTemplate(observation) ||
+      findings.some(
+        (finding) => finding.blocks === 'template' || (finding.blocks === 'start' && !observation.statefulSet),
+      );
+    try {
+      const keepsTemplate = isBlocked() || observation.kept !== undefined;
+      const certificates = await rejections.attempt(() => ensureCertificates(deps, observation, keepsTemplate));
+      if (certificates) observation = { ...observation, certificates };
+      renewSeconds = Math.min(
+        ...(certificates ?? []).map((certificate) => secondsUntil(certificate.renewAt, deps.now())),
+      );
+    } catch (error) {
+      if (!(error instanceof AuthorityMissingError)) throw error;
+      observation = { ...observation, certificateProblem: error.message };
+      findings.push({
+        kind: 'waiting',
+        reason: reasons.CertificateNotReady,
+        message: `${error.message}.`,
+        blocks: 'template',
+      });
+    }
+    if (await rejections.attempt(() => applyPeers(deps, observation))) await this.#showPeers(observation, log);
+    const statefulSet = isBlocked() ? undefined : await rejections.attempt(() => applyWorkload(deps, observation));
+    if (statefulSet) observation = { ...observation, statefulSet };
+    return { observation, findings, renewSeconds };
+  }
+
+  /** The kubelet looks at mounted ConfigMaps once a minute, and at once when its pod changes. */
+  async #showPeers({ pod, directory }: NodeObservation, log: Logger): Promise<void> {
+    const { name, namespace } = pod!.metadata;
+    const annotations = { [PEERS_ANNOTATION]: shortHash(JSON.stringify(directory)) };
+    try {
+      await this.#deps.client.patch(PODS, { name, namespace: namespace! }, { metadata: { annotations } });
+    } catch (error) {
+      log.debug(
+        { err: error },
+        'The pod could not be told about its new peers; the kubelet finds them within a minute',
+      );
+    }
+  }
+
+  /** Asks the door of a pod whose sidecar runs. */
+  async #readDoor(node: QuorumNode, maxAgeMs?: number): Promise<DoorReading | undefined> {
+    const { name, namespace } = node.metadata;
+    const pod = this.#deps.informers.of(PODS).get({ namespace: namespace!, name: podName(name) });
+    const target = this.#target(node, pod);
+    if (!pod || !target || !doorRuns(pod)) return undefined;
+    const ready = isTrue(node.status?.conditions as Condition[] | undefined, 'Ready') && podIsReady(pod);
+    const oldest = maxAgeMs ?? (ready ? POLL_MS.ready : POLL_MS.notReady);
+    return this.#doors.read(`${namespace}/${name}`, pod.metadata.uid!, target, oldest);
+  }
+
+  #target(node: QuorumNode, pod: KubeObject | undefined): DoorTarget | undefined {
+    const { name, namespace } = node.metadata;
+    const authority = this.#deps.informers
+      .of(CONFIGMAPS)
+      .get({ namespace: namespace!, name: objectNames.organizationCa });
+    const caBundle: unknown = authority?.data?.['ca.crt'];
+    const address: unknown = pod?.status?.podIP;
+    if (typeof caBundle !== 'string' || typeof address !== 'string') return undefined;
+    return { address, servername: `${name}.${namespace}.svc`, caBundle };
+  }
+
+  /** A restart is decided by what the network is now, not by what it was at the last look. */
+  async #lookAgainBeforeRestart(observation: NodeObservation): Promise<NodeObservation> {
+    const { node, pod, statefulSet, cordoned } = observation;
+    if (!pod || !statefulSet) return observation;
+    const copied = observation.copyFor !== undefined && !observation.stopped;
+    const changes = waitsForTurn(observation) || podRevision(statefulSet, pod) === 'outdated';
+    if (!changes && cordoned === undefined && !copied) return observation;
+    return { ...observation, door: await this.#readDoor(node, 0) };
+  }
+
+  /** Status and events, written when they say something new. */
+  async #tell(
+    observation: NodeObservation,
+    { result, serves }: { readonly result: Verdict; readonly serves: Verdict },
+    decision: Rollout,
+    rejections: Rejections,
+  ): Promise<void> {
+    const { node } = observation;
+    const before = getCondition(node.status?.conditions as Condition[] | undefined, 'Ready');
+    const next = status(observation, result, this.#deps.now(), decision, serves, rejections.first !== undefined);
+    // The next reconcile reads the state of a vote from the reason of Ready, so a rejection must not replace that reason.
+    const isVoting = result !== serves && result.kind === 'progressing';
+    const shown = await rejections.report(next, isVoting ? { ...result, kind: 'failing' } : result);
+    const reason = result.reason ?? reasons.Serving;
+    const news = before?.reason !== reason || (before.status === 'True') !== (result.kind === 'ready');
+    // That a first pod is made, Kubernetes tells in events of its own.
+    if (shown && news && !(before === undefined && reason === reasons.PodStarting)) {
+      const type = result.kind === 'stalled' || result.kind === 'failing' ? 'Warning' : 'Normal';
+      this.#deps.events.event(node, { type, reason, message: result.message });
+    }
+    const told = integrityConditions(observation.integrity ?? {});
+    for (const { reason, message } of integrityNews(node.status?.conditions as Condition[] | undefined, told)) {
+      this.#deps.events.event(node, { type: 'Warning', reason, message, action: 'Observe' });
+    }
+    if (decision.kind === 'restart') {
+      const message = `Restarting pod ${observation.pod?.metadata.name}: ${decision.why}.`;
+      this.#deps.events.event(node, { type: 'Normal', reason: reasons.RolloutUnderway, message, action: 'Restart' });
+    }
+  }
+
+  /** Deletes the configurations and certificates that a serving node no longer uses. */
+  async #removeUnused(observation: NodeObservation): Promise<void> {
+    const { name, namespace } = observation.node.metadata;
+    await removeOldConfigurations(this.#deps, {
+      namespace: namespace!,
+      name,
+      label: DOOR_CONFIG_LABEL,
+      value: 'door',
+    });
+    await removeOldCertificates(this.#deps, observation);
+  }
+
+  #next(observation: NodeObservation, findings: readonly Finding[], result: Verdict, renewSeconds: number): Outcome {
+    if (findings.some(({ reason }) => reason === reasons.JwksNotFound || reason === reasons.JwksInvalid)) {
+      // Users' ConfigMaps are not watched: reading all of them would need rights over all of them.
+      return { kind: 'requeue', afterSeconds: LOOK_AGAIN.missingKeys };
+    }
+    // The Job's pod is nobody's child by label, and the Job of a refusal goes after a minute, to look again.
+    if (findings.some(({ reason }) => DATA_REASONS.has(reason)))
+      return { kind: 'requeue', afterSeconds: LOOK_AGAIN.missingKeys };
+    // A key that comes back from a backup may come without our labels, so no watch tells of it.
+    if (findings.some(({ reason }) => reason === reasons.KeyLost || reason === reasons.KeyInvalid))
+      return { kind: 'requeue', afterSeconds: LOOK_AGAIN.notReady };
+    if (result.kind === 'stalled') return { kind: 'stalled', reason: result.reason, message: result.message };
+    if (result.kind === 'ready') return { kind: 'requeue', afterSeconds: Math.min(LOOK_AGAIN.ready, renewSeconds) };
+    if (!observation.pod) return { kind: 'requeue', afterSeconds: LOOK_AGAIN.ready };
+    const created = Date.parse(observation.pod.metadata.creationTimestamp ?? '');
+    const starting = this.#deps.now().getTime() - created < STARTING_MS;
+    return { kind: 'requeue', afterSeconds: starting ? LOOK_AGAIN.starting : LOOK_AGAIN.notReady };
+  }
+}
+
+function doorRuns(pod: KubeObject): boolean {
+  const statuses = (pod.status?.initContainerStatuses ?? []) as { name: string; state?: { running?: object } }[];
+  return statuses.some((container) => container.name === 'door' && container.state?.running !== undefined);
+}

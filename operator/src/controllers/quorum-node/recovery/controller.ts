@@ -1,0 +1,376 @@
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import { objectNames } from '@quorum-operator/common/base/names.ts';
+import { CONFIGMAPS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
+import {
+  type Condition,
+  type Key,
+  type KubeObject,
+  keyOf,
+  keyString,
+  parseKey,
+} from '@quorum-operator/common/kube/types.ts';
+import type { Logger } from 'pino';
+import { freshBlockLimit } from '../../../domain/consensus/block-age.ts';
+import { timingInForce } from '../../../domain/consensus/timing-in-force.ts';
+import type { ControllerDeps } from '../../../domain/deps.ts';
+import { allNodes, MEMBERS_KEY, type MemberDirectory, parseDirectory } from '../../../domain/directory/directory.ts';
+import { haltReasons, PROGRESS_CONDITION } from '../../../domain/reasons/consortium.ts';
+import { ConsortiumLock, type Holder } from '../../../domain/rollout/consortium-lock.ts';
+import { gethStartedAt, nodesOf } from '../../../domain/rollout/others.ts';
+import { spansClusters } from '../../../domain/rollout/stop-turns.ts';
+import { doorTarget } from '../../../domain/workload/door-target.ts';
+import { podName, podRevision } from '../../../domain/workload/pod.ts';
+import { getCondition, setCondition } from '../../../runtime/conditions.ts';
+import { Controller, type Outcome } from '../../../runtime/controller.ts';
+import { rejectionOf } from '../../../runtime/rejection.ts';
+import { type Diagnosis, diagnose, RESTARTS_OF_ALL, type WatchedValidator } from './decide.ts';
+import { type Found, words } from './words.ts';
+
+/** Seconds between two looks at a chain that stands still. */
+const LOOK_AGAIN = 5;
+
+/** What was seen of a consortium's chain while it stood still. */
+interface Halt {
+  /** Reason that was told last. */
+  reason?: string;
+  /** What was found last, and since when. */
+  found?: { readonly reason: string; readonly since: number };
+  quorumSince?: Date;
+  /** When a restart was asked for last; the caches show it a moment later. */
+  actedAt: number;
+  /** `namespace/name` of the nodes that were restarted then. */
+  restarted: readonly string[];
+  /** How often all were restarted at once. */
+  restartsOfAll: number;
+  /** For which pod the roll-out lock was taken last. */
+  locked?: Pick<Holder, 'node' | 'pod'>;
+  /** What was told last of why nothing is restarted. */
+  hindrance?: string;
+}
+
+/** A pod that is to be restarted. */
+interface Candidate {
+  /** `namespace/name` of its QuorumNode. */
+  readonly node: string;
+  readonly key: Key;
+  readonly uid: string;
+}
+
+/** Seconds that something has to last before it is told. */
+const LASTING_SECONDS = 15;
+
+/** Seconds that the caches have to show a restart. */
+const ACTED_SECONDS = 15;
+/** Seconds in which nobody else is restarted while one that was is still away. It may not come back: its machine may be lost. */
+const AWAY_SECONDS = 120;
+
+/**
+ * Finds out why a chain stands still, tells it, and ends what restarts can end.
+ * @param lock the one that roll-outs take
+ */
+export function recoveryController(deps: ControllerDeps, lock?: ConsortiumLock): Controller {
+  const consortiums = deps.informers.of<Consortium & KubeObject>(CONSORTIUMS);
+  const recovery = new Recovery(deps, lock);
+  return new Controller({
+    name: 'recovery',
+    primary: consortiums,
+    log: deps.log,
+    now: deps.now,
+    metrics: deps.client.metrics,
+    watches: [{ informer: deps.informers.of(QUORUMNODES), keys: consortiumKey }],
+    reconcile: async (key, { log }) => {
+      const consortium = consortiums.get(key);
+      return consortium ? recovery.look(consortium, log) : recovery.forget(key.name);
+    },
+  });
+}
+
+function consortiumKey({ spec }: KubeObject): Key[] {
+  return spec?.consortiumRef?.name ? [{ name: spec.consortiumRef.name }] : [];
+}
+
+/** One consortium's way out of a halt, step by step. */
+export class Recovery {
+  readonly #deps: ControllerDeps;
+  readonly #lock: ConsortiumLock;
+  readonly #halts = new Map<string, Halt>();
+
+  constructor(deps: ControllerDeps, lock = new ConsortiumLock(deps.client, deps.config.namespace, deps.now)) {
+    this.#deps = deps;
+    this.#lock = lock;
+  }
+
+  forget(consortium: string): Outcome {
+    this.#halts.delete(consortium);
+    return { kind: 'done' };
+  }
+
+  async look(consortium: Consortium & KubeObject, log: Logger): Promise<Outcome> {
+    const { name } = consortium.metadata;
+    if (consortium.metadata.deletionTimestamp || consortium.spec.suspend) return this.forget(name);
+    // Without the times of an imported genesis nobody can tell an idle chain from one that stands still.
+    if (consortium.spec.genesis.import && !consortium.status?.genesis?.consensus) return this.forget(name);
+    const nodes = nodesOf(this.#deps.informers.of<KubeObject>(QUORUMNODES), name);
+    const stale = nodes.some(({ status }) => {
+      const sealing = getCondition(status?.conditions as Condition[] | undefined, 'Sealing');
+      return sealing?.status === 'False' || (sealing?.status === 'Unknown' && this.#halts.has(name));
+    });
+    // While every node has recent blocks no door is asked for this.
+    if (!stale && !this.#halts.has(name) && !isToldHalted(consortium)) return { kind: 'done' };
+    const watched = await this.#watch(consortium);
+    const halt = this.#halts.get(name) ?? {
+      actedAt: 0,
+      restarted: [],
+      restartsOfAll: isExhausted(consortium) ? RESTARTS_OF_ALL : 0,
+    };
+    this.#halts.set(name, halt);
+    const consensus = timingInForce(consortium, watched.head);
+    const diagnosis = diagnose({
+      ...watched,
+      now: this.#deps.now(),
+      freshSeconds: freshBlockLimit(consortium, watched.head),
+      quorumSince: halt.quorumSince,
+      restartsOfAll: halt.restartsOfAll,
+      blockPeriodSeconds: consensus.emptyBlockPeriodSeconds ?? consensus.blockPeriodSeconds,
+      requestTimeoutSeconds: consensus.requestTimeoutSeconds,
+      maxRequestTimeoutSeconds: consensus.maxRequestTimeoutSeconds,
+      takesTurns: spansClusters(consortium, watched.validators, new Set(watched.watched.map(({ address }) => address))),
+    });
+    if (diagnosis.kind === 'no-agreement') halt.quorumSince ??= this.#deps.now();
+    else delete halt.quorumSince;
+    await this.#tell(consortium, halt, diagnosis, watched.names);
+    if (diagnosis.kind === 'alive') {
+      this.#halts.delete(name);
+      return { kind: 'done' };
+    }
+    const isAway = watched.watched.some(({ name: node, up }) => !up && halt.restarted.includes(node));
+    await this.#act(consortium, halt, diagnosis, isAway, log).catch((error: unknown) => {
+      const rejection = rejectionOf(error);
+      if (!rejection) throw error;
+      this.#hinder(consortium, halt, `the restart that may end the halt was rejected. ${rejection.message}`);
+    });
+    return { kind: 'requeue', afterSeconds: LOOK_AGAIN };
+  }
+
+  /** What each validator here says, and who the validators are. */
+  async #watch(consortium: Consortium & KubeObject): Promise<{
+    watched: WatchedValidator[];
+    validators: string[];
+    /** Highest block that one of them has. */
+    head: number | undefined;
+    /** The time by most of their machines and this one. */
+    clock: Date;
+    names: ReadonlyMap<string, string>;
+  }> {
+    const { informers, doors } = this.#deps;
+    const nodes = nodesOf(informers.of<KubeObject>(QUORUMNODES), consortium.metadata.name);
+    const directory = this.#directory(consortium.metadata.name, nodes);
+    const known = directory ? allNodes(directory) : [];
+    const addresses = new Map(known.map(({ publicKey, address }) => [publicKey, address.toLowerCase()]));
+    const sets = new Map<string, { set: string[]; count: number }>();
+    const heads: number[] = [];
+    const clocks = [this.#deps.now().getTime()];
+    const watched = await Promise.all(
+      nodes.map(async (node): Promise<WatchedValidator> => {
+        const target = doorTarget(informers, node);
+        const pod = informers.of(PODS).get({ ...keyOf(node), name: podName(node.metadata.name) });
+        const statefulSet = informers.of(STATEFULSETS).get(keyOf(node));
+        const status = target && (await doors.status(target).catch(() => undefined));
+        const up = status?.reachable === true;
+        if (status?.blockNumber !== undefined) heads.push(status.blockNumber);
+        if (status) clocks.push(Date.parse(status.time));
+        if (up && status.validators) {
+          const set = status.validators.map((one) => one.toLowerCase()).sort();
+          sets.set(set.join(), { set, count: (sets.get(set.join())?.count ?? 0) + 1 });
+        }
+        return {
+          name: keyString(keyOf(node)),
+          address: (node.status?.address ?? '').toLowerCase(),
+          up,
+          startedAt: gethStartedAt(pod),
+          // A chain that has no block yet does not stand still: it has not begun.
+          lastBlock: status?.blockTime && status.blockNumber ? new Date(status.blockTime * 1000) : undefined,
+          peers: (status?.peerIds ?? []).flatMap((id) => addresses.get(id) ?? []),
+          heldBack: heldBack(consortium, node) ?? changesWithRestart(statefulSet, pod),
+        };
+      }),
+    );
+    const agreed = [...sets.values()].sort((a, b) => b.count - a.count)[0]?.set ?? [];
+    const names = new Map(
+      known.map(({ address, name, organization }) => [address.toLowerCase(), `${name} of ${organization}`]),
+    );
+    const clock = new Date(clocks.sort((a, b) => a - b)[Math.floor((clocks.length - 1) / 2)]!);
+    return { watched, validators: agreed, head: heads.length > 0 ? Math.max(...heads) : undefined, clock, names };
+  }
+
+  /** The same in every namespace that is prepared; a node may be in one that is not. */
+  #directory(consortium: string, nodes: readonly QuorumNode[]): MemberDirectory | undefined {
+    const configMaps = this.#deps.informers.of(CONFIGMAPS);
+    const name = objectNames.members(consortium);
+    const text = nodes
+      .map(({ metadata }): unknown => configMaps.get({ namespace: metadata.namespace!, name })?.data?.[MEMBERS_KEY])
+      .find((one) => typeof one === 'string');
+    return text === undefined ? undefined : parseDirectory(text);
+  }
+
+  /** @param isAway one that was restarted last has not come back yet */
+  async #act(
+    consortium: Consortium & KubeObject,
+    halt: Halt,
+    diagnosis: Diagnosis,
+    isAway: boolean,
+    log: Logger,
+  ): Promise<void> {
+    if (diagnosis.kind === 'disconnected') return this.#connect(consortium.metadata.name, log);
+    if (diagnosis.kind !== 'no-agreement') return;
+    const { step } = diagnosis;
+    if (step.kind === 'held') {
+      const nodes = step.nodes.map(({ name, why }) => `${name} (${why})`).join(', ');
+      this.#hinder(consortium, halt, `a restart would help, but these must not be restarted: ${nodes}.`);
+    }
+    const now = this.#deps.now().getTime();
+    const rest = isAway ? AWAY_SECONDS : ACTED_SECONDS;
+    if (step.kind !== 'restart' || now - halt.actedAt < rest * 1000) return;
+    const pods = (await Promise.all(step.nodes.map((node) => this.#candidate(node)))).flat();
+    if (pods.length === 0) return;
+    if (!(await this.#take(consortium, halt, pods[0]!))) {
+      return log.info(
+        { nodes: step.nodes },
+        'A restart that may end the halt waits for the holder of the roll-out lock',
+      );
+    }
+    // The API server may have taken its time.
+    if (step.until !== undefined && this.#deps.now() > step.until) return;
+    halt.actedAt = now;
+    if (step.all) halt.restartsOfAll += 1;
+    const nodes = pods.map(({ node }) => node);
+    halt.restarted = nodes;
+    const message = step.all
+      ? `Validators ${nodes.join(', ')} are restarted at once: each was restarted alone, and no block followed.`
+      : `Validator ${nodes.join(', ')} is restarted: it waits in a late round, and a restart takes it back to the first.`;
+    this.#deps.events.event(consortium, {
+      type: 'Warning',
+      reason: haltReasons.RecoveryRestart,
+      message,
+      action: 'Recover',
+    });
+    log.warn({ nodes, all: step.all }, 'Validators are restarted to end a halt');
+    await Promise.all(pods.map(({ key, uid }) => this.#deps.client.delete(PODS, key, { uid })));
+  }
+
+  /** An event on why nothing is restarted, when it says something new. */
+  #hinder(consortium: Consortium & KubeObject, halt: Halt, why: string): void {
+    if (halt.hindrance === why) return;
+    halt.hindrance = why;
+    const message = `The chain stands still although a quorum runs; ${why}`;
+    this.#deps.events.event(consortium, { type: 'Warning', reason: haltReasons.ChainHalted, message });
+  }
+
+  /** The node's pod, if it comes back as it is. The cache may not show yet what a roll-out just gave its StatefulSet. */
+  async #candidate(node: string): Promise<Candidate | []> {
+    const { namespace, name } = parseKey(node);
+    const key = { namespace: namespace!, name: podName(name) };
+    const pod = this.#deps.informers.of(PODS).get(key);
+    const fieldSelector = `metadata.name=${name}`;
+    const { items } = await this.#deps.client.list(STATEFULSETS, { namespace: namespace!, fieldSelector });
+    return changesWithRestart(items[0], pod) === undefined ? { node, key, uid: pod!.metadata.uid! } : [];
+  }
+
+  /**
+   * Takes the lock of roll-outs for the first pod that is restarted; the controller of its node gives it back. Whoever has it is being restarted, drained or
+   * copied, and is waited for, but not one whose roll-out waits for a person.
+   */
+  async #take({ metadata }: Consortium & KubeObject, halt: Halt, { node, uid }: Candidate): Promise<boolean> {
+    const holder = await this.#lock.holder(metadata.name);
+    const isOurs = holder?.node === halt.locked?.node && holder?.pod === halt.locked?.pod;
+    if (holder && !isOurs) return this.#waitsForPerson(holder);
+    const taken = await this.#lock.take(metadata.name, { node, pod: uid, purpose: 'Restart' }, holder);
+    if (taken) halt.locked = { node, pod: uid };
+    return taken;
+  }
+
+  #waitsForPerson({ node }: Holder): boolean {
+    const found = this.#deps.informers.of<KubeObject>(QUORUMNODES).get(parseKey(node)) as QuorumNode | undefined;
+    return !found || found.spec.suspend === true || found.status?.rollout?.phase === 'Failed';
+  }
+
+  /** geth dials a lost peer twice a minute; told to add it, it dials at once. */
+  async #connect(consortium: string, log: Logger): Promise<void> {
+    const { informers, doors } = this.#deps;
+    const nodes = nodesOf(informers.of<KubeObject>(QUORUMNODES), consortium);
+    const directory = this.#directory(consortium, nodes);
+    const peers = directory ? allNodes(directory) : [];
+    const calls = nodes.flatMap((node) => {
+      const target = doorTarget(informers, node);
+      const others = peers.filter(({ address }) => address.toLowerCase() !== node.status?.address?.toLowerCase());
+      return target ? others.map(({ enode }) => doors.consensus(target, 'admin_addPeer', [enode])) : [];
+    });
+    const results = await Promise.allSettled(calls);
+    log.debug({ asked: results.length }, 'Nodes were told to dial each other');
+  }
+
+  /** Condition and event, when they say something new. */
+  async #tell(
+    consortium: Consortium & KubeObject,
+    halt: Halt,
+    diagnosis: Diagnosis,
+    names: ReadonlyMap<string, string>,
+  ): Promise<void> {
+    const found = words(diagnosis, names);
+    if (!found) return;
+    const conditions = consortium.status?.conditions as Condition[] | undefined;
+    const before = getCondition(conditions, PROGRESS_CONDITION);
+    if (found.status === 'True' && before?.status !== 'False') return;
+    const now = this.#deps.now().getTime();
+    if (halt.found?.reason !== found.reason) halt.found = { reason: found.reason, since: now };
+    // What passes while pods start is no news.
+    if (found.status === 'False' && now - halt.found.since < LASTING_SECONDS * 1000) return;
+    if (halt.reason !== found.reason && before?.reason !== found.reason) {
+      const type = found.status === 'True' ? 'Normal' : 'Warning';
+      this.#deps.events.event(consortium, { type, reason: found.reason, message: found.message, action: 'Observe' });
+    }
+    halt.reason = found.reason;
+    await this.#write(consortium, found);
+  }
+
+  async #write(consortium: Consortium & KubeObject, { status, reason, message }: Found): Promise<void> {
+    const condition = {
+      type: PROGRESS_CONDITION,
+      status,
+      reason,
+      message,
+      observedGeneration: consortium.metadata.generation ?? 0,
+    };
+    const conditions = setCondition(
+      consortium.status?.conditions as Condition[] | undefined,
+      condition,
+      this.#deps.now(),
+    );
+    await this.#deps.status.write(CONSORTIUMS, consortium, { ...consortium.status, conditions });
+  }
+}
+
+function isToldHalted({ status }: Consortium): boolean {
+  return getCondition(status?.conditions as Condition[] | undefined, PROGRESS_CONDITION)?.status === 'False';
+}
+
+/** Restarts of all did not help, which an operator that was restarted itself knows from the condition. */
+function isExhausted({ status }: Consortium): boolean {
+  const condition = getCondition(status?.conditions as Condition[] | undefined, PROGRESS_CONDITION);
+  return condition?.reason === haltReasons.HaltPersists;
+}
+
+/** Whose word it is that the node is not restarted. */
+function heldBack(consortium: Consortium, node: QuorumNode): string | undefined {
+  if (consortium.spec.rollout?.paused === true) return 'spec.rollout.paused is true';
+  if (node.spec.suspend === true) return 'spec.suspend of the node is true';
+  return node.spec.rollout.paused === true ? 'spec.rollout.paused of the node is true' : undefined;
+}
+
+/** A pod that is deleted comes back with the newest template, which may be one with which another node did not come up. */
+function changesWithRestart(statefulSet: KubeObject | undefined, pod: KubeObject | undefined): string | undefined {
+  const same = statefulSet !== undefined && pod !== undefined && podRevision(statefulSet, pod) === 'current';
+  return same ? undefined : 'it would come back with a change that its roll-out has not brought it yet';
+}

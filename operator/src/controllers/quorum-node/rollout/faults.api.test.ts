@@ -1,0 +1,234 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import {
+  CONTROLLERREVISIONS,
+  PODS,
+  SECRETS,
+  SERVICEACCOUNTS,
+  STATEFULSETS,
+} from '@quorum-operator/common/kube/resources.ts';
+import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { FaultProxy, type SeenRequest } from '@quorum-operator/common/test/fault-proxy.ts';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { shortenRequeues } from '../../../../test/kube/requeues.ts';
+import { SealingDoors } from '../../../../test/rollout/sealing-doors-fixture.ts';
+import {
+  podOf,
+  prepareCluster,
+  startOperator,
+  type TestOperator,
+  testConsortium,
+  testMember,
+} from '../../../../test/workload/operator-testing.ts';
+import { shortHash } from '../../../domain/workload/hash.ts';
+import { getCondition } from '../../../runtime/conditions.ts';
+import { quorumNodeController } from '../controller.ts';
+
+const unique = Date.now().toString(36);
+const consortium = `rf${unique}`;
+const namespace = `${consortium}-alpha`;
+const operatorNamespace = `rf-operator-${unique}`;
+const NODES = { 'alpha-validator': 'Validator', 'alpha-member': 'Member' } as const;
+const names = Object.keys(NODES);
+
+const doors = new SealingDoors();
+
+let client: KubeClient;
+let proxy: FaultProxy;
+/** Pods by node, in the order in which they were made; and the most that were away at one moment. */
+const made = new Map<string, string[]>(names.map((name) => [name, []]));
+let away = 0;
+let played = true;
+let kubelet: Promise<void>;
+
+const get = (type: typeof PODS, name: string) => client.get<KubeObject>(type, { namespace, name });
+const status = (type: typeof PODS, name: string, body: object) =>
+  client.patch(type, { namespace, name }, { status: body }, { subresource: 'status' });
+const broken = () =>
+  startOperator(
+    new KubeClient({ current: async () => ({ server: proxy.url, headers: {}, tls: {} }) }),
+    operatorNamespace,
+    [quorumNodeController],
+    doors,
+  );
+
+/** In the place of the StatefulSet's controller and the kubelet: templates get revisions, missing pods are made, and geth runs in them. */
+async function play(): Promise<void> {
+  while (played) {
+    // All at one moment: one that is made here may be back before the next one goes.
+    const pods = await Promise.all(names.map((name) => get(PODS, `${name}-0`)));
+    away = Math.max(away, names.filter((name, index) => !pods[index] && made.get(name)!.length > 0).length);
+    for (const name of names) {
+      const statefulSet = await get(STATEFULSETS, name);
+      if (!statefulSet) continue;
+      const updateRevision = `${name}-${shortHash(JSON.stringify(statefulSet.spec.template))}`;
+      const { generation } = statefulSet.metadata;
+      if (
+        statefulSet.status?.updateRevision !== updateRevision ||
+        statefulSet.status?.observedGeneration !== generation
+      ) {
+        await remember(name, updateRevision, statefulSet);
+        await status(STATEFULSETS, name, { observedGeneration: generation, updateRevision, replicas: 1 });
+      }
+      if (!(await get(PODS, `${name}-0`))) await makePod(name, statefulSet, updateRevision);
+    }
+    await sleep(100);
+  }
+}
+
+/** The revision by which a node may keep what it served with. */
+async function remember(name: string, revision: string, { spec }: KubeObject): Promise<void> {
+  if (await client.get(CONTROLLERREVISIONS, { namespace, name: revision })) return;
+  await client.create(CONTROLLERREVISIONS, {
+    apiVersion: 'apps/v1',
+    kind: 'ControllerRevision',
+    metadata: { namespace, name: revision, labels: { [labels.instance]: name } },
+    data: { spec: { template: { $patch: 'replace', ...spec.template } } },
+    revision: 1,
+  });
+}
+
+async function makePod(name: string, statefulSet: KubeObject, updateRevision: string): Promise<void> {
+  // A real pod is away for a while.
+  await sleep(300);
+  const pod = podOf(statefulSet);
+  pod.metadata.labels = { ...pod.metadata.labels, 'controller-revision-hash': updateRevision };
+  pod.spec.terminationGracePeriodSeconds = 0;
+  const { metadata } = await client.create<KubeObject>(PODS, pod);
+  made.get(name)!.push(metadata.uid!);
+  const started = { running: { startedAt: '2026-01-01T00:00:00Z' } };
+  await status(PODS, `${name}-0`, {
+    phase: 'Running',
+    podIP: '192.0.2.1',
+    conditions: [{ type: 'Ready', status: 'True' }],
+    initContainerStatuses: [{ name: 'door', ready: true, restartCount: 0, image: '', imageID: '', state: started }],
+    containerStatuses: [{ name: 'geth', ready: true, restartCount: 0, image: '', imageID: '', state: started }],
+  });
+}
+
+/** Another image for both nodes. */
+async function change(image: string): Promise<void> {
+  for (const name of names) await client.patch(QUORUMNODES, { namespace, name }, { spec: { image } });
+}
+
+/** Every node runs the image, serves, and says so; then each was restarted once, and never both at the same time. */
+async function complete(image: string, before: ReadonlyMap<string, number>): Promise<void> {
+  await eventually(() => isComplete(image), `both nodes run ${image}`, 90_000);
+  expect(away, 'nodes that were away at one moment').toBeLessThanOrEqual(1);
+  for (const name of names) expect(made.get(name)!.length - before.get(name)!, `restarts of ${name}`).toBe(1);
+}
+
+async function isComplete(image: string): Promise<boolean> {
+  for (const name of names) {
+    const pod = await get(PODS, `${name}-0`);
+    const node = await client.get<KubeObject>(QUORUMNODES, { namespace, name });
+    const ready = getCondition(node?.status?.conditions as Condition[] | undefined, 'Ready');
+    const runs = (pod?.spec?.containers as { name: string; image: string }[] | undefined)?.find(
+      (one) => one.name === 'geth',
+    )?.image;
+    if (runs !== image || ready?.reason !== 'Serving' || node?.status?.rollout?.phase !== 'Complete') return false;
+  }
+  return true;
+}
+
+const restarts = () => new Map(names.map((name) => [name, made.get(name)!.length]));
+
+shortenRequeues();
+
+beforeAll(async () => {
+  client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
+  proxy = await FaultProxy.start(apiServer().kubeconfig);
+  const operator = await broken();
+  await client.create(CONSORTIUMS, testConsortium(consortium));
+  await eventually(
+    () => client.get(SECRETS, { namespace, name: 'alpha-validator-nodekey' }),
+    'the namespace is prepared',
+  );
+  const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } };
+  await client.create(SERVICEACCOUNTS, account).catch(() => undefined);
+  for (const [name, role] of Object.entries(NODES)) {
+    await client.create(
+      QUORUMNODES,
+      testMember(consortium, 'QuorumNode', name, { role, image: 'test.local/quorum:1' }),
+    );
+  }
+  kubelet = play();
+  const address = await eventually(
+    async () =>
+      (await client.get<KubeObject>(QUORUMNODES, { namespace, name: 'alpha-validator' }))?.status?.address as string,
+    'the validator has an address',
+  );
+  doors.own = address.toLowerCase();
+  await eventually(() => isComplete('test.local/quorum:1'), 'both nodes serve', 60_000);
+  await operator.stop();
+});
+
+afterAll(async () => {
+  played = false;
+  await kubelet;
+  await proxy.stop();
+  await client.close();
+});
+
+describe('a roll-out survives', () => {
+  it('the end of the operator after each of its writes', async () => {
+    const before = restarts();
+    await change('test.local/quorum:killed');
+    const isWrite = ({ method, path }: SeenRequest) => method !== 'GET' && !path.includes('/events');
+    let lives = 0;
+    for (; lives < 60 && !(await isComplete('test.local/quorum:killed')); lives += 1) {
+      // One to five writes of each life pass; from then on nothing does, as if the process were gone.
+      const allowed = 1 + (lives % 5);
+      let written = 0;
+      proxy.fault = (request) => {
+        if (written >= allowed) return { kind: 'reset' };
+        if (isWrite(request)) written += 1;
+        return undefined;
+      };
+      const operator: TestOperator = await broken();
+      const deadline = Date.now() + 6_000;
+      while (written < allowed && Date.now() < deadline && !(await isComplete('test.local/quorum:killed')))
+        await sleep(50);
+      await sleep(200);
+      written = allowed;
+      proxy.cutWatches();
+      await operator.stop();
+      proxy.fault = () => undefined;
+    }
+    expect(lives, 'lives of the operator').toBeGreaterThan(4);
+    await complete('test.local/quorum:killed', before);
+  }, 300_000);
+
+  it('two operators that believe both to be the one', async () => {
+    const before = restarts();
+    const operators = await Promise.all([broken(), broken()]);
+    await change('test.local/quorum:two');
+    await complete('test.local/quorum:two', before);
+    await Promise.all(operators.map((operator) => operator.stop()));
+  }, 120_000);
+
+  it('an API server that is away for a minute in the middle of it', async () => {
+    const before = restarts();
+    const operator = await broken();
+    await change('test.local/quorum:away');
+    await eventually(
+      async () => names.some((name) => made.get(name)!.length > before.get(name)!),
+      'the first node is being restarted',
+      60_000,
+    );
+    proxy.fault = () => ({ kind: 'reset' });
+    proxy.cutWatches();
+    await sleep(60_000);
+    expect(
+      names.every((name) => made.get(name)!.length > before.get(name)!),
+      'the other one waits',
+    ).toBe(false);
+    proxy.fault = () => undefined;
+    await complete('test.local/quorum:away', before);
+    await operator.stop();
+  }, 240_000);
+});

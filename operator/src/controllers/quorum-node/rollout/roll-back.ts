@@ -1,0 +1,99 @@
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import { CONTROLLERREVISIONS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ControllerDeps } from '../../../domain/deps.ts';
+import { shortHash, stableJson } from '../../../domain/workload/hash.ts';
+import { IMAGES_ANNOTATION, imagesWord } from '../build/stateful-set.ts';
+import type { NodeObservation } from '../observation.ts';
+import { gethImage } from '../observation.ts';
+
+type Asked = Pick<NodeObservation, 'node' | 'operator'>;
+
+/** The images that a node is to run, in one word by which nodes are compared. */
+export function imagesOf(observation: Asked): string {
+  return imagesWord({
+    geth: gethImage(observation as NodeObservation) ?? '',
+    sidecar: observation.operator.sidecarImage,
+  });
+}
+
+/** The images that a StatefulSet was given, in the same word. */
+export function imagesGiven(statefulSet: KubeObject | undefined): string {
+  return statefulSet?.metadata.annotations?.[IMAGES_ANNOTATION] ?? imagesIn(statefulSet?.spec?.template?.spec);
+}
+
+/** A pod's template, as far as it is looked at here. */
+export interface PodTemplate {
+  readonly spec: KubeObject['spec'];
+}
+
+/** The same of the `spec` of a pod. */
+export function imagesIn(spec: KubeObject['spec']): string {
+  const all: { name: string; image?: string }[] = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])];
+  const image = (container: string) => all.find(({ name }) => name === container)?.image ?? '';
+  return imagesWord({ geth: image('geth'), sidecar: image('door') });
+}
+
+/** Digest of what people ask for of the pod; certificates and the like are renewed without a change of it. */
+export function templateKey(observation: Asked): string {
+  const { extraArgs, resources, gcMode, logging } = observation.node.spec;
+  return shortHash(stableJson({ images: imagesOf(observation), extraArgs, resources, gcMode, logging }));
+}
+
+/** The node was returned to what it ran before, and is still asked for what it did not come up with. */
+export function isRolledBack(observation: Asked): boolean {
+  const { spec, status } = observation.node;
+  return (
+    spec.rollout.onFailure === 'RollBack' &&
+    status?.rollout?.phase === 'RolledBack' &&
+    status.rollout.failed?.template === templateKey(observation)
+  );
+}
+
+/**
+ * Gives the StatefulSet the template with which the node served last.
+ * @returns false when that is not known any more, or is what it has already.
+ */
+export async function rollBack(
+  deps: Pick<ControllerDeps, 'client' | 'applier'>,
+  { node, statefulSet }: Pick<NodeObservation, 'node' | 'statefulSet'>,
+): Promise<boolean> {
+  const good = node.status?.rollout?.goodRevision;
+  if (!good || !statefulSet || statefulSet.status?.updateRevision === good) return false;
+  const { name, namespace } = node.metadata;
+  const template = await templateOf(deps.client, node, good);
+  if (!template) return false;
+  const { labels: held, ownerReferences } = statefulSet.metadata;
+  const manifest = {
+    apiVersion: 'apps/v1',
+    kind: 'StatefulSet',
+    metadata: {
+      name,
+      namespace: namespace!,
+      ...(held ? { labels: held } : {}),
+      ...(ownerReferences ? { ownerReferences } : {}),
+    },
+    spec: { ...statefulSet.spec, template },
+  };
+  await deps.applier.apply(STATEFULSETS, manifest, statefulSet);
+  return true;
+}
+
+/** The template of one of the node's ControllerRevisions, which hold it as a patch; undefined when that is gone. */
+export async function templateOf(
+  client: Pick<ControllerDeps['client'], 'list'>,
+  { metadata }: QuorumNode,
+  revision: string,
+): Promise<PodTemplate | undefined> {
+  const revisions = await client.list(CONTROLLERREVISIONS, {
+    namespace: metadata.namespace!,
+    labelSelector: `${labels.instance}=${metadata.name}`,
+  });
+  const found = revisions.items.find(({ metadata: { name } }) => name === revision);
+  const template = (found?.data as { spec?: { template?: PodTemplate & { $patch?: string } } } | undefined)?.spec
+    ?.template;
+  if (!template) return undefined;
+  const { $patch: _, ...rest } = template;
+  return rest;
+}

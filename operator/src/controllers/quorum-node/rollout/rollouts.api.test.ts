@@ -1,0 +1,362 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import { connect, type KubeClient } from '@quorum-operator/common/kube/client.ts';
+import {
+  CONTROLLERREVISIONS,
+  LEASES,
+  NODES,
+  PODDISRUPTIONBUDGETS,
+  PODS,
+  SECRETS,
+  SERVICEACCOUNTS,
+  STATEFULSETS,
+} from '@quorum-operator/common/kube/resources.ts';
+import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { shortenRequeues } from '../../../../test/kube/requeues.ts';
+import { SealingDoors } from '../../../../test/rollout/sealing-doors-fixture.ts';
+import {
+  podOf,
+  prepareCluster,
+  startOperator,
+  type TestOperator,
+  testConsortium,
+  testMember,
+} from '../../../../test/workload/operator-testing.ts';
+import { ConsortiumLock, leaseName } from '../../../domain/rollout/consortium-lock.ts';
+import { getCondition } from '../../../runtime/conditions.ts';
+import { quorumNodeController } from '../controller.ts';
+
+const unique = Date.now().toString(36);
+const consortium = `ro${unique}`;
+const namespace = `${consortium}-alpha`;
+const operatorNamespace = `ro-operator-${unique}`;
+const MACHINE = `machine-${unique}`;
+const VALIDATOR = 'alpha-validator';
+const MEMBER = 'alpha-member';
+
+const doors = new SealingDoors();
+
+let client: KubeClient;
+let operator: TestOperator;
+
+const get = (type: ResourceType, name: string, where = namespace) =>
+  client.get<KubeObject>(type, { namespace: where, name });
+const patch = (type: ResourceType, name: string, body: object) => client.patch(type, { namespace, name }, body);
+const setStatus = (type: ResourceType, name: string, status: object) =>
+  client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
+const holder = async () => (await get(LEASES, leaseName(consortium), operatorNamespace))?.spec?.holderIdentity ?? '';
+const ready = async (name: string) =>
+  getCondition((await get(QUORUMNODES, name))?.status?.conditions as Condition[], 'Ready');
+const becomes = (name: string, reason: string) =>
+  eventually(
+    async () => {
+      const condition = await ready(name);
+      return condition?.reason === reason ? condition : undefined;
+    },
+    `${name} has reason ${reason}`,
+    40_000,
+  );
+const rolloutOf = async (name: string) => (await get(QUORUMNODES, name))?.status?.rollout as Record<string, unknown>;
+
+const door = { name: 'door', ready: true, restartCount: 0, image: '', imageID: '', state: { running: {} } };
+const running = { running: { startedAt: '2026-01-01T00:00:00Z' } };
+const starting = { waiting: { reason: 'ContainerCreating' } };
+const crashing = { waiting: { reason: 'ImagePullBackOff', message: 'Back-off pulling image "no:such"' } };
+
+/** In the place of the StatefulSet's controller and the kubelet: a pod of the newest template, in which geth is so. */
+async function makePod(name: string, geth: object, revision: string): Promise<void> {
+  const pod = podOf((await get(STATEFULSETS, name))!);
+  pod.metadata.labels = { ...pod.metadata.labels, 'controller-revision-hash': revision };
+  pod.spec.nodeName = MACHINE;
+  pod.spec.terminationGracePeriodSeconds = 0;
+  await client.create(PODS, pod);
+  await podStatus(name, geth);
+}
+
+async function podStatus(name: string, geth: object): Promise<void> {
+  await setStatus(PODS, `${name}-0`, {
+    phase: 'Running',
+    podIP: '192.0.2.1',
+    conditions: [{ type: 'Ready', status: geth === running ? 'True' : 'False' }],
+    initContainerStatuses: [door],
+    containerStatuses: [{ ...door, name: 'geth', ready: geth === running, state: geth }],
+  });
+}
+
+/** In the place of the StatefulSet's controller: it has seen the template, and calls it so. */
+async function revision(name: string, updateRevision: string): Promise<void> {
+  const statefulSet = (await get(STATEFULSETS, name))!;
+  const key = { namespace, name: updateRevision };
+  if (!(await client.get(CONTROLLERREVISIONS, key))) {
+    await client.create(CONTROLLERREVISIONS, {
+      apiVersion: 'apps/v1',
+      kind: 'ControllerRevision',
+      metadata: { ...key, labels: { [labels.instance]: name } },
+      data: { spec: { template: { $patch: 'replace', ...statefulSet.spec.template } } },
+      revision: 1,
+    });
+  }
+  const observedGeneration = statefulSet.metadata.generation;
+  await setStatus(STATEFULSETS, name, { observedGeneration, updateRevision, replicas: 1 });
+}
+
+/** What a new pod of the node would run. */
+const imageOf = async (name: string) =>
+  (await get(STATEFULSETS, name))?.spec?.template.spec.containers[0].image as string | undefined;
+
+const askImage = (name: string, image: string) => patch(QUORUMNODES, name, { spec: { image } });
+
+/** Waits until the node's turn for its new image has come: its StatefulSet has it. */
+async function getsImage(name: string, image: string, called: string): Promise<void> {
+  await eventually(async () => (await imageOf(name)) === image, `${name} is to run ${image}`, 30_000);
+  await revision(name, called);
+}
+
+async function setImage(name: string, image: string, called: string): Promise<void> {
+  await askImage(name, image);
+  await getsImage(name, image, called);
+}
+
+shortenRequeues();
+
+beforeAll(async () => {
+  client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
+  await client.create(NODES, { apiVersion: 'v1', kind: 'Node', metadata: { name: MACHINE } });
+  operator = await startOperator(apiServer().kubeconfig, operatorNamespace, [quorumNodeController], doors);
+  await client.create(CONSORTIUMS, testConsortium(consortium));
+  const nodeKey = { namespace, name: `${VALIDATOR}-nodekey` };
+  await eventually(() => client.get(SECRETS, nodeKey), 'the Consortium has prepared the namespace');
+  await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', VALIDATOR, { role: 'Validator' }));
+  await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', MEMBER, { role: 'Member' }));
+  await eventually(async () => {
+    const made = await Promise.all([VALIDATOR, MEMBER].map((name) => get(STATEFULSETS, name)));
+    return made.every((one) => one !== undefined);
+  }, 'both StatefulSets exist');
+  const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } };
+  await client.create(SERVICEACCOUNTS, account).catch(() => undefined);
+  doors.own = (await get(QUORUMNODES, VALIDATOR))!.status!.address.toLowerCase();
+  for (const name of [VALIDATOR, MEMBER]) {
+    await revision(name, `${name}-one`);
+    await makePod(name, running, `${name}-one`);
+    await becomes(name, 'Serving');
+  }
+});
+
+afterAll(async () => {
+  await operator.stop();
+  await client.close();
+});
+
+describe('the lock of a consortium', () => {
+  const locks = () =>
+    [0, 1].map(
+      () => new ConsortiumLock(connect({ kubeconfig: apiServer().kubeconfig }), operatorNamespace, () => new Date()),
+    );
+  const request = (node: string) => ({ node, pod: 'pod-1', purpose: 'Restart' as const });
+
+  it('has one holder, whoever asks at the same moment, and outlasts the process that took it', async () => {
+    const [one, two] = locks() as [ConsortiumLock, ConsortiumLock];
+    const taken = await Promise.all([one.take('race', request('a/x')), two.take('race', request('b/y'))]);
+    expect(taken.filter(Boolean)).toHaveLength(1);
+    const winner = taken[0] ? 'a/x' : 'b/y';
+    const [third] = locks() as [ConsortiumLock, ConsortiumLock];
+    expect(await third.holder('race')).toMatchObject({ node: winner, pod: 'pod-1' });
+    const loser = taken[0] ? 'b/y' : 'a/x';
+    expect(await third.take('race', request(loser))).toBe(false);
+    await third.countFrom('race', winner, 17);
+    const [fourth] = locks() as [ConsortiumLock, ConsortiumLock];
+    expect(await fourth.holder('race')).toMatchObject({ fromBlock: 17 });
+    await fourth.release('race', loser);
+    expect((await locks()[0]!.holder('race'))?.node).toBe(winner);
+    await fourth.release('race', winner);
+    expect(await locks()[0]!.take('race', request(loser))).toBe(true);
+  });
+
+  it('is taken from a holder that needs it no more only by who names it', async () => {
+    const [one, two] = locks() as [ConsortiumLock, ConsortiumLock];
+    await one.take('gone', request('a/x'));
+    const before = await one.holder('gone');
+    expect(await two.take('gone', request('b/y'), { ...before!, node: 'c/z' })).toBe(false);
+    expect(await two.take('gone', request('b/y'), before)).toBe(true);
+  });
+});
+
+describe('a roll-out', () => {
+  it('stops the member first, and the validator only when the member is back', async () => {
+    await client.patch(CONSORTIUMS, { name: consortium }, { spec: { rollout: { paused: true } } });
+    for (const name of [VALIDATOR, MEMBER]) await askImage(name, 'test.local/quorum:2');
+    for (const name of [VALIDATOR, MEMBER]) await becomes(name, 'RolloutPaused');
+    await client.patch(CONSORTIUMS, { name: consortium }, { spec: { rollout: { paused: false } } });
+    await getsImage(MEMBER, 'test.local/quorum:2', `${MEMBER}-two`);
+    await eventually(async () => (await get(PODS, `${MEMBER}-0`)) === undefined, 'the member is stopped');
+    expect(await holder()).toBe(`${namespace}/${MEMBER}`);
+    expect(await get(PODS, `${VALIDATOR}-0`)).toBeDefined();
+    expect(await imageOf(VALIDATOR)).toBe('test.local/quorum:1');
+    await makePod(MEMBER, running, `${MEMBER}-two`);
+    await becomes(MEMBER, 'Serving');
+    expect(await rolloutOf(MEMBER)).toMatchObject({ phase: 'Complete', goodRevision: `${MEMBER}-two` });
+    await getsImage(VALIDATOR, 'test.local/quorum:2', `${VALIDATOR}-two`);
+    await eventually(async () => (await get(PODS, `${VALIDATOR}-0`)) === undefined, 'the validator is stopped', 30_000);
+  });
+
+  it('is followed to its end by another process of the operator', async () => {
+    await operator.stop();
+    operator = await startOperator(apiServer().kubeconfig, operatorNamespace, [quorumNodeController], doors);
+    expect(await holder()).toBe(`${namespace}/${VALIDATOR}`);
+    await makePod(VALIDATOR, running, `${VALIDATOR}-two`);
+    await becomes(VALIDATOR, 'Serving');
+    expect(await holder()).toBe('');
+  });
+
+  it('waits while another validator is silent, paused while a person says so', async () => {
+    doors.silent = '0xd';
+    await askImage(VALIDATOR, 'test.local/quorum:3');
+    expect((await becomes(VALIDATOR, 'RolloutWaiting')).message).toContain('0xd');
+    await client.patch(CONSORTIUMS, { name: consortium }, { spec: { rollout: { paused: true } } });
+    expect((await becomes(VALIDATOR, 'RolloutPaused')).message).toContain(`Consortium ${consortium}`);
+    expect(await rolloutOf(VALIDATOR)).toMatchObject({ phase: 'Paused' });
+    await client.patch(CONSORTIUMS, { name: consortium }, { spec: { rollout: { paused: false } } });
+    await becomes(VALIDATOR, 'RolloutWaiting');
+  });
+
+  it('waits for its turn where the other validators run in another cluster', async () => {
+    const { organizations } = (await client.get<KubeObject>(CONSORTIUMS, { name: consortium }))!.spec;
+    const enodes = [`enode://${'ab'.repeat(64)}@192.0.2.9:30303`];
+    const elsewhere = { name: 'echo', hosted: false, remote: { enodes } };
+    // Blocks of so long ago are of no turn that runs.
+    doors.periodSeconds = 60;
+    await client.patch(CONSORTIUMS, { name: consortium }, { spec: { organizations: [...organizations, elsewhere] } });
+    doors.silent = '';
+    await eventually(
+      async () => (await ready(VALIDATOR))?.message.includes('it waits for its turn'),
+      'the validator says that it waits for its turn',
+      30_000,
+    );
+    expect((await rolloutOf(VALIDATOR)).message).toMatch(/\d\d:\d\d:\d\d to \d\d:\d\d:\d\d UTC/);
+    expect(await imageOf(VALIDATOR)).toBe('test.local/quorum:2');
+    doors.silent = '0xd';
+    await eventually(async () => (await ready(VALIDATOR))?.message.includes('0xd'), 'it waits for another', 30_000);
+    await client.patch(CONSORTIUMS, { name: consortium }, { spec: { organizations } });
+    doors.periodSeconds = 2;
+  });
+
+  it('comes later to a pod that is lost before its turn: it is made again with the image that served', async () => {
+    await client.delete(PODS, { namespace, name: `${VALIDATOR}-0` });
+    await becomes(VALIDATOR, 'PodStarting');
+    expect(await imageOf(VALIDATOR)).toBe('test.local/quorum:2');
+    await makePod(VALIDATOR, starting, `${VALIDATOR}-two`);
+    const { uid } = (await get(PODS, `${VALIDATOR}-0`))!.metadata;
+    await sleep(3_000); // it would be replaced at the next look
+    expect((await get(PODS, `${VALIDATOR}-0`))?.metadata.uid).toBe(uid);
+    await podStatus(VALIDATOR, running);
+    expect((await becomes(VALIDATOR, 'RolloutWaiting')).message).toContain('0xd');
+    expect(await imageOf(VALIDATOR)).toBe('test.local/quorum:2');
+  });
+
+  it('comes at once to a node that does not come up with what it has', async () => {
+    await podStatus(VALIDATOR, crashing);
+    await getsImage(VALIDATOR, 'test.local/quorum:3', `${VALIDATOR}-three`);
+    await eventually(async () => (await get(PODS, `${VALIDATOR}-0`)) === undefined, 'the validator is stopped', 30_000);
+    await makePod(VALIDATOR, running, `${VALIDATOR}-three`);
+    await becomes(VALIDATOR, 'Serving');
+    doors.silent = '';
+  });
+
+  it('ends at the first node that does not come up: it is Stalled, and the others keep what they had', async () => {
+    await client.patch(CONSORTIUMS, { name: consortium }, { spec: { rollout: { paused: true } } });
+    for (const name of [VALIDATOR, MEMBER]) await askImage(name, 'no:such');
+    for (const name of [VALIDATOR, MEMBER]) await becomes(name, 'RolloutPaused');
+    await client.patch(CONSORTIUMS, { name: consortium }, { spec: { rollout: { paused: false } } });
+    await getsImage(MEMBER, 'no:such', `${MEMBER}-bad`);
+    await eventually(async () => (await get(PODS, `${MEMBER}-0`)) === undefined, 'the member is stopped');
+    await makePod(MEMBER, crashing, `${MEMBER}-bad`);
+    expect((await becomes(MEMBER, 'RolloutFailed')).message).toContain('no:such');
+    const conditions = (await get(QUORUMNODES, MEMBER))?.status?.conditions as Condition[];
+    expect(getCondition(conditions, 'Stalled')).toMatchObject({ status: 'True', reason: 'RolloutFailed' });
+    await eventually(
+      async () => (await ready(VALIDATOR))?.message.includes(`member ${MEMBER} did not come up`),
+      'the validator says why it waits',
+      30_000,
+    );
+    expect(await imageOf(VALIDATOR)).toBe('test.local/quorum:3');
+    expect(await get(PODS, `${VALIDATOR}-0`)).toBeDefined();
+  });
+
+  it('a validator that was made again with the image that fails elsewhere goes back to the one of before', async () => {
+    await client.delete(PODS, { namespace, name: `${VALIDATOR}-0` });
+    await makePod(VALIDATOR, crashing, `${VALIDATOR}-bad`);
+    await eventually(async () => (await get(PODS, `${VALIDATOR}-0`)) === undefined, 'that pod is gone', 30_000);
+    await makePod(VALIDATOR, running, `${VALIDATOR}-three`);
+    const { message } = await becomes(VALIDATOR, 'RolloutWaiting');
+    expect(message).toContain(`member ${MEMBER} did not come up`);
+    expect(await imageOf(VALIDATOR)).toBe('test.local/quorum:3');
+  });
+
+  it('rolls back where that is asked for, and says what failed until something else is asked for', async () => {
+    await patch(QUORUMNODES, MEMBER, { spec: { rollout: { onFailure: 'RollBack' } } });
+    await eventually(
+      async () => {
+        const { template } = (await get(STATEFULSETS, MEMBER))!.spec;
+        return template.spec.containers[0].image === 'test.local/quorum:2';
+      },
+      'the StatefulSet has the template of before',
+      30_000,
+    );
+    await revision(MEMBER, `${MEMBER}-two`);
+    await eventually(async () => (await get(PODS, `${MEMBER}-0`)) === undefined, 'the pod that failed is gone', 30_000);
+    await makePod(MEMBER, running, `${MEMBER}-two`);
+    await eventually(async () => (await holder()) === '', 'the lock is given back', 40_000);
+    expect((await becomes(MEMBER, 'RolledBack')).message).toContain('no:such');
+    expect(await rolloutOf(MEMBER)).toMatchObject({ phase: 'RolledBack', goodRevision: `${MEMBER}-two` });
+    expect((await ready(VALIDATOR))?.reason).toBe('RolloutWaiting');
+    await setImage(VALIDATOR, 'test.local/quorum:3', `${VALIDATOR}-three`);
+    await becomes(VALIDATOR, 'Serving');
+    await setImage(MEMBER, 'test.local/quorum:3', `${MEMBER}-three`);
+    await eventually(async () => (await get(PODS, `${MEMBER}-0`)) === undefined, 'the next change is tried', 30_000);
+    await makePod(MEMBER, running, `${MEMBER}-three`);
+    await becomes(MEMBER, 'Serving');
+  });
+});
+
+describe('a machine that is closed to new pods', () => {
+  const allowed = async (name: string) => (await get(PODDISRUPTIONBUDGETS, name))?.spec.maxUnavailable;
+
+  it('has one budget open at a time, and the next one only when the first pod is back', async () => {
+    await client.patch(NODES, { name: MACHINE }, { spec: { unschedulable: true } });
+    const opened = await eventually(
+      async () =>
+        (await Promise.all([VALIDATOR, MEMBER].map(async (name) => ((await allowed(name)) === 1 ? name : '')))).find(
+          Boolean,
+        ),
+      'a budget is open',
+      30_000,
+    );
+    const other = opened === VALIDATOR ? MEMBER : VALIDATOR;
+    expect(await allowed(other)).toBe(0);
+    expect(await holder()).toBe(`${namespace}/${opened}`);
+    expect((await ready(opened))?.status).toBe('True');
+    // The eviction of a drain, as far as a bare API server has one.
+    await client.delete(PODS, { namespace, name: `${opened}-0` });
+    await eventually(async () => (await allowed(opened)) === 0, 'the budget is closed');
+    expect(await allowed(other)).toBe(0);
+    await client.patch(NODES, { name: MACHINE }, { spec: { unschedulable: false } });
+    await makePod(opened, running, `${opened}-three`);
+    await becomes(opened, 'Serving');
+    await eventually(async () => (await holder()) === '', 'the lock is given back', 40_000);
+    expect(await allowed(other)).toBe(0);
+  });
+
+  it('closes the budget of a validator before the lock is given back, when another one falls silent', async () => {
+    await client.patch(NODES, { name: MACHINE }, { spec: { unschedulable: true } });
+    await eventually(async () => (await allowed(VALIDATOR)) === 1, "the validator's budget is open", 60_000);
+    doors.silent = '0xd';
+    await eventually(async () => (await holder()) !== `${namespace}/${VALIDATOR}`, 'the lock is given back', 30_000);
+    expect(await allowed(VALIDATOR)).toBe(0);
+    doors.silent = '';
+    await client.patch(NODES, { name: MACHINE }, { spec: { unschedulable: false } });
+  });
+});

@@ -1,0 +1,103 @@
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import { PODS } from '@quorum-operator/common/kube/resources.ts';
+import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { describe, expect, it } from 'vitest';
+import {
+  demoConsortium,
+  identities,
+  NOW,
+  observeServing,
+  organizations,
+  pod,
+  quorumNode,
+  statefulSet,
+} from '../../../../test/quorum-node/testing.ts';
+import type { ControllerDeps } from '../../../domain/deps.ts';
+import type { DoorTarget } from '../../../domain/gateway-client/client.ts';
+import type { ConsortiumLock, Holder } from '../../../domain/rollout/consortium-lock.ts';
+import type { NodeObservation } from '../observation.ts';
+import { Rollouts } from './rollouts.ts';
+
+const HEAD = 1000;
+const validators = organizations.map((name) => identities[name].address.toLowerCase());
+const node = { ...quorumNode(), status: { address: validators[0] } } as unknown as QuorumNode;
+
+/** @param proposers of the blocks before the head */
+function doorsOf(proposers: readonly string[]) {
+  const answers: Record<string, unknown> = {
+    istanbul_getValidators: validators,
+    istanbul_status: { sealerActivity: Object.fromEntries(proposers.map((one) => [one, 1])) },
+    eth_getBlockByNumber: { number: `0x${HEAD.toString(16)}`, hash: '0x', timestamp: '0x0', miner: validators[1] },
+  };
+  return { consensus: async (_: DoorTarget, method: string) => answers[method] };
+}
+
+/**
+ * A validator of 25 at 30 s a block that was restarted, and has proposed nothing since.
+ * @param fromBlock head when it was back; undefined: it was not yet
+ */
+function follow(seconds: number, fromBlock: number | undefined, change: Partial<NodeObservation> = {}) {
+  const holder: Holder = {
+    node: 'demo-alpha/alpha-validator',
+    pod: 'uid-before',
+    purpose: 'Restart',
+    since: new Date(NOW.getTime() - seconds * 1000),
+    fromBlock,
+  };
+  const deps = {
+    now: () => NOW,
+    doors: doorsOf([]),
+    informers: { of: (type: ResourceType) => ({ get: () => (type === PODS ? pod() : { data: { 'ca.crt': 'PEM' } }) }) },
+  } as unknown as ControllerDeps;
+  const lock = { holder: async () => holder, countFrom: async () => {} } as unknown as ConsortiumLock;
+  const slow = demoConsortium({
+    consensus: { algorithm: 'QBFT', blockPeriodSeconds: 30, requestTimeoutSeconds: 60, maxRequestTimeoutSeconds: 300 },
+    validators: Array.from({ length: 25 }, (_, index) => ({ organization: 'alpha', node: `v${index}` })),
+  });
+  const observation = observeServing({ node, consortium: slow, ...change }, { blockNumber: HEAD });
+  return new Rollouts(deps, lock).step(observation, false);
+}
+
+describe('a restarted validator whose turn comes after the deadline', () => {
+  it('has time for two turns, and counts as failed after them', async () => {
+    expect(await follow(1100, HEAD - 34)).toMatchObject({ kind: 'underway' });
+    expect(await follow(2100, HEAD - 68)).toMatchObject({ kind: 'underway' });
+    expect(await follow(2200, HEAD - 71)).toMatchObject({ kind: 'failed' });
+  });
+
+  it('has not failed when its door does not answer for a moment', async () => {
+    expect(await follow(1100, HEAD - 34, { door: undefined })).toMatchObject({ kind: 'underway' });
+  });
+
+  it('has no more than the deadline to come back', async () => {
+    expect(await follow(590, undefined, { door: undefined })).toMatchObject({ kind: 'underway' });
+    expect(await follow(610, undefined, { door: undefined })).toMatchObject({ kind: 'failed' });
+  });
+});
+
+describe('a validator that did not come up and has the lock', () => {
+  const holder: Holder = { node: 'demo-echo/echo-validator', pod: 'uid-echo', purpose: 'Restart', since: NOW };
+  const running = pod({ geth: { state: { running: { startedAt: '2026-03-01T10:00:00Z' } } } });
+
+  it.each([
+    ['is new to the chain, so others go on', `0x${'e'.repeat(40)}`, 'restart'],
+    ['is one that the chain counts', validators[3], 'wait'],
+  ])('%s', async (_, address, kind) => {
+    const failed = {
+      ...quorumNode({ organization: 'echo' }, { name: 'echo-validator', namespace: 'demo-echo', uid: 'echo' }),
+      status: { address, rollout: { failed: { template: '', images: 'other' } } },
+    };
+    const get = (type: ResourceType) =>
+      type === QUORUMNODES ? failed : type === PODS ? running : { data: { 'ca.crt': 'PEM' } };
+    const deps = {
+      now: () => NOW,
+      client: { delete: async () => {} },
+      doors: doorsOf(validators),
+      informers: { of: (type: ResourceType) => ({ byIndex: () => [node], get: () => get(type) }) },
+    } as unknown as ControllerDeps;
+    const lock = { holder: async () => holder, take: async () => true } as unknown as ConsortiumLock;
+    const observation = observeServing({ node, pod: running, statefulSet: statefulSet('two') });
+    expect(await new Rollouts(deps, lock).step(observation, false)).toMatchObject({ kind });
+  });
+});

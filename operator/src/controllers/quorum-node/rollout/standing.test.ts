@@ -1,0 +1,61 @@
+import { expect, it } from 'vitest';
+import {
+  identities,
+  NOW,
+  observeServing,
+  organizations,
+  pod,
+  quorumNode,
+} from '../../../../test/quorum-node/testing.ts';
+import { rollout } from '../../../domain/rollout/rules.ts';
+import { standing } from './standing.ts';
+
+const validators = organizations.map((name) => identities[name].address.toLowerCase());
+const ago = (seconds: number) => new Date(NOW.getTime() - seconds * 1000);
+const geth = (startedAt: Date) => ({ state: { running: { startedAt: startedAt.toISOString() } } });
+
+/** Four validators; the machine of delta is lost while bravo restarts, which is back since a while. */
+function halt(bravoSince: number) {
+  const node = { ...quorumNode(), status: { address: identities.alpha.address } };
+  const serving = observeServing(
+    { node: node as never, pod: pod({ geth: geth(ago(900)) }) },
+    { blockTime: ago(100).getTime() / 1000, peerIds: [identities.bravo.publicKey, identities.charlie.publicKey] },
+  );
+  const since: Record<string, number> = { 'bravo-validator': bravoSince, 'charlie-validator': 900 };
+  const others = serving.others.map((other) => ({
+    ...other,
+    serving: false,
+    restarting: other.name === 'delta-validator',
+    startedAt: ago(since[other.name] ?? 1),
+  }));
+  return { ...serving, others };
+}
+
+it('counts those that geth is connected to, and the time since the last of them started', () => {
+  expect(standing(halt(25), validators, NOW)).toEqual({
+    head: 1000,
+    staleSeconds: 88,
+    running: 2,
+    settledSeconds: 25,
+    maxRequestTimeoutSeconds: 30,
+  });
+  expect(standing(halt(25), undefined, NOW).running).toBeUndefined();
+});
+
+it.each([
+  [45, 'wait'],
+  [70, 'restart'],
+])('nobody is stopped %i s after a quorum is there again: %s', (seconds, kind) => {
+  const observation = halt(seconds);
+  const decision = rollout({
+    role: 'Validator',
+    pod: { uid: 'u', revision: 'outdated', ready: true, terminating: false, running: true },
+    inValidatorSet: true,
+    fresh: false,
+    seals: { validators, silent: [], window: 6, ownSilent: false, silenceCounts: true },
+    others: observation.others,
+    allowHalt: false,
+    ...standing(observation, validators, NOW),
+  });
+  expect(decision.kind).toBe(kind);
+});

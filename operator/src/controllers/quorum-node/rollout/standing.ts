@@ -1,0 +1,37 @@
+import { blockAge, freshBlockLimit } from '../../../domain/consensus/block-age.ts';
+import { timingInForce } from '../../../domain/consensus/timing-in-force.ts';
+import { allNodes } from '../../../domain/directory/directory.ts';
+import { gethStartedAt } from '../../../domain/rollout/others.ts';
+import type { RolloutInput } from '../../../domain/rollout/rules.ts';
+import type { NodeObservation } from '../observation.ts';
+
+type Standing = Pick<RolloutInput, 'head' | 'staleSeconds' | 'running' | 'settledSeconds' | 'maxRequestTimeoutSeconds'>;
+
+/**
+ * What tells whether a chain that stands still needs the node. Who runs is told by geth, which is connected to them: that counts validators in other clusters, and
+ * not the pod of a lost machine, which looks for minutes as if geth ran in it.
+ * @param validators of the chain, lower case; undefined: nobody tells
+ */
+export function standing(observation: NodeObservation, validators: readonly string[] | undefined, now: Date): Standing {
+  const { node, pod, door, directory, consortium, others } = observation;
+  const { blockNumber: head, peerIds } = door?.status ?? {};
+  const peers = new Set(peerIds);
+  const connected = (directory ? allNodes(directory) : [])
+    .filter(({ publicKey }) => peers.has(publicKey))
+    .map(({ address }) => address.toLowerCase());
+  const own = node.status?.address?.toLowerCase();
+  const starts = [
+    pod && gethStartedAt(pod),
+    ...others
+      .filter(({ restarting, seated, role }) => !restarting && (seated ?? role === 'Validator'))
+      .map(({ startedAt }) => startedAt),
+  ].flatMap((start) => start?.getTime() ?? []);
+  const age = blockAge(door?.status);
+  return {
+    head,
+    staleSeconds: consortium && age !== undefined ? age - freshBlockLimit(consortium, head) : undefined,
+    running: peerIds && validators?.filter((address) => address !== own && connected.includes(address)).length,
+    settledSeconds: starts.length === 0 ? undefined : (now.getTime() - Math.max(...starts)) / 1000,
+    maxRequestTimeoutSeconds: consortium && timingInForce(consortium, head).maxRequestTimeoutSeconds,
+  };
+}

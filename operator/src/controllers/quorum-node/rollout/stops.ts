@@ -1,0 +1,223 @@
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import { PODS } from '@quorum-operator/common/kube/resources.ts';
+import { type KubeObject, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
+import type { ControllerDeps } from '../../../domain/deps.ts';
+import type { DoorTarget } from '../../../domain/gateway-client/client.ts';
+import { reasons } from '../../../domain/reasons/quorum-node.ts';
+import { nodesOf } from '../../../domain/rollout/others.ts';
+import { BlockNotFoundError, block, hex } from '../../../domain/rollout/seals.ts';
+import { doorTarget } from '../../../domain/workload/door-target.ts';
+import { podIsReady, podName } from '../../../domain/workload/pod.ts';
+import type { LastStop, NodeObservation } from '../observation.ts';
+
+type Stop = Pick<LastStop, 'time' | 'exitCode' | 'graceful' | 'message'>;
+
+/** Exit code of geth when its transaction manager is away. */
+const TRANSACTION_MANAGER_LOST = 112;
+const KILLED = 137;
+
+interface Terminated {
+  readonly exitCode: number;
+  readonly reason?: string;
+  readonly finishedAt?: string;
+}
+
+interface ContainerStatus {
+  readonly name: string;
+  readonly state?: { readonly terminated?: Terminated; readonly running?: { readonly startedAt?: string } };
+  readonly lastState?: { readonly terminated?: Terminated };
+}
+
+function geth({ status }: KubeObject): ContainerStatus | undefined {
+  return ((status?.containerStatuses ?? []) as ContainerStatus[]).find(({ name }) => name === 'geth');
+}
+
+/** Since when geth of a pod runs, RFC 3339; undefined while it does not. */
+export function startedAt(pod: KubeObject): string | undefined {
+  return geth(pod)?.state?.running?.startedAt;
+}
+
+/** How geth of a pod ended last, as the kubelet tells; undefined while it has not ended. */
+export function stopOf(pod: KubeObject): Stop | undefined {
+  const { state, lastState } = geth(pod) ?? {};
+  const ended = state?.terminated ?? lastState?.terminated;
+  if (!ended?.finishedAt) return undefined;
+  const asked = pod.metadata.deletionTimestamp !== undefined;
+  const { exitCode } = ended;
+  return { time: ended.finishedAt, exitCode, graceful: exitCode === 0, message: words(ended, asked) };
+}
+
+/** How geth of a pod ended that is gone by now. */
+export function stopOfGone(pod: KubeObject, now: Date): Stop | undefined {
+  const seen = stopOf(pod);
+  if (!geth(pod)?.state?.running) return seen;
+  const message = 'Its pod went while nobody saw how geth ended: by force, or with its machine.';
+  return { time: now.toISOString().replace(/\.\d{3}Z$/, 'Z'), graceful: false, message };
+}
+
+/** An end that no operator was there to see: geth runs since another time than status has, and no end is known of since then. */
+function stopUnseen({ status }: QuorumNode, pod: KubeObject, seen: Stop | undefined): Stop | undefined {
+  const [before, now] = [status?.startedAt, startedAt(pod)];
+  if (before === undefined || now === undefined || before === now) return undefined;
+  const known = [seen, status?.lastStop].some((stop) => stop && Date.parse(stop.time) >= Date.parse(before));
+  return known ? undefined : { time: now, message: 'It was started again, and no operator ran to see how geth ended.' };
+}
+
+function words({ exitCode, reason }: Terminated, asked: boolean): string {
+  switch (exitCode) {
+    case 0:
+      return asked
+        ? 'geth ended in time and wrote what it held.'
+        : 'geth ended by itself and wrote what it held: its disk is nearly full, or it did not answer.';
+    case TRANSACTION_MANAGER_LOST:
+      return 'geth ended with code 112: its transaction manager was away when a private transaction was processed.';
+    case KILLED:
+      return reason === 'OOMKilled'
+        ? 'geth was killed: it needed more memory than spec.resources gives it.'
+        : 'geth was killed before it had written what it held (exit code 137).';
+    case 2:
+      return 'geth crashed (exit code 2); its log tells where.';
+    default:
+      return `geth ended with code ${exitCode}${reason ? ` (${reason})` : ''}; its log tells why.`;
+  }
+}
+
+/** The first unless the second is of a later end. */
+function later(one: LastStop | undefined, other: LastStop | undefined): LastStop | undefined {
+  return one && other && Date.parse(one.time) >= Date.parse(other.time) ? one : (other ?? one);
+}
+
+/** Watches how geth ends, and has a node that ended badly, or while nobody watched, prove that it still has the blocks that it had. */
+export class Stops {
+  readonly #deps: ControllerDeps;
+  /** Ends that were seen and are not in a status yet, by node. */
+  readonly #seen = new Map<string, Stop>();
+  /** What was found last, by node: its status is written later, and the cache shows it later still. */
+  readonly #found = new Map<string, LastStop>();
+  /** Highest block that each node told of. */
+  readonly #blocks = new Map<string, number>();
+  /** Nodes of which it was told that they came back with less than they had. */
+  readonly #fallen = new Set<string>();
+
+  constructor(deps: ControllerDeps) {
+    this.#deps = deps;
+    deps.informers.of(PODS).onChange(({ type, object }) => {
+      const { labels: held = {}, namespace } = object.metadata;
+      if (held[labels.component] !== 'node') return;
+      const stop = type === 'deleted' ? stopOfGone(object, deps.now()) : stopOf(object);
+      if (stop) this.#note(`${namespace}/${held[labels.instance]}`, stop);
+    });
+  }
+
+  forget(id: string): void {
+    this.#seen.delete(id);
+    this.#found.delete(id);
+    this.#blocks.delete(id);
+    this.#fallen.delete(id);
+  }
+
+  /** How the node ended last, with an event when that is news; after a bad end also whether its blocks are there again. */
+  async look(observation: NodeObservation): Promise<LastStop | undefined> {
+    const { node, door, pod } = observation;
+    const id = keyString(keyOf(node));
+    if (pod) {
+      const stop = stopOf(pod);
+      if (stop) this.#note(id, stop);
+      const unseen = stopUnseen(node, pod, this.#seen.get(id));
+      if (unseen) this.#note(id, unseen);
+    }
+    const last = this.#last(id, node);
+    if (last) this.#found.set(id, last);
+    const told = door?.status?.reachable ? door.status : undefined;
+    const head = told?.blockNumber;
+    if (!told || head === undefined) return last;
+    if (last?.headVerified === false) {
+      // what the door told before is of the process that ended
+      const isNew = Date.parse(told.time) > Date.parse(last.time);
+      return isNew ? this.#verify(id, observation, last, { head, hasState: told.headState !== false }) : last;
+    }
+    this.#blocks.set(id, Math.max(head, this.#blocks.get(id) ?? 0));
+    return last;
+  }
+
+  #note(id: string, stop: Stop): void {
+    const known = this.#seen.get(id);
+    if (!known || Date.parse(stop.time) >= Date.parse(known.time)) this.#seen.set(id, stop);
+  }
+
+  #last(id: string, node: QuorumNode): LastStop | undefined {
+    const known = later(node.status?.lastStop, this.#found.get(id));
+    const seen = this.#seen.get(id);
+    if (!seen || (known && Date.parse(known.time) >= Date.parse(seen.time))) return known;
+    // What a bad end took away no clean one brings back: the proof is owed until it is given.
+    const owed = known?.headVerified === false ? known.block : undefined;
+    if (seen.graceful) return owed === undefined ? seen : { ...seen, block: owed, headVerified: false };
+    if (seen.graceful === false) {
+      const isLost = seen.exitCode === TRANSACTION_MANAGER_LOST;
+      const reason = isLost ? reasons.TransactionManagerLost : reasons.UngracefulStop;
+      this.#deps.events.event(node, { type: 'Warning', reason, message: seen.message, action: 'Stop' });
+    }
+    const blocks = Math.max(owed ?? 0, this.#blocks.get(id) ?? 0, node.status?.lastBlock?.number ?? 0);
+    return { ...seen, ...(blocks > 0 ? { block: blocks } : {}), headVerified: blocks === 0 };
+  }
+
+  /** The node has the blocks that it had, can read the state of its last one, and has the same one as the others. */
+  async #verify(
+    id: string,
+    { node }: NodeObservation,
+    last: LastStop,
+    { head, hasState }: { head: number; hasState: boolean },
+  ): Promise<LastStop> {
+    const number = last.block ?? 0;
+    if (head < number || !hasState) {
+      if (!this.#fallen.has(id)) {
+        this.#fallen.add(id);
+        const message = hasState
+          ? `After it ended badly its last block is ${head}, where it had ${number}: what it held is lost, and it gets it from the others again.`
+          : `After it ended badly geth cannot read the state of its last block, ${head}.`;
+        this.#deps.events.event(node, { type: 'Warning', reason: reasons.HeadLost, message, action: 'Verify' });
+      }
+      return last;
+    }
+    const answers = await this.#hashes(node, head);
+    if (!answers.own || (answers.others.length === 0 && answers.awaited)) return last;
+    const same = answers.others.filter((hash) => hash === answers.own).length;
+    if (2 * same < answers.others.length) {
+      const message = `Block ${head} is ${answers.own} here and another one at ${answers.others.length - same} of ${answers.others.length} other nodes.`;
+      this.#deps.events.event(node, { type: 'Warning', reason: reasons.HeadDiffers, message, action: 'Verify' });
+      return last;
+    }
+    this.#fallen.delete(id);
+    this.#blocks.set(id, head);
+    return { ...last, headVerified: true };
+  }
+
+  /** `awaited`: another node serves here, so that one can tell. The word of the node alone counts only where there is none. */
+  async #hashes(
+    node: QuorumNode,
+    number: number,
+  ): Promise<{ own: string | undefined; others: string[]; awaited: boolean }> {
+    const { informers } = this.#deps;
+    const all = nodesOf(informers.of<KubeObject>(QUORUMNODES), node.spec.consortiumRef.name);
+    const hashOf = (one: QuorumNode) => this.#hash(doorTarget(informers, one), number);
+    const others = all.filter(({ metadata }) => metadata.uid !== node.metadata.uid);
+    const [own, ...theirs] = await Promise.all([hashOf(node), ...others.map(hashOf)]);
+    const awaited = others.some(({ metadata: { name, namespace } }) => {
+      const pod = informers.of<KubeObject>(PODS).get({ namespace: namespace!, name: podName(name) });
+      return pod !== undefined && podIsReady(pod);
+    });
+    return { own, others: theirs.filter((hash): hash is string => hash !== undefined), awaited };
+  }
+
+  async #hash(target: DoorTarget | undefined, number: number): Promise<string | undefined> {
+    if (!target) return undefined;
+    try {
+      return (await block(this.#deps.doors, target, hex(number))).hash;
+    } catch (error) {
+      if (!(error instanceof BlockNotFoundError)) this.#deps.log.debug({ err: error }, 'A node did not tell a block');
+      return undefined;
+    }
+  }
+}

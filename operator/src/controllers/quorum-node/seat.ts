@@ -1,0 +1,103 @@
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Logger } from 'pino';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import { type Reason, reasons } from '../../domain/reasons/quorum-node.ts';
+import { nodesOf } from '../../domain/rollout/others.ts';
+import { takeVote } from '../../domain/voting/ballot.ts';
+import type { Ballot, Decision } from '../../domain/voting/decide.ts';
+import { CONFIRM_JOINING_ANNOTATION } from '../../domain/voting/elsewhere.ts';
+import { votingNodes } from '../../domain/voting/voters.ts';
+import { progressText, tooFewText } from '../../domain/voting/words.ts';
+import { getCondition, type Verdict } from '../../runtime/conditions.ts';
+import { organizationsByAddress } from './deletion.ts';
+import { isDeclaredValidator, type NodeObservation } from './observation.ts';
+
+/** Seconds until it is looked at again how the votes stand. A person's word comes with a change of the node, which is seen at once. */
+export function nextLookAtSeat({ kind }: Verdict): number {
+  return kind === 'stalled' ? 15 : 3;
+}
+
+/** Reasons of a node whose vote is under way; they tell the next process that there are proposals to take back. */
+const UNDER_WAY: readonly string[] = [
+  reasons.VotingIn,
+  reasons.VotesMissing,
+  reasons.VotersUnreachable,
+  reasons.JoiningNeedsConfirmation,
+];
+
+/**
+ * What the declaration asks of the chain for a node that serves.
+ * @returns undefined when nothing is to be voted about.
+ */
+export function seatGoal(
+  observation: Pick<NodeObservation, 'node' | 'consortium' | 'door'>,
+): Ballot['goal'] | undefined {
+  const { node, door } = observation;
+  const seated = door?.status?.isValidator;
+  if (seated === undefined || !node.status?.address) return undefined;
+  const before = getCondition(node.status.conditions as Condition[] | undefined, 'Ready')?.reason;
+  const underWay = UNDER_WAY.includes(before ?? '');
+  const declared = isDeclaredValidator(observation) && node.spec.role === 'Validator';
+  if (declared && (!seated || underWay)) return 'in';
+  return underWay ? 'withdrawn' : undefined;
+}
+
+/** How it stands with the vote, for the node's Ready condition; undefined once there is nothing left to do. */
+export function seatVerdict(
+  decision: Decision,
+  goal: Ballot['goal'],
+  organizations: ReadonlyMap<string, string>,
+  { metadata }: Pick<QuorumNode, 'metadata'>,
+): Verdict | undefined {
+  const progressing = (reason: Reason, message: string): Verdict => ({ kind: 'progressing', reason, message });
+  if (decision.kind === 'done') return undefined;
+  if (decision.kind === 'unknown') {
+    return progressing(reasons.VotersUnreachable, 'No validator answers, so nobody can vote this node in.');
+  }
+  if (decision.kind === 'blocked') {
+    const { name, namespace } = metadata;
+    const command = `kubectl annotate quorumnode ${name} -n ${namespace} ${CONFIRM_JOINING_ANNOTATION}=${name} --overwrite`;
+    const message = `The Consortium declares it a validator, and it is not voted in: ${tooFewText(decision.set.length, command)}`;
+    return { kind: 'stalled', reason: reasons.JoiningNeedsConfirmation, message };
+  }
+  if (decision.kind !== 'vote') {
+    const what = goal === 'in' ? 'It is voted in' : 'It is not wanted as a validator any more';
+    return progressing(reasons.VotingIn, `${what}; the proposals are taken back.`);
+  }
+  const progress = progressText(decision.progress, organizations);
+  return decision.progress.given.length >= decision.progress.needed
+    ? progressing(reasons.VotingIn, `The Consortium declares it a validator, and it is being voted in: ${progress}.`)
+    : progressing(
+        reasons.VotesMissing,
+        `The Consortium declares it a validator, and it is not voted in yet: ${progress}.`,
+      );
+}
+
+/** Votes a declared validator in that the chain does not count yet. Joining takes nothing from anybody, so no lock is needed. */
+export class Seat {
+  readonly #deps: ControllerDeps;
+
+  constructor(deps: ControllerDeps) {
+    this.#deps = deps;
+  }
+
+  /** @param observation of a node that serves: it is connected, and has recent blocks. */
+  async claim({ node, consortium, door }: NodeObservation, log: Logger): Promise<Verdict | undefined> {
+    const goal = seatGoal({ node, consortium, door });
+    const subject = node.status?.address;
+    if (!goal || !subject) return undefined;
+    const { informers, doors } = this.#deps;
+    const nodes = nodesOf(informers.of<KubeObject>(QUORUMNODES), node.spec.consortiumRef.name);
+    const voters = votingNodes(informers, nodes);
+    const { name, annotations } = node.metadata;
+    const confirmed = annotations?.[CONFIRM_JOINING_ANNOTATION] === name;
+    const decision = await takeVote(doors, { subject, goal, confirmed, voters }, log);
+    if (decision.kind === 'done' && goal === 'in') {
+      const message = `The chain counts it among its ${decision.set.length} validators.`;
+      this.#deps.events.event(node, { type: 'Normal', reason: reasons.VotedIn, message, action: 'Vote' });
+    }
+    return seatVerdict(decision, goal, organizationsByAddress(this.#deps, node), node);
+  }
+}

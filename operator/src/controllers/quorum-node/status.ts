@@ -1,0 +1,308 @@
+import type { QuorumNode, QuorumNodeStatus } from '@quorum-operator/common/api/quorum-node.ts';
+import { enodeUrl } from '@quorum-operator/common/ethereum/node-key.ts';
+import type { Condition } from '@quorum-operator/common/kube/types.ts';
+import { freshBlockLimit } from '../../domain/consensus/block-age.ts';
+import { certificatesValid } from '../../domain/pki/condition.ts';
+import { certificateStatuses } from '../../domain/pki/status.ts';
+import { type Reason, reasons } from '../../domain/reasons/quorum-node.ts';
+import type { Rollout } from '../../domain/rollout/rules.ts';
+import { podIsReady, podTrouble, runningImage } from '../../domain/workload/pod.ts';
+import { isTrue, type NewCondition, readyFrom, setCondition, type Verdict } from '../../runtime/conditions.ts';
+import { type Finding, headline, requestedGenesis } from './decide.ts';
+import { externalEndpoint } from './exposure.ts';
+import { expectedPeers, isFresh, proposesNothing, rejectedBlocks } from './health.ts';
+import { integrityConditions } from './health-integrity.ts';
+import type { NodeObservation } from './observation.ts';
+import { rolloutRecord } from './rollout/record.ts';
+import { startedAt } from './rollout/stops.ts';
+
+/** Seconds between two rewrites of the last block: status is no place for fast values, metrics are. */
+export const LAST_BLOCK_SECONDS = 60;
+
+/** Exit code of geth when its transaction manager is away. */
+const TRANSACTION_MANAGER_LOST = 112;
+
+export const SUSPENDED: Verdict = {
+  kind: 'suspended',
+  reason: reasons.Suspended,
+  message: 'spec.suspend is true: nothing is looked at or changed until it is removed; the node keeps running.',
+};
+
+/** The status of a node that nobody looks at: all that was recorded, and Ready=False with the word of why. */
+export function suspendedStatus(node: QuorumNode, now: Date): QuorumNodeStatus {
+  const previous = { ...node.status, conditions: (node.status?.conditions ?? []) as Condition[] };
+  return { ...node.status, ...readyFrom(previous, SUSPENDED, node.metadata.generation ?? 0, now) };
+}
+
+/** How it stands with the node, in the terms of kstatus. */
+export function verdict(observation: NodeObservation, findings: readonly Finding[], rollout: Rollout): Verdict {
+  const first = headline(findings);
+  if (first) {
+    const kept =
+      observation.statefulSet && first.blocks !== 'start' ? ' The running node keeps its last configuration.' : '';
+    const kind = first.kind === 'stalled' ? 'stalled' : 'progressing';
+    return { kind, reason: first.reason, message: first.message + kept };
+  }
+  if (rollout.kind === 'failed') {
+    const reason = rollout.rolledBack ? reasons.RolledBack : reasons.RolloutFailed;
+    return { kind: 'stalled', reason, message: rollout.message };
+  }
+  return podVerdict(observation) ?? doorVerdict(observation) ?? rolloutVerdict(rollout) ?? serving(observation);
+}
+
+const progressing = (reason: Reason, message: string): Verdict => ({ kind: 'progressing', reason, message });
+const failing = (reason: Reason, message: string): Verdict => ({ kind: 'failing', reason, message });
+
+function podVerdict({ node, pod }: NodeObservation): Verdict | undefined {
+  if (!pod) return progressing(reasons.PodStarting, `Pod ${node.metadata.name}-0 is being made.`);
+  if (pod.metadata.deletionTimestamp) {
+    return progressing(
+      reasons.RolloutUnderway,
+      `Pod ${pod.metadata.name} is stopping; the node gets up to three minutes to write what it holds.`,
+    );
+  }
+  const trouble = podTrouble(pod);
+  if (trouble?.kind === 'unschedulable') {
+    return failing(reasons.PodUnschedulable, `Pod ${pod.metadata.name} fits no machine: ${trouble.message}`);
+  }
+  if (trouble?.container === 'geth' && trouble.exitCode === TRANSACTION_MANAGER_LOST) {
+    return failing(
+      reasons.TransactionManagerLost,
+      `geth ended with code 112: its transaction manager ${node.spec.tesseraRef?.name ?? ''} did not answer; see that TesseraNode.`,
+    );
+  }
+  if (trouble)
+    return failing(
+      reasons.ContainerFailing,
+      `Pod ${pod.metadata.name}, ${trouble.message}; see the logs of that container.`,
+    );
+  return undefined;
+}
+
+function doorVerdict(observation: NodeObservation): Verdict | undefined {
+  const { pod, door, consortium } = observation;
+  const status = door?.status;
+  if (!status) {
+    if (!podIsReady(pod!)) return progressing(reasons.PodStarting, `Pod ${pod!.metadata.name} is starting.`);
+    return progressing(reasons.DoorUnreachable, door?.error ?? 'The door was not asked yet.');
+  }
+  if (!status.reachable) {
+    return progressing(
+      reasons.NodeUnreachable,
+      `geth does not answer its door: ${status.upstreamError ?? 'no reason given'}.`,
+    );
+  }
+  const expected = expectedPeers(observation).length;
+  const rejected = rejectedBlocks(observation);
+  if (rejected) return failing(reasons.BlocksRejected, rejected);
+  if (expected > 0 && (status.peers ?? 0) === 0) {
+    const hint = consortium?.spec.genesis.import
+      ? ` Peers reject a node with another network ID; this one uses ${consortium.spec.networkId ?? consortium.spec.chainId} (spec.networkId of the Consortium).`
+      : '';
+    return progressing(
+      reasons.NoPeers,
+      `None of the ${expected} other nodes in the member directory is connected.${hint}`,
+    );
+  }
+  if (!isFresh(observation)) {
+    const limit = consortium ? freshBlockLimit(consortium, status.blockNumber) : 0;
+    return progressing(
+      reasons.BlocksStale,
+      // No age here: a message that changes with each look would be a write each time.
+      `The last block, ${status.blockNumber ?? 'none'}, is older than ${limit} s: the network does not seal, or this node does not follow it.`,
+    );
+  }
+  if (proposesNothing(observation)) {
+    return progressing(
+      reasons.NotProposing,
+      'The chain counts on this validator, and it proposes no block: the network tolerates one fault less.',
+    );
+  }
+  if (observation.lastStop?.headVerified === false) {
+    const { block, graceful } = observation.lastStop;
+    return progressing(
+      reasons.HeadUnverified,
+      `${graceful === undefined ? 'Nobody saw how geth ended' : 'geth ended badly'}; the node counts again once it has block ${block}, the state of its last one, and the same as the others.`,
+    );
+  }
+  if (!podIsReady(pod!)) return progressing(reasons.PodStarting, `Pod ${pod!.metadata.name} is not Ready yet.`);
+  return undefined;
+}
+
+/** A node that waits for its turn still serves; Ready says that it is also what was asked for. */
+function rolloutVerdict(rollout: Rollout): Verdict | undefined {
+  if (rollout.kind === 'wait' && rollout.drain) return undefined;
+  if (rollout.kind === 'wait' && rollout.paused)
+    return progressing(reasons.RolloutPaused, `The pod runs the previous configuration: ${rollout.message}`);
+  if (rollout.kind === 'wait')
+    return progressing(reasons.RolloutWaiting, `The pod runs the previous configuration and waits: ${rollout.message}`);
+  if (rollout.kind === 'restart') return progressing(reasons.RolloutUnderway, `The pod is replaced: ${rollout.why}.`);
+  if (rollout.kind !== 'underway') return undefined;
+  return progressing(reasons.RolloutUnderway, rollout.message ?? 'The pod is being replaced.');
+}
+
+function serving({ node, door }: NodeObservation): Verdict {
+  const peers = door?.status?.peers ?? 0;
+  return {
+    kind: 'ready',
+    reason: reasons.Serving,
+    message: `${node.spec.role} serves with ${peers} ${peers === 1 ? 'peer' : 'peers'}.`,
+  };
+}
+
+/**
+ * The whole status of the node.
+ * @param serves how it stands but for its seat among the validators: one that waits for that, maybe for long, has its roll-out behind it all the same
+ * @param rejected the API server rejected a write for the node
+ */
+export function status(
+  observation: NodeObservation,
+  result: Verdict,
+  now: Date,
+  decision: Rollout = { kind: 'none' },
+  serves: Verdict = result,
+  rejected = false,
+): QuorumNodeStatus {
+  const { node, identity, peerService, door, pod } = observation;
+  const generation = node.metadata.generation ?? 0;
+  const previous = node.status;
+  const address = peerService?.spec?.clusterIP as string | undefined;
+  const external = externalEndpoint(observation);
+  const seen = door?.status?.reachable ? door.status : undefined;
+  let conditions = (previous?.conditions ?? []) as Condition[];
+  for (const condition of [
+    ...domainConditions(observation),
+    ...integrityConditions(observation.integrity ?? {}),
+    ...certificateCondition(observation, now),
+    ...dataCondition(observation),
+  ]) {
+    conditions = setCondition(conditions, { ...condition, observedGeneration: generation }, now);
+  }
+  const readiness = readyFrom({ ...previous, conditions }, result, generation, now);
+  const running = runningImage(pod, 'geth');
+  return {
+    ...readiness,
+    ...(previous?.checklist ? { checklist: previous.checklist } : {}),
+    ...certificateStatuses(observation.certificates, previous?.certificates),
+    ...defined({
+      // A key that is lost keeps its address here: that is how the loss is known.
+      address: previous?.address ?? identity?.address,
+      nodeId: identity?.publicKey ?? previous?.nodeId,
+      enode: identity && address ? enodeUrl(identity.publicKey, address) : previous?.enode,
+      externalEnode:
+        identity && external.kind === 'known' ? enodeUrl(identity.publicKey, external.host, external.port) : undefined,
+      peers: seen?.peers ?? previous?.peers,
+      validator: seen?.isValidator ?? previous?.validator,
+      lastBlock: lastBlock(observation, result.kind === 'ready' && !rejected),
+      image: running.image ?? previous?.image,
+      digest: running.digest ?? previous?.digest,
+      clientVersion: seen?.clientVersion ?? previous?.clientVersion,
+      genesisHash: seen?.genesisHash ?? previous?.genesisHash,
+      requestedGenesis: requestedGenesis(observation),
+      configHash: configHash(observation),
+      adoption: adoptionRecord(observation),
+      startedAt: (observation.pod && startedAt(observation.pod)) ?? previous?.startedAt,
+      lastStop: observation.lastStop ?? previous?.lastStop,
+      rollout: rolloutRecord(observation, decision, serves.kind === 'ready', now, rejected),
+    }),
+  };
+}
+
+/** A proof is dropped while the data is checked again, against a corrected genesis. */
+function adoptionRecord({ node, adoption }: NodeObservation): QuorumNodeStatus['adoption'] {
+  if (!adoption) return node.status?.adoption;
+  return adoption.kind === 'fits' ? adoption.record : undefined;
+}
+
+/** As the node reported it; what it reported before stands until it is asked again, and falls when it runs with something else. */
+function configHash({ node, integrity }: NodeObservation): string | undefined {
+  return integrity?.differences === undefined ? node.status?.configHash : integrity.configHash;
+}
+
+/** Nothing while nobody could look at them yet: the node's namespace is not prepared. */
+function certificateCondition({ node, certificates, certificateProblem }: NodeObservation, now: Date): Domain[] {
+  const known = node.status?.certificates;
+  if (!certificates && !certificateProblem && !known) return [];
+  return [certificatesValid({ owner: node, now, certificates, known, problem: certificateProblem })];
+}
+
+/**
+ * The last block seen; the one of before while blocks arrive, that one is younger than a minute and readiness did not change. Of a node that catches up, or
+ * stands still, a person compares the number with that of others.
+ */
+function lastBlock(observation: NodeObservation, ready: boolean): QuorumNodeStatus['lastBlock'] {
+  const { node, door } = observation;
+  const previous = node.status?.lastBlock;
+  const seen = door?.status;
+  if (seen?.blockNumber === undefined || seen.blockTime === undefined) return previous;
+  const wasReady = isTrue(node.status?.conditions as Condition[] | undefined, 'Ready');
+  const age = previous ? seen.blockTime - Date.parse(previous.time) / 1000 : Number.POSITIVE_INFINITY;
+  if (previous && isFresh(observation) && ready === wasReady && age < LAST_BLOCK_SECONDS && age >= 0) return previous;
+  return { number: seen.blockNumber, time: new Date(seen.blockTime * 1000).toISOString().replace('.000Z', 'Z') };
+}
+
+/** Condition DataAdopted, of a node that takes data over. */
+function dataCondition({ adoption }: NodeObservation): Domain[] {
+  if (!adoption) return [];
+  const type = 'DataAdopted';
+  if (adoption.kind === 'fits')
+    return [{ type, status: 'True', reason: reasons.DataAdopted, message: adoption.record.message }];
+  const reason = { refused: reasons.DataRefused, used: reasons.DataInUse, checking: reasons.DataUnderProof };
+  return [{ type, status: 'False', reason: reason[adoption.kind], message: adoption.message }];
+}
+
+type Domain = Omit<NewCondition, 'observedGeneration'>;
+
+function domainConditions(observation: NodeObservation): Domain[] {
+  const seen = observation.door?.status?.reachable ? observation.door.status : undefined;
+  const conditions: Domain[] = [];
+  const known = (type: string) =>
+    (observation.node.status?.conditions ?? []).some((condition) => condition.type === type);
+  const add = (type: string, holds: boolean | undefined, yes: [Reason, string], no: [Reason, string]) => {
+    if (holds === undefined && !known(type)) return;
+    const [reason, message] =
+      holds === undefined ? ([reasons.NotObserved, 'The node does not answer.'] as const) : holds ? yes : no;
+    conditions.push({ type, status: holds === undefined ? 'Unknown' : holds ? 'True' : 'False', reason, message });
+  };
+  const expected = expectedPeers(observation).length;
+  add(
+    'PeersConnected',
+    seen && (expected === 0 || (seen.peers ?? 0) > 0),
+    [
+      reasons.Connected,
+      expected === 0 ? 'No other node is known.' : `At least one of ${expected} other nodes is connected.`,
+    ],
+    [reasons.NoPeers, `None of ${expected} other nodes is connected.`],
+  );
+  add(
+    'InValidatorSet',
+    seen?.isValidator,
+    [reasons.InSet, 'The chain counts this node among its validators.'],
+    [reasons.NotInSet, 'The chain does not count this node among its validators.'],
+  );
+  add(
+    'Sealing',
+    seen && isFresh(observation) && !proposesNothing(observation),
+    [reasons.RecentBlocks, 'New blocks arrive.'],
+    seen && isFresh(observation)
+      ? [reasons.NotProposing, 'New blocks arrive, and this validator proposes none of them.']
+      : [reasons.BlocksStale, 'No new block has arrived for too long.'],
+  );
+  if (observation.node.spec.tesseraRef) {
+    const tessera = observation.tessera;
+    add(
+      'TesseraReachable',
+      tessera ? isTrue(tessera.status?.conditions as Condition[] | undefined, 'Ready') : false,
+      [reasons.Reachable, `TesseraNode ${tessera?.metadata.name} is Ready.`],
+      [
+        tessera ? reasons.TesseraNotReady : reasons.TesseraNotFound,
+        `TesseraNode ${observation.node.spec.tesseraRef.name} ${tessera ? 'is not Ready' : 'does not exist'}.`,
+      ],
+    );
+  }
+  return conditions;
+}
+
+function defined<T extends object>(fields: T): T {
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as T;
+}

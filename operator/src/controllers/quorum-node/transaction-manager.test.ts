@@ -1,0 +1,123 @@
+import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { expect, it } from 'vitest';
+import { NOW, observe, pod, quorumNode, statefulSet } from '../../../test/quorum-node/testing.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import { issuedBy } from '../../domain/pki/inspect.ts';
+import { secretData, secretText } from '../../domain/pki/secrets.ts';
+import { shortHash } from '../../domain/workload/hash.ts';
+import { ensureCertificates, removeOldCertificates } from './children.ts';
+import type { NodeObservation } from './observation.ts';
+import { accessOf } from './plan.ts';
+import { certificateSecretOf } from './transaction-manager.ts';
+
+const namespace = 'demo-alpha';
+/** Secrets with the node's certificates for its two managers. */
+const [FIRST, NEXT] = ['alpha-member-ptm-tls', `alpha-member-ptm-${shortHash(namespace, 'new')}-tls`];
+const made = (manager: string, where = namespace, secretName = manager === 'new' ? NEXT : FIRST) => ({
+  containers: [{ name: 'geth', args: ['--ptm.url', `https://${manager}.${where}.svc:9101`] }],
+  volumes: [{ name: 'ptm-tls', secret: { secretName } }],
+});
+
+/** A member that is to change from manager `old` to `new`. */
+function changing(template: string, running: string): NodeObservation {
+  return observe({
+    node: quorumNode({ role: 'Member', tesseraRef: { name: 'new' } }, { name: 'alpha-member' }),
+    statefulSet: { ...statefulSet('one'), spec: { template: { spec: made(template) } } },
+    pod: { ...pod(), spec: made(running) },
+  });
+}
+
+it.each([
+  ['while it waits for the new one', changing('old', 'old'), ['new', 'old']],
+  ['until its pod is replaced', changing('new', 'old'), ['new', 'old']],
+  ['and no longer', changing('new', 'new'), ['new']],
+])('a node reaches its transaction manager of before %s', (_, observation, names) => {
+  expect(accessOf(observation).managers).toEqual(names.map((name) => ({ name, namespace })));
+});
+
+it('a manager of another organization is none of the node, whoever wrote it into its pod', () => {
+  const observation = { ...changing('new', 'new'), pod: { ...pod(), spec: made('foreign', 'demo-bravo') } };
+  expect(accessOf(observation).managers).toEqual([{ name: 'new', namespace }]);
+});
+
+/** The Secrets of a namespace with these managers. */
+async function secretsOf(...managers: string[]) {
+  const secrets = new Map<string, KubeObject>();
+  const authorities = new Map<string, string>();
+  for (const name of ['organization', ...managers]) {
+    const { certificatePem, keyPem } = await createAuthority({ commonName: name, now: NOW, days: 30 });
+    const secretName = name === 'organization' ? 'organization-ca' : `${name}-nodes-ca`;
+    const data = secretData({ 'tls.crt': certificatePem, 'tls.key': keyPem });
+    secrets.set(secretName, { apiVersion: 'v1', kind: 'Secret', metadata: { name: secretName, namespace }, data });
+    authorities.set(name, certificatePem);
+  }
+  const keep = async (_: ResourceType, object: KubeObject) => {
+    secrets.set(object.metadata.name, object);
+    return { object, changed: true, created: true };
+  };
+  const deps = {
+    now: () => NOW,
+    applier: { apply: keep, createOnly: keep },
+    client: {
+      get: async () => undefined,
+      delete: async (_: ResourceType, { name }: { name: string }) => secrets.delete(name),
+    },
+    informers: {
+      of: () => ({ get: ({ name }: { name: string }) => secrets.get(name), list: () => [...secrets.values()] }),
+      isFollowing: () => true,
+    },
+  } as unknown as ControllerDeps;
+  /** The node's certificates for managers: by name of Secret, who takes it. */
+  const takenBy = () =>
+    Object.fromEntries(
+      [...secrets]
+        .filter(([name]) => name.startsWith('alpha-member-ptm-'))
+        .map(([name, secret]) => {
+          const shown = secretText(secret, 'tls.crt')!;
+          return [name, managers.find((manager) => issuedBy(shown, authorities.get(manager)!))];
+        }),
+    );
+  return { deps, secrets, takenBy };
+}
+
+it('a pod has a certificate that its transaction manager takes until it is replaced, and the next pod has another one', async () => {
+  const { deps, takenBy } = await secretsOf('old', 'new');
+  const look = async (observation: NodeObservation, keepsTemplate = false) => {
+    await ensureCertificates(deps, observation, keepsTemplate);
+    await removeOldCertificates(deps, observation);
+    return takenBy();
+  };
+  expect(await look(changing('old', 'old'), true)).toEqual({ [FIRST]: 'old' });
+  // the new one is Ready, and the template is about to change
+  expect(await look(changing('old', 'old'))).toEqual({ [FIRST]: 'old', [NEXT]: 'new' });
+  expect(await look(changing('new', 'old'))).toEqual({ [FIRST]: 'old', [NEXT]: 'new' });
+  expect(await look(changing('new', 'new'))).toEqual({ [NEXT]: 'new' });
+});
+
+it('a transaction manager that was deleted holds up no change to another one', async () => {
+  const { deps, secrets, takenBy } = await secretsOf('old', 'new');
+  await ensureCertificates(deps, changing('old', 'old'), true);
+  secrets.delete('old-nodes-ca');
+  await ensureCertificates(deps, changing('old', 'old'), false);
+  expect(takenBy()).toEqual({ [FIRST]: 'old', [NEXT]: 'new' });
+});
+
+it.each([
+  ['of a node that is made', undefined, undefined, FIRST],
+  [
+    'that an older operator gave it after a change',
+    made('new', namespace, FIRST),
+    made('new', namespace, FIRST),
+    FIRST,
+  ],
+  ['that an older operator is just giving it', made('new', namespace, FIRST), made('old'), FIRST],
+  ['of another manager', made('old'), made('old'), NEXT],
+])('the certificate %s has a name that restarts nobody', (_, template, running, name) => {
+  const observation = {
+    ...changing('new', 'new'),
+    statefulSet: template && { ...statefulSet('one'), spec: { template: { spec: template } } },
+    pod: running && { ...pod(), spec: running },
+  };
+  expect(certificateSecretOf({ name: 'new', namespace }, observation)).toBe(name);
+});

@@ -1,0 +1,46 @@
+import type { TesseraNodeStatus } from '@quorum-operator/common/api/tessera-node.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { containersOf, isServing, isUnchangedForLong } from '../../domain/tessera/pod-state.ts';
+import { podIsReady } from '../../domain/workload/pod.ts';
+import type { TesseraObservation } from './observation.ts';
+
+/** `status.baseline`. A replaced pod leaves no trace, so only this shows whether a Tessera was failing before it got new images. */
+export type Baseline = NonNullable<TesseraNodeStatus['baseline']>;
+
+function imagesOf(pod: KubeObject): string[] {
+  return [...new Set(containersOf(pod.spec).map(({ image }) => image))].sort();
+}
+
+function runs(pod: KubeObject, images: readonly string[]): boolean {
+  return imagesOf(pod).join(' ') === images.join(' ');
+}
+
+/**
+ * Follows the health of the pods while they run the baseline's images, and stands still while they are replaced.
+ * New images take over from healthy ones only after they have served for a while: a release may crash after its first minute.
+ */
+export function nextBaseline({
+  tessera,
+  pods,
+  now,
+}: Pick<TesseraObservation, 'tessera' | 'pods' | 'now'>): Baseline | undefined {
+  const before = tessera.status?.baseline;
+  const [first] = pods;
+  if (!first) return before;
+  const healthy = pods.every(podIsReady);
+  if (!before) {
+    const serving = pods.find(podIsReady);
+    return { images: imagesOf(serving ?? first), healthy: serving !== undefined };
+  }
+  const images = imagesOf(first);
+  const settled = pods.every((pod) => !pod.metadata.deletionTimestamp && runs(pod, images));
+  if (!settled || pods.length < tessera.spec.replicas) return before;
+  if (runs(first, before.images)) return { images, healthy };
+  const proven = healthy && (!before.healthy || pods.every((pod) => isUnchangedForLong(pod, now)));
+  return proven ? { images, healthy } : before;
+}
+
+/** Whether a Tessera was down before it got its new images, and still is. Waiting for it protects nothing. */
+export function isStillDown(baseline: Baseline | undefined, pods: readonly KubeObject[]): boolean {
+  return baseline?.healthy === false && !pods.some(isServing) && pods.some((pod) => !runs(pod, baseline.images));
+}

@@ -1,0 +1,138 @@
+import { ports, uids } from '@quorum-operator/common/base/names.ts';
+import type { CompanionConfigInput } from '@quorum-operator/common/contracts/companion-config.ts';
+import type { TesseraKeysConfigInput } from '@quorum-operator/common/contracts/tessera-keys-config.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { trustStore } from '../../../domain/pki/trust-store.ts';
+import { frameLabels, type TesseraFrame } from '../../../domain/tessera/frame.ts';
+import { shortHash, stableJson } from '../../../domain/workload/hash.ts';
+import { base64Values, manifest } from '../../../domain/workload/manifest.ts';
+import { logFiles } from './logging.ts';
+import { companionPaths, keysPaths, THIRD_PARTY_SOCKET, tesseraPaths } from './paths.ts';
+import {
+  hasPassword,
+  MEMBERS_FILE,
+  MEMBERS_PASSWORD,
+  NODES_AUTHORITY_FILE,
+  plannedVaults,
+  type TesseraKeyPlan,
+  type TesseraPlan,
+  tesseraConfig,
+} from './tessera-config.ts';
+
+/** Content of companion.json. */
+export function companionConfig(frame: TesseraFrame, plan: TesseraPlan): CompanionConfigInput {
+  const host = '0.0.0.0';
+  const { database } = plan;
+  return {
+    node: nodeOf(frame),
+    listen: { ops: { host, port: ports.ops }, probes: { host, port: ports.probes } },
+    tls: {
+      certFile: `${companionPaths.tls}/tls.crt`,
+      keyFile: `${companionPaths.tls}/tls.key`,
+      organizationCaFile: `${companionPaths.organizationCa}/ca.crt`,
+      operatorCaFile: `${companionPaths.operatorCa}/ca.crt`,
+    },
+    tessera: {
+      thirdParty: THIRD_PARTY_SOCKET,
+      p2p: `https://127.0.0.1:${ports.tesseraPeer}`,
+      publicKeys: plan.keys.map(({ publicKey }) => publicKey),
+    },
+    ...(database.kind === 'embedded'
+      ? { databaseDirectory: tesseraPaths.data }
+      : { database: { host: database.host, port: database.port, name: database.name, user: database.user } }),
+    peers: plan.peers.map(({ name, url }) => ({ name, url })),
+    membersCaFiles: [`${companionPaths.membersCa}/ca.crt`],
+    evidence: {
+      processes: [
+        { container: 'tessera', uid: uids.tessera },
+        { container: 'companion', uid: uids.sidecar, command: 'main.mjs' },
+      ],
+    },
+  };
+}
+
+function nodeOf({ name, namespace, organization, consortium }: TesseraFrame) {
+  return { name, namespace, organization, consortium };
+}
+
+type FileKey = Exclude<TesseraKeyPlan, { source: 'vault' }>;
+
+/** Keys that are read from files in memory; those in a vault Tessera reads itself. */
+export function fileKeys({ keys }: Pick<TesseraPlan, 'keys'>): FileKey[] {
+  return keys.filter((key): key is FileKey => key.source !== 'vault');
+}
+
+/** Content of keys.json, for the container that puts keys and credentials into memory. */
+export function keysConfig(frame: TesseraFrame, plan: TesseraPlan): TesseraKeysConfigInput {
+  const folder = (name: string) => `${keysPaths.secrets}/${name}`;
+  const memory = tesseraPaths.keyFiles;
+  return {
+    node: nodeOf(frame),
+    tls: {
+      certFile: `${keysPaths.tls}/tls.crt`,
+      keyFile: `${keysPaths.tls}/tls.key`,
+      organizationCaFile: `${keysPaths.organizationCa}/ca.crt`,
+    },
+    directory: memory,
+    keys: fileKeys(plan).map((key) => {
+      const { name, publicKey } = key;
+      return key.source === 'hsmSealed'
+        ? { name, publicKey, source: 'hsmSealed', sealedFile: `${folder(name)}/${name}.json`, doors: [...key.doors] }
+        : { name, publicKey, source: 'secretRef', privateKeyFile: `${folder(name)}/privateKey` };
+    }),
+    ...(hasPassword(plan)
+      ? {
+          credentials: {
+            templateFile: `${keysPaths.config}/config.json`,
+            passwordFile: `${keysPaths.databasePassword}/password`,
+            configFile: `${memory}/config.json`,
+            masterSecretFile: `${memory}/master-secret`,
+          },
+        }
+      : {}),
+  };
+}
+
+export const CONFIG_LABEL = 'quorum-operator.io/config';
+const COMPANION_FILE = 'companion.json';
+export const KEYS_FILE = 'keys.json';
+
+/**
+ * Immutable Secret `<tessera>-config-<hash>` with all that the pod's containers read at their start. Each mounts only its own
+ * files. Another configuration is another Secret, and so a restart. No key and no password is in it.
+ */
+export function configSecret(frame: TesseraFrame, plan: TesseraPlan): KubeObject {
+  const client = plan.database.kind === 'postgres' ? plan.database.client : undefined;
+  const texts: Record<string, string> = {
+    'config.json': stableJson(tesseraConfig(frame, plan)),
+    [COMPANION_FILE]: stableJson(companionConfig(frame, plan)),
+    [KEYS_FILE]: stableJson(keysConfig(frame, plan)),
+    [NODES_AUTHORITY_FILE]: plan.nodesAuthority,
+    ...(plan.database.kind === 'postgres' ? { 'database-ca.crt': plan.database.caBundle } : {}),
+    ...(client ? { 'database.crt': client.certificate } : {}),
+    ...logFiles(plannedVaults(plan)),
+  };
+  const binary = {
+    [MEMBERS_FILE]: trustStore(plan.memberAuthorities, MEMBERS_PASSWORD).toString('base64'),
+    ...(client ? { 'database.pk8': client.keyDer } : {}),
+  };
+  const hash = shortHash(stableJson({ ...texts, ...binary }));
+  return manifest(
+    {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      name: `${frame.name}-config-${hash}`,
+      namespace: frame.namespace,
+      labels: { ...frameLabels(frame), [CONFIG_LABEL]: 'tessera' },
+      owner: frame.owner,
+    },
+    { type: 'Opaque', immutable: true, data: { ...base64Values(texts), ...binary } },
+  );
+}
+
+/** Files of the configuration Secret that Tessera's container sees. */
+export function tesseraFiles(configuration: KubeObject): string[] {
+  return Object.keys(configuration.data as Record<string, string>)
+    .filter((file) => file !== COMPANION_FILE && file !== KEYS_FILE)
+    .sort();
+}

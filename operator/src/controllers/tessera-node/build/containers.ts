@@ -1,0 +1,168 @@
+import { ports, uids } from '@quorum-operator/common/base/names.ts';
+import type { TesseraFrame } from '../../../domain/tessera/frame.ts';
+import { JVM_OPTIONS, NO_OTHER_OPTIONS } from '../../../domain/tessera/jvm-options.ts';
+import { VAULT_FOLDER, vaultKinds } from '../../../domain/tessera/vaults.ts';
+import { hardenedCommand } from '../../../domain/workload/hardened-command.ts';
+import { containerResources } from '../../../domain/workload/resources.ts';
+import { containerSecurityContext } from '../../../domain/workload/security.ts';
+import { initSidecarContainer, sidecarContainer } from '../../../domain/workload/sidecar.ts';
+import { KEYS_FILE } from './config.ts';
+import { logOptions } from './logging.ts';
+import { companionPaths, keysPaths, THIRD_PARTY_SOCKET, tesseraPaths } from './paths.ts';
+import type { TesseraPodPlan } from './pod-plan.ts';
+import { MEMBERS_PASSWORD } from './tessera-config.ts';
+
+/**
+ * A socket that a killed process left would keep the next one from starting. Whoever connects must be allowed to write to it, and the
+ * companion is another user of the pod's group.
+ */
+const SOCKET_READY = ['umask 007', `rm -f ${THIRD_PARTY_SOCKET}`];
+
+/** From the deletion of a pod until every machine has heard of it. */
+const DRAIN_SECONDS = 5;
+
+/** The program's environment gets the content of a file; the pod's template does not. */
+const fromFile = (variable: string, file: string) => `${variable}="$(cat ${file})" && export ${variable}`;
+
+function secretVariables(plan: TesseraPodPlan): string[] {
+  const kinds = vaultKinds(plan.vaults);
+  const credentials = kinds.flatMap(({ type, environment }) =>
+    Object.entries(environment).map(([key, variable]) =>
+      fromFile(variable, `${VAULT_FOLDER}/${type.toLowerCase()}/${key}`),
+    ),
+  );
+  const stores = kinds.flatMap(({ stores: all }) =>
+    all.map(({ file, variable }) => fromFile(variable, `${VAULT_FOLDER}/${file}/password`)),
+  );
+  return [...credentials, ...stores];
+}
+
+export function tesseraContainer(frame: TesseraFrame, plan: TesseraPodPlan): Record<string, unknown> {
+  const folder = plan.password ? tesseraPaths.keyFiles : tesseraPaths.config;
+  const variables = vaultKinds(plan.vaults).flatMap(({ variables: all }) => Object.entries(all));
+  return {
+    name: 'tessera',
+    image: plan.images.tessera,
+    imagePullPolicy: 'IfNotPresent',
+    command: hardenedCommand('/tessera/bin/tessera', [NO_OTHER_OPTIONS, ...SOCKET_READY, ...secretVariables(plan)]),
+    args: ['-configfile', `${folder}/config.json`],
+    // why it ended at its start is in its log alone, and belongs into conditions
+    terminationMessagePolicy: 'FallbackToLogsOnError',
+    env: [
+      { name: 'JAVA_OPTS', value: [...JVM_OPTIONS, ...logOptions(plan.vaults)].join(' ') },
+      { name: 'TESSERA_SERVER_TRUSTSTORE_PWD', value: MEMBERS_PASSWORD },
+      { name: 'TESSERA_CLIENT_TRUSTSTORE_PWD', value: MEMBERS_PASSWORD },
+      // the file with the secret, and not the secret: so Tessera reads it (EnvironmentVariables of its configuration)
+      ...(plan.password ? [{ name: 'TESSERA_CONFIG_SECRET', value: `${tesseraPaths.keyFiles}/master-secret` }] : []),
+      ...variables.map(([name, value]) => ({ name, value })),
+    ],
+    securityContext: containerSecurityContext(uids.tessera),
+    resources: containerResources('tessera', frame.environment, plan.resources),
+    ports: [
+      { name: 'p2p', containerPort: ports.tesseraPeer, protocol: 'TCP' },
+      { name: 'q2t', containerPort: ports.tesseraQ2T, protocol: 'TCP' },
+    ],
+    ...probes(),
+    // it serves on until no Service leads to it any more
+    lifecycle: { preStop: { sleep: { seconds: DRAIN_SECONDS } } },
+    volumeMounts: [
+      { name: 'config', mountPath: tesseraPaths.config, readOnly: true },
+      { name: 'tls', mountPath: tesseraPaths.tls, readOnly: true },
+      { name: 'key-files', mountPath: tesseraPaths.keyFiles, readOnly: true },
+      { name: 'third-party', mountPath: tesseraPaths.thirdParty },
+      ...vaultMounts(plan),
+      ...(plan.driver
+        ? [{ name: 'driver', mountPath: tesseraPaths.driver, subPath: DRIVER_FILE, readOnly: true }]
+        : []),
+      ...(plan.storage ? [{ name: 'data', mountPath: tesseraPaths.data }] : []),
+      { name: 'tessera-tmp', mountPath: '/tmp' },
+    ],
+  };
+}
+
+/** A start that takes longer hangs, and is stopped. */
+export const START_SECONDS = 180;
+
+/** The kubelet has no client certificate, so the companion asks for it; ready needs keys and database, too. */
+function probes(): Record<string, unknown> {
+  const probe = (path: string, periodSeconds: number, failureThreshold: number) => ({
+    httpGet: { path, port: ports.probes },
+    periodSeconds,
+    timeoutSeconds: 3,
+    failureThreshold,
+  });
+  return {
+    startupProbe: probe('/livez/tessera', 1, START_SECONDS),
+    readinessProbe: probe('/readyz', 5, 3),
+    livenessProbe: probe('/livez/tessera', 10, 6),
+  };
+}
+
+function vaultMounts(plan: TesseraPodPlan) {
+  const kinds = vaultKinds(plan.vaults);
+  const names = kinds.flatMap(({ type, stores }) => [type.toLowerCase(), ...stores.map(({ file }) => file)]);
+  return names.map((name) => ({ name: `vault-${name}`, mountPath: `${VAULT_FOLDER}/${name}`, readOnly: true }));
+}
+
+/** Puts keys and credentials into memory, before Tessera starts. It alone sees the Secrets of keys. */
+export function keysContainer(frame: TesseraFrame, plan: TesseraPodPlan): Record<string, unknown> {
+  return initSidecarContainer({
+    name: 'keys',
+    command: 'tessera-keys',
+    image: plan.images.sidecar,
+    configFile: `${keysPaths.config}/${KEYS_FILE}`,
+    environment: frame.environment,
+    mounts: [
+      { name: 'keys-config', mountPath: keysPaths.config, readOnly: true },
+      { name: 'tls', mountPath: keysPaths.tls, readOnly: true },
+      { name: 'organization-ca', mountPath: keysPaths.organizationCa, readOnly: true },
+      ...plan.keys.map(({ name }) => ({
+        name: `key-${name}`,
+        mountPath: `${keysPaths.secrets}/${name}`,
+        readOnly: true,
+      })),
+      ...(plan.password ? [{ name: 'database-password', mountPath: keysPaths.databasePassword, readOnly: true }] : []),
+      { name: 'key-files', mountPath: tesseraPaths.keyFiles },
+      { name: 'keys-tmp', mountPath: '/tmp' },
+    ],
+  });
+}
+
+const DRIVER_FILE = 'postgresql.jar';
+const DRIVER_FOLDER = '/driver-volume';
+
+/** Copies the JDBC driver out of its image. */
+export function driverContainer(frame: TesseraFrame, { driver }: TesseraPodPlan): Record<string, unknown>[] {
+  if (!driver) return [];
+  return [
+    {
+      name: 'driver',
+      image: driver.image,
+      imagePullPolicy: 'IfNotPresent',
+      command: ['cp', driver.path, `${DRIVER_FOLDER}/${DRIVER_FILE}`],
+      securityContext: containerSecurityContext(uids.tessera),
+      resources: containerResources('init', frame.environment),
+      volumeMounts: [{ name: 'driver', mountPath: DRIVER_FOLDER }],
+    },
+  ];
+}
+
+export function companionContainer(frame: TesseraFrame, plan: TesseraPodPlan): Record<string, unknown> {
+  return sidecarContainer({
+    name: 'companion',
+    image: plan.images.sidecar,
+    configFile: `${companionPaths.config}/companion.json`,
+    environment: frame.environment,
+    ports: [],
+    mounts: [
+      { name: 'companion-config', mountPath: companionPaths.config, readOnly: true },
+      { name: 'tls', mountPath: companionPaths.tls, readOnly: true },
+      { name: 'operator-ca', mountPath: companionPaths.operatorCa, readOnly: true },
+      { name: 'organization-ca', mountPath: companionPaths.organizationCa, readOnly: true },
+      { name: 'members-ca', mountPath: companionPaths.membersCa, readOnly: true },
+      { name: 'third-party', mountPath: tesseraPaths.thirdParty, readOnly: true },
+      ...(plan.storage ? [{ name: 'data', mountPath: tesseraPaths.data, readOnly: true }] : []),
+      { name: 'companion-tmp', mountPath: '/tmp' },
+    ],
+  });
+}

@@ -1,0 +1,23 @@
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { frameLabels, frameSelector, type TesseraFrame } from '../../../domain/tessera/frame.ts';
+import { manifest } from '../../../domain/workload/manifest.ts';
+
+/**
+ * GoQuorum exits when its Tessera is away for long, so the only pod is evicted in its turn alone. One of two replicas may go at any time.
+ * @param open during its turn
+ * @param stranded unschedulable pods, which count as unavailable and would use up the open budget
+ */
+export function disruptionBudget(frame: TesseraFrame, replicas: number, open = false, stranded = 0): KubeObject {
+  const { name, namespace, owner } = frame;
+  return manifest(
+    { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', name, namespace, labels: frameLabels(frame), owner },
+    {
+      spec: {
+        maxUnavailable: open ? 1 + stranded : replicas > 1 ? 1 : 0,
+        // By default a pod that is not Ready uses up the budget itself, and can never be evicted.
+        unhealthyPodEvictionPolicy: 'AlwaysAllow',
+        selector: { matchLabels: frameSelector(frame) },
+      },
+    },
+  );
+}

@@ -1,0 +1,67 @@
+import { labels, ports } from '@quorum-operator/common/base/names.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { frameLabels, frameSelector, type TesseraFrame } from '../../../domain/tessera/frame.ts';
+import { manifest } from '../../../domain/workload/manifest.ts';
+import {
+  addressRange,
+  consortiumPods,
+  operatorPods,
+  type PolicyPeer,
+  type PolicyRule,
+  podsHere,
+  podsIn,
+  policySpec,
+  type RemotePeers,
+  remotePeers,
+} from '../../../domain/workload/network-policy.ts';
+
+export interface TesseraAccess {
+  readonly operatorNamespace: string;
+  /** Namespace of the organization's nodes and signers. */
+  readonly home: string;
+  /** The consortium's members outside this cluster. */
+  readonly remote: RemotePeers;
+  /** The manager is to be reached from outside the cluster. */
+  readonly exposed: boolean;
+  readonly database?: { readonly peers: readonly PolicyPeer[]; readonly port: number } | undefined;
+  /** Signers whose doors open keys. */
+  readonly signers: readonly string[];
+  readonly vaults: readonly PolicyRule[];
+}
+
+/**
+ * NetworkPolicy `<tessera>`: other transaction managers of the consortium, the organization's own nodes, the operator, its database or its backups,
+ * the doors that open its keys, its vault. DNS is allowed to every pod of the namespace by the policy of the Consortium; time comes
+ * from the machine's clock, which the machine keeps, so a pod needs no way to NTP.
+ */
+export function tesseraNetworkPolicy(frame: TesseraFrame, access: TesseraAccess): KubeObject {
+  const { name, namespace, owner } = frame;
+  const managers = consortiumPods(frame.consortium, 'tessera');
+  const remote = access.exposed ? access.remote.cidrs.map(addressRange) : [];
+  const atHome = (podLabels: Record<string, string>) =>
+    access.home === namespace ? podsHere(podLabels) : podsIn(access.home, podLabels);
+  const ownNodes = atHome({ [labels.component]: 'node', [labels.organization]: frame.organization });
+  // they read an embedded database by the companion
+  const backups = podsHere({ [labels.component]: 'backup', [labels.organization]: frame.organization });
+  const doors = access.signers.map((signer) => atHome({ [labels.signer]: signer }));
+  return manifest(
+    { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', name, namespace, labels: frameLabels(frame), owner },
+    {
+      spec: policySpec(
+        frameSelector(frame),
+        [
+          { port: ports.tesseraPeer, peers: [managers, ...remote] },
+          { port: ports.tesseraQ2T, peers: [ownNodes] },
+          { port: ports.ops, peers: [operatorPods(access.operatorNamespace), ...(access.database ? [] : [backups])] },
+        ],
+        [
+          { port: ports.tesseraPeer, peers: [managers] },
+          ...remotePeers(access.remote),
+          ...(access.database ? [{ port: access.database.port, peers: access.database.peers }] : []),
+          { port: ports.ops, peers: doors },
+          ...access.vaults,
+        ],
+      ),
+    },
+  );
+}

@@ -1,0 +1,169 @@
+import type { VaultKey } from '@quorum-operator/common/api/tessera-vault.ts';
+import { ports } from '@quorum-operator/common/base/names.ts';
+import { hostNames, peerUrl, type TesseraFrame } from '../../../domain/tessera/frame.ts';
+import { vaultKeyData, vaultKinds } from '../../../domain/tessera/vaults.ts';
+import type { TesseraConfiguration } from '../fields.ts';
+import { THIRD_PARTY_SOCKET, tesseraPaths } from './paths.ts';
+
+export type TesseraDatabase =
+  | { readonly kind: 'embedded' }
+  | {
+      readonly kind: 'postgres';
+      readonly host: string;
+      readonly port: number;
+      readonly name: string;
+      readonly user: string;
+      /** PEM. */
+      readonly caBundle: string;
+      /** Absent: by a password, which is put in at the start. */
+      readonly client?:
+        | {
+            readonly certificate: string;
+            /** DER (PKCS#8) in base64: the only form that the JDBC driver reads. */
+            readonly keyDer: string;
+          }
+        | undefined;
+    };
+
+export type TesseraKeyPlan = {
+  readonly name: string;
+  readonly publicKey: string;
+} & (
+  | { readonly source: 'secretRef'; readonly secretName: string }
+  | { readonly source: 'hsmSealed'; readonly secretName: string; readonly doors: readonly string[] }
+  | { readonly source: 'vault'; readonly vault: VaultKey }
+);
+
+export interface TesseraPlan {
+  /** The other transaction managers of the consortium. */
+  readonly peers: readonly { readonly name: string; readonly url: string }[];
+  /** The default sender first. */
+  readonly keys: readonly TesseraKeyPlan[];
+  readonly database: TesseraDatabase;
+  /** Certificates of the members' authorities, PEM. */
+  readonly memberAuthorities: readonly string[];
+  /** PEM of the authority of the organization's GoQuorum nodes. */
+  readonly nodesAuthority: string;
+  /** Whether the genesis enables privacy enhancements. */
+  readonly privacyEnhancements?: boolean | undefined;
+}
+
+/**
+ * The members' authorities. Of PEM files Tessera would trust the last one of each subject alone, and members may have one subject, as an
+ * authority and its successor may.
+ */
+export const MEMBERS_FILE = 'members.jks';
+/** Shows Java that the file is whole, and hides nothing. By the environment, since in its configuration it would look like a credential. */
+export const MEMBERS_PASSWORD = 'certificates';
+export const NODES_AUTHORITY_FILE = 'nodes-ca.crt';
+
+/** Whether a password has to be put into the configuration, encrypted, when the pod starts. */
+export function hasPassword({ database }: Pick<TesseraPlan, 'database'>): boolean {
+  return database.kind === 'embedded' || database.client === undefined;
+}
+
+/** Content of config.json; without the database's password, which is put in by the container `keys`. */
+export function tesseraConfig(frame: TesseraFrame, plan: TesseraPlan): TesseraConfiguration {
+  return {
+    // It compares addresses with host names, which says nothing behind Services; policies and certificates decide.
+    useWhiteList: false,
+    disablePeerDiscovery: true,
+    features: {
+      enableRemoteKeyValidation: true,
+      enablePrivacyEnhancements: plan.privacyEnhancements ?? false,
+      enableMultiplePrivateStates: false,
+    },
+    jdbc: jdbc(plan.database),
+    serverConfigs: servers(frame),
+    peer: plan.peers.map(({ url }) => ({ url })),
+    keys: keys(plan),
+    alwaysSendTo: [],
+  };
+}
+
+function servers(frame: TesseraFrame): TesseraConfiguration['serverConfigs'] {
+  const { tls, config } = tesseraPaths;
+  const members = `${config}/${MEMBERS_FILE}`;
+  const server = {
+    tls: 'STRICT',
+    serverTrustMode: 'CA',
+    serverTlsKeyPath: `${tls}/tls.key`,
+    serverTlsCertificatePath: `${tls}/tls.crt`,
+  } as const;
+  return [
+    {
+      app: 'P2P',
+      communicationType: 'REST',
+      serverAddress: peerUrl(frame).replace(/\/$/, ''),
+      bindingAddress: `https://0.0.0.0:${ports.tesseraPeer}`,
+      sslConfig: {
+        ...server,
+        sslConfigType: 'SERVER_AND_CLIENT',
+        serverTrustStore: members,
+        clientTrustMode: 'CA',
+        clientTlsKeyPath: `${tls}/tls.key`,
+        clientTlsCertificatePath: `${tls}/tls.crt`,
+        clientTrustStore: members,
+      },
+    },
+    {
+      app: 'Q2T',
+      communicationType: 'REST',
+      serverAddress: `https://${hostNames(frame)[0]}:${ports.tesseraQ2T}`,
+      bindingAddress: `https://0.0.0.0:${ports.tesseraQ2T}`,
+      sslConfig: {
+        ...server,
+        sslConfigType: 'SERVER_ONLY',
+        serverTrustCertificates: [`${config}/${NODES_AUTHORITY_FILE}`],
+      },
+    },
+    {
+      app: 'ThirdParty',
+      communicationType: 'REST',
+      // With a port it would listen on every interface, whatever host is written here.
+      serverAddress: `unix:${THIRD_PARTY_SOCKET}`,
+    },
+  ];
+}
+
+/** Those that are in a vault, as they are declared. */
+export function plannedVaults({ keys: all }: Pick<TesseraPlan, 'keys'>): VaultKey[] {
+  return all.flatMap((key) => (key.source === 'vault' ? [key.vault] : []));
+}
+
+function keys(plan: TesseraPlan): TesseraConfiguration['keys'] {
+  const keyData = plan.keys.map((key) =>
+    key.source === 'vault'
+      ? vaultKeyData(key.vault)
+      : {
+          privateKeyPath: `${tesseraPaths.keyFiles}/${key.name}.key`,
+          publicKeyPath: `${tesseraPaths.keyFiles}/${key.name}.pub`,
+        },
+  );
+  const keyVaultConfigs = vaultKinds(plannedVaults(plan)).map(({ type, properties }) => ({
+    keyVaultType: type,
+    properties,
+  }));
+  return { ...(keyVaultConfigs.length > 0 ? { keyVaultConfigs } : {}), keyData } as TesseraConfiguration['keys'];
+}
+
+function jdbc(database: TesseraDatabase): TesseraConfiguration['jdbc'] {
+  if (database.kind === 'embedded') {
+    return {
+      url: `jdbc:h2:${tesseraPaths.data}/tessera;MODE=Oracle;TRACE_LEVEL_SYSTEM_OUT=0`,
+      username: 'sa',
+      password: '',
+      autoCreateTables: true,
+    };
+  }
+  const { host, port, name, user, client } = database;
+  const { config } = tesseraPaths;
+  const own = client ? `&sslcert=${config}/database.crt&sslkey=${config}/database.pk8` : '';
+  return {
+    url: `jdbc:postgresql://${host}:${port}/${name}?sslmode=verify-full&sslrootcert=${config}/database-ca.crt${own}`,
+    username: user,
+    password: '',
+    // Tessera's own DDL, made by itself in a database that has no tables yet.
+    autoCreateTables: true,
+  };
+}

@@ -1,0 +1,58 @@
+import { objectNames } from '@quorum-operator/common/base/names.ts';
+import type { TesseraFrame } from '../../../domain/tessera/frame.ts';
+import { vaultKinds } from '../../../domain/tessera/vaults.ts';
+import { SECRET_MODE } from '../../../domain/workload/security.ts';
+import { KEYS_FILE } from './config.ts';
+import type { TesseraPodPlan } from './pod-plan.ts';
+
+type Volume = Record<string, unknown>;
+
+function secret(name: string, secretName: string, files?: Readonly<Record<string, string>>): Volume {
+  return {
+    name,
+    secret: {
+      secretName,
+      defaultMode: SECRET_MODE,
+      ...(files ? { items: Object.entries(files).map(([key, path]) => ({ key, path })) } : {}),
+    },
+  };
+}
+
+const asTheyAre = (files: readonly string[]) => Object.fromEntries(files.map((file) => [file, file]));
+const configMap = (name: string): Volume => ({ name, configMap: { name, defaultMode: 0o444 } });
+
+/** Volumes of the pod: of Secrets only the items that a container reads, keys and credentials in the clear in memory alone. */
+export function volumes(frame: TesseraFrame, plan: TesseraPodPlan): Volume[] {
+  const keys: Record<string, string> = plan.password
+    ? { [KEYS_FILE]: KEYS_FILE, 'config.json': 'config.json' }
+    : { [KEYS_FILE]: KEYS_FILE };
+  return [
+    secret('config', plan.configSecret, asTheyAre(plan.configFiles)),
+    secret('tls', objectNames.tls(frame.name)),
+    secret('keys-config', plan.configSecret, keys),
+    ...plan.keys.map(({ name, secretName, file }) => secret(`key-${name}`, secretName, asTheyAre([file]))),
+    ...(plan.password
+      ? [secret('database-password', plan.password.secretName, { [plan.password.key]: 'password' })]
+      : []),
+    ...vaultVolumes(plan),
+    { name: 'key-files', emptyDir: { medium: 'Memory', sizeLimit: '1Mi' } },
+    { name: 'third-party', emptyDir: { medium: 'Memory', sizeLimit: '1Mi' } },
+    { name: 'keys-tmp', emptyDir: { sizeLimit: '16Mi' } },
+    ...(plan.driver ? [{ name: 'driver', emptyDir: { sizeLimit: '32Mi' } }] : []),
+    { name: 'tessera-tmp', emptyDir: { sizeLimit: '256Mi' } },
+    secret('companion-config', plan.configSecret, asTheyAre(['companion.json'])),
+    configMap(objectNames.operatorCa),
+    configMap(objectNames.organizationCa),
+    configMap(objectNames.membersCa),
+    { name: 'companion-tmp', emptyDir: { sizeLimit: '64Mi' } },
+  ];
+}
+
+function vaultVolumes(plan: TesseraPodPlan): Volume[] {
+  return vaultKinds(plan.vaults).flatMap(({ type, credentials, environment, stores }) => [
+    secret(`vault-${type.toLowerCase()}`, credentials, asTheyAre(Object.keys(environment))),
+    ...stores.map(({ file, secretName, key, passwordKey }) =>
+      secret(`vault-${file}`, secretName, { [key]: file, [passwordKey]: 'password' }),
+    ),
+  ]);
+}

@@ -1,0 +1,221 @@
+import { vaultAddress } from '@quorum-operator/common/api/tessera-vault.ts';
+import { objectNames } from '@quorum-operator/common/base/names.ts';
+import type { TesseraStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
+import { type Reason, reasons } from '../../domain/reasons/tessera-node.ts';
+import type { NewCondition } from '../../runtime/conditions.ts';
+import { databaseUsable } from './decide-database.ts';
+import { keySourcesAgree, keysDiffer, keysKept, keysUsable, rotationProblem, signersUsable } from './decide-keys.ts';
+import type { Policy } from './finding.ts';
+import { keysInUse } from './lineage.ts';
+import type { TesseraObservation } from './observation.ts';
+import { startFailure } from './start-failure.ts';
+import { isSupported, versionProblem } from './versions.ts';
+
+type Told = Omit<NewCondition, 'observedGeneration'>;
+
+const told = (type: string, status: Told['status'], reason: Reason, message: string): Told => ({
+  type,
+  status,
+  reason,
+  message,
+});
+
+/** What the companions of the pods that run say, each with the name of its pod. */
+export function answers({ pods, companions }: TesseraObservation): { pod: string; status: TesseraStatus }[] {
+  return pods.flatMap(({ metadata }, index) => {
+    const status = companions?.[index]?.status;
+    return status ? [{ pod: metadata.name, status }] : [];
+  });
+}
+
+/** Why nobody answers, for conditions that rest on it. */
+function silence({ pods, companions }: TesseraObservation): string {
+  if (pods.length === 0) return 'No pod runs yet.';
+  const error = companions?.find((reading) => reading?.error)?.error;
+  return error ? `Its companion cannot be asked: ${error}.` : 'Its companion was not asked yet.';
+}
+
+/** Policies that look at keys. */
+const OF_KEYS: readonly Policy[] = [keySourcesAgree, keysUsable, keysKept, keysDiffer, signersUsable];
+
+/** Condition KeysAvailable: the keys are there, and what runs has them. */
+export function keysAvailable(observation: TesseraObservation): Told {
+  const type = 'KeysAvailable';
+  const [finding] = OF_KEYS.flatMap((policy) => policy(observation) ?? []);
+  if (finding) return told(type, 'False', finding.reason, finding.message);
+  const ended = keysContainerEnded(observation);
+  if (ended) return told(type, 'False', reasons.KeysNotLoaded, ended);
+  const notFetched = vaultFailure(observation);
+  if (notFetched) return told(type, 'False', reasons.KeysNotLoaded, notFetched);
+  const problem = rotationProblem(observation);
+  const { current, decrypting } = keysInUse(observation);
+  const missing = answers(observation).flatMap(({ pod, status }) =>
+    status.reachable && status.missingKeys.length > 0 ? [`${pod} lacks ${status.missingKeys.join(', ')}`] : [],
+  );
+  if (missing.length > 0) {
+    return told(
+      type,
+      'False',
+      reasons.KeysNotLoaded,
+      `The running manager does not have all keys: ${missing.join('; ')}.`,
+    );
+  }
+  if (current.length === 0) return told(type, 'Unknown', reasons.NotObserved, 'No key was looked for yet.');
+  const count = `${current.map(({ name }) => name).join(', ')} in use${decrypting.length > 0 ? `, ${decrypting.length} to decrypt only` : ''}`;
+  if (problem) {
+    return told(
+      type,
+      'True',
+      reasons.KeyNotRotated,
+      `${count}; the new key that is asked for is not made: ${problem}.`,
+    );
+  }
+  const all = answers(observation);
+  if (!all.some(({ status }) => status.reachable)) {
+    const why = all.length > 0 ? 'Tessera does not answer yet.' : silence(observation);
+    return told(
+      type,
+      'Unknown',
+      reasons.NotObserved,
+      `Every key is there; whether the manager has them is not known: ${why}`,
+    );
+  }
+  return told(type, 'True', reasons.KeysPresent, `${count}.`);
+}
+
+/** The last words of the container that puts keys into memory, where it failed. They name files and doors, never a key. */
+function keysContainerEnded({ pods }: TesseraObservation): string | undefined {
+  for (const { metadata, status } of pods) {
+    const containers = (status?.initContainerStatuses ?? []) as {
+      name: string;
+      state?: { terminated?: Ended };
+      lastState?: { terminated?: Ended };
+      ready?: boolean;
+    }[];
+    const keys = containers.find(({ name }) => name === 'keys');
+    if (!keys || keys.ready) continue;
+    const ended = [keys.state?.terminated, keys.lastState?.terminated].find((one) => one && one.exitCode !== 0);
+    if (ended)
+      return `Pod ${metadata.name} does not get its keys: ${ended.message?.trim() || `exit code ${ended.exitCode}`}`;
+  }
+  return undefined;
+}
+
+interface Ended {
+  readonly exitCode: number;
+  readonly message?: string;
+}
+
+/**
+ * Tessera asks a vault while it starts, and ends when it gets no key. It repeats the vault's answer, which names neither path nor role,
+ * so they are named here.
+ */
+function vaultFailure(observation: TesseraObservation): string | undefined {
+  const places = observation.tessera.spec.keys.flatMap(({ name, vault }) =>
+    vault ? [`${name} (${vaultAddress(vault)})`] : [],
+  );
+  const failure = places.length > 0 ? startFailure(observation) : undefined;
+  if (!failure || failure.ofDatabase) return undefined;
+  return `Tessera in pod ${failure.pod} ends before it has its keys out of the vault, ${places.join(', ')}: ${failure.words}`;
+}
+
+/** What is wrong with a certificate that is there is told by CertificatesValid. */
+const DATABASE_REASONS: ReadonlySet<Reason> = new Set([reasons.DatabaseCredentialsNotFound, reasons.KeyLost]);
+
+/** Condition DatabaseReachable. */
+export function databaseReachable(observation: TesseraObservation): Told {
+  const type = 'DatabaseReachable';
+  const finding = databaseUsable(observation);
+  if (finding && DATABASE_REASONS.has(finding.reason)) return told(type, 'False', finding.reason, finding.message);
+  const all = answers(observation);
+  const lost = all.flatMap(({ pod, status }) =>
+    status.database.state === 'unreachable' ? [`from ${pod}: ${status.database.message}`] : [],
+  );
+  const { database } = observation;
+  const what = database.kind === 'postgres' ? `Database ${database.name} at ${database.host}` : 'The embedded database';
+  if (lost.length > 0) {
+    const reason = reasons.DatabaseUnreachable;
+    return told(
+      type,
+      'False',
+      reason,
+      `${what} does not answer ${lost.join('; ')}. Nothing is lost: it is asked again.`,
+    );
+  }
+  const full = all.flatMap(({ pod, status }) =>
+    status.database.state === 'readOnly' ? [`from ${pod}: ${status.database.message}`] : [],
+  );
+  if (full.length > 0) {
+    const message = `${what} is read and takes nothing new (${full.join('; ')}); look whether its disk is full. What is in it is kept, and private transactions are refused.`;
+    return told(type, 'False', reasons.DatabaseUnreachable, message);
+  }
+  const failure = startFailure(observation);
+  if (failure?.ofDatabase) {
+    const message = `${what} does not take Tessera in pod ${failure.pod}, which ends at its start: ${failure.words}`;
+    return told(type, 'False', reasons.DatabaseUnreachable, message);
+  }
+  if (all.some(({ status }) => status.database.state === 'reachable'))
+    return told(type, 'True', reasons.DatabaseReachable, `${what} answers.`);
+  return told(type, 'Unknown', reasons.NotObserved, silence(observation));
+}
+
+/** Peers by name: reachable when one of the pods reaches them. */
+export function peersSeen(observation: TesseraObservation): {
+  readonly reachable: readonly string[];
+  readonly unreachable: readonly { readonly name: string; readonly error?: string | undefined }[];
+} {
+  const all = answers(observation).flatMap(({ status }) => status.peers);
+  const names = [...new Set(all.map(({ name }) => name))].sort();
+  const reachable = names.filter((name) => all.some((peer) => peer.name === name && peer.reachable));
+  const unreachable = names
+    .filter((name) => !reachable.includes(name))
+    .map((name) => ({ name, error: all.find((peer) => peer.name === name)?.error }));
+  return { reachable, unreachable };
+}
+
+/** Condition PeersReachable. */
+export function peersReachable(observation: TesseraObservation, expected: number | undefined): Told {
+  const type = 'PeersReachable';
+  if (expected === 0)
+    return told(type, 'True', reasons.OnlyManager, 'It is the only transaction manager of the consortium.');
+  const { reachable, unreachable } = peersSeen(observation);
+  if (unreachable.length > 0) {
+    const named = unreachable.map(({ name, error }) => (error ? `${name} (${error})` : name)).join(', ');
+    return told(
+      type,
+      'False',
+      reasons.PeersUnreachable,
+      `Cannot be reached: ${named}. Private transactions to them are refused.`,
+    );
+  }
+  if (reachable.length === 0) return told(type, 'Unknown', reasons.NotObserved, silence(observation));
+  return told(type, 'True', reasons.PeersReachable, `Reaches ${reachable.join(', ')}.`);
+}
+
+/**
+ * Condition CertificatesValid where a running manager shows a certificate that has ended, although its Secret holds another one: Tessera reads it at its
+ * start only, and something held its restart back for weeks.
+ */
+export function endedAtItsPort(observation: TesseraObservation, now: Date): Told | undefined {
+  const ended = answers(observation).flatMap(({ pod, status }) => {
+    const { served } = status.certificate;
+    return served && Date.parse(served.notAfter) <= now.getTime() ? [`pod ${pod} since ${served.notAfter}`] : [];
+  });
+  if (ended.length === 0) return undefined;
+  const { name, namespace } = observation.tessera.metadata;
+  const message = `The running manager shows an expired certificate: ${ended.join(', ')}. Secret ${namespace}/${objectNames.tls(name)} holds a newer one, which is read at the next start: see Ready for what holds that back, or delete the pod.`;
+  return told('CertificatesValid', 'False', reasons.CertificateExpired, message);
+}
+
+/** Condition VersionSupported: what runs says its version, and the table what is known of it. */
+export function versionSupported(observation: TesseraObservation): Told {
+  const type = 'VersionSupported';
+  const versions = answers(observation).flatMap(({ status }) => status.version ?? []);
+  const version = versions.find((one) => !isSupported(one)) ?? versions[0];
+  if (version === undefined) return told(type, 'Unknown', reasons.NotObserved, silence(observation));
+  const problem = versionProblem(version);
+  const [status, reason] = isSupported(version)
+    ? (['True', reasons.VersionSupported] as const)
+    : (['False', reasons.VersionUnsupported] as const);
+  return told(type, status, reason, problem ? `${problem}.` : `${version} is the newest release that is known.`);
+}

@@ -1,0 +1,91 @@
+import { CONSORTIUMS, HSMSIGNERS, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import { labels, objectNames, segmentNamespace } from '@quorum-operator/common/base/names.ts';
+import {
+  CONFIGMAPS,
+  NETWORKPOLICIES,
+  NODES,
+  PERSISTENTVOLUMECLAIMS,
+  PODDISRUPTIONBUDGETS,
+  PODS,
+  SECRETS,
+  SERVICES,
+  STATEFULSETS,
+} from '@quorum-operator/common/kube/resources.ts';
+import { type Key, type KubeObject, keyOf } from '@quorum-operator/common/kube/types.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import { onCordonedMachine } from '../../domain/rollout/machines.ts';
+import { PairedStops } from '../../domain/rollout/paired-stops.ts';
+import { Controller } from '../../runtime/controller.ts';
+import { BY_CONSORTIUM, managersOf } from './gather.ts';
+import { TesseraNodeReconciler } from './reconciler.ts';
+
+const CONCURRENCY = 4;
+
+/**
+ * The controller of TesseraNodes.
+ * @param paired stops of them and of nodes, which the controller of those notes as well
+ */
+export function tesseraNodeController(deps: ControllerDeps, paired = new PairedStops(deps)): Controller {
+  const tesseras = deps.informers.of<KubeObject>(TESSERANODES);
+  tesseras.addIndexer(BY_CONSORTIUM, (tessera) => [tessera.spec.consortiumRef.name]);
+  const reconciler = new TesseraNodeReconciler(deps, paired);
+  const children = [
+    STATEFULSETS,
+    PODS,
+    SERVICES,
+    SECRETS,
+    NETWORKPOLICIES,
+    PODDISRUPTIONBUDGETS,
+    PERSISTENTVOLUMECLAIMS,
+  ];
+  return new Controller({
+    name: 'tesseranode',
+    primary: tesseras,
+    concurrency: CONCURRENCY,
+    log: deps.log,
+    now: deps.now,
+    reconcile: (key) => reconciler.reconcile(key),
+    watches: [
+      ...children.map((type) => ({ informer: deps.informers.of(type), keys: instanceKeys })),
+      { informer: deps.informers.of(NODES), keys: onCordonedMachine(deps.informers, instanceKeys) },
+      {
+        informer: deps.informers.of(CONFIGMAPS),
+        keys: (configMap: KubeObject) =>
+          isShared(configMap) ? tesseras.list(configMap.metadata.namespace).map(keyOf) : [],
+      },
+      {
+        // Which key seals.
+        informer: deps.informers.of(HSMSIGNERS),
+        keys: (signer: KubeObject) =>
+          (tesseras.list() as unknown as TesseraNode[])
+            .filter(({ metadata }) => places(signer.metadata.namespace!).includes(metadata.namespace!))
+            .filter(({ spec }) => spec.keys.some(({ hsmSealed }) => hsmSealed?.signerRef.name === signer.metadata.name))
+            .map(keyOf),
+      },
+      {
+        informer: deps.informers.of(CONSORTIUMS),
+        keys: (consortium: KubeObject) => managersOf(tesseras, consortium.metadata.name).map(keyOf),
+      },
+    ],
+  });
+}
+
+/** Where the transaction managers of an organization are. */
+function places(namespace: string): string[] {
+  return [namespace, segmentNamespace(namespace)];
+}
+
+/** The transaction manager that an object belongs to by its labels; keys have no owner to go by. */
+function instanceKeys({ metadata }: KubeObject): Key[] {
+  const instance = metadata.labels?.[labels.instance];
+  if (metadata.labels?.[labels.component] !== 'tessera' || !instance) return [];
+  return [{ namespace: metadata.namespace!, name: instance }];
+}
+
+/** ConfigMaps of the Consortium that every manager of the namespace reads. */
+function isShared({ metadata }: KubeObject): boolean {
+  const { organizationCa, operatorCa, membersCa, members } = objectNames;
+  const directory = members(metadata.labels?.[labels.consortium] ?? '');
+  return [organizationCa, operatorCa, membersCa, directory].includes(metadata.name);
+}

@@ -1,0 +1,49 @@
+import { reasons } from '../../domain/reasons/tessera-node.ts';
+import { type Policy, stalled, waiting } from './finding.ts';
+import type { PostgresReading } from './observation.ts';
+
+export const databaseUsable: Policy = ({ now, tessera, consortium, database, statefulSet }) => {
+  if (!consortium || database.kind === 'unread') return undefined;
+  if (database.kind === 'embedded') {
+    // Keys of a vault are known before anything was started; the StatefulSet is made after the password.
+    if (database.hasPassword || !tessera.status?.publicKeys?.length || !statefulSet) return undefined;
+    return stalled(
+      reasons.KeyLost,
+      `Secret ${tessera.metadata.name}-database is gone. It held the password of the database on the volume: restore the Secret from your backup.`,
+    );
+  }
+  return credentialsFinding(database, now) ?? authorityFinding(database);
+};
+
+function credentialsFinding({ secretName, authentication, cloudNativePg }: PostgresReading, now: Date) {
+  const by = cloudNativePg ? 'of spec.database.clusterRef' : 'named by spec.database.postgres';
+  if (authentication.kind === 'password') {
+    if (authentication.version !== undefined) return undefined;
+    return waiting(
+      reasons.DatabaseCredentialsNotFound,
+      `Secret ${secretName}, ${by}, does not exist or lacks ${authentication.key}.`,
+    );
+  }
+  const { credentials, given, issued } = authentication;
+  if (credentials && given?.kind === 'unusable') {
+    return waiting(reasons.CertificateInvalid, `Secret ${secretName}, ${by}, ${given.message}.`);
+  }
+  // A pod that starts with it is refused; one that runs has its connections.
+  if (given?.kind === 'usable' && given.notAfter <= now) {
+    const message = `Secret ${secretName}, ${by}, holds a certificate that expired at ${given.notAfter.toISOString()}; put another one into it.`;
+    return waiting(reasons.CertificateExpired, message);
+  }
+  if (issued || credentials) return undefined;
+  return waiting(
+    reasons.DatabaseCredentialsNotFound,
+    `Secret ${secretName}, ${by}, does not exist or lacks tls.crt and tls.key.`,
+  );
+}
+
+function authorityFinding({ caBundle, caSource }: PostgresReading) {
+  if (caBundle) return undefined;
+  return waiting(
+    reasons.DatabaseCredentialsNotFound,
+    `The authority of the database's certificate is not there: ${caSource}.`,
+  );
+}

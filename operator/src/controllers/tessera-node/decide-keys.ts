@@ -1,0 +1,212 @@
+import { MAX_KEYS, type TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import { reasons } from '../../domain/reasons/tessera-node.ts';
+import type { KeyInUse, KeyReading } from '../../domain/tessera/gather-keys.ts';
+import { generationOf, isRotatable } from '../../domain/tessera/key-names.ts';
+import { vaultKind } from '../../domain/tessera/vaults.ts';
+import type { Finding, Policy } from './finding.ts';
+import { stalled, waiting } from './finding.ts';
+import { rotationRequest } from './lineage.ts';
+import type { TesseraObservation } from './observation.ts';
+import { homeOf } from './place.ts';
+
+/** Public key of a key that the status tells of; a status from before this version lists public keys alone. */
+function toldKey({ tessera }: Pick<TesseraObservation, 'tessera'>, key: KeyReading): string | undefined {
+  const { keys, publicKeys } = tessera.status ?? {};
+  if (keys) return keys.find(({ name }) => name === key.name)?.publicKey;
+  if (key.generation > 1) return undefined;
+  return publicKeys?.[tessera.spec.keys.findIndex(({ name }) => name === key.lineage)];
+}
+
+/** The public key that a key has for good, once it was told; one in a vault is what spec says. */
+export function lastingKey(observation: Pick<TesseraObservation, 'tessera'>, key: KeyReading): string | undefined {
+  return key.source === 'vault' ? undefined : toldKey(observation, key);
+}
+
+/** Whether a key is made now: it is to be, and there never was one. */
+export function isToBeMade(observation: TesseraObservation, key: KeyReading): boolean {
+  const later = observation.keys.some((other) => other.lineage === key.lineage && other.generation > key.generation);
+  return key.kind === 'missing' && key.generate && !later && toldKey(observation, key) === undefined;
+}
+
+export const keysUsable: Policy = (observation) => {
+  const { tessera, consortium, keys } = observation;
+  if (!consortium) return undefined;
+  for (const key of keys) {
+    const field = `spec.keys[${tessera.spec.keys.findIndex(({ name }) => name === key.lineage)}]`;
+    const finding = keyFinding(observation, key, field);
+    if (finding) return finding;
+  }
+  return undefined;
+};
+
+function keyFinding(observation: TesseraObservation, key: KeyReading, field: string): Finding | undefined {
+  const told = toldKey(observation, key);
+  if (key.kind === 'ok') {
+    if ((lastingKey(observation, key) ?? key.publicKey) === key.publicKey) return undefined;
+    return stalled(
+      reasons.KeyInvalid,
+      `Secret ${key.secretName} holds the key ${key.publicKey}, but key ${key.name} is ${told}, and what was sent to that key can be read with no other: restore the Secret from your backup.`,
+    );
+  }
+  const { secretName, name } = key;
+  if (key.source === 'vault') {
+    const what = key.kind === 'missing' ? 'does not exist' : `cannot be used: ${key.problem}`;
+    return waiting(
+      reasons.VaultCredentialsNotFound,
+      `Secret ${secretName}, named by ${field} (${name}) for its vault, ${what}.`,
+    );
+  }
+  if (key.kind === 'invalid') {
+    const what = key.source === 'hsmSealed' ? 'no key that can be opened' : 'no key pair';
+    return stalled(reasons.KeyInvalid, `Secret ${secretName}, of ${field} (${name}), holds ${what}: ${key.problem}.`);
+  }
+  if (isToBeMade(observation, key)) return undefined;
+  if (told !== undefined || key.generate) {
+    const held = told === undefined ? 'a key of which later ones exist' : `the key ${told}`;
+    return stalled(
+      reasons.KeyLost,
+      `Secret ${secretName} is gone. It held ${held}, and what was sent to that key can be read with no other: restore the Secret from your backup. It is never made anew.`,
+    );
+  }
+  return waiting(
+    reasons.KeyNotFound,
+    `Secret ${secretName}, named by ${field}, does not exist; create it with privateKey and publicKey, or write generate: true.`,
+  );
+}
+
+/** A key that was used and is in the spec no more: what was sent to it could not be read any longer. */
+export const keysKept: Policy = (observation) => {
+  const { tessera, consortium } = observation;
+  const removed = consortium ? removedKeys(observation) : [];
+  const [first] = removed;
+  if (!first) return undefined;
+  const { lineage } = generationOf(first.name);
+  if (!tessera.spec.keys.some(({ name }) => name === lineage)) {
+    return stalled(
+      reasons.KeyRemoved,
+      `Key ${lineage} is listed in spec.keys no more, and what was sent to it could not be read: list it again after the others, or set annotation ${FORGET_KEY_ANNOTATION}: ${lineage} to give it up.`,
+    );
+  }
+  const publicKeys = removed.filter(({ name }) => generationOf(name).lineage === lineage).map((key) => key.publicKey);
+  return stalled(
+    reasons.KeyRemoved,
+    `spec.keys (${lineage}) names another key than before, and what was sent to ${publicKeys.join(', ')} could not be read: put the entry back and list the new key before it under a name of its own, or set annotation ${FORGET_KEY_ANNOTATION}: ${publicKeys.join(',')} to give that up.`,
+  );
+};
+
+/**
+ * Keys of the status that are in the spec no more, and that nobody gave up. Those in Secrets are found by their names, and a loss is told as such; of an entry
+ * that is a vault's, or gone, the public key alone says whether it is still there.
+ */
+export function removedKeys({ tessera, keys }: Pick<TesseraObservation, 'tessera' | 'keys'>) {
+  const entries = new Map(tessera.spec.keys.map((key) => [key.name, key]));
+  const there = new Set([
+    ...keys.flatMap((key) => (key.kind === 'ok' ? key.publicKey : [])),
+    ...tessera.spec.keys.flatMap(({ vault }) => vault?.publicKey ?? []),
+  ]);
+  const annotation = tessera.metadata.annotations?.[FORGET_KEY_ANNOTATION] ?? '';
+  const forgotten = new Set(annotation.split(',').map((one) => one.trim()));
+  return (tessera.status?.keys ?? []).filter(({ name, publicKey }) => {
+    const { lineage } = generationOf(name);
+    const entry = entries.get(lineage);
+    if (there.has(publicKey) || forgotten.has(publicKey)) return false;
+    // The name of an entry that is there stands for its new key.
+    return entry ? entry.vault !== undefined : !forgotten.has(lineage);
+  });
+}
+
+/** Names of entries that are gone, and public keys, with commas between, that a person gives up. */
+export const FORGET_KEY_ANNOTATION = 'quorum-operator.io/forget-key';
+
+/** No Secret is that of two keys, and Tessera asks one vault of a kind. */
+export const keySourcesAgree: Policy = ({ tessera }) => sameSecret(tessera) ?? otherVault(tessera);
+
+function sameSecret({ spec }: TesseraNode): Finding | undefined {
+  const seen = new Map<string, string>();
+  for (const { name, secretRef, hsmSealed } of spec.keys) {
+    const secret = hsmSealed?.secretRef?.name ?? secretRef?.name;
+    if (secret === undefined) continue;
+    const other = seen.get(secret);
+    if (other !== undefined) {
+      return stalled(
+        reasons.KeyInvalid,
+        `spec.keys ${other} and ${name} name the same Secret ${secret}; each key has one of its own.`,
+      );
+    }
+    seen.set(secret, name);
+  }
+  return undefined;
+}
+
+/** One key that two entries name: after keysUsable, or a Secret that holds the key of another entry would be told as a choice between the two. */
+export const keysDiffer: Policy = ({ keys }) => {
+  const seen = new Map<string, KeyInUse>();
+  for (const key of keys) {
+    if (key.kind !== 'ok') continue;
+    const other = seen.get(key.publicKey);
+    if (other !== undefined) {
+      return stalled(
+        reasons.KeyInvalid,
+        `Key ${key.publicKey} has two sources, ${other.source} of spec.keys ${other.lineage} and ${key.source} of ${key.lineage}; each key has exactly one: take one of the two entries out.`,
+      );
+    }
+    seen.set(key.publicKey, key);
+  }
+  return undefined;
+};
+
+function otherVault({ spec }: TesseraNode): Finding | undefined {
+  const vaults = spec.keys.flatMap(({ name, vault }) => (vault ? [{ name, kind: vaultKind(vault) }] : []));
+  for (const { name, kind } of vaults) {
+    const first = vaults.find((other) => other.kind.type === kind.type)!;
+    if (JSON.stringify(first.kind) === JSON.stringify(kind)) continue;
+    return stalled(
+      reasons.KeySourceUnsupported,
+      `spec.keys ${first.name} and ${name} are in different vaults of one kind, or have different credentials for it; Tessera can be told of one vault a kind.`,
+    );
+  }
+  return undefined;
+}
+
+/** The signers of sealed keys: needed where a key is to be made. Who opens them later is the signer's own affair. */
+export const signersUsable: Policy = (observation) => {
+  const { tessera, consortium, signers } = observation;
+  if (!consortium) return undefined;
+  for (const { name, hsmSealed } of tessera.spec.keys) {
+    if (!hsmSealed) continue;
+    const signer = hsmSealed.signerRef.name;
+    const reading = signers[signer];
+    if (reading?.kind === 'foreign') {
+      return stalled(
+        reasons.SignerMismatch,
+        `HsmSigner ${signer}, named by spec.keys (${name}), belongs to organization ${reading.organization}; keys are sealed by the own organization's.`,
+      );
+    }
+    const made = observation.keys.some((key) => key.lineage === name && !isToBeMade(observation, key));
+    if (made || reading?.kind === 'ok') continue;
+    const why =
+      reading?.kind === 'noSealingKey'
+        ? `has no key to seal with yet${reading.problem ? `: ${reading.problem}` : '; its token is being made'}.`
+        : `does not exist in namespace ${homeOf(observation)}; create it, or correct spec.keys[].hsmSealed.signerRef.`;
+    return waiting(
+      reading?.kind === 'noSealingKey' ? reasons.SealingKeyNotReady : reasons.SignerNotFound,
+      `Key ${name} is sealed by HsmSigner ${signer}, which ${why}`,
+    );
+  }
+  return undefined;
+};
+
+/** Why a rotation that is asked for cannot be made; undefined when it can, or none is asked for. */
+export function rotationProblem(observation: TesseraObservation): string | undefined {
+  const { tessera, keys } = observation;
+  const request = rotationRequest(tessera);
+  if (!request) return undefined;
+  const answered = keys.some((key) => key.kind === 'ok' && key.rotatedFor === request.value);
+  if (answered) return undefined;
+  const wanted = tessera.spec.keys.filter(({ name }) => request.keys.includes(name));
+  if (wanted.length === 0) return `no key of spec.keys is called ${request.keys.join(', ')}`;
+  if (!wanted.some(isRotatable)) {
+    return `${wanted.map(({ name }) => name).join(', ')} comes from a vault or a Secret of your own: make the new key there, and list it in spec.keys before the old one`;
+  }
+  return keys.length >= MAX_KEYS ? `it has ${keys.length} keys, and more are not opened at a start` : undefined;
+}

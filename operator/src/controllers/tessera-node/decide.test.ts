@@ -1,0 +1,546 @@
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { describe, expect, it } from 'vitest';
+import { NOW, pod, statefulSet } from '../../../test/quorum-node/testing.ts';
+import {
+  inSegment,
+  keyReading,
+  observe,
+  PUBLIC_KEY,
+  postgresReading,
+  segmented,
+  tesseraNode,
+} from '../../../test/tessera-node/testing.ts';
+import { CERTIFICATE_ANNOTATION } from '../../domain/pki/annotations.ts';
+import { generateTesseraKey, publicKeyOf } from '../../domain/tessera/keys.ts';
+import { isRestarting } from '../../domain/tessera/pod-state.ts';
+import { PASSWORD_ANNOTATION } from './build/stateful-set.ts';
+import { decide, headline } from './decide.ts';
+import type { TesseraObservation } from './observation.ts';
+import { failedImages, restartIsOver, rollout } from './rollout.ts';
+import { status, verdict } from './status.ts';
+
+const known = { ...tesseraNode(), status: { publicKeys: [PUBLIC_KEY] } };
+const one = { name: 'default', lineage: 'default', generation: 1, source: 'secretRef' } as const;
+const missing = (generate: boolean): TesseraObservation['keys'] => [
+  { kind: 'missing', ...one, secretName: 'alpha-tessera-key', generate },
+];
+const sealed = { name: 'default', hsmSealed: { signerRef: { name: 'alpha-signer' } } };
+const sealedMissing: TesseraObservation['keys'] = [
+  { kind: 'missing', ...one, source: 'hsmSealed', secretName: 'alpha-tessera-default-sealed', generate: true },
+];
+const hashicorp = (url: string) => ({
+  url,
+  secretEngine: 'e',
+  secretName: 's',
+  credentialsSecretRef: { name: 'vault-login' },
+});
+const inVault = (name: string, url = 'https://vault.data.svc:8200') => ({
+  name,
+  vault: { publicKey: PUBLIC_KEY, hashicorp: hashicorp(url) },
+});
+const withPassword = (version?: string) =>
+  postgresReading({ secretName: 'db', authentication: { kind: 'password', key: 'password', version } });
+
+const cases: [string, Partial<TesseraObservation>, 'waiting' | 'stalled', string, string[]][] = [
+  ['no Consortium', { consortium: undefined }, 'waiting', 'ConsortiumNotFound', ['Consortium demo']],
+  [
+    'another environment',
+    { tessera: { ...tesseraNode(), spec: { ...tesseraNode().spec, environment: 'Production' } } },
+    'stalled',
+    'EnvironmentMismatch',
+    ['Production', 'Development'],
+  ],
+  [
+    'a namespace of its own that nobody prepares',
+    { tessera: inSegment() },
+    'stalled',
+    'SegmentNotDeclared',
+    ['transactionManagers: Namespace', 'organization alpha'],
+  ],
+  [
+    'segment Namespace in the namespace of the organization',
+    { consortium: segmented, tessera: tesseraNode({ segment: 'Namespace' }) },
+    'stalled',
+    'NamespaceMismatch',
+    ['demo-alpha', 'namespace demo-alpha-tessera'],
+  ],
+  [
+    'segment Shared in the namespace of transaction managers',
+    { consortium: segmented, tessera: inSegment({ segment: 'Shared' }) },
+    'stalled',
+    'NamespaceMismatch',
+    ['demo-alpha-tessera', 'namespace demo-alpha;'],
+  ],
+  [
+    'a name that is taken',
+    { namesake: 'demo-alpha/alpha-tessera' },
+    'stalled',
+    'NameTaken',
+    ['demo-alpha/alpha-tessera'],
+  ],
+  [
+    'a signer that is not where the organization is',
+    { consortium: segmented, tessera: inSegment({ keys: [sealed] }), keys: sealedMissing, signers: {} },
+    'waiting',
+    'SignerNotFound',
+    ['namespace demo-alpha;'],
+  ],
+  [
+    'no image',
+    { operator: { namespace: 'o', sidecarImage: 's' } },
+    'stalled',
+    'ImageMissing',
+    ['DEFAULT_TESSERA_IMAGE'],
+  ],
+  [
+    'no bundle of members',
+    { authorities: { organization: 'P', operator: 'P' } },
+    'waiting',
+    'OrganizationNotPrepared',
+    ['members-ca'],
+  ],
+  [
+    'no key, none to be made',
+    { keys: missing(false) },
+    'waiting',
+    'KeyNotFound',
+    ['alpha-tessera-key', 'generate: true'],
+  ],
+  ['key gone', { tessera: known, keys: missing(true) }, 'stalled', 'KeyLost', ['alpha-tessera-key', PUBLIC_KEY]],
+  [
+    'no key pair',
+    { keys: [{ kind: 'invalid', ...one, secretName: 's', problem: 'too short' }] },
+    'stalled',
+    'KeyInvalid',
+    ['too short'],
+  ],
+  [
+    'a key that is another than before',
+    { tessera: known, keys: [{ ...keyReading, publicKey: 'b3RoZXI=' }] },
+    'stalled',
+    'KeyInvalid',
+    ['b3RoZXI=', PUBLIC_KEY],
+  ],
+  [
+    'a key that rotation made gone',
+    {
+      tessera: {
+        ...tesseraNode(),
+        status: { keys: [{ name: 'default-g2', publicKey: 'TWO', source: 'secretRef', current: true }] },
+      } as never,
+      keys: [
+        keyReading,
+        {
+          ...one,
+          kind: 'missing',
+          name: 'default-g2',
+          generation: 2,
+          secretName: 'alpha-tessera-key-g2',
+          generate: true,
+        },
+      ],
+    },
+    'stalled',
+    'KeyLost',
+    ['alpha-tessera-key-g2', 'TWO'],
+  ],
+  [
+    'the first key gone while a later one is there, whatever the status says',
+    { keys: [missing(true)[0]!, { ...keyReading, name: 'default-g2', generation: 2 }] },
+    'stalled',
+    'KeyLost',
+    ['alpha-tessera-key'],
+  ],
+  [
+    'a key that is listed no more',
+    {
+      tessera: {
+        ...tesseraNode(),
+        status: { keys: [{ name: 'old-g3', publicKey: 'O', source: 'secretRef', current: false }] },
+      } as never,
+    },
+    'stalled',
+    'KeyRemoved',
+    ['Key old ', 'forget-key: old'],
+  ],
+  [
+    'a signer that does not exist',
+    { tessera: tesseraNode({ keys: [sealed] }), keys: sealedMissing, signers: { 'alpha-signer': { kind: 'missing' } } },
+    'waiting',
+    'SignerNotFound',
+    ['alpha-signer'],
+  ],
+  [
+    "another organization's signer",
+    {
+      tessera: tesseraNode({ keys: [sealed] }),
+      keys: sealedMissing,
+      signers: { 'alpha-signer': { kind: 'foreign', organization: 'bravo' } },
+    },
+    'stalled',
+    'SignerMismatch',
+    ['bravo'],
+  ],
+  [
+    'a signer that cannot seal',
+    {
+      tessera: tesseraNode({ keys: [sealed] }),
+      keys: sealedMissing,
+      signers: { 'alpha-signer': { kind: 'noSealingKey', problem: 'CKM_RSA_PKCS_OAEP is missing' } },
+    },
+    'waiting',
+    'SealingKeyNotReady',
+    ['CKM_RSA_PKCS_OAEP is missing'],
+  ],
+  [
+    'two keys in one Secret',
+    {
+      tessera: tesseraNode({
+        keys: [
+          { name: 'a', secretRef: { name: 'same' } },
+          { name: 'b', secretRef: { name: 'same' } },
+        ],
+      }),
+    },
+    'stalled',
+    'KeyInvalid',
+    ['a and b', 'same'],
+  ],
+  [
+    'two sources for one key',
+    {
+      tessera: tesseraNode({ keys: [sealed, inVault('again')] }),
+      keys: [
+        { ...keyReading, source: 'hsmSealed' },
+        { ...keyReading, name: 'again', lineage: 'again', source: 'vault', secretName: undefined },
+      ],
+    },
+    'stalled',
+    'KeyInvalid',
+    [PUBLIC_KEY, 'hsmSealed of spec.keys default and vault of again'],
+  ],
+  [
+    'a Secret that holds the key of another entry',
+    {
+      tessera: {
+        ...tesseraNode({ keys: [sealed, inVault('again')] }),
+        status: { keys: [{ name: 'default', publicKey: 'OWN', source: 'hsmSealed', current: true }] },
+      } as never,
+      keys: [
+        { ...keyReading, source: 'hsmSealed' },
+        { ...keyReading, name: 'again', lineage: 'again', source: 'vault', secretName: undefined },
+      ],
+    },
+    'stalled',
+    'KeyInvalid',
+    ['key default is OWN', 'restore the Secret'],
+  ],
+  [
+    'two vaults of one kind',
+    { tessera: tesseraNode({ keys: [inVault('a'), inVault('b', 'https://other.data.svc')] }), keys: [] },
+    'stalled',
+    'KeySourceUnsupported',
+    ['a and b'],
+  ],
+  [
+    'credentials of the vault gone',
+    {
+      tessera: tesseraNode({ keys: [inVault('default')] }),
+      keys: [{ kind: 'missing', ...one, source: 'vault', secretName: 'vault-login', generate: false }],
+    },
+    'waiting',
+    'VaultCredentialsNotFound',
+    ['vault-login'],
+  ],
+  [
+    'no password of the database',
+    { database: withPassword() },
+    'waiting',
+    'DatabaseCredentialsNotFound',
+    ['Secret db', 'password'],
+  ],
+  [
+    'a certificate for the database that has expired',
+    {
+      database: postgresReading({
+        secretName: 'own-tls',
+        authentication: {
+          kind: 'certificate',
+          issued: false,
+          credentials: { certificate: 'C', key: 'K' },
+          given: { kind: 'usable', secretName: 'own-tls', notAfter: new Date('2026-03-01T11:00:00Z') },
+        },
+      }),
+    },
+    'waiting',
+    'CertificateExpired',
+    ['Secret own-tls', '2026-03-01T11:00:00'],
+  ],
+  [
+    'no authority of the database',
+    { database: { ...withPassword('1'), caBundle: undefined } },
+    'waiting',
+    'DatabaseCredentialsNotFound',
+    ['ConfigMap organization-ca'],
+  ],
+  [
+    'password of the database gone',
+    { tessera: known, database: { kind: 'embedded', hasPassword: false }, statefulSet: statefulSet('one') },
+    'stalled',
+    'KeyLost',
+    ['alpha-tessera-database'],
+  ],
+  ['no directory', { directory: undefined }, 'waiting', 'DirectoryNotReady', ['demo']],
+  [
+    'a manager not listed yet',
+    { managers: ['demo-delta/delta-tessera'] },
+    'waiting',
+    'DirectoryNotReady',
+    ['demo-delta/delta-tessera'],
+  ],
+];
+
+describe('what stands in the way of a transaction manager', () => {
+  it('is nothing when everything is there', () => expect(decide(observe())).toEqual([]));
+
+  it.each(cases)('%s', (_, change, kind, reason, words) => {
+    const finding = headline(decide(observe(change)));
+    expect(finding).toMatchObject({ kind, reason });
+    for (const word of words) expect(finding!.message).toContain(word);
+  });
+
+  it('is not a key that is about to be made', () => expect(decide(observe({ keys: missing(true) }))).toEqual([]));
+
+  it('is not a new manager elsewhere, once it runs', () => {
+    const managers = ['demo-delta/delta-tessera'];
+    expect(decide(observe({ managers, statefulSet: statefulSet('one') }))).toEqual([]);
+  });
+
+  it('is no lost password where keys of a vault are known before anything was started', () => {
+    expect(decide(observe({ tessera: known, database: { kind: 'embedded', hasPassword: false } }))).toEqual([]);
+  });
+});
+
+it('a key that is another than before is told of at every look, not only at the first', () => {
+  const keys = [{ ...keyReading, publicKey: 'b3RoZXI=' }];
+  let tessera = known;
+  for (let look = 0; look < 3; look += 1) {
+    const observation = observe({ tessera, keys });
+    expect(headline(decide(observation))?.reason).toBe('KeyInvalid');
+    const told = status(observation, verdict(observation, decide(observation), { kind: 'none' }), new Date());
+    expect(told).toMatchObject({ publicKeys: [PUBLIC_KEY], keys: [{ name: 'default', publicKey: PUBLIC_KEY }] });
+    tessera = { ...tessera, status: told as typeof known.status };
+  }
+});
+
+/** The pod, Ready or not since some minutes. */
+function since(minutes: number, of: KubeObject): KubeObject {
+  const lastTransitionTime = new Date(NOW.getTime() - minutes * 60_000).toISOString();
+  const conditions = of.status?.conditions.map((condition: object) => ({ ...condition, lastTransitionTime }));
+  return { ...of, status: { ...of.status, conditions } };
+}
+
+describe('another manager is waited for', () => {
+  const failed = { ready: false, restartCount: 4, lastState: { terminated: { exitCode: 1 } } };
+  const stuck = pod({ ready: false, deleting: true });
+  const deletionTimestamp = '2026-03-01T11:54:00Z';
+  it.each([
+    ['while its pod starts', since(4, pod({ ready: false })), true],
+    ['not when that does not end: its database may be down', since(6, pod({ ready: false })), false],
+    ['while its pod stops', pod({ deleting: true }), true],
+    ['not when its machine is lost with it', { ...stuck, metadata: { ...stuck.metadata, deletionTimestamp } }, false],
+    ['not when it serves', pod(), false],
+    ['not when it ends again and again', pod({ ready: false, geth: failed }), false],
+    [
+      'nor while that waits for its next try',
+      pod({ ready: false, geth: { ready: false, state: { waiting: { reason: 'CrashLoopBackOff' } } } }),
+      false,
+    ],
+  ])('%s', (_, other, expected) => expect(isRestarting(other, NOW)).toBe(expected));
+});
+
+describe('others may restart after a manager', () => {
+  const failing = { ready: false, state: { waiting: { reason: 'CrashLoopBackOff' } } };
+  const homeless = pod({ ready: false });
+  homeless.status = { conditions: [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable' }] };
+  it.each([
+    ['when its new pod serves', [pod()], 'uid-of-old', true],
+    [
+      'when that ends again and again: a wrong password is no restart',
+      [pod({ ready: false, geth: failing })],
+      'o',
+      true,
+    ],
+    ['not while it starts', [since(4, pod({ ready: false }))], 'uid-of-old', false],
+    ['when that does not end', [since(6, pod({ ready: false }))], 'uid-of-old', true],
+    ['not while it fits no machine', [homeless], 'uid-of-old', false],
+    ['not while the caches have the deleted pod', [pod()], pod().metadata.uid, false],
+    ['not while there is no pod', [], 'uid-of-old', false],
+  ])('%s', (_, pods, deleted, expected) => expect(restartIsOver(pods, 1, deleted, NOW)).toBe(expected));
+});
+
+describe('an image with which another manager does not come up', () => {
+  const NEW = 'tessera:2';
+  const running = (image: string, state: object = { ready: true }, ready = !('state' in state)): KubeObject => {
+    const of = since(10, pod({ ready }));
+    const containerStatuses = [{ name: 'tessera', image, ...state }];
+    return {
+      ...of,
+      spec: { initContainers: [{ name: 'companion', image: 'sidecar:1' }], containers: [{ name: 'tessera', image }] },
+      status: { ...of.status, containerStatuses },
+    };
+  };
+  const waiting = (reason: string) => ({ ready: false, state: { waiting: { reason } } });
+  const other = (name: string, one: KubeObject, databaseLost = false) => ({ name, pods: [one], databaseLost });
+  const bravo = (state: object, databaseLost = false) => other('bravo-tessera', running(NEW, state), databaseLost);
+  const charlie = other('charlie-tessera', running(NEW));
+
+  it.each([
+    ['that cannot be pulled', [bravo(waiting('ImagePullBackOff'))], [NEW]],
+    [
+      'that cannot be pulled, though a machine that had it serves with it',
+      [bravo(waiting('ErrImagePull')), charlie],
+      [NEW],
+    ],
+    ['with which it ends', [bravo(waiting('CrashLoopBackOff'))], [NEW]],
+    ['with which it hangs', [bravo({ ready: false, state: { running: {} } })], [NEW]],
+    ['not where its database is why', [bravo(waiting('CrashLoopBackOff'), true)], []],
+    ['not where others serve with it', [bravo(waiting('CrashLoopBackOff')), charlie], []],
+    ['not where it serves', [charlie], []],
+  ])('%s', (_, managers, images) => expect([...failedImages(managers, NOW).keys()]).toEqual(images));
+
+  it('holds back who is to run it, and says so; not who changes something else', () => {
+    const failed = failedImages([bravo(waiting('ImagePullBackOff'))], NOW);
+    const change = (from: string, to: string, ready = true) => {
+      const { metadata, spec, status: seen } = running(from, { ready }, ready);
+      const held = { ...metadata, labels: { 'controller-revision-hash': 'one' } };
+      const set = { ...statefulSet('two'), spec: { template: { spec: running(to).spec } } };
+      const observation = observe({
+        statefulSet: set,
+        pods: [{ apiVersion: 'v1', kind: 'Pod', metadata: held, spec, status: seen }],
+        failedImages: failed,
+      });
+      return { observation, decision: rollout(observation, undefined) };
+    };
+    const { observation, decision } = change('tessera:1', NEW);
+    const { message, reason } = verdict(observation, [], decision);
+    expect(reason).toBe('RolloutWaiting');
+    expect(message).toContain('transaction manager bravo-tessera did not come up with image tessera:2');
+    expect(change('tessera:1', NEW, false).decision.kind).toBe('wait');
+    expect(change('tessera:1', 'tessera:1').decision.kind).toBe('restart');
+    expect(change('tessera:1', 'tessera:3').decision.kind).toBe('restart');
+    expect(change(NEW, NEW).decision.kind).toBe('restart');
+  });
+});
+
+describe('restart of', () => {
+  const twin = (change: Parameters<typeof pod>[0] = {}) => {
+    const { metadata, ...rest } = pod(change);
+    return { ...rest, metadata: { ...metadata, name: 'alpha-validator-1', uid: 'uid-twin' } };
+  };
+  const two = { ...statefulSet('two'), spec: { replicas: 2 } };
+  const old = pod({ revision: 'one' });
+  const outdated = { statefulSet: statefulSet('two'), pods: [old] };
+  it.each([
+    ['a current pod', { statefulSet: statefulSet('one'), pods: [pod()] }, undefined, 'none'],
+    ['an outdated pod', outdated, undefined, 'restart'],
+    [
+      'an outdated pod while another restarts',
+      { ...outdated, restartingElsewhere: 'bravo-tessera' },
+      undefined,
+      'wait',
+    ],
+    ['an outdated pod while another holds the lock', outdated, 'demo-bravo/bravo-tessera', 'wait'],
+    [
+      'an outdated pod that is not Ready while another restarts',
+      { ...outdated, pods: [pod({ revision: 'one', ready: false })], restartingElsewhere: 'b' },
+      undefined,
+      'restart',
+    ],
+    ['a pod that stops', { ...outdated, pods: [pod({ deleting: true })] }, undefined, 'underway'],
+    ['the first of two', { statefulSet: two, pods: [old, twin({ revision: 'one' })] }, undefined, 'restart'],
+    ['one of two while its twin is away', { statefulSet: two, pods: [old] }, undefined, 'underway'],
+    [
+      'one of two while its twin starts',
+      { statefulSet: two, pods: [old, twin({ revision: 'two', ready: false })] },
+      undefined,
+      'underway',
+    ],
+    ['the other of two', { statefulSet: two, pods: [old, twin({ revision: 'two' })] }, undefined, 'restart'],
+  ])('%s', (_, observation, lockedBy, kind) => {
+    expect(rollout(observe(observation), lockedBy).kind).toBe(kind);
+  });
+
+  it('tells what is new', () => {
+    const say = (annotations: Record<string, string>, secretName: string) => ({
+      metadata: { annotations },
+      spec: { volumes: [{ name: 'config', secret: { secretName } }], containers: [{ image: 'i' }] },
+    });
+    const template = say({ [CERTIFICATE_ANNOTATION]: 'new' }, 'config-2');
+    const of = (running: ReturnType<typeof say>) => {
+      const { metadata, ...rest } = old;
+      const held = { ...rest, spec: running.spec, metadata: { ...metadata, ...running.metadata } };
+      const set = { ...statefulSet('two'), spec: { template } };
+      const decision = rollout(observe({ statefulSet: set, pods: [held] }), undefined);
+      return decision.kind === 'restart' ? decision.why : decision.kind;
+    };
+    expect(of(say({ [CERTIFICATE_ANNOTATION]: 'old' }, 'config-2'))).toMatch(/^its new certificate; /);
+    expect(of(say({ [CERTIFICATE_ANNOTATION]: 'new' }, 'config-1'))).toMatch(/^another configuration \(members/);
+    const password = { [CERTIFICATE_ANNOTATION]: 'new', [PASSWORD_ANNOTATION]: '1' };
+    expect(of(say(password, 'config-2'))).toMatch(/^another password of its database; /);
+    expect(of(template)).toMatch(/^another template; /);
+  });
+});
+
+describe('status', () => {
+  const now = new Date('2026-03-01T12:00:00Z');
+  const tell = (observation: TesseraObservation) =>
+    status(observation, verdict(observation, decide(observation), { kind: 'none' }), now);
+
+  it('says address and keys of a manager that serves', () => {
+    const serving = tell(observe({ statefulSet: statefulSet('one'), pods: [pod()] }));
+    expect(serving).toMatchObject({
+      observedGeneration: 1,
+      url: 'https://alpha-tessera.demo-alpha.svc.cluster.local:9000/',
+      publicKeys: [PUBLIC_KEY],
+    });
+    expect(serving.conditions?.find(({ type }) => type === 'Ready')).toMatchObject({
+      status: 'True',
+      reason: 'Serving',
+    });
+  });
+
+  it('keeps a public key whose Secret is gone, and one whose Secret was not read', () => {
+    expect(tell(observe({ tessera: known, keys: missing(true) })).publicKeys).toEqual([PUBLIC_KEY]);
+    expect(tell(observe({ tessera: known, keys: [], database: { kind: 'unread' } })).publicKeys).toEqual([PUBLIC_KEY]);
+  });
+
+  it('adds a key that was appended', () => {
+    const tessera = {
+      ...tesseraNode({ keys: [...known.spec.keys, { name: 'next', secretRef: { name: 'n' } }] }),
+      status: known.status,
+    };
+    const keys = [keyReading, { ...keyReading, name: 'next', lineage: 'next', publicKey: 'second' }];
+    expect(tell(observe({ tessera, keys })).publicKeys).toEqual([PUBLIC_KEY, 'second']);
+  });
+});
+
+describe('a key', () => {
+  it('is X25519: the public key follows from the private one (RFC 7748, 6.1)', () => {
+    const privateKey = Buffer.from('5dab087e624a8a4b79e17f8b83800ee66f3bb1292618b6fd1c2f8b27ff88e0eb', 'hex');
+    const publicKey = Buffer.from('de9edb7d7b7dc1b4d35b61c2ece435373f8343c85b78674dadfc7e146f882b4f', 'hex');
+    expect(publicKeyOf(privateKey.toString('base64'))).toBe(publicKey.toString('base64'));
+  });
+
+  it('is new each time and consistent', () => {
+    const [first, second] = [generateTesseraKey(), generateTesseraKey()];
+    expect(first.privateKey.equals(second.privateKey)).toBe(false);
+    expect(publicKeyOf(first.privateKey.toString('base64'))).toBe(first.publicKey);
+    expect(first.privateKey).toHaveLength(32);
+  });
+
+  it('of another length is refused, and the error does not quote it', () => {
+    expect(() => publicKeyOf('c2VjcmV0')).toThrow(/32 bytes/);
+    expect(() => publicKeyOf('c2VjcmV0')).not.toThrow(/c2VjcmV0/);
+  });
+});

@@ -1,0 +1,142 @@
+import { reasons } from '../../domain/reasons/tessera-node.ts';
+import { nodesAuthorityName } from '../../domain/tessera/secrets.ts';
+import { membershipFinding, organizationOf, tesseraNamespaceOf } from '../../domain/workload/membership.ts';
+import { databaseUsable } from './decide-database.ts';
+import { keySourcesAgree, keysDiffer, keysKept, keysUsable, signersUsable } from './decide-keys.ts';
+import { externalEndpoint } from './exposure.ts';
+import { type Finding, type Policy, stalled, waiting } from './finding.ts';
+import type { TesseraObservation } from './observation.ts';
+
+export const membershipHolds: Policy = ({ tessera, consortium }) => {
+  const finding = membershipFinding(tessera, consortium, tessera.spec.segment);
+  return finding && { ...finding, blocks: 'children' };
+};
+
+export const segmentDeclared: Policy = ({ tessera, consortium }) => {
+  const organization = organizationOf(tessera, consortium);
+  if (tessera.spec.segment !== 'Namespace' || !organization?.hosted) return undefined;
+  if (tesseraNamespaceOf(consortium, organization)) return undefined;
+  return {
+    ...stalled(
+      reasons.SegmentNotDeclared,
+      `spec.segment is Namespace, but Consortium ${consortium?.metadata.name} prepares no such namespace for organization ${organization.name}; write transactionManagers: Namespace in its spec.organizations, or segment: Shared here.`,
+    ),
+    blocks: 'children',
+  };
+};
+
+/** Certificates and sealed keys name organization and TesseraNode, and no namespace: of two with one name each would open the other's. */
+export const nameUnique: Policy = ({ tessera, namesake }) =>
+  namesake === undefined
+    ? undefined
+    : {
+        ...stalled(
+          reasons.NameTaken,
+          `TesseraNode ${namesake} of organization ${tessera.spec.organization} has the same name and was there before; create this one with another.`,
+        ),
+        blocks: 'children',
+      };
+
+export const imageKnown: Policy = (observation) =>
+  tesseraImage(observation)
+    ? undefined
+    : stalled(
+        reasons.ImageMissing,
+        observation.tessera.spec.environment === 'Development'
+          ? 'spec.image is not set and the operator has no default (DEFAULT_TESSERA_IMAGE); set one of them.'
+          : 'spec.image is not set; outside environment Development it must name an image by digest.',
+      );
+
+/** The first start waits for the address, since the URL is part of what it starts with and of what others know it by. */
+export const reachableFromOutside: Policy = (observation) => {
+  const endpoint = externalEndpoint(observation);
+  if (endpoint.kind === 'pending') return waiting(reasons.ExposurePending, endpoint.message);
+  return endpoint.kind === 'invalid' ? stalled(reasons.ExposureInvalid, endpoint.message) : undefined;
+};
+
+export const authoritiesExist: Policy = ({ tessera, consortium, authorities }) => {
+  if (!consortium) return undefined;
+  const { organization, operator, members } = authorities;
+  const missing = !organization ? 'organization-ca' : !operator ? 'operator-ca' : !members ? 'members-ca' : undefined;
+  if (!missing) return undefined;
+  return waiting(
+    reasons.OrganizationNotPrepared,
+    `ConfigMap ${missing} does not exist in namespace ${tessera.metadata.namespace} yet; the Consortium's controller makes it.`,
+    'children',
+  );
+};
+
+export const nodesAuthorityUsable: Policy = ({ tessera, nodesAuthority }) => {
+  if (nodesAuthority?.kind !== 'unusable') return undefined;
+  const { name, namespace } = tessera.metadata;
+  return waiting(
+    reasons.CertificateNotReady,
+    `Secret ${namespace}/${nodesAuthorityName(name)}, the authority of the nodes that use this manager, ${nodesAuthority.problem}; restore it, or delete it to have another one made.`,
+  );
+};
+
+/**
+ * The first start waits until the directory lists all managers of this cluster: the list of peers is read at the start only, so a
+ * manager that started without one of them would have to start again.
+ */
+export const directoryListsAll: Policy = ({ consortium, directory, managers, statefulSet }) => {
+  if (!consortium || (directory && statefulSet)) return undefined;
+  const listed = new Set(
+    directory?.organizations.flatMap(({ tesseras }) => tesseras.map(({ namespace, name }) => `${namespace}/${name}`)),
+  );
+  const missing = managers.filter((manager) => !listed.has(manager));
+  if (directory && missing.length === 0) return undefined;
+  return waiting(
+    reasons.DirectoryNotReady,
+    `The member directory of Consortium ${consortium.metadata.name} does not list ${directory ? missing.join(', ') : 'anybody'} yet.`,
+    directory ? 'start' : 'template',
+  );
+};
+
+/** Tessera reads the setting only at startup, and with the wrong one it refuses the payloads of its peers. */
+const genesisKnown: Policy = (observation) =>
+  observation.consortium && privacyEnhancementsOf(observation) === undefined
+    ? waiting(
+        reasons.GenesisNotReady,
+        `The genesis of Consortium ${observation.consortium.metadata.name} decides whether Tessera enables privacy enhancements, and has not been imported yet; see condition GenesisReady of the Consortium.`,
+      )
+    : undefined;
+
+const policies: readonly Policy[] = [
+  membershipHolds,
+  segmentDeclared,
+  nameUnique,
+  imageKnown,
+  reachableFromOutside,
+  authoritiesExist,
+  nodesAuthorityUsable,
+  keySourcesAgree,
+  keysUsable,
+  keysKept,
+  keysDiffer,
+  signersUsable,
+  databaseUsable,
+  genesisKnown,
+  directoryListsAll,
+];
+
+/** Everything that stands in the way, in the order in which a person would want to know. */
+export function decide(observation: TesseraObservation): Finding[] {
+  return policies.flatMap((policy) => policy(observation) ?? []);
+}
+
+/** What to tell first: a fault that needs a person before one that passes. */
+export function headline(findings: readonly Finding[]): Finding | undefined {
+  return findings.find((finding) => finding.kind === 'stalled') ?? findings[0];
+}
+
+/** The image that Tessera runs from: the resource's, or in Development the operator's default. */
+export function tesseraImage({ tessera, operator }: TesseraObservation): string | undefined {
+  return tessera.spec.image ?? (tessera.spec.environment === 'Development' ? operator.defaultTesseraImage : undefined);
+}
+
+/** Undefined until an imported genesis is stored. A genesis to be created is known from the spec before that. */
+export function privacyEnhancementsOf({ consortium }: Pick<TesseraObservation, 'consortium'>): boolean | undefined {
+  const genesis = consortium?.status?.genesis ?? consortium?.spec.genesis.create;
+  return genesis && genesis.privacyEnhancements === true;
+}

@@ -1,0 +1,40 @@
+import { isServing, isStranded } from '../../domain/tessera/pod-state.ts';
+import { surgeSince } from './build/stateful-set.ts';
+import { suspectImage } from './failed-images.ts';
+import type { TesseraObservation } from './observation.ts';
+
+/** Where a serving pod on a cordoned Kubernetes node stands. The disruption budget never protects a pod that is not Ready. */
+export type Drain =
+  /** No serving pod is on a cordoned node, or the standing budget of two replicas allows its eviction. */
+  | { readonly kind: 'none' }
+  /** Evicting it would cause an outage that its replacement does not end. */
+  | { readonly kind: 'held'; readonly message: string }
+  /** It needs a turn, and another Tessera is down for the moment. */
+  | { readonly kind: 'waiting'; readonly message: string }
+  /** It needs a turn. */
+  | { readonly kind: 'due'; readonly message: string };
+
+export function drain(observation: TesseraObservation): Drain {
+  const { tessera, statefulSet, pods, cordoned, restartingElsewhere, pendingElsewhere, now } = observation;
+  const pod = pods.find((one) => isServing(one) && cordoned?.includes(one.spec?.nodeName));
+  if (!pod) return { kind: 'none' };
+  const subject = `Kubernetes node ${pod.spec.nodeName} is cordoned, and pod ${pod.metadata.name}`;
+  const held = (why: string): Drain => ({ kind: 'held', message: `${subject} cannot be evicted ${why}` });
+  const waiting = (what: string): Drain => ({
+    kind: 'waiting',
+    message: `${subject} cannot be evicted until ${what}.`,
+  });
+
+  if (tessera.spec.replicas > 1) {
+    const redundant = pods.filter(isServing).length > 1;
+    return redundant ? { kind: 'none' } : held('until the other replica is Ready. Repair it or make room for it.');
+  }
+  const twin = pods.find((other) => other !== pod);
+  if (surgeSince(statefulSet) && !(twin && isStranded(twin, now)))
+    return held('until the restart with a second pod has finished. If a pod fails, correct or revert the change.');
+  if (suspectImage(observation, pod)) return held('while its replacement would get an image that has failed.');
+  if (restartingElsewhere) return waiting(`TesseraNode ${restartingElsewhere} has restarted`);
+  if (pendingElsewhere)
+    return waiting(`the pod of TesseraNode ${pendingElsewhere} is scheduled, for at most five minutes`);
+  return { kind: 'due', message: `${subject} can be evicted in turn with the other Tessera pods.` };
+}

@@ -1,0 +1,63 @@
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import { type Condition, type KubeObject, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
+import { isRestarting, isServing, isStranded, isUnschedulable } from '../../domain/tessera/pod-state.ts';
+import { podRevision } from '../../domain/workload/pod.ts';
+import { getCondition } from '../../runtime/conditions.ts';
+import { isStillDown } from './baseline.ts';
+import { failedImages, type OtherManager } from './failed-images.ts';
+import type { Elsewhere } from './observation.ts';
+import { isSurging } from './rollout.ts';
+
+/** A TesseraNode of the consortium with its cached children. */
+export interface Workload {
+  readonly tessera: TesseraNode;
+  readonly statefulSet?: KubeObject | undefined;
+  readonly budget?: KubeObject | undefined;
+  readonly pods: readonly KubeObject[];
+  /** One of its pods is on a cordoned Kubernetes node. */
+  readonly cordoned: boolean;
+}
+
+/**
+ * What the other Tesseras of the consortium hold back.
+ * @param ownPods count in favour of an image, never against it
+ * @param nodesRunning see failedImages
+ */
+export function elsewhere(
+  others: readonly Workload[],
+  ownPods: readonly KubeObject[],
+  now: Date,
+  nodesRunning?: (image: string) => number,
+): Elsewhere {
+  const awaited = others.filter(({ tessera, pods }) => !isStillDown(tessera.status?.baseline, pods));
+  const restarting = awaited.find(
+    ({ pods, statefulSet }) => pods.some((pod) => isRestarting(pod, now)) || isSurging(statefulSet, pods, now),
+  );
+  const pending = awaited.find(
+    ({ pods }) => !pods.some(isServing) && pods.some((pod) => isUnschedulable(pod) && !isStranded(pod, now)),
+  );
+  const own: OtherManager = { name: '', pods: ownPods.filter(isServing), databaseLost: false };
+  return {
+    restartingElsewhere: restarting?.tessera.metadata.name,
+    pendingElsewhere: pending && keyString(keyOf(pending.tessera)),
+    evictableElsewhere: others.some(
+      ({ tessera, budget, cordoned }) => cordoned && tessera.spec.replicas === 1 && budget?.spec?.maxUnavailable > 0,
+    ),
+    outdatedElsewhere: others.some(
+      ({ pods, statefulSet }) => statefulSet && pods.some((pod) => podRevision(statefulSet, pod) === 'outdated'),
+    ),
+    failedImages: failedImages([...others.map(evidenceOf), own], now, nodesRunning),
+  };
+}
+
+function evidenceOf({ tessera, pods }: Workload): OtherManager {
+  const isFalse = (type: string): boolean =>
+    getCondition(tessera.status?.conditions as Condition[] | undefined, type)?.status === 'False';
+  return {
+    name: keyString(keyOf(tessera)),
+    pods,
+    databaseLost: isFalse('DatabaseReachable'),
+    keysLost: isFalse('KeysAvailable'),
+    baseline: tessera.status?.baseline,
+  };
+}

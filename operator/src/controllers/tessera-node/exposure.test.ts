@@ -1,0 +1,114 @@
+import { describe, expect, it } from 'vitest';
+import { demoConsortium, externalService, statefulSet } from '../../../test/quorum-node/testing.ts';
+import { observe, tesseraNode } from '../../../test/tessera-node/testing.ts';
+import { certificateNames } from '../../domain/tessera/frame.ts';
+import { tesseraConfig } from './build/tessera-config.ts';
+import { decide } from './decide.ts';
+import { aliasesWithin } from './exposure.ts';
+import { externalServiceOf } from './external-service.ts';
+import type { TesseraObservation } from './observation.ts';
+import { frameOf, planOf } from './plan.ts';
+import { status, verdict } from './status.ts';
+
+const exposed = (exposure: object, service?: ReturnType<typeof externalService>, change = {}) =>
+  observe({ tessera: { ...tesseraNode({ exposure }), ...change }, externalService: service });
+const inCluster = 'https://alpha-tessera.demo-alpha.svc.cluster.local:9000/';
+const hosts = ['alpha-tessera.demo-alpha.svc', 'alpha-tessera.demo-alpha.svc.cluster.local'];
+const tell = (observation: TesseraObservation) =>
+  status(observation, verdict(observation, decide(observation), { kind: 'none' }), observation.now);
+const portOf = (observation: TesseraObservation) => externalServiceOf(observation)?.spec?.ports[0];
+
+describe('the URL of a transaction manager', () => {
+  it.each<[string, TesseraObservation, string, { dnsNames: string[]; ipAddresses: string[] }]>([
+    ['in the cluster alone', observe(), inCluster, { dnsNames: hosts, ipAddresses: [] }],
+    [
+      'at a balancer',
+      exposed({ type: 'LoadBalancer' }, externalService('LoadBalancer', { ingress: [{ ip: '203.0.113.9' }] })),
+      'https://203.0.113.9:9000/',
+      { dnsNames: hosts, ipAddresses: ['203.0.113.9'] },
+    ],
+    [
+      'at a node port',
+      exposed({ type: 'NodePort', address: 'tm.example' }, externalService('NodePort', { nodePort: 31900 })),
+      'https://tm.example:31900/',
+      { dnsNames: [...hosts, 'tm.example'], ipAddresses: [] },
+    ],
+    [
+      'at a given address',
+      exposed({ type: 'Address', address: '[2001:db8::7]:443' }),
+      'https://[2001:db8::7]:443/',
+      { dnsNames: hosts, ipAddresses: ['2001:db8::7'] },
+    ],
+  ])('%s is what it gives as its own, what its certificate is for, and what the status says', (_, of, url, names) => {
+    const [p2p] = tesseraConfig(frameOf(of), planOf(of)).serverConfigs;
+    expect(`${p2p!.serverAddress}/`).toBe(url);
+    expect(certificateNames(frameOf(of))).toEqual(names);
+    expect(tell(of).url).toBe(url);
+  });
+
+  it('is waited for, and what runs keeps the one of before', () => {
+    const pending = exposed({ type: 'LoadBalancer' }, externalService('LoadBalancer'));
+    expect(decide(pending)).toMatchObject([{ kind: 'waiting', reason: 'ExposurePending', blocks: 'template' }]);
+    expect(tell(pending).url).toBeUndefined();
+    const running = exposed({ type: 'LoadBalancer' }, undefined, { status: { url: inCluster } });
+    expect(tell(running).url).toBe(inCluster);
+  });
+
+  it('with an address that is none is refused', () => {
+    const finding = decide(exposed({ type: 'Address', address: '203.0.113.300' }))[0];
+    expect(finding).toMatchObject({ kind: 'stalled', reason: 'ExposureInvalid' });
+  });
+});
+
+describe('the Service for managers outside the cluster', () => {
+  it('has the port of the URL, and keeps the node port that it got', () => {
+    const exposure = { type: 'NodePort', address: 'tm.example' };
+    expect(portOf(exposed(exposure))).toMatchObject({ port: 9000, targetPort: 9000 });
+    const given = exposed(exposure, externalService('NodePort', { nodePort: 31900 }));
+    expect(portOf(given)).toMatchObject({ port: 31900, nodePort: 31900, targetPort: 9000 });
+    expect(externalServiceOf(exposed({ type: 'Address', address: 'tm.example:443' }))!.spec).toMatchObject({
+      type: 'ClusterIP',
+      ports: [{ port: 443, targetPort: 9000 }],
+    });
+    expect(externalServiceOf(observe())).toBeUndefined();
+  });
+
+  it('asks a balancer for its wall, unless others in this cluster come by the same address', () => {
+    const cidrs = ['198.51.100.0/24'];
+    const organizations = ['alpha', 'bravo', 'charlie', 'delta'].map((name) => ({ name }));
+    const echo = { name: 'echo', hosted: false, remote: { cidrs } };
+    const consortium = demoConsortium({ organizations: [...organizations, echo] });
+    const ranges = (managers: string[]) =>
+      externalServiceOf({ ...exposed({ type: 'LoadBalancer' }), consortium, managers })!.spec.loadBalancerSourceRanges;
+    expect(ranges(['demo-alpha/alpha-tessera'])).toEqual(cidrs);
+    expect(ranges(['demo-alpha/alpha-tessera', 'demo-bravo/bravo-tessera'])).toBeUndefined();
+  });
+});
+
+describe('a manager of this cluster that has a name outside', () => {
+  const directory = (...urls: string[]) => ({
+    ...observe().directory!,
+    organizations: urls.map((url, index) => ({
+      ...observe().directory!.organizations[0]!,
+      tesseras: [{ name: 'tessera', namespace: index === 3 ? undefined : `demo-${index}`, url }],
+    })),
+  });
+  const own = { name: 'tessera', namespace: 'demo-0' };
+  const service = ({ name, namespace }: { name: string; namespace?: string | undefined }) =>
+    name === 'tessera-p2p-external'
+      ? { ...statefulSet('one'), spec: { clusterIP: `10.96.0.${namespace!.slice(5)}` } }
+      : undefined;
+  const aliases = (...urls: string[]) => aliasesWithin(directory(...urls), own, service);
+
+  it('is reached by it within the cluster', () => {
+    const within = 'https://tessera.demo-2.svc.cluster.local:9000/';
+    expect(aliases('https://a.example:9000/', 'https://b.example:9000/', within, 'https://e.example:9000/')).toEqual([
+      { ip: '10.96.0.1', hostnames: ['b.example'] },
+    ]);
+  });
+
+  it('shares it with no other: then the name leads where it leads', () => {
+    expect(aliases('https://a.example:1/', 'https://b.example:1/', 'https://b.example:2/')).toEqual([]);
+    expect(aliases('https://a.example:1/', 'https://203.0.113.7:1/', 'https://[2001:db8::7]:1/')).toEqual([]);
+  });
+});

@@ -1,0 +1,43 @@
+import { isIP } from 'node:net';
+import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
+import type { Key, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { MemberDirectory } from '../../domain/directory/directory.ts';
+import { peerUrl } from '../../domain/tessera/frame.ts';
+import { type ExternalEndpoint, endpointOf } from '../../domain/workload/exposure.ts';
+import type { HostAlias, TesseraObservation } from './observation.ts';
+
+/** Where transaction managers outside the cluster reach port 9000 of this one. */
+export function externalEndpoint({
+  tessera,
+  externalService: service,
+}: Pick<TesseraObservation, 'tessera' | 'externalService'>): ExternalEndpoint {
+  const { exposure } = tessera.spec;
+  const { name } = tessera.metadata;
+  return endpointOf({ name, what: 'transaction manager', port: ports.tesseraPeer, exposure, service });
+}
+
+/**
+ * The names by which managers of this cluster are reached from outside, each with the cluster IP that leads there from within: so private transactions
+ * among them do not leave the cluster, where policies know them. A name that several share cannot be led to one of them.
+ */
+export function aliasesWithin(
+  directory: MemberDirectory | undefined,
+  own: Key,
+  service: (key: Key) => KubeObject | undefined,
+): HostAlias[] {
+  const managers = (directory?.organizations ?? []).flatMap(({ tesseras }) => tesseras);
+  const hosts = managers.map(({ url }) => new URL(url).hostname);
+  return managers.flatMap(({ name, namespace, url }, index) => {
+    const host = hosts[index]!;
+    const isOwn = name === own.name && namespace === own.namespace;
+    const isShared = hosts.indexOf(host) !== hosts.lastIndexOf(host);
+    if (!namespace || isOwn || isShared || isAddress(host) || url === peerUrl({ name, namespace })) return [];
+    const ip: unknown = service({ name: objectNames.externalPeerService(name), namespace })?.spec?.clusterIP;
+    return typeof ip === 'string' ? [{ ip, hostnames: [host] }] : [];
+  });
+}
+
+/** Of a URL: an IPv6 address stands in brackets there. */
+function isAddress(host: string): boolean {
+  return isIP(host) !== 0 || host.startsWith('[');
+}

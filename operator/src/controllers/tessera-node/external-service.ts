@@ -1,0 +1,36 @@
+import { SERVICES } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import { externalTesseraService } from './build/service.ts';
+import type { TesseraObservation } from './observation.ts';
+import { accessOf, frameOf } from './plan.ts';
+
+/** The way in for transaction managers outside the cluster; closed when it is not asked for any more. */
+export async function applyExternalService(
+  deps: Pick<ControllerDeps, 'client' | 'applier'>,
+  observation: TesseraObservation,
+): Promise<void> {
+  const { tessera, externalService } = observation;
+  const manifest = externalServiceOf(observation);
+  if (manifest) {
+    await deps.applier.apply(SERVICES, manifest, externalService ?? null);
+    return;
+  }
+  const ours = externalService?.metadata.ownerReferences?.some(({ uid }) => uid === tessera.metadata.uid);
+  if (!ours) return;
+  const { name, namespace, uid } = externalService!.metadata;
+  await deps.client.delete(SERVICES, { name, namespace: namespace! }, { uid: uid! });
+}
+
+export function externalServiceOf(observation: TesseraObservation): KubeObject | undefined {
+  const { tessera, externalService, managers } = observation;
+  const type = tessera.spec.exposure?.type ?? 'None';
+  if (type === 'None') return undefined;
+  const allocated = externalService?.spec?.type === 'NodePort' ? externalService.spec.ports?.[0]?.nodePort : undefined;
+  return externalTesseraService(frameOf(observation), {
+    type,
+    nodePort: type === 'NodePort' ? allocated : undefined,
+    // Others in this cluster use the address of the balancer as well, and kube-proxy would refuse them; the NetworkPolicy lets in whom it is for.
+    sources: managers.length > 1 ? [] : accessOf(observation).remote.cidrs,
+  });
+}

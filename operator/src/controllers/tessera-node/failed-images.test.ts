@@ -1,0 +1,149 @@
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { describe, expect, it } from 'vitest';
+import { NOW } from '../../../test/quorum-node/testing.ts';
+import { tesseraNode } from '../../../test/tessera-node/testing.ts';
+import { type Baseline, nextBaseline } from './baseline.ts';
+import { elsewhere } from './elsewhere.ts';
+import { failedImages, type OtherManager } from './failed-images.ts';
+import { turnIsOver } from './rollout.ts';
+
+const OLD = 'sidecar:1';
+const NEW = 'sidecar:2';
+const healthy: Baseline = { images: [OLD, 'tessera:1'], healthy: true };
+const down: Baseline = { ...healthy, healthy: false };
+const waiting = (reason: string) => ({ ready: false, state: { waiting: { reason } } });
+const notReady = { ready: false, state: { running: {} } };
+const ago = (minutes: number): string => new Date(NOW.getTime() - minutes * 60_000).toISOString();
+
+/** Ready unless a container's status is given. */
+function pod(sidecar: string, statuses: Record<string, object> = {}, minutes = 10, tessera = 'tessera:1'): KubeObject {
+  const of = (name: string) => ({ name, ...(statuses[name] ?? { ready: true }) });
+  const status = Object.keys(statuses).length === 0 ? 'True' : 'False';
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'alpha-tessera-0' },
+    spec: {
+      initContainers: ['keys', 'companion'].map((name) => ({ name, image: sidecar })),
+      containers: [{ name: 'tessera', image: tessera }],
+    },
+    status: {
+      conditions: [{ type: 'Ready', status, lastTransitionTime: ago(minutes) }],
+      initContainerStatuses: [of('keys'), of('companion')],
+      containerStatuses: [of('tessera')],
+    },
+  };
+}
+
+const crash = { companion: notReady, tessera: waiting('CrashLoopBackOff') };
+const crashing = pod(NEW, crash);
+const keysExit = (message: string) =>
+  pod(NEW, { keys: { ...waiting('CrashLoopBackOff'), lastState: { terminated: { exitCode: 1, message } } } });
+const unmounted = pod(
+  NEW,
+  Object.fromEntries(['keys', 'companion', 'tessera'].map((name) => [name, waiting('PodInitializing')])),
+);
+const notPulled = pod(NEW, { keys: waiting('ImagePullBackOff') });
+const unschedulable = (minutes: number): KubeObject => ({
+  ...pod(NEW),
+  status: {
+    conditions: [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable', lastTransitionTime: ago(minutes) }],
+  },
+});
+
+type Case = [KubeObject, Partial<OtherManager>?];
+
+function failed(cases: Case[], nodes = 1): string[] {
+  const managers = cases.map(([one, change], index) => ({
+    name: `tessera-${index}`,
+    pods: [one],
+    databaseLost: false,
+    baseline: healthy,
+    ...change,
+  }));
+  return [...failedImages(managers, NOW, () => nodes).keys()];
+}
+
+describe('a new sidecar image', () => {
+  it.each<[string, Case[]]>([
+    ['was already failing', [[crashing, { baseline: down }]]],
+    ['was already failing, and cannot pull it', [[notPulled, { baseline: down }]]],
+    [
+      'was already failing, like another',
+      [
+        [crashing, { baseline: down }],
+        [crashing, { baseline: down }],
+      ],
+    ],
+    ['has served with it before', [[crashing, { baseline: { images: [NEW, 'tessera:1'], healthy: true } }]]],
+    ['has lost its database', [[crashing, { databaseLost: true }]]],
+    ['is refused by its vault', [[crashing, { keysLost: true }]]],
+    ['has no signer to unseal its keys', [[keysExit('DoorsAway: no answer')]]],
+    ['cannot mount a volume', [[unmounted]]],
+    ['cannot be scheduled', [[unschedulable(10)]]],
+    ['fails while another serves with it', [[crashing], [pod(NEW)]]],
+  ])('is not blamed when a Tessera %s', (_, cases) => expect(failed(cases)).toEqual([]));
+
+  it.each<[string, Case[]]>([
+    ['a healthy Tessera crashes with it', [[crashing]]],
+    ['its sidecar never becomes Ready', [[pod(NEW, { companion: notReady, tessera: notReady })]]],
+    ['container keys crashes, which KeysAvailable reports too', [[keysExit('TypeError: x'), { keysLost: true }]]],
+    ['it cannot be pulled', [[notPulled]]],
+    [
+      'two healthy ones lose their database with it',
+      [
+        [crashing, { databaseLost: true }],
+        [crashing, { databaseLost: true }],
+      ],
+    ],
+    ['two healthy ones fail with different explanations', [[unmounted], [crashing, { keysLost: true }]]],
+  ])('is stopped when %s', (_, cases) => expect(failed(cases)).toEqual([NEW]));
+
+  it('counts as pullable once it runs on two Kubernetes nodes', () => {
+    expect(failed([[notPulled], [pod(NEW)]], 1)).toEqual([NEW]);
+    expect(failed([[notPulled], [pod(NEW)]], 2)).toEqual([]);
+  });
+
+  it('is not blamed for a new Tessera image that crashes beside it', () => {
+    expect(failed([[pod(NEW, crash, 10, 'tessera:2')]])).toEqual(['tessera:2']);
+  });
+
+  it('is cleared by a replica of the waiting Tessera itself', () => {
+    const others = [{ tessera: tesseraNode(), pods: [crashing], cordoned: false }];
+    expect(elsewhere(others, [pod(OLD)], NOW).failedImages?.has(NEW)).toBe(true);
+    expect(elsewhere(others, [pod(OLD), pod(NEW)], NOW).failedImages?.has(NEW)).toBe(false);
+  });
+});
+
+const withBaseline = (baseline: Baseline | undefined) => ({ ...tesseraNode(), status: { baseline } });
+
+it.each<[string, Baseline, KubeObject, boolean]>([
+  ['a healthy Tessera while it starts', healthy, pod(NEW, { tessera: notReady }, 1), true],
+  ['a healthy Tessera that has just become unschedulable', healthy, unschedulable(1), true],
+  ['no Tessera that has been unschedulable for five minutes', healthy, unschedulable(6), false],
+  ['no Tessera that was down before and starts again', down, pod(NEW, { tessera: notReady }, 1), false],
+  ['no Tessera that was down before and is unschedulable', down, unschedulable(1), false],
+])('the others wait for %s', (_, baseline, one, waits) => {
+  const [tessera, pods] = [withBaseline(baseline), [one]];
+  const { restartingElsewhere, pendingElsewhere } = elsewhere([{ tessera, pods, cordoned: false }], [], NOW);
+  expect((restartingElsewhere ?? pendingElsewhere) !== undefined).toBe(waits);
+  expect(turnIsOver({ tessera, pods, now: NOW }, 'deleted')).toBe(!waits);
+});
+
+const upgraded: Baseline = { images: [NEW, 'tessera:1'], healthy: true };
+
+it.each<[string, Baseline | undefined, KubeObject[], Baseline | undefined]>([
+  ['starts from a serving pod', undefined, [pod(OLD)], healthy],
+  ['starts from a failing pod', undefined, [pod(OLD, crash)], down],
+  ['starts from the serving pod beside a failing second one', undefined, [pod(OLD), crashing], healthy],
+  ['notes a failure with unchanged images', healthy, [pod(OLD, crash)], down],
+  ['notes a recovery', down, [pod(OLD)], healthy],
+  ['stays without a pod', healthy, [], healthy],
+  ['stays when new images fail', healthy, [crashing], healthy],
+  ['stays when they fail in a second pod', healthy, [pod(OLD), crashing], healthy],
+  ['stays while new images have only just served', healthy, [pod(NEW, {}, 1)], healthy],
+  ['moves to images that have served for five minutes', healthy, [pod(NEW)], upgraded],
+  ['moves at once to images that ended a failure', down, [pod(NEW, {}, 1)], upgraded],
+])('the baseline %s', (_, before, pods, after) => {
+  expect(nextBaseline({ tessera: withBaseline(before), pods, now: NOW })).toEqual(after);
+});

@@ -1,0 +1,104 @@
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { containerStatuses, containersOf, hasFailed } from '../../domain/tessera/pod-state.ts';
+import { podIsReady, podTrouble } from '../../domain/workload/pod.ts';
+import type { Baseline } from './baseline.ts';
+import type { TesseraObservation } from './observation.ts';
+
+/** A Tessera whose pods are evidence for or against their images. */
+export interface OtherManager {
+  readonly name: string;
+  readonly pods: readonly KubeObject[];
+  /** Condition DatabaseReachable is False. */
+  readonly databaseLost: boolean;
+  /** Condition KeysAvailable is False. */
+  readonly keysLost?: boolean;
+  readonly baseline?: Baseline | undefined;
+}
+
+/** A Tessera that did not start with an image that is new to it. */
+interface Failure {
+  readonly name: string;
+  readonly image: string;
+  /** Its database, keys or volumes account for the failure. */
+  readonly explained: boolean;
+}
+
+/** The kubelet's reasons for an image that cannot be pulled. */
+const NOT_PULLED = /: \w*(Image|Pull)/;
+/** Reasons of a container that waits for a volume, a Secret or an earlier container. */
+const NOT_STARTED = /^(PodInitializing|ContainerCreating|CreateContainerConfigError)$/;
+/** How the termination message of container `keys` starts when it worked and was refused; see KeysError in the sidecar. */
+const KEYS_REFUSED = /^(DoorsAway|KeyRefused|KeyMissing|KeyInvalid|CredentialsMissing): /;
+
+/**
+ * The images that no further Tessera is restarted into, each with the name of one that failed with it. One unexplained failure
+ * is enough. Explained failures take two previously healthy Tesseras, because a bad release can look like a database or vault outage.
+ * @param nodesRunning on how many Kubernetes nodes a Ready pod runs the image
+ */
+export function failedImages(
+  managers: readonly OtherManager[],
+  now: Date,
+  nodesRunning: (image: string) => number = () => 0,
+): ReadonlyMap<string, string> {
+  const serving = managers.flatMap(({ pods }) => pods.filter(podIsReady).flatMap(({ spec }) => containersOf(spec)));
+  const served = new Set(serving.map(({ image }) => image));
+  const failures = managers.flatMap((manager) =>
+    manager.pods
+      .filter((pod) => !pod.metadata.deletionTimestamp && !podIsReady(pod) && hasFailed(pod, now))
+      .flatMap((pod) => failuresOf(manager, pod, served, nodesRunning)),
+  );
+  const confirmed = failures.filter(
+    ({ name, image, explained }) =>
+      !explained || failures.some((other) => other.image === image && other.name !== name),
+  );
+  return new Map(confirmed.map(({ image, name }) => [image, name]));
+}
+
+function failuresOf(
+  manager: OtherManager,
+  pod: KubeObject,
+  served: ReadonlySet<string>,
+  nodesRunning: (image: string) => number,
+): Failure[] {
+  const { name, baseline } = manager;
+  if (baseline?.healthy === false) return [];
+  const changed = containersOf(pod.spec).filter(({ image }) => !baseline?.images.includes(image));
+  const trouble = podTrouble(pod);
+  const culprit = changed.find((container) => container.name === trouble?.container);
+  if (trouble && NOT_PULLED.test(trouble.message)) {
+    // A single Kubernetes node may have had the image in its cache; two show that it can be pulled.
+    const pullable = !culprit || (served.has(culprit.image) && nodesRunning(culprit.image) > 1);
+    return pullable ? [] : [{ name, image: culprit.image, explained: false }];
+  }
+  const explained = isExplained(manager, pod);
+  if (explained && !baseline) return [];
+  const unready = containerStatuses(pod).flatMap((status) => (status.ready ? [] : [status.name]));
+  const suspects = changed.filter((container) => unready.includes(container.name) && !served.has(container.image));
+  // The sidecar is never Ready while Tessera is down, so it is not blamed beside a new Tessera image that crashes.
+  const blamed = culprit && suspects.includes(culprit) ? [culprit] : suspects;
+  return blamed.map(({ image }) => ({ name, image, explained }));
+}
+
+function isExplained({ databaseLost, keysLost }: OtherManager, pod: KubeObject): boolean {
+  const statuses = containerStatuses(pod);
+  const keys = statuses.find(({ name, ready }) => name === 'keys' && !ready);
+  const exit = keys?.state?.terminated ?? keys?.lastState?.terminated;
+  // KeysAvailable is False for any crash of this container, which runs the sidecar image.
+  if (exit?.exitCode) return KEYS_REFUSED.test(exit.message ?? '');
+  const neverStarted = statuses.every(({ state }) => NOT_STARTED.test(state?.waiting?.reason ?? ''));
+  return databaseLost || keysLost === true || neverStarted;
+}
+
+/** Why the pod must not be replaced, and what to do. Undefined unless its replacement would get a failed image. */
+export function suspectImage(
+  { statefulSet, failedImages: failed }: Pick<TesseraObservation, 'statefulSet' | 'failedImages'>,
+  pod: KubeObject,
+): string | undefined {
+  const runs = new Set(containersOf(pod.spec).map(({ image }) => image));
+  const image = containersOf(statefulSet?.spec?.template?.spec)
+    .map((container) => container.image)
+    .find((one) => !runs.has(one) && failed?.has(one));
+  if (!image) return undefined;
+  const { name, namespace } = pod.metadata;
+  return `transaction manager ${failed!.get(image)} did not come up with image ${image}. Fix the cause in its conditions, or revert the image. To try the image here anyway, run "kubectl delete pod ${name} -n ${namespace}".`;
+}

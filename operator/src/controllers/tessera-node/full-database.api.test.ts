@@ -1,0 +1,131 @@
+import { CONSORTIUMS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import type { DatabaseState, TesseraStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { EVENTS, NAMESPACES, PODS, SERVICEACCOUNTS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
+import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { shortenRequeues } from '../../../test/kube/requeues.ts';
+import {
+  podOf,
+  prepareCluster,
+  startOperator,
+  type TestOperator,
+  testConsortium,
+  testMember,
+} from '../../../test/workload/operator-testing.ts';
+import { DoorClient } from '../../domain/gateway-client/client.ts';
+import { getCondition } from '../../runtime/conditions.ts';
+import { quorumNodeController } from '../quorum-node/controller.ts';
+import { tesseraNodeController } from './controller.ts';
+
+const unique = Date.now().toString(36);
+const consortium = `tf${unique}`;
+const namespace = `${consortium}-alpha`;
+const operatorNamespace = `tf-operator-${unique}`;
+
+let client: KubeClient;
+let operator: TestOperator;
+let database: DatabaseState = { state: 'readOnly', message: 'it answered 500: No space left on device' };
+/** How far the operator's clock is ahead. */
+let aheadSeconds = 0;
+
+const get = (type: ResourceType, name: string) => client.get<KubeObject>(type, { namespace, name });
+const setStatus = (type: ResourceType, name: string, status: object) =>
+  client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
+const becomes = (reason: string) =>
+  eventually(async () => {
+    const ready = getCondition((await get(TESSERANODES, 'box'))?.status?.conditions as Condition[], 'Ready');
+    return ready?.reason === reason ? ready : undefined;
+  }, `the TesseraNode has reason ${reason}`);
+
+async function setRevision(updateRevision: string): Promise<void> {
+  const { generation } = (await get(STATEFULSETS, 'box'))!.metadata;
+  await setStatus(STATEFULSETS, 'box', { observedGeneration: generation, updateRevision, replicas: 1 });
+}
+
+async function startPod(revision: string): Promise<void> {
+  const pod = podOf((await get(STATEFULSETS, 'box'))!);
+  pod.metadata.labels = { ...pod.metadata.labels, 'controller-revision-hash': revision };
+  await client.create(PODS, pod);
+  const conditions = [{ type: 'Ready', status: 'True' }];
+  await setStatus(PODS, 'box-0', { phase: 'Running', podIP: '127.0.0.1', conditions });
+}
+
+const sidecarStatus = (): TesseraStatus => ({
+  time: new Date().toISOString(),
+  reachable: true,
+  ready: true,
+  missingKeys: [],
+  database,
+  peers: [],
+  certificate: { file: { notAfter: '2100-01-01T00:00:00Z', sha256: 'ab' } },
+  jvm: {
+    runtime: 'other',
+    heapDumpOnOutOfMemory: 'unsaid',
+    coreDumpOnCrash: 'unsaid',
+    attachDisabled: 'unsaid',
+    perfData: 'unsaid',
+    heapOpenedBy: [],
+  },
+});
+
+shortenRequeues();
+
+beforeAll(async () => {
+  client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
+  const doors = new DoorClient({ credentials: () => undefined });
+  vi.spyOn(doors, 'managerStatus').mockImplementation(async () => sidecarStatus());
+  const now = (): Date => new Date(Date.now() + aheadSeconds * 1000);
+  operator = await startOperator(
+    apiServer().kubeconfig,
+    operatorNamespace,
+    [(deps) => tesseraNodeController({ ...deps, now }), quorumNodeController],
+    doors,
+  );
+  const held = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
+  await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: held } });
+  const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace, name: 'default' } };
+  await client.apply(SERVICEACCOUNTS, account, { fieldManager: 'test' });
+  const keys = [{ name: 'default', secretRef: { name: 'box-key', generate: true } }];
+  await client.create(TESSERANODES, testMember(consortium, 'TesseraNode', 'box', { keys, database: { embedded: {} } }));
+  await client.create(CONSORTIUMS, testConsortium(consortium));
+  await eventually(() => get(STATEFULSETS, 'box'), 'the StatefulSet exists');
+  await setRevision('one');
+  await startPod('one');
+});
+
+afterAll(async () => {
+  await operator?.stop();
+  await client?.close();
+});
+
+it('a TesseraNode with a full database is not Ready, and a Warning event says so', async () => {
+  expect((await becomes('DatabaseNotWritable')).status).toBe('False');
+  await eventually(async () => {
+    const { items } = await client.list(EVENTS, { namespace });
+    return items.some(({ type, reason }) => type === 'Warning' && reason === 'DatabaseNotWritable');
+  }, 'the event exists');
+});
+
+it('a GoQuorum node starts against it', async () => {
+  const spec = { role: 'Member', tesseraRef: { name: 'box' } };
+  await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', 'member', spec));
+  await eventually(() => get(STATEFULSETS, 'member'), 'the StatefulSet of the node exists');
+});
+
+it('its rollout is not held back', async () => {
+  await setRevision('two');
+  await eventually(async () => (await get(PODS, 'box-0')) === undefined, 'the outdated pod is deleted');
+  await becomes('PodStarting');
+  await startPod('two');
+  await becomes('DatabaseNotWritable');
+});
+
+it('it becomes Ready again by itself', async () => {
+  database = { state: 'reachable' };
+  aheadSeconds += 30;
+  await becomes('Serving');
+});

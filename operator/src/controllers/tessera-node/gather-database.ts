@@ -1,0 +1,99 @@
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
+import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import { givenCertificate } from '../../domain/pki/given.ts';
+import { secretText, tlsPair } from '../../domain/pki/secrets.ts';
+import { readSecret } from '../../domain/tessera/gather-keys.ts';
+import { databasePasswordName } from '../../domain/tessera/secrets.ts';
+import type { DatabaseReading, PostgresReading } from './observation.ts';
+
+type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'now'>;
+type Database = TesseraNode['spec']['database'];
+
+/** What is known of the database, and of the credentials that Tessera shows to it. */
+export async function readDatabase(deps: GatherDeps, tessera: TesseraNode): Promise<DatabaseReading> {
+  const { name, namespace } = tessera.metadata as { name: string; namespace: string };
+  const { postgres, clusterRef } = tessera.spec.database;
+  if (postgres) return readPostgres(deps, { name, namespace }, postgres);
+  if (clusterRef) return readCluster(deps, namespace, clusterRef);
+  const secret = await readSecret(deps, namespace, databasePasswordName(name));
+  return { kind: 'embedded', hasPassword: Boolean(secretText(secret, 'password')) };
+}
+
+async function readPostgres(
+  deps: GatherDeps,
+  of: { readonly name: string; readonly namespace: string },
+  postgres: NonNullable<Database['postgres']>,
+): Promise<PostgresReading> {
+  const { host, port = ports.postgres, name, user, certificate, passwordSecretRef } = postgres;
+  const given = certificate?.secretRef?.name;
+  const secretName = passwordSecretRef?.name ?? given ?? objectNames.databaseTls(of.name);
+  const secret = await readSecret(deps, of.namespace, secretName);
+  const authority = postgres.caConfigMapRef ?? { name: objectNames.organizationCa, key: 'ca.crt' };
+  const key = { namespace: of.namespace, name: authority.name };
+  const configMap = deps.informers.of<KubeObject>(CONFIGMAPS).get(key) ?? (await deps.client.get(CONFIGMAPS, key));
+  return {
+    kind: 'postgres',
+    cloudNativePg: false,
+    host,
+    port,
+    name,
+    user,
+    secretName,
+    authentication: passwordSecretRef
+      ? withPassword(secret, passwordSecretRef.key)
+      : withCertificate(secret, secretName, given === undefined, deps.now()),
+    caBundle: configMap?.data?.[authority.key],
+    caSource: `ConfigMap ${authority.name}, key ${authority.key}`,
+  };
+}
+
+/** CloudNativePG makes a Service for writing, a Secret with its authority, and one with the owner's password. */
+async function readCluster(
+  deps: GatherDeps,
+  namespace: string,
+  cluster: NonNullable<Database['clusterRef']>,
+): Promise<PostgresReading> {
+  const { name, database, user, certificate } = cluster;
+  const secretName = certificate?.secretRef.name ?? `${name}-app`;
+  const [secret, authority] = await Promise.all([
+    readSecret(deps, namespace, secretName),
+    readSecret(deps, namespace, `${name}-ca`),
+  ]);
+  return {
+    kind: 'postgres',
+    cloudNativePg: true,
+    host: `${name}-rw.${namespace}.svc`,
+    port: ports.postgres,
+    name: database,
+    user,
+    secretName,
+    authentication: certificate
+      ? withCertificate(secret, secretName, false, deps.now())
+      : withPassword(secret, 'password'),
+    caBundle: secretText(authority, 'ca.crt'),
+    caSource: `Secret ${name}-ca, key ca.crt, which CloudNativePG makes for Cluster ${name}`,
+  };
+}
+
+function withPassword(secret: KubeObject | undefined, key: string): PostgresReading['authentication'] {
+  const version = secretText(secret, key) ? secret?.metadata.resourceVersion : undefined;
+  return { kind: 'password', key, version };
+}
+
+function withCertificate(
+  secret: KubeObject | undefined,
+  secretName: string,
+  issued: boolean,
+  now: Date,
+): PostgresReading['authentication'] {
+  const pair = tlsPair(secret);
+  return {
+    kind: 'certificate',
+    credentials: pair && { certificate: pair.certificatePem, key: pair.keyPem },
+    issued,
+    given: issued ? undefined : givenCertificate(secretName, secret, now),
+  };
+}

@@ -1,0 +1,138 @@
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { CONSORTIUMS, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import { objectNames } from '@quorum-operator/common/base/names.ts';
+import {
+  CONFIGMAPS,
+  PODDISRUPTIONBUDGETS,
+  PODS,
+  SERVICES,
+  STATEFULSETS,
+} from '@quorum-operator/common/kube/resources.ts';
+import { type KubeObject, keyOf, keyString, type ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import { MEMBERS_KEY, type MemberDirectory, parseDirectory } from '../../domain/directory/directory.ts';
+import { stableTrustBundle } from '../../domain/pki/authority.ts';
+import { cordonedMachine } from '../../domain/rollout/machines.ts';
+import { knownUrl } from '../../domain/tessera/frame.ts';
+import { readKeys, readSecret, readSigners } from '../../domain/tessera/gather-keys.ts';
+import { containersOf, isServing, podsOf } from '../../domain/tessera/pod-state.ts';
+import { nodesAuthorityName } from '../../domain/tessera/secrets.ts';
+import { membershipFinding } from '../../domain/workload/membership.ts';
+import type { StoreReader } from '../../runtime/store.ts';
+import { elsewhere, type Workload } from './elsewhere.ts';
+import { aliasesWithin } from './exposure.ts';
+import { readDatabase } from './gather-database.ts';
+import { readNodesAuthority } from './nodes-authority.ts';
+import type { TesseraObservation } from './observation.ts';
+import { homeOf } from './place.ts';
+
+type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
+
+/** Index of TesseraNodes by the name of their Consortium; the controller adds it. */
+export const BY_CONSORTIUM = 'consortium';
+
+export function managersOf(tesseras: Pick<StoreReader, 'byIndex'>, consortium: string): TesseraNode[] {
+  return tesseras.byIndex(BY_CONSORTIUM, consortium) as unknown as TesseraNode[];
+}
+
+/**
+ * Reads everything about a transaction manager once. Secrets of users are not cached, so those are asked for.
+ * @param prepared the operator may read in the namespace; before that keys and credentials are not looked for
+ */
+export async function gather(deps: GatherDeps, tessera: TesseraNode, prepared: boolean): Promise<TesseraObservation> {
+  const namespace = tessera.metadata.namespace!;
+  const cached = (type: ResourceType, name: string) => deps.informers.of<KubeObject>(type).get({ name, namespace });
+  const consortiumName = tessera.spec.consortiumRef.name;
+  const consortium = deps.informers.of<KubeObject>(CONSORTIUMS).get({ name: consortiumName }) as Consortium | undefined;
+  // Whoever names the consortium and is no member of it, or is in another namespace, is never in its directory: nobody waits for that one.
+  const managers = managersOf(deps.informers.of<KubeObject>(TESSERANODES), consortiumName).filter(
+    (manager) => membershipFinding(manager, consortium, 'Either') === undefined,
+  );
+  const directory = readDirectory(cached(CONFIGMAPS, objectNames.members(consortiumName)));
+  const [nodesSecret, keys, database] = await Promise.all([
+    prepared ? readSecret(deps, namespace, nodesAuthorityName(tessera.metadata.name)) : undefined,
+    prepared ? readKeys(deps, tessera) : [],
+    prepared ? readDatabase(deps, tessera) : ({ kind: 'unread' } as const),
+  ]);
+  const statefulSet = cached(STATEFULSETS, tessera.metadata.name);
+  const pods = podsOf(deps, keyOf(tessera));
+  const home = homeOf({ tessera, consortium });
+  const nodesAuthority = readNodesAuthority(deps, nodesSecret, { statefulSet, pods, home });
+  const others = managers
+    .filter(({ metadata }) => metadata.uid !== tessera.metadata.uid)
+    .map((other) => workloadOf(deps, other));
+  const now = deps.now();
+  return {
+    now,
+    tessera,
+    consortium,
+    operator: {
+      namespace: deps.config.namespace,
+      sidecarImage: deps.config.sidecarImage,
+      defaultTesseraImage: deps.config.defaultImages.tessera,
+    },
+    directory,
+    authorities: {
+      organization: cached(CONFIGMAPS, objectNames.organizationCa)?.data?.['ca.crt'],
+      operator: cached(CONFIGMAPS, objectNames.operatorCa)?.data?.['ca.crt'],
+      members: cached(CONFIGMAPS, objectNames.membersCa)?.data?.['ca.crt'],
+      // In an order that the change of who issues leaves as it is: another one would be a restart.
+      nodes: nodesAuthority?.kind === 'usable' ? stableTrustBundle(nodesAuthority.rotation.state) : undefined,
+    },
+    nodesAuthority,
+    keys,
+    signers: readSigners(deps, tessera, home),
+    database,
+    // The directory lists nobody who has no URL yet.
+    managers: managers
+      .filter(knownUrl)
+      .map((manager) => keyString(keyOf(manager)))
+      .sort(),
+    namesake: namesakeOf(tessera, managers),
+    statefulSet,
+    externalService: cached(SERVICES, objectNames.externalPeerService(tessera.metadata.name)),
+    aliases: aliasesWithin(directory, keyOf(tessera), (key) => deps.informers.of<KubeObject>(SERVICES).get(key)),
+    pods,
+    cordoned: pods.flatMap((pod) => cordonedMachine(deps.informers, pod) ?? []),
+    ...elsewhere(others, pods, now, (image) => nodesRunning(deps, image)),
+  };
+}
+
+function namesakeOf({ metadata, spec }: TesseraNode, managers: readonly TesseraNode[]): string | undefined {
+  const age = ({ creationTimestamp = '', uid = '' }: KubeObject['metadata']) => `${creationTimestamp} ${uid}`;
+  const older = managers.find(
+    (other) =>
+      other.metadata.name === metadata.name &&
+      other.metadata.namespace !== metadata.namespace &&
+      other.spec.organization === spec.organization &&
+      age(other.metadata) < age(metadata),
+  );
+  return older && keyString(keyOf(older));
+}
+
+function readDirectory(configMap: KubeObject | undefined): MemberDirectory | undefined {
+  const text: unknown = configMap?.data?.[MEMBERS_KEY];
+  return typeof text === 'string' ? parseDirectory(text) : undefined;
+}
+
+function workloadOf(deps: Pick<GatherDeps, 'informers'>, tessera: TesseraNode): Workload {
+  const key = keyOf(tessera);
+  const pods = podsOf(deps, key);
+  return {
+    tessera,
+    statefulSet: deps.informers.of<KubeObject>(STATEFULSETS).get(key),
+    budget: deps.informers.of<KubeObject>(PODDISRUPTIONBUDGETS).get(key),
+    pods,
+    cordoned: pods.some((pod) => cordonedMachine(deps.informers, pod) !== undefined),
+  };
+}
+
+/** Gateways count too: they run the same sidecar image. */
+function nodesRunning(deps: Pick<GatherDeps, 'informers'>, image: string): number {
+  const running = deps.informers
+    .of<KubeObject>(PODS)
+    .list()
+    .filter((pod) => isServing(pod) && containersOf(pod.spec).some((container) => container.image === image));
+  return new Set(running.map(({ spec }) => spec.nodeName)).size;
+}

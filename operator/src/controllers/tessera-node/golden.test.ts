@@ -1,0 +1,427 @@
+import { generateKeyPairSync } from 'node:crypto';
+import { companionConfigSchema } from '@quorum-operator/common/contracts/companion-config.ts';
+import { tesseraKeysConfigSchema } from '@quorum-operator/common/contracts/tessera-keys-config.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { describe, expect, it } from 'vitest';
+import { demoConsortium, externalService } from '../../../test/quorum-node/testing.ts';
+import {
+  inSegment,
+  keyReading,
+  observe,
+  PUBLIC_KEY,
+  postgresReading,
+  segmented,
+  tesseraNode,
+} from '../../../test/tessera-node/testing.ts';
+import { goldenText } from '../../../test/workload/golden.ts';
+import { podsIn } from '../../domain/workload/network-policy.ts';
+import { companionConfig, configSecret, keysConfig, tesseraFiles } from './build/config.ts';
+import { disruptionBudget } from './build/disruption-budget.ts';
+import { tesseraNetworkPolicy } from './build/network-policy.ts';
+import { THIRD_PARTY_SOCKET } from './build/paths.ts';
+import { tesseraService } from './build/service.ts';
+import { tesseraStatefulSet } from './build/stateful-set.ts';
+import { MEMBERS_PASSWORD, tesseraConfig } from './build/tessera-config.ts';
+import { decide } from './decide.ts';
+import { externalServiceOf } from './external-service.ts';
+import { documentedFields } from './fields.ts';
+import type { TesseraObservation } from './observation.ts';
+import { accessOf, frameOf, planOf, podPlanOf } from './plan.ts';
+
+const DIGEST = `sha256:${'a'.repeat(64)}`;
+const second = { name: 'next', secretRef: { name: 'alpha-tessera-key-2' } };
+const first = { name: 'default', secretRef: { name: 'alpha-tessera-key' } };
+const driver = { image: `registry.example/postgresql-jdbc:42@${DIGEST}` };
+const sealed = { name: 'default', hsmSealed: { signerRef: { name: 'alpha-signer' } } };
+const SECOND_KEY = 'ku7HVU0wA+SX9bKdJcXpLhcNpRGdJxsXUEu2OX5hW10=';
+const THIRD_KEY = 'AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=';
+// Always the same, since golden files hold it.
+const KEY = [
+  '-----BEGIN PRIVATE KEY-----',
+  'MC4CAQAwBQYDK2VwBCIEIAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8g',
+  '-----END PRIVATE KEY-----',
+].join('\n');
+const certificate = { kind: 'certificate', issued: true, credentials: { certificate: 'CERT', key: KEY } } as const;
+const vaults = [
+  {
+    name: 'hashicorp',
+    vault: {
+      publicKey: PUBLIC_KEY,
+      hashicorp: {
+        url: 'https://vault.vault.svc:8200',
+        secretEngine: 'kv',
+        secretName: 'alpha/tessera',
+        credentialsSecretRef: { name: 'vault-login' },
+        trustStoreRef: { name: 'vault-trust', key: 'trust.p12' },
+      },
+    },
+  },
+  {
+    name: 'azure',
+    vault: {
+      publicKey: SECOND_KEY,
+      azure: {
+        url: 'https://alpha.vault.azure.net',
+        privateKeyId: 'tmkey',
+        publicKeyId: 'tmpub',
+        credentialsSecretRef: { name: 'azure-login' },
+      },
+    },
+  },
+  {
+    name: 'aws',
+    vault: {
+      publicKey: THIRD_KEY,
+      aws: {
+        endpoint: 'https://secretsmanager.eu-central-1.amazonaws.com',
+        region: 'eu-central-1',
+        privateKeyId: 'tm-key',
+        publicKeyId: 'tm-pub',
+        credentialsSecretRef: { name: 'aws-login' },
+      },
+    },
+  },
+];
+
+const production = demoConsortium({ environment: 'Production' });
+const withEcho = demoConsortium({
+  organizations: [
+    ...['alpha', 'bravo', 'charlie', 'delta'].map((name) => ({ name })),
+    {
+      name: 'echo',
+      hosted: false,
+      remote: {
+        cidrs: ['198.51.100.0/24'],
+        tesseraUrls: ['https://203.0.113.4:9000/', 'https://tm.echo.example:9443'],
+      },
+    },
+  ],
+});
+
+/** One fixture a feature; each name is a file in golden/. */
+const fixtures: Record<string, TesseraObservation> = {
+  embedded: observe(),
+  'two-keys-and-remote-members': observe({
+    tessera: tesseraNode({ keys: [first, second] }),
+    keys: [
+      keyReading,
+      { ...keyReading, name: 'next', lineage: 'next', secretName: 'alpha-tessera-key-2', publicKey: SECOND_KEY },
+    ],
+    consortium: demoConsortium({
+      organizations: [
+        ...['alpha', 'bravo', 'charlie', 'delta'].map((name) => ({ name, jurisdictions: ['eu-central'] })),
+        {
+          name: 'echo',
+          hosted: false,
+          remote: { cidrs: ['198.51.100.0/24'], tesseraUrls: ['https://tm.echo.example:9443'] },
+        },
+      ],
+    }),
+  }),
+  'production-sealed-rotated-two-replicas': observe({
+    consortium: production,
+    tessera: tesseraNode({
+      environment: 'Production',
+      image: `registry.example/tessera:24.4@${DIGEST}`,
+      keys: [sealed],
+      keyRotation: { scheduleDays: 365 },
+      replicas: 2,
+      database: { postgres: { host: 'db.data.svc', name: 'tessera', user: 'tessera', certificate: {} }, driver },
+    }),
+    keys: [
+      { ...keyReading, source: 'hsmSealed', secretName: 'alpha-tessera-default-sealed' },
+      {
+        ...keyReading,
+        name: 'default-g2',
+        generation: 2,
+        source: 'hsmSealed',
+        secretName: 'alpha-tessera-default-sealed-g2',
+        publicKey: SECOND_KEY,
+      },
+    ],
+    signers: { 'alpha-signer': { kind: 'ok', sealingKey: 'PEM' } },
+    database: postgresReading({ authentication: certificate }),
+  }),
+  'namespace-of-its-own': observe({
+    consortium: segmented,
+    tessera: inSegment({ keys: [sealed] }),
+    keys: [{ ...keyReading, source: 'hsmSealed', secretName: 'alpha-tessera-default-sealed' }],
+    signers: { 'alpha-signer': { kind: 'ok', sealingKey: 'PEM' } },
+    managers: ['demo-alpha-tessera/alpha-tessera'],
+    directory: {
+      ...observe().directory!,
+      organizations: observe().directory!.organizations.map((organization) => ({
+        ...organization,
+        tesseras: organization.tesseras.map((tessera) =>
+          organization.name === 'alpha'
+            ? {
+                ...tessera,
+                namespace: 'demo-alpha-tessera',
+                url: 'https://alpha-tessera.demo-alpha-tessera.svc.cluster.local:9000/',
+              }
+            : tessera,
+        ),
+      })),
+    },
+  }),
+  'exposed-by-name': observe({
+    tessera: tesseraNode({ exposure: { type: 'LoadBalancer' } }),
+    consortium: withEcho,
+    externalService: externalService('LoadBalancer', { ingress: [{ hostname: 'lb.alpha.example' }] }),
+    aliases: [{ ip: '10.96.0.7', hostnames: ['tm.bravo.example'] }],
+  }),
+  'vaults-and-cloudnativepg': observe({
+    tessera: tesseraNode({ keys: vaults, database: { clusterRef: { name: 'payloads' }, driver } }),
+    keys: vaults.map(({ name, vault }) => ({
+      kind: 'ok',
+      name,
+      lineage: name,
+      generation: 1,
+      source: 'vault',
+      publicKey: vault.publicKey,
+    })),
+    database: postgresReading({
+      cloudNativePg: true,
+      host: 'payloads-rw.demo-alpha.svc',
+      name: 'app',
+      user: 'app',
+      secretName: 'payloads-app',
+      authentication: { kind: 'password', key: 'password', version: '77' },
+    }),
+  }),
+};
+
+function manifests(observation: TesseraObservation): KubeObject[] {
+  const frame = frameOf(observation);
+  const start = planOf(observation);
+  const config = configSecret(frame, start);
+  const files = { name: config.metadata.name, files: tesseraFiles(config) };
+  return [
+    tesseraService(frame),
+    ...[externalServiceOf(observation)].filter((service) => service !== undefined),
+    tesseraNetworkPolicy(frame, accessOf(observation)),
+    disruptionBudget(frame, observation.tessera.spec.replicas),
+    config,
+    tesseraStatefulSet(frame, podPlanOf(observation, start, files, 'f'.repeat(64))),
+  ];
+}
+
+const configOf = (observation: TesseraObservation) => tesseraConfig(frameOf(observation), planOf(observation));
+const podOf = (observation: TesseraObservation) => manifests(observation).at(-1)!.spec.template.spec;
+const fixture = (name: string) => fixtures[name]!;
+
+describe.each(Object.entries(fixtures))('%s', (name, observation) => {
+  it('has nothing in its way', () => expect(decide(observation)).toEqual([]));
+
+  it('gets these manifests', async () => {
+    await expect(goldenText(manifests(observation))).toMatchFileSnapshot(
+      `../../../test/golden/tessera-node/${name}.yaml`,
+    );
+  });
+
+  it('gets a configuration of documented fields alone', () => {
+    expect(documentedFields.parse(configOf(observation))).toEqual(configOf(observation));
+  });
+
+  it('gets configurations that companion and init container accept as they are', () => {
+    const [frame, plan] = [frameOf(observation), planOf(observation)];
+    expect(companionConfigSchema.parse(companionConfig(frame, plan))).toEqual(companionConfig(frame, plan));
+    expect(tesseraKeysConfigSchema.parse(keysConfig(frame, plan))).toMatchObject(keysConfig(frame, plan));
+  });
+
+  it('mounts Secrets of keys in the container alone that puts them into memory, and nothing of it on a volume that lasts', () => {
+    const { initContainers, containers, volumes } = podOf(observation);
+    const all = [...initContainers, ...containers] as { name: string; volumeMounts: { name: string }[] }[];
+    for (const { name: container, volumeMounts } of all.filter(({ name: one }) => one !== 'keys')) {
+      const mounts = volumeMounts.map((mount) => mount.name);
+      expect(
+        mounts.filter((mount) => /^key-(?!files)|database-password/.test(mount)),
+        container,
+      ).toEqual([]);
+      if (container !== 'tessera') expect(mounts).not.toContain('key-files');
+    }
+    const memory = volumes.find((volume: { name: string }) => volume.name === 'key-files');
+    expect(memory.emptyDir.medium).toBe('Memory');
+  });
+
+  it('has no credential in its pod template and none in its configuration', () => {
+    const { jdbc } = configOf(observation);
+    expect(jdbc.password).toBe('');
+    expect(jdbc.url).not.toMatch(/password|user=/i);
+    const [tessera] = podOf(observation).containers;
+    for (const { name: variable, value } of tessera.env) {
+      if (/^TESSERA_(SERVER|CLIENT)_TRUSTSTORE_PWD$/.test(variable)) {
+        // The same for everybody: it opens certificates.
+        expect(value).toBe(MEMBERS_PASSWORD);
+        continue;
+      }
+      // The last one is the name of a file in memory.
+      expect(['JAVA_OPTS', 'AWS_REGION', 'TESSERA_CONFIG_SECRET'], variable).toContain(variable);
+      expect(value).toBeTruthy();
+    }
+  });
+});
+
+describe('what would only be warned of', () => {
+  it.each<[string, (config: ReturnType<typeof configOf>) => object]>([
+    ['a misspelt field', (config) => ({ ...config, disablePeerDiscover: true })],
+    ['a field of another place', (config) => ({ ...config, keys: { ...config.keys, clientAuth: true } })],
+    [
+      'a misspelt protection',
+      (config) => ({
+        ...config,
+        serverConfigs: config.serverConfigs.map((server) => ({
+          ...server,
+          ...(server.sslConfig ? { sslConfig: { ...server.sslConfig, clientTrustmode: 'CA' } } : {}),
+        })),
+      }),
+    ],
+    ['a deprecated vault', (config) => ({ ...config, keys: { ...config.keys, hashicorpKeyVaultConfig: {} } })],
+    ['a feature that there is not', (config) => ({ ...config, features: { enableRemoteKeyValidations: true } })],
+  ])('%s is no documented field', (_, change) => {
+    expect(documentedFields.safeParse(change(configOf(observe()))).success).toBe(false);
+  });
+});
+
+it('a member elsewhere with a URL that is none, stored before the schema refused it, keeps nobody from the others', () => {
+  const stored = structuredClone(withEcho);
+  stored.spec.organizations.at(-1)!.remote!.tesseraUrls.unshift('https://<host>:9000/');
+  expect(accessOf(observe({ consortium: stored }))).toEqual(accessOf(observe({ consortium: withEcho })));
+});
+
+describe('the configuration', () => {
+  it('asks for a client certificate on every port, and has none for the companion', () => {
+    const [p2p, q2t, thirdParty] = configOf(observe()).serverConfigs;
+    expect([p2p!.app, q2t!.app]).toEqual(['P2P', 'Q2T']);
+    for (const { sslConfig } of [p2p!, q2t!]) expect(sslConfig).toMatchObject({ tls: 'STRICT', serverTrustMode: 'CA' });
+    const serverAddress = `unix:${THIRD_PARTY_SOCKET}`;
+    expect(thirdParty).toEqual({ app: 'ThirdParty', communicationType: 'REST', serverAddress });
+    expect(THIRD_PARTY_SOCKET.length).toBeLessThan(108);
+  });
+
+  it('trusts all members for P2P, and the authority of the own nodes alone for Q2T', () => {
+    const [p2p, q2t] = configOf(observe()).serverConfigs;
+    const members = '/config/members.jks';
+    expect(p2p!.sslConfig).toMatchObject({ serverTrustStore: members, clientTrustStore: members });
+    expect(q2t!.sslConfig!.serverTrustCertificates).toEqual(['/config/nodes-ca.crt']);
+    expect(Buffer.from(manifests(observe())[3]!.data['nodes-ca.crt'], 'base64').toString()).toBe('NODES');
+  });
+
+  it('lists the other managers and not itself', () => {
+    const url = 'https://bravo-tessera.demo-bravo.svc.cluster.local:9000/';
+    expect(planOf(observe()).peers).toEqual([{ name: 'bravo/bravo-tessera', url }]);
+  });
+
+  it('is another one, and so a restart, with another URL of a member, and with a new member', () => {
+    const { directory } = observe();
+    const secretWith = (change: (url: string) => string[]) => {
+      const organizations = directory!.organizations.map((organization) => ({
+        ...organization,
+        tesseras: organization.tesseras.flatMap((tessera) =>
+          organization.name === 'bravo' ? change(tessera.url).map((url) => ({ ...tessera, url })) : tessera,
+        ),
+      }));
+      const observation = observe({ directory: { ...directory!, organizations } });
+      return configSecret(frameOf(observation), planOf(observation));
+    };
+    const moved = 'https://tm.bravo.example:9443/';
+    const secrets = [secretWith((url) => [url]), secretWith(() => [moved]), secretWith((url) => [url, moved])];
+    expect(secrets[0]).toEqual(configSecret(frameOf(observe()), planOf(observe())));
+    expect(new Set(secrets.map(({ metadata }) => metadata.name)).size).toBe(3);
+    expect(new Set(secrets.map(({ data }) => data['config.json'])).size).toBe(3);
+  });
+
+  it('lists the newest key first, and every older one after it', () => {
+    const { keyData } = configOf(fixture('production-sealed-rotated-two-replicas')).keys;
+    expect(keyData).toEqual(
+      ['default-g2', 'default'].map((name) => ({
+        privateKeyPath: `/run/tessera-keys/${name}.key`,
+        publicKeyPath: `/run/tessera-keys/${name}.pub`,
+      })),
+    );
+  });
+
+  it('authenticates at Postgres by certificate, with the key in the form that the driver reads', () => {
+    const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+    const key = privateKey.export({ format: 'pem', type: 'pkcs8' }).toString();
+    const credentials = { certificate: 'CERT', key };
+    const observation = observe({
+      database: postgresReading({ authentication: { kind: 'certificate', issued: true, credentials } }),
+    });
+    const secret = configSecret(frameOf(observation), planOf(observation));
+    expect(configOf(observation).jdbc.url).toContain('sslmode=verify-full');
+    expect(Buffer.from(secret.data['database.pk8'], 'base64')).toEqual(
+      privateKey.export({ format: 'der', type: 'pkcs8' }),
+    );
+  });
+
+  it('with a password is read from memory, where the password is encrypted', () => {
+    const { containers } = podOf(fixture('vaults-and-cloudnativepg'));
+    expect(containers[0].args).toEqual(['-configfile', '/run/tessera-keys/config.json']);
+    expect(containers[0].env).toContainEqual({
+      name: 'TESSERA_CONFIG_SECRET',
+      value: '/run/tessera-keys/master-secret',
+    });
+    const bare = podOf(fixture('production-sealed-rotated-two-replicas'));
+    expect(bare.containers[0].args).toEqual(['-configfile', '/config/config.json']);
+    expect(JSON.stringify(bare)).not.toContain('TESSERA_CONFIG_SECRET');
+  });
+});
+
+describe("a key in Azure's vault", () => {
+  const settings = (name: string) => {
+    const [config, statefulSet] = manifests(fixture(name)).slice(-2);
+    const { containers, volumes } = statefulSet!.spec.template.spec;
+    const [, file] = /-Dlogback\.configurationFile=\/config\/(\S+)/.exec(containers[0].env[0].value) ?? [];
+    const { items } = volumes.find((volume: { name: string }) => volume.name === 'config').secret;
+    if (file === undefined || !items.some(({ path }: { path: string }) => path === file)) return undefined;
+    return Buffer.from(config!.data[file], 'base64').toString();
+  };
+
+  it("is not logged: its client, which writes the vault's answers at INFO, is heard from WARN on", () => {
+    expect(settings('vaults-and-cloudnativepg')).toContain('<logger name="com.azure" level="WARN"/>');
+  });
+
+  it("leaves Tessera's own settings to those who have none there", () => {
+    expect(settings('embedded')).toBeUndefined();
+  });
+});
+
+describe('outside Development', () => {
+  const [, policy, budget, , statefulSet] = manifests(fixture('production-sealed-rotated-two-replicas'));
+
+  it('the pod stands on no machine of a node or a database', () => {
+    const { affinity } = statefulSet!.spec.template.spec;
+    const [term] = affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution;
+    expect(term.labelSelector.matchExpressions[0].values).toEqual(['node', 'tessera', 'postgres']);
+  });
+
+  it('two pods share database and keys, and nothing is on a volume', () => {
+    expect(statefulSet!.spec.replicas).toBe(2);
+    expect(statefulSet!.spec.volumeClaimTemplates).toBeUndefined();
+    expect(budget!.spec.maxUnavailable).toBe(1);
+  });
+
+  it('it reaches managers, its database and the doors that open its keys, and nobody else', () => {
+    const out = policy!.spec.egress.map(({ ports }: { ports: { port: number }[] }) => ports[0]!.port);
+    expect(out).toEqual([9000, 5432, 9443]);
+    const anywhere = JSON.stringify(policy!.spec);
+    expect(anywhere).not.toContain('0.0.0.0/0');
+  });
+
+  it('it reaches a database and a vault outside the cluster where they are declared to be, and nowhere else', () => {
+    const postgres = { host: 'db.example', name: 't', user: 't', certificate: {}, cidrs: ['192.0.2.0/28'] };
+    const vault = { ...vaults[1]!.vault, cidrs: ['198.51.100.7/32', '203.0.113.0/24'] };
+    const tessera = tesseraNode({ database: { postgres }, keys: [{ name: 'azure', vault }] });
+    const access = accessOf(observe({ tessera, database: postgresReading({ host: 'db.example' }) }));
+    const at = (...cidrs: string[]) => cidrs.map((cidr) => ({ ipBlock: { cidr } }));
+    expect(access.database?.peers).toEqual(at('192.0.2.0/28'));
+    expect(access.vaults).toEqual([{ port: 443, peers: at('198.51.100.7/32', '203.0.113.0/24') }]);
+  });
+
+  it('of the namespace of its database it reaches the pods whose labels are declared, and no other', () => {
+    const postgres = { host: 'db.data.svc', name: 't', user: 't', certificate: {}, podLabels: { app: 'postgres' } };
+    const access = accessOf(observe({ tessera: tesseraNode({ database: { postgres } }), database: postgresReading() }));
+    expect(access.database?.peers).toEqual([podsIn('data', postgres.podLabels)]);
+  });
+});

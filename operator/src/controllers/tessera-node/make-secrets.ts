@@ -1,0 +1,84 @@
+import { randomBytes } from 'node:crypto';
+import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import { AUTHORITY_DAYS } from '../../domain/pki/rotate.ts';
+import { baseSecretName, generationName } from '../../domain/tessera/key-names.ts';
+import { generateTesseraKey } from '../../domain/tessera/keys.ts';
+import {
+  databasePasswordSecret,
+  keySecret,
+  nodesAuthoritySecret,
+  sealedKeySecret,
+} from '../../domain/tessera/secrets.ts';
+import { isToBeMade } from './decide-keys.ts';
+import { type NewKey, rotationRequest, rotationsDue } from './lineage.ts';
+import { nodesAuthorityTitle } from './nodes-authority.ts';
+import type { TesseraObservation } from './observation.ts';
+import { frameOf } from './plan.ts';
+
+type MakeDeps = Pick<ControllerDeps, 'applier' | 'now'>;
+
+export interface Made {
+  /** Something was written, so the observation is outdated. */
+  readonly any: boolean;
+  readonly rotated: readonly (NewKey & { readonly name: string })[];
+}
+
+/** Keys, the database's password and the nodes' authority, each made once, when nothing can be lost by it. */
+export async function makeSecrets(deps: MakeDeps, observation: TesseraObservation): Promise<Made> {
+  const frame = frameOf(observation);
+  const { database, authorities, nodesAuthority } = observation;
+  let any = false;
+  for (const key of observation.keys) {
+    if (!isToBeMade(observation, key)) continue;
+    // A request from before the first key asks for nothing more.
+    const request = rotationRequest(observation.tessera)?.value;
+    any = (await makeKey(deps, observation, { lineage: key.lineage, generation: 1, why: '', request })) || any;
+  }
+  if (database.kind === 'embedded' && !database.hasPassword) {
+    const password = randomBytes(24).toString('base64url');
+    await deps.applier.createOnly(SECRETS, databasePasswordSecret(frame, password));
+    any = true;
+  }
+  if (!authorities.nodes && !nodesAuthority) {
+    const commonName = nodesAuthorityTitle(observation.tessera);
+    const authority = await createAuthority({ commonName, now: deps.now(), days: AUTHORITY_DAYS });
+    await deps.applier.createOnly(SECRETS, nodesAuthoritySecret(frame, authority));
+    any = true;
+  }
+  const rotated = [];
+  for (const due of rotationsDue(observation, deps.now())) {
+    if (await makeKey(deps, observation, due))
+      rotated.push({ ...due, name: generationName(due.lineage, due.generation) });
+  }
+  return { any: any || rotated.length > 0, rotated };
+}
+
+/**
+ * Makes a key in memory and stores it: sealed, or in Development in the clear. Where its Secret exists nothing is written.
+ * @returns false when it could not be made yet: its signer has no key to seal with
+ */
+async function makeKey(deps: MakeDeps, observation: TesseraObservation, of: NewKey): Promise<boolean> {
+  const { tessera, signers } = observation;
+  const frame = frameOf(observation);
+  const spec = tessera.spec.keys.find(({ name }) => name === of.lineage)!;
+  const base = baseSecretName(frame.name, spec)!;
+  const { lineage, generation, request } = of;
+  const options = {
+    secretName: generationName(base, generation),
+    name: generationName(lineage, generation),
+    lineage,
+    request,
+  };
+  const signer = spec.hsmSealed && signers[spec.hsmSealed.signerRef.name];
+  if (spec.hsmSealed && signer?.kind !== 'ok') return false;
+  const key = generateTesseraKey();
+  try {
+    const secret =
+      signer?.kind === 'ok' ? sealedKeySecret(frame, options, key, signer.sealingKey) : keySecret(frame, options, key);
+    return (await deps.applier.createOnly(SECRETS, secret)).created;
+  } finally {
+    key.privateKey.fill(0);
+  }
+}

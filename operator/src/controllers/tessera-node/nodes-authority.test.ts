@@ -1,0 +1,255 @@
+import { labels } from '@quorum-operator/common/base/names.ts';
+import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
+import { PODS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
+import { type KubeObject, type ResourceType, typeName } from '@quorum-operator/common/kube/types.ts';
+import { describe, expect, it } from 'vitest';
+import { observe, tesseraNode } from '../../../test/tessera-node/testing.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import { CERTIFICATE_ANNOTATION } from '../../domain/pki/annotations.ts';
+import { issuingAuthority, ROTATE_ANNOTATION, stableTrustBundle } from '../../domain/pki/authority.ts';
+import { ensureCertificate } from '../../domain/pki/certificate.ts';
+import { certificatesOf, issuedBy } from '../../domain/pki/inspect.ts';
+import { secretText } from '../../domain/pki/secrets.ts';
+import { nodesAuthoritySecret } from '../../domain/tessera/secrets.ts';
+import { decide } from './decide.ts';
+import { readNodesAuthority, rotateNodesAuthority } from './nodes-authority.ts';
+import { frameOf } from './plan.ts';
+import { status } from './status.ts';
+
+const MINUTE = 60_000;
+const TEN_YEARS = 3650;
+const encode = (text: string) => Buffer.from(text).toString('base64');
+const where = { namespace: 'demo-alpha' };
+
+/** A manager, a node that uses it, and the few things of a cluster that the change of their authority rests on. */
+class Network {
+  time = new Date('2026-03-01T12:00:00Z');
+  readonly #secrets = new Map<string, KubeObject>();
+  #version = 0;
+  #configurations = 0;
+  statefulSet: KubeObject | undefined;
+  manager: KubeObject | undefined;
+  node: KubeObject | undefined;
+  /** What geth read at its start. */
+  shown = '';
+
+  readonly deps = {
+    now: () => this.time,
+    config: { trustSpreadSeconds: 600 },
+    informers: {
+      isFollowing: () => true,
+      of: (type: ResourceType) => ({
+        get: ({ name }: { name: string }) => this.#secrets.get(name),
+        list: () =>
+          typeName(type) === typeName(SECRETS)
+            ? [...this.#secrets.values()]
+            : [this.manager, this.node].flatMap((pod) => (typeName(type) === typeName(PODS) && pod ? [pod] : [])),
+      }),
+    },
+    applier: {
+      apply: async (_: ResourceType, object: KubeObject) => ({ object: this.store(object), changed: true }),
+      createOnly: async (_: ResourceType, object: KubeObject) => ({ object: this.store(object), created: true }),
+    },
+    client: {
+      get: async () => undefined,
+      patch: async (_: ResourceType, key: { name: string }, patch: never) => this.#patch(key.name, patch),
+    },
+  } as unknown as ControllerDeps;
+
+  store(secret: KubeObject): KubeObject {
+    this.#version += 1;
+    const stored = { ...secret, metadata: { ...secret.metadata, resourceVersion: `${this.#version}` } };
+    this.#secrets.set(secret.metadata.name, stored);
+    return stored;
+  }
+
+  secret = (name: string) => this.#secrets.get(name);
+
+  #patch(name: string, { metadata, data = {} }: KubeObject): KubeObject {
+    const before = this.#secrets.get(name)!;
+    if (before.metadata.resourceVersion !== metadata.resourceVersion)
+      throw new KubeApiError({ status: 409, reason: 'Conflict', message: 'changed' } as never);
+    const merged = (old: object | undefined, change: object | undefined) =>
+      Object.fromEntries(Object.entries({ ...old, ...change }).filter(([, value]) => value !== null));
+    const annotations = merged(before.metadata.annotations, metadata.annotations) as Record<string, string>;
+    return this.store({ ...before, metadata: { ...before.metadata, annotations }, data: merged(before.data, data) });
+  }
+
+  observe() {
+    const pods = this.manager ? [this.manager] : [];
+    const { statefulSet } = this;
+    const home = where.namespace;
+    const nodesAuthority = readNodesAuthority(this.deps, this.secret('alpha-tessera-nodes-ca'), {
+      statefulSet,
+      pods,
+      home,
+    });
+    return observe({ now: this.time, nodesAuthority, statefulSet, pods, certificates: [] });
+  }
+
+  /** One look of the manager's controller: the next step, and the configuration of the next pod. */
+  async lookAtManager(): Promise<string> {
+    const observation = this.observe();
+    await rotateNodesAuthority(this.deps, observation);
+    if (observation.nodesAuthority?.kind !== 'usable') throw new Error('no authority');
+    const trusted = stableTrustBundle(observation.nodesAuthority.rotation.state);
+    const current = this.statefulSet?.spec.template.spec.volumes[0].secret.secretName;
+    if (secretText(this.secret(current), 'nodes-ca.crt') !== trusted) {
+      this.#configurations += 1;
+      const secretName = `config-${this.#configurations}`;
+      this.store({
+        apiVersion: 'v1',
+        kind: 'Secret',
+        metadata: { ...where, name: secretName },
+        data: { 'nodes-ca.crt': encode(trusted) },
+      });
+      const template = { spec: { volumes: [{ name: 'config', secret: { secretName } }] } };
+      this.statefulSet = {
+        apiVersion: 'apps/v1',
+        kind: 'StatefulSet',
+        metadata: { ...where, name: 'alpha-tessera' },
+        spec: { template },
+      };
+    }
+    const { conditions } = status(observation, { kind: 'ready', reason: 'Serving', message: '' }, this.time);
+    const condition = conditions?.find(({ type }) => type === 'CertificatesValid');
+    return `${condition?.reason}: ${condition?.message}`;
+  }
+
+  restartManager(): void {
+    const { spec } = this.statefulSet!.spec.template;
+    this.manager = { apiVersion: 'v1', kind: 'Pod', metadata: { ...where, name: 'alpha-tessera-0' }, spec };
+  }
+
+  /** What the node's controller does for its certificate. */
+  async lookAtNode(): Promise<string> {
+    const authority = issuingAuthority(this.secret('alpha-tessera-nodes-ca'))!;
+    const secretName = 'box-ptm-tls';
+    const request = { ...where, secretName, labels: {}, commonName: 'box', usages: ['client'] as const, days: 365 };
+    return (await ensureCertificate(this.deps, { ...request, authority: { ...authority, bundle: 'ORGANIZATION' } }))
+      .fingerprint;
+  }
+
+  async restartNode(): Promise<void> {
+    const annotations = { [CERTIFICATE_ANNOTATION]: await this.lookAtNode() };
+    const metadata = { ...where, name: 'box-0', annotations, labels: { [labels.component]: 'node' } };
+    this.node = { apiVersion: 'v1', kind: 'Pod', metadata };
+    this.shown = secretText(this.secret('box-ptm-tls'), 'tls.crt')!;
+  }
+
+  /** Authorities that the running manager lets nodes in by. */
+  trusted(): string[] {
+    const { secretName } = this.manager!.spec.volumes[0].secret;
+    return certificatesOf(secretText(this.secret(secretName), 'nodes-ca.crt')!);
+  }
+
+  /** geth shows what it read at its start, the door beside it what the Secret holds by now. */
+  refused(): string[] {
+    const certificates = { geth: this.shown, door: secretText(this.secret('box-ptm-tls'), 'tls.crt')! };
+    return Object.entries(certificates)
+      .filter(([, pem]) => !this.trusted().some((authority) => issuedBy(pem, authority)))
+      .map(([who]) => who);
+  }
+}
+
+async function network(): Promise<Network> {
+  const all = new Network();
+  const authority = await createAuthority({
+    commonName: 'demo/alpha/alpha-tessera nodes',
+    now: all.time,
+    days: TEN_YEARS,
+  });
+  all.store(nodesAuthoritySecret(frameOf({ tessera: tesseraNode() }), authority));
+  await all.lookAtManager();
+  all.restartManager();
+  await all.restartNode();
+  return all;
+}
+
+describe('the authority of the nodes', () => {
+  it('is in the status with its end, and rests while it is young', async () => {
+    const all = await network();
+    expect(await all.lookAtManager()).toBe('CertificatesValid: Every certificate is valid.');
+    const { certificates } = status(all.observe(), { kind: 'ready', reason: 'Serving', message: '' }, all.time);
+    expect(certificates).toEqual([
+      {
+        name: 'alpha-tessera-nodes-ca',
+        notAfter: expect.stringMatching(/^2036-02-/),
+        renewAt: expect.stringMatching(/^2032-02-/),
+      },
+    ]);
+  });
+
+  it.each([
+    [
+      'at 60 % of its life',
+      (all: Network) => {
+        all.time = new Date('2032-03-01T00:00:00Z');
+      },
+    ],
+    [
+      'at the word of a person',
+      (all: Network) => {
+        const secret = all.secret('alpha-tessera-nodes-ca')!;
+        all.store({ ...secret, metadata: { ...secret.metadata, annotations: { [ROTATE_ANNOTATION]: 'one' } } });
+      },
+    ],
+  ])('is replaced %s, and no node is refused at any moment', async (_, begin) => {
+    const all = await network();
+    begin(all);
+    // The node's certificate of a year is another matter.
+    await all.restartNode();
+    const [old] = all.trusted();
+    const told = new Set<string>();
+    const trusted = new Set<number>();
+    const refused: string[] = [];
+    for (let tick = 1; tick <= 40; tick += 1) {
+      told.add(await all.lookAtManager());
+      refused.push(...all.refused());
+      await all.lookAtNode();
+      refused.push(...all.refused());
+      // Each restarts when it is its turn.
+      if (tick % 5 === 0) all.restartManager();
+      refused.push(...all.refused());
+      if (tick % 7 === 0) await all.restartNode();
+      refused.push(...all.refused());
+      trusted.add(all.trusted().length);
+      all.time = new Date(all.time.getTime() + 5 * MINUTE);
+    }
+    expect(refused).toEqual([]);
+    expect([...trusted]).toEqual([1, 2]);
+    expect(all.trusted()).toHaveLength(1);
+    expect(all.trusted()).not.toContain(old);
+    expect(Object.keys(all.secret('alpha-tessera-nodes-ca')!.data).sort()).toEqual(['tls.crt', 'tls.key']);
+    const messages = [...told].join('\n');
+    expect(messages).toMatch(/AuthorityRotating: .*waiting until it is trusted by .*Pod demo-alpha\/alpha-tessera-0\./);
+    expect(messages).toMatch(/nothing of the old one is in use: Pod demo-alpha\/box-0\./);
+  });
+
+  it('that was deleted and is made anew is named, until the manager has restarted with it', async () => {
+    const all = await network();
+    const days = TEN_YEARS;
+    const another = await createAuthority({ commonName: 'demo/alpha/alpha-tessera nodes', now: all.time, days });
+    all.store(nodesAuthoritySecret(frameOf({ tessera: tesseraNode() }), another));
+    await all.lookAtManager();
+    expect(await all.lookAtManager()).toMatch(
+      /^AuthorityRotating: Secret demo-alpha\/alpha-tessera-nodes-ca, .* was deleted .*; Pod demo-alpha\/alpha-tessera-0 trusts it after a restart/,
+    );
+    all.restartManager();
+    expect(await all.lookAtManager()).toBe('CertificatesValid: Every certificate is valid.');
+  });
+
+  it('that is damaged is named, and what runs stays as it is', async () => {
+    const all = await network();
+    const secret = all.secret('alpha-tessera-nodes-ca')!;
+    all.store({ ...secret, data: { ...secret.data, 'tls.key': encode('nothing') } });
+    expect(decide(all.observe())).toEqual([
+      expect.objectContaining({
+        reason: 'CertificateNotReady',
+        blocks: 'template',
+        message: expect.stringMatching(/^Secret demo-alpha\/alpha-tessera-nodes-ca, .* cannot be used: .*delete it/),
+      }),
+    ]);
+  });
+});

@@ -1,0 +1,185 @@
+import { createPrivateKey } from 'node:crypto';
+import { vaultPlace } from '@quorum-operator/common/api/tessera-vault.ts';
+import type { MemberDirectory } from '../../domain/directory/directory.ts';
+import { keyOpeningUrl } from '../../domain/gateway/signer.ts';
+import { certificatesOf } from '../../domain/pki/inspect.ts';
+import { trustedIn } from '../../domain/pki/request.ts';
+import { isExposed, peerUrl, type TesseraFrame } from '../../domain/tessera/frame.ts';
+import type { KeyInUse } from '../../domain/tessera/gather-keys.ts';
+import { databasePasswordName } from '../../domain/tessera/secrets.ts';
+import { vaultKinds } from '../../domain/tessera/vaults.ts';
+import { regionsOf } from '../../domain/workload/affinity.ts';
+import { databasePeers, databasePods } from '../../domain/workload/database-pods.ts';
+import { shortHash } from '../../domain/workload/hash.ts';
+import { peersOfHost } from '../../domain/workload/network-policy.ts';
+import { fileKeys } from './build/config.ts';
+import type { TesseraAccess } from './build/network-policy.ts';
+import type { TesseraPodPlan } from './build/pod-plan.ts';
+import { hasPassword, type TesseraDatabase, type TesseraKeyPlan, type TesseraPlan } from './build/tessera-config.ts';
+import { privacyEnhancementsOf, tesseraImage } from './decide.ts';
+import { externalEndpoint } from './exposure.ts';
+import { keysAtStart } from './lineage.ts';
+import type { TesseraObservation } from './observation.ts';
+import type { PayloadAccess } from './payloads.ts';
+import { homeOf } from './place.ts';
+
+export function frameOf(observation: Pick<TesseraObservation, 'tessera' | 'externalService'>): TesseraFrame {
+  const { tessera } = observation;
+  const endpoint = externalEndpoint(observation);
+  return {
+    owner: tessera,
+    name: tessera.metadata.name,
+    namespace: tessera.metadata.namespace!,
+    consortium: tessera.spec.consortiumRef.name,
+    organization: tessera.spec.organization,
+    environment: tessera.spec.environment,
+    external: endpoint.kind === 'known' ? { host: endpoint.host, port: endpoint.port } : undefined,
+  };
+}
+
+const unique = <T>(values: readonly T[]) => [...new Set(values)];
+/** An IPv6 address without the brackets of a URL. */
+const bare = (hostname: string) => hostname.replace(/^\[|\]$/g, '');
+
+function vaultsOf({ tessera }: Pick<TesseraObservation, 'tessera'>) {
+  return tessera.spec.keys.flatMap(({ vault }) => vault ?? []);
+}
+
+export function accessOf(observation: TesseraObservation): TesseraAccess {
+  const { tessera, consortium, operator, database } = observation;
+  const remote = (consortium?.spec.organizations ?? []).flatMap((organization) => organization.remote ?? []);
+  const remoteUrls = remote.flatMap(({ tesseraUrls }) =>
+    tesseraUrls.filter((url) => URL.canParse(url)).map((url) => new URL(url)),
+  );
+  const signers = tessera.spec.keys.flatMap(({ hsmSealed }) => hsmSealed?.signerRef.name ?? []);
+  return {
+    operatorNamespace: operator.namespace,
+    home: homeOf(observation),
+    remote: {
+      cidrs: unique(remote.flatMap(({ cidrs }) => cidrs)).sort(),
+      peers: remoteUrls.map(({ hostname, port }) => ({
+        host: bare(hostname),
+        port: Number(port || 443),
+      })),
+    },
+    exposed: isExposed(tessera),
+    database:
+      database.kind === 'postgres' ? { peers: databasePeers(tessera.spec.database), port: database.port } : undefined,
+    signers: unique(signers).sort(),
+    vaults: vaultKinds(vaultsOf(observation)).map(({ url }) => {
+      const { hostname, port } = new URL(url);
+      const cidrs = vaultsOf(observation).flatMap((vault) =>
+        vaultPlace(vault).url === url ? (vault.cidrs ?? []) : [],
+      );
+      return { port: Number(port || 443), peers: peersOfHost(bare(hostname), unique(cidrs)) };
+    }),
+  };
+}
+
+/**
+ * All other managers in the directory, by the names that the status tells of them: `<organization>/<name>`, since many are called the same. One outside the
+ * cluster goes by host and port.
+ */
+export function peersOf(
+  directory: MemberDirectory,
+  own: Pick<TesseraFrame, 'name' | 'namespace' | 'external'>,
+): { readonly name: string; readonly url: string }[] {
+  const others = directory.organizations.flatMap((organization) =>
+    organization.tesseras
+      .filter(({ name, namespace }) => name !== own.name || namespace !== own.namespace)
+      .map(({ name, namespace, url }) => ({
+        name: `${organization.name}/${namespace === undefined ? new URL(url).host : name}`,
+        url,
+      })),
+  );
+  const byUrl = new Map(others.filter(({ url }) => url !== peerUrl(own)).map(({ name, url }) => [url, name]));
+  return [...byUrl].map(([url, name]) => ({ name, url })).sort((a, b) => (a.url < b.url ? -1 : 1));
+}
+
+/** What Tessera is started with. The observation must have no finding that blocks the template. */
+export function planOf(observation: TesseraObservation): TesseraPlan {
+  const { directory, authorities } = observation;
+  if (!directory || !authorities.members || !authorities.nodes) throw new Error('directory or authorities are unknown');
+  return {
+    peers: peersOf(directory, frameOf(observation)),
+    keys: keysAtStart(observation).map((key) => keyPlan(observation, key)),
+    database: databaseOf(observation),
+    memberAuthorities: certificatesOf(authorities.members),
+    nodesAuthority: authorities.nodes,
+    privacyEnhancements: privacyEnhancementsOf(observation),
+  };
+}
+
+function keyPlan(observation: TesseraObservation, key: KeyInUse): TesseraKeyPlan {
+  const { tessera } = observation;
+  const { name, publicKey, source } = key;
+  const spec = tessera.spec.keys.find((one) => one.name === key.lineage);
+  if (source === 'vault' && spec?.vault) return { name, publicKey, source, vault: spec.vault };
+  if (source === 'secretRef' && key.secretName) return { name, publicKey, source, secretName: key.secretName };
+  if (source !== 'hsmSealed' || !key.secretName || !spec?.hsmSealed) throw new Error(`key ${name} has no source`);
+  const doors = [keyOpeningUrl(spec.hsmSealed.signerRef.name, homeOf(observation))];
+  return { name, publicKey, source, secretName: key.secretName, doors };
+}
+
+function databaseOf({ database }: TesseraObservation): TesseraDatabase {
+  if (database.kind === 'unread') throw new Error('the namespace is not prepared');
+  if (database.kind === 'embedded') return { kind: 'embedded' };
+  const { host, port, name, user, caBundle, authentication } = database;
+  if (!caBundle) throw new Error('the authority of the database is unknown');
+  const to = { kind: 'postgres', host, port, name, user, caBundle } as const;
+  if (authentication.kind === 'password') return to;
+  const { credentials } = authentication;
+  if (!credentials) throw new Error('credentials of the database are unknown');
+  const keyDer = createPrivateKey(credentials.key).export({ format: 'der', type: 'pkcs8' }).toString('base64');
+  return { ...to, client: { certificate: credentials.certificate, keyDer } };
+}
+
+export function podPlanOf(
+  observation: TesseraObservation,
+  plan: TesseraPlan,
+  configuration: { readonly name: string; readonly files: readonly string[] },
+  certificateFingerprint: string,
+): TesseraPodPlan {
+  const { tessera, operator } = observation;
+  const image = tesseraImage(observation);
+  if (!image) throw new Error('the image is unknown');
+  const { database, storage } = tessera.spec;
+  return {
+    images: { tessera: image, sidecar: operator.sidecarImage },
+    replicas: tessera.spec.replicas,
+    configSecret: configuration.name,
+    configFiles: configuration.files,
+    keys: fileKeys(plan).map(({ name, secretName, source }) => ({
+      name,
+      secretName,
+      file: source === 'hsmSealed' ? `${name}.json` : 'privateKey',
+    })),
+    vaults: vaultsOf(observation),
+    driver: database.driver,
+    password: hasPassword(plan) ? passwordOf(observation) : undefined,
+    certificateFingerprint,
+    trusts: trustedIn(observation.authorities.members ?? ''),
+    resources: tessera.spec.resources as TesseraPodPlan['resources'],
+    payloads: payloadsOf(plan),
+    storage: database.embedded ? { ...storage, size: String(storage.size) } : undefined,
+    deletionPolicy: tessera.spec.deletionPolicy,
+    regions: regionsOf(observation.consortium, tessera.spec.organization),
+    databasePods: databasePods(database),
+    aliases: observation.aliases ?? [],
+  };
+}
+
+function payloadsOf({ database, keys }: TesseraPlan): PayloadAccess {
+  const publicKeys = keys.map(({ publicKey }) => publicKey);
+  if (database.kind === 'embedded') return { keys: publicKeys };
+  const { host, port, name } = database;
+  return { database: shortHash(host, `${port}`, name), keys: publicKeys };
+}
+
+function passwordOf({ tessera, database }: TesseraObservation): NonNullable<TesseraPodPlan['password']> {
+  if (database.kind === 'postgres' && database.authentication.kind === 'password') {
+    return { secretName: database.secretName, ...database.authentication };
+  }
+  // Made once with the volume, and the same for ever.
+  return { secretName: databasePasswordName(tessera.metadata.name), key: 'password' };
+}

@@ -1,0 +1,29 @@
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { expect, it } from 'vitest';
+import { demoConsortium } from '../../../test/quorum-node/testing.ts';
+import { observe } from '../../../test/tessera-node/testing.ts';
+import { tesseraConfig } from './build/tessera-config.ts';
+import { decide } from './decide.ts';
+import type { TesseraObservation } from './observation.ts';
+import { frameOf, planOf } from './plan.ts';
+
+const imported = { import: { configMapRef: { name: 'genesis', namespace: 'default' } } };
+
+function observed(genesis: object, stored?: object): TesseraObservation {
+  return observe({ consortium: { ...demoConsortium({ genesis }), status: { genesis: stored } } as Consortium });
+}
+
+it.each([
+  ['a new genesis without them', { create: {} }, undefined, false],
+  ['a new genesis with them, not stored yet', { create: { privacyEnhancements: true } }, undefined, true],
+  ['an imported genesis without them', imported, {}, false],
+  ['an imported genesis with them', imported, { privacyEnhancements: true }, true],
+])('privacy enhancements follow %s', (_, genesis, stored, enabled) => {
+  const observation = observed(genesis, stored);
+  expect(decide(observation)).toEqual([]);
+  expect(tesseraConfig(frameOf(observation), planOf(observation)).features?.enablePrivacyEnhancements).toBe(enabled);
+});
+
+it('Tessera is neither started nor reconfigured before an imported genesis is stored', () => {
+  expect(decide(observed(imported))).toMatchObject([{ reason: 'GenesisNotReady', blocks: 'template' }]);
+});

@@ -1,0 +1,339 @@
+import { TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import { certificateUri, objectNames } from '@quorum-operator/common/base/names.ts';
+import {
+  NETWORKPOLICIES,
+  PODDISRUPTIONBUDGETS,
+  PODS,
+  SECRETS,
+  SERVICES,
+  STATEFULSETS,
+} from '@quorum-operator/common/kube/resources.ts';
+import {
+  type Condition,
+  type Key,
+  type KubeObject,
+  keyOf,
+  keyString,
+  type ResourceType,
+} from '@quorum-operator/common/kube/types.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import {
+  AuthorityMissingError,
+  type EnsuredCertificate,
+  ensureCertificate,
+  keepCertificate,
+} from '../../domain/pki/certificate.ts';
+import { secondsUntil } from '../../domain/pki/inspect.ts';
+import { reasons } from '../../domain/reasons/tessera-node.ts';
+import type { PairedStops } from '../../domain/rollout/paired-stops.ts';
+import { certificateNames, frameLabels } from '../../domain/tessera/frame.ts';
+import { removeOldConfigurations } from '../../domain/workload/config-garbage.ts';
+import { followNamespace } from '../../domain/workload/follow.ts';
+import { growVolume } from '../../domain/workload/grow-volume.ts';
+import { podName } from '../../domain/workload/pod.ts';
+import { RolloutLock } from '../../domain/workload/rollout-lock.ts';
+import { getCondition, type Verdict } from '../../runtime/conditions.ts';
+import type { Outcome } from '../../runtime/controller.ts';
+import { OwnWrites } from '../../runtime/own-writes.ts';
+import { Rejections } from '../../runtime/rejections.ts';
+import { CONFIG_LABEL, configSecret, tesseraFiles } from './build/config.ts';
+import { tesseraNetworkPolicy } from './build/network-policy.ts';
+import { tesseraService } from './build/service.ts';
+import { surgeSince, tesseraStatefulSet, withSurge } from './build/stateful-set.ts';
+import { decide } from './decide.ts';
+import { EvictionTurns, TURN_POLL_SECONDS } from './eviction-turns.ts';
+import { applyExternalService } from './external-service.ts';
+import type { Finding } from './finding.ts';
+import { gather } from './gather.ts';
+import { secondsUntilRotation } from './lineage.ts';
+import { makeSecrets } from './make-secrets.ts';
+import { rotateNodesAuthority } from './nodes-authority.ts';
+import type { TesseraObservation } from './observation.ts';
+import { homeOf } from './place.ts';
+import { accessOf, frameOf, planOf, podPlanOf } from './plan.ts';
+import { endsService, type Rollout, rollout, stepTaken, turnIsOver } from './rollout.ts';
+import { status, verdict } from './status.ts';
+import { ASK_AGAIN_SECONDS, CompanionWatch } from './watch.ts';
+
+/** Seconds until it is looked at again although nothing was told. Secrets of users are not watched. */
+const LOOK_AGAIN = { userSecrets: 5, notReady: 10 } as const;
+/** Tessera reads its certificates at its start only, so each new one is a restart, and nobody's wish makes them more. */
+const TESSERA_DAYS = 90;
+const USER_SECRETS = new Set<string>([
+  reasons.KeyNotFound,
+  reasons.KeyInvalid,
+  reasons.KeyLost,
+  reasons.VaultCredentialsNotFound,
+  reasons.DatabaseCredentialsNotFound,
+  reasons.CertificateInvalid,
+  reasons.CertificateExpired,
+]);
+
+interface Applied {
+  readonly observation: TesseraObservation;
+  readonly findings: Finding[];
+  readonly renewSeconds?: number;
+  /** The StatefulSet as it is declared, with as many pods as spec says; absent where it was not applied. */
+  readonly declared?: KubeObject;
+}
+
+/** One transaction manager's way from what is declared to what runs. */
+export class TesseraNodeReconciler {
+  readonly #deps: ControllerDeps;
+  readonly #lock: RolloutLock;
+  readonly #paired: PairedStops;
+  readonly #evictions: EvictionTurns;
+  /** Pod, by its uid, that a manager restarted last. */
+  readonly #restarted = new Map<string, string>();
+  /** StatefulSets as they were written last: a cache that is behind would have a second pod taken away again. */
+  readonly #written = new OwnWrites<KubeObject>();
+  readonly #companions: CompanionWatch;
+
+  constructor(deps: ControllerDeps, paired: PairedStops) {
+    this.#deps = deps;
+    this.#paired = paired;
+    this.#lock = new RolloutLock(deps.now);
+    this.#evictions = new EvictionTurns(this.#lock);
+    this.#companions = new CompanionWatch(deps.doors, deps.now);
+  }
+
+  async reconcile(key: Key): Promise<Outcome> {
+    const id = keyString(key);
+    const tessera = this.#deps.informers.of<KubeObject>(TESSERANODES).get(key) as TesseraNode | undefined;
+    if (!tessera) {
+      this.#lock.forget(id);
+      this.#evictions.forget(id);
+      this.#restarted.delete(id);
+      this.#companions.keepOnly([], id);
+      return { kind: 'done' };
+    }
+    // Children go with the garbage collector; keys and volumes stay.
+    if (tessera.metadata.deletionTimestamp) return { kind: 'done' };
+    const rejections = new Rejections(this.#deps, TESSERANODES, tessera);
+    return rejections.during(() => this.#reconcile(id, tessera, rejections));
+  }
+
+  async #reconcile(id: string, tessera: TesseraNode, rejections: Rejections): Promise<Outcome> {
+    const namespace = tessera.metadata.namespace!;
+    const prepared = await followNamespace(this.#deps, namespace);
+    const seen = await this.#gather(tessera, prepared);
+    const found = decide(seen);
+    const blocked = found.some((finding) => finding.blocks === 'children');
+    const written = blocked ? undefined : await rejections.attempt(() => this.#apply(seen, found, rejections));
+    const applied: Applied = written ?? { observation: seen, findings: found };
+    const { findings, renewSeconds } = applied;
+    const decision = (await rejections.attempt(() => this.#rollOut(id, applied))) ?? this.#giveUpTurn(id);
+    this.#companions.keepOnly(applied.observation.pods, id);
+    const observation = { ...applied.observation, companions: await this.#companions.read(applied.observation) };
+    const result = verdict(observation, findings, decision);
+    if (result.kind === 'ready' && !rejections.interrupted) {
+      const of = { namespace, name: tessera.metadata.name, label: CONFIG_LABEL, value: 'tessera' };
+      await rejections.attempt(() => removeOldConfigurations(this.#deps, of));
+    }
+    await this.#tell(observation, result, decision, rejections);
+    if (this.#evictions.involves(id)) return { kind: 'requeue', afterSeconds: TURN_POLL_SECONDS };
+    if (findings.some((finding) => USER_SECRETS.has(finding.reason)))
+      return { kind: 'requeue', afterSeconds: LOOK_AGAIN.userSecrets };
+    if (result.kind === 'stalled') return { kind: 'stalled', reason: result.reason, message: result.message };
+    if (result.kind !== 'ready') return { kind: 'requeue', afterSeconds: LOOK_AGAIN.notReady };
+    const untilRotation = secondsUntilRotation(observation, this.#deps.now());
+    const waits = [renewSeconds, untilRotation, ASK_AGAIN_SECONDS].filter((seconds) => seconds !== undefined);
+    return { kind: 'requeue', afterSeconds: Math.min(...waits) };
+  }
+
+  async #gather(tessera: TesseraNode, prepared: boolean): Promise<TesseraObservation> {
+    const observation = await gather(this.#deps, tessera, prepared);
+    const { statefulSet } = observation;
+    const written = this.#written.since(keyString(keyOf(tessera)), statefulSet?.metadata.resourceVersion);
+    return statefulSet && written ? { ...observation, statefulSet: written.value } : observation;
+  }
+
+  async #apply(before: TesseraObservation, foundBefore: Finding[], rejections: Rejections): Promise<Applied> {
+    const frame = frameOf(before);
+    const ground = Promise.all([
+      this.#applyChild(SERVICES, tesseraService(frame)),
+      applyExternalService(this.#deps, before),
+      this.#applyChild(NETWORKPOLICIES, tesseraNetworkPolicy(frame, accessOf(before))),
+      this.#applyChild(PODDISRUPTIONBUDGETS, this.#evictions.budget(before)),
+    ]);
+    // Certificates are renewed even when one of these is rejected.
+    await rejections.attempt(() => ground);
+    let certificates: EnsuredCertificate[];
+    try {
+      certificates = await this.#ensureCertificates(before);
+    } catch (error) {
+      if (!(error instanceof AuthorityMissingError)) throw error;
+      const finding: Finding = {
+        kind: 'waiting',
+        reason: reasons.CertificateNotReady,
+        message: `${error.message}.`,
+        blocks: 'template',
+      };
+      return { observation: { ...before, certificateProblem: error.message }, findings: [...foundBefore, finding] };
+    }
+    const renewSeconds = Math.min(
+      ...certificates.map((certificate) => secondsUntil(certificate.renewAt, this.#deps.now())),
+    );
+    // An address that came meanwhile is not in the certificate yet.
+    const { externalService } = before;
+    const observation = { ...(await this.#createSecrets(before, foundBefore)), externalService, certificates };
+    await rotateNodesAuthority(this.#deps, observation);
+    const findings = decide(observation);
+    const blocked = findings.some((finding) => finding.blocks === 'template' || !observation.statefulSet);
+    if (blocked || rejections.interrupted) return { observation, findings, renewSeconds };
+    const declared = await this.#declareWorkload(observation, certificates[0]!.fingerprint);
+    const surge = observation.tessera.spec.replicas === 1 ? surgeSince(observation.statefulSet) : undefined;
+    const statefulSet = await this.#applyStatefulSet(withSurge(declared, surge), observation.statefulSet);
+    const { metadata, spec } = observation.tessera;
+    const claimed: unknown = declared.spec?.volumeClaimTemplates?.[0]?.spec.resources.requests.storage;
+    if (claimed !== undefined && claimed !== spec.storage.size)
+      await growVolume(
+        { ...this.#deps, rejections },
+        observation.tessera,
+        `data-${podName(metadata.name)}`,
+        spec.storage.size,
+      );
+    return { observation: { ...observation, statefulSet }, findings, renewSeconds, declared };
+  }
+
+  /** Secrets are made only after everything else fits; then what is really there is read again: another process may have been first. */
+  async #createSecrets(observation: TesseraObservation, findings: readonly Finding[]): Promise<TesseraObservation> {
+    if (findings.some((finding) => finding.kind === 'stalled')) return observation;
+    const { any, rotated } = await makeSecrets(this.#deps, observation);
+    for (const { name, why } of rotated) {
+      const message = `Made key ${name}: ${why}. It is used as soon as every pod of the manager has it; the keys of before decrypt on.`;
+      this.#deps.events.event(observation.tessera, {
+        type: 'Normal',
+        reason: reasons.KeyRotated,
+        message,
+        action: 'Rotate',
+      });
+    }
+    const { database } = observation;
+    const issued =
+      database.kind === 'postgres' &&
+      database.authentication.kind === 'certificate' &&
+      database.authentication.issued &&
+      !database.authentication.credentials;
+    return any || issued ? this.#gather(observation.tessera, true) : observation;
+  }
+
+  async #ensureCertificates(observation: TesseraObservation): Promise<EnsuredCertificate[]> {
+    const frame = frameOf(observation);
+    const { name, namespace, consortium, organization } = frame;
+    const common = {
+      namespace,
+      authorityNamespace: homeOf(observation),
+      uris: [certificateUri(consortium, organization, 'tessera', name)],
+      labels: frameLabels(frame),
+      owner: frame.owner,
+    };
+    const own = ensureCertificate(this.#deps, {
+      ...common,
+      secretName: objectNames.tls(name),
+      commonName: name,
+      ...certificateNames(frame),
+      usages: ['server', 'client'],
+      // of PEM keys Tessera reads RSA alone, and does not start with another
+      keyKind: 'rsa',
+      days: TESSERA_DAYS,
+    });
+    const { postgres } = observation.tessera.spec.database;
+    const client = {
+      ...common,
+      secretName: objectNames.databaseTls(name),
+      usages: ['client'] as const,
+      days: TESSERA_DAYS,
+    };
+    const database =
+      postgres?.certificate && !postgres.certificate.secretRef
+        ? ensureCertificate(this.#deps, { ...client, commonName: postgres.user })
+        : keepCertificate(this.#deps, client);
+    const [first, second] = await Promise.all([own, database]);
+    return second ? [first, second] : [first];
+  }
+
+  /** Makes the configuration. @returns the StatefulSet that is to run with it */
+  async #declareWorkload(observation: TesseraObservation, fingerprint: string): Promise<KubeObject> {
+    const frame = frameOf(observation);
+    const start = planOf(observation);
+    const configuration = configSecret(frame, start);
+    const { name, namespace } = configuration.metadata;
+    const live = this.#deps.informers.of(SECRETS).get({ name, namespace: namespace! });
+    await this.#deps.applier.createOnly(SECRETS, configuration, live ?? null);
+    const plan = podPlanOf(observation, start, { name, files: tesseraFiles(configuration) }, fingerprint);
+    // The API server lets nobody change the claim template; a larger volume is asked for at the claim.
+    const claim = observation.statefulSet?.spec?.volumeClaimTemplates?.[0]?.spec;
+    const size: unknown = claim?.resources?.requests?.storage;
+    const storage =
+      typeof size === 'string'
+        ? { size, storageClassName: claim.storageClassName as string | undefined }
+        : plan.storage;
+    return tesseraStatefulSet(frame, { ...plan, storage });
+  }
+
+  async #applyStatefulSet(declared: KubeObject, live: KubeObject | undefined): Promise<KubeObject> {
+    const { object } = await this.#deps.applier.apply(STATEFULSETS, declared, live ?? null);
+    this.#written.remember(keyString(keyOf(declared)), object.metadata.resourceVersion, object);
+    return object;
+  }
+
+  async #applyChild(type: ResourceType, child: KubeObject): Promise<KubeObject> {
+    const { name, namespace } = child.metadata;
+    const live = this.#deps.informers.of(type).get({ name, namespace: namespace! });
+    return (await this.#deps.applier.apply(type, child, live ?? null)).object;
+  }
+
+  async #rollOut(id: string, { observation, findings, declared }: Applied): Promise<Rollout> {
+    const consortium = observation.tessera.spec.consortiumRef.name;
+    const { pods, statefulSet, now } = observation;
+    if (turnIsOver(observation, this.#restarted.get(id))) this.#lock.release(consortium, id, pods[0]?.metadata.uid);
+    const decision = rollout(observation, this.#lock.heldByOther(consortium, id));
+    if (decision.kind === 'none' || decision.kind === 'underway' || decision.kind === 'wait') return decision;
+    if (!declared || findings.some((finding) => finding.blocks !== 'start')) return { kind: 'none' };
+    const taken: Rollout = { kind: 'wait', message: 'another one is being restarted.' };
+    if (decision.kind === 'settle') await this.#applyStatefulSet(declared, statefulSet);
+    if (decision.kind === 'surge') {
+      if (!this.#lock.take(consortium, id)) return taken;
+      await this.#applyStatefulSet(withSurge(declared, now), statefulSet);
+    }
+    if (decision.kind !== 'restart') return decision;
+    const { uid } = decision.pod.metadata;
+    const stopped = [decision.pod, decision.twin].flatMap((pod) => pod ?? []);
+    const node = endsService(decision, pods) ? this.#paired.nodeAway(observation.tessera) : undefined;
+    if (node) return { kind: 'wait', message: `node ${node}, which uses it, is restarting.` };
+    if (!this.#lock.take(consortium, id, uid!) && !decision.atOnce) return taken;
+    this.#paired.note(keyOf(observation.tessera), stopped);
+    if (decision.alone) await this.#applyStatefulSet(declared, statefulSet);
+    this.#restarted.set(id, uid!);
+    await Promise.all(stopped.map((pod) => this.#deps.client.delete(PODS, keyOf(pod), { uid: pod.metadata.uid! })));
+    return decision;
+  }
+
+  /** A Tessera whose restart is rejected does not hold back the others. */
+  #giveUpTurn(id: string): Rollout {
+    this.#lock.forget(id);
+    this.#restarted.delete(id);
+    return { kind: 'wait', message: 'a step of its rollout was rejected.' };
+  }
+
+  async #tell(
+    observation: TesseraObservation,
+    result: Verdict,
+    decision: Rollout,
+    rejections: Rejections,
+  ): Promise<void> {
+    const { tessera } = observation;
+    const before = getCondition(tessera.status?.conditions as Condition[] | undefined, 'Ready');
+    const shown = await rejections.report(status(observation, result, this.#deps.now()), result);
+    const reason = result.reason ?? reasons.Serving;
+    if (shown && (before?.reason !== reason || (before.status === 'True') !== (result.kind === 'ready'))) {
+      const type = result.kind === 'stalled' || result.kind === 'failing' ? 'Warning' : 'Normal';
+      this.#deps.events.event(tessera, { type, reason, message: result.message });
+    }
+    const message = stepTaken(decision);
+    if (message)
+      this.#deps.events.event(tessera, { type: 'Normal', reason: reasons.RolloutUnderway, message, action: 'Restart' });
+  }
+}

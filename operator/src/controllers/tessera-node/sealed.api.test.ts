@@ -1,0 +1,193 @@
+/** Sealed keys and their rotation, against a real API server. The signer's status is written by the test; its private key stays here. */
+import { constants, generateKeyPairSync, privateDecrypt } from 'node:crypto';
+import { CONSORTIUMS, HSMSIGNERS, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import type { TesseraNodeStatus } from '@quorum-operator/common/api/tessera-node.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import { OAEP_HASH, openKey, type SealedKey } from '@quorum-operator/common/formats/sealed-key.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import {
+  EVENTS,
+  NAMESPACES,
+  NETWORKPOLICIES,
+  PODS,
+  SECRETS,
+  SERVICEACCOUNTS,
+  STATEFULSETS,
+} from '@quorum-operator/common/kube/resources.ts';
+import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import {
+  podOf,
+  prepareCluster,
+  startOperator,
+  type TestOperator,
+  testConsortium,
+  testMember,
+} from '../../../test/workload/operator-testing.ts';
+import { secretText } from '../../domain/pki/secrets.ts';
+import { getCondition } from '../../runtime/conditions.ts';
+import { tesseraNodeController } from './controller.ts';
+
+const unique = Date.now().toString(36);
+const consortium = `ts${unique}`;
+const namespace = `${consortium}-alpha`;
+const operatorNamespace = `ts-operator-${unique}`;
+const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 3072 });
+const sealingKey = publicKey.export({ format: 'pem', type: 'spki' }).toString();
+
+let client: KubeClient;
+let operator: TestOperator;
+
+const get = (type: ResourceType, name: string) => client.get<KubeObject>(type, { namespace, name });
+const exists = (type: ResourceType, name: string) => eventually(() => get(type, name), `${type.kind} ${name} exists`);
+const statusOf = async () => (await get(TESSERANODES, 'vault'))?.status as TesseraNodeStatus | undefined;
+const becomes = (reason: string) =>
+  eventually(async () => {
+    const condition = getCondition((await statusOf())?.conditions as Condition[] | undefined, 'Ready');
+    return condition?.reason === reason ? condition : undefined;
+  }, `TesseraNode has reason ${reason}`);
+const annotate = (value: string) =>
+  client.patch(
+    TESSERANODES,
+    { namespace, name: 'vault' },
+    { metadata: { annotations: { 'quorum-operator.io/rotate-key': value } } },
+  );
+
+/** What the signer would do. */
+function opened(secret: KubeObject, name: string): { key: Buffer; sealed: SealedKey } {
+  const sealed = JSON.parse(secretText(secret, `${name}.json`)!) as SealedKey;
+  const padding = constants.RSA_PKCS1_OAEP_PADDING;
+  const wrapped = Buffer.from(sealed.wrappedKey, 'base64');
+  const aes = privateDecrypt({ key: privateKey, padding, oaepHash: OAEP_HASH }, wrapped);
+  return { key: openKey(sealed, aes), sealed };
+}
+
+beforeAll(async () => {
+  client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
+  operator = await startOperator(apiServer().kubeconfig, operatorNamespace, [tesseraNodeController]);
+  const held = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
+  await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: held } });
+  await client.create(CONSORTIUMS, testConsortium(consortium));
+});
+
+afterAll(async () => {
+  await operator?.stop();
+  await client?.close();
+});
+
+describe('a sealed key', () => {
+  it('waits for its signer, and says for which', async () => {
+    const keys = [{ name: 'default', hsmSealed: { signerRef: { name: 'alpha-signer' } } }];
+    await client.create(
+      TESSERANODES,
+      testMember(consortium, 'TesseraNode', 'vault', { keys, database: { embedded: {} } }),
+    );
+    expect((await becomes('SignerNotFound')).message).toContain('alpha-signer');
+    const signer = { keys: [{ name: 'main' }], database: { provision: {} } };
+    await client.create(HSMSIGNERS, testMember(consortium, 'HsmSigner', 'alpha-signer', signer));
+    expect((await becomes('SealingKeyNotReady')).message).toContain('alpha-signer');
+    expect(await get(SECRETS, 'vault-default-sealed')).toBeUndefined();
+  });
+
+  it('is made as soon as the signer can seal, and is nowhere but in an immutable Secret that nobody owns, as ciphertext', async () => {
+    const service = {
+      label: 'service',
+      serial: '1',
+      address: `0x${'1'.repeat(40)}`,
+      publicKey: `0x04${'1'.repeat(128)}`,
+      keyId: '01',
+      sealingKey,
+    };
+    await client.patch(
+      HSMSIGNERS,
+      { namespace, name: 'alpha-signer' },
+      { status: { service } },
+      { subresource: 'status' },
+    );
+    const secret = await exists(SECRETS, 'vault-default-sealed');
+    expect(secret.immutable).toBe(true);
+    expect(secret.metadata.ownerReferences).toBeUndefined();
+    const { key, sealed } = opened(secret, 'default');
+    expect(sealed).toMatchObject({ organization: 'alpha', tesseraNode: 'vault', name: 'default' });
+    await exists(STATEFULSETS, 'vault');
+    await eventually(async () => (await statusOf())?.keys?.length === 1, 'status tells the key');
+    // Whatever the operator wrote: the key itself is in none of it.
+    const [one, two] = [key.toString('base64'), key.toString('hex')];
+    for (const type of [SECRETS, STATEFULSETS, NETWORKPOLICIES, TESSERANODES, EVENTS]) {
+      const { items } = await client.list(type, { namespace });
+      const texts = items.flatMap((item) => [
+        JSON.stringify(item),
+        ...Object.values((item.data ?? {}) as Record<string, string>).map((text) =>
+          Buffer.from(text, 'base64').toString('latin1'),
+        ),
+      ]);
+      for (const text of texts) for (const form of [one, two, key.toString('latin1')]) expect(text).not.toContain(form);
+    }
+  });
+
+  it('comes to Tessera by the init container, and the pod is admitted under Pod Security restricted', async () => {
+    const statefulSet = await exists(STATEFULSETS, 'vault');
+    const { initContainers } = statefulSet.spec.template.spec;
+    expect(initContainers.map(({ name }: { name: string }) => name)).toEqual(['keys', 'companion']);
+    const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace, name: 'default' } };
+    await client.apply(SERVICEACCOUNTS, account, { fieldManager: 'test' });
+    await client.apply(PODS, podOf(statefulSet), { fieldManager: 'test', dryRun: true });
+    const policy = await exists(NETWORKPOLICIES, 'vault');
+    expect(JSON.stringify(policy.spec.egress)).toContain('"quorum-operator.io/signer":"alpha-signer"');
+  });
+});
+
+describe('rotation', () => {
+  it('makes the next key once a request, uses it first, and keeps the one of before', async () => {
+    const before = (await statusOf())!.publicKeys![0]!;
+    const config = await configName();
+    await annotate('first');
+    const secret = await exists(SECRETS, 'vault-default-sealed-g2');
+    const { sealed } = opened(secret, 'default-g2');
+    const { publicKeys, keys } = await eventually(async () => {
+      const status = await statusOf();
+      return status?.publicKeys?.length === 2 ? status : undefined;
+    }, 'status tells both keys');
+    expect(publicKeys).toEqual([sealed.publicKey, before]);
+    expect(keys).toMatchObject([
+      { name: 'default-g2', current: true, source: 'hsmSealed', createdAt: expect.any(String) },
+      { name: 'default', current: false },
+    ]);
+    await eventually(async () => (await configName()) !== config, 'another configuration is given to the next pod');
+    const { items } = await client.list(EVENTS, { namespace });
+    expect(items.some(({ reason }) => reason === 'KeyRotated')).toBe(true);
+  });
+
+  it('asked for again by the same value makes nothing, by another the next', async () => {
+    await operator.stop();
+    operator = await startOperator(apiServer().kubeconfig, operatorNamespace, [tesseraNodeController]);
+    await eventually(() => operator.deps.informers.isFollowing(namespace), 'the namespace is followed');
+    await annotate('second');
+    await exists(SECRETS, 'vault-default-sealed-g3');
+    await eventually(async () => (await statusOf())?.keys?.length === 3, 'status tells three keys');
+    expect(await get(SECRETS, 'vault-default-sealed-g4')).toBeUndefined();
+  });
+
+  it('a key that is deleted is told as lost, and not made anew', async () => {
+    const secret = (await get(SECRETS, 'vault-default-sealed'))!;
+    await client.delete(SECRETS, { namespace, name: secret.metadata.name });
+    expect((await becomes('KeyLost')).message).toContain('vault-default-sealed');
+    await annotate('third');
+    await becomes('KeyLost');
+    expect(await get(SECRETS, 'vault-default-sealed')).toBeUndefined();
+    expect(await get(SECRETS, 'vault-default-sealed-g4')).toBeUndefined();
+    const { name, labels: kept } = secret.metadata;
+    await client.create(SECRETS, { ...secret, metadata: { name, namespace, ...(kept ? { labels: kept } : {}) } });
+    await exists(SECRETS, 'vault-default-sealed-g4');
+  });
+});
+
+async function configName(): Promise<string> {
+  const volumes = (await get(STATEFULSETS, 'vault'))?.spec.template.spec.volumes as {
+    name: string;
+    secret: { secretName: string };
+  }[];
+  return volumes.find(({ name }) => name === 'config')!.secret.secretName;
+}

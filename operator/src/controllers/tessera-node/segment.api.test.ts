@@ -1,0 +1,193 @@
+import { X509Certificate } from 'node:crypto';
+import { CONSORTIUMS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import {
+  CONFIGMAPS,
+  LIMITRANGES,
+  NAMESPACES,
+  NETWORKPOLICIES,
+  PODS,
+  RESOURCEQUOTAS,
+  ROLEBINDINGS,
+  SECRETS,
+  SERVICEACCOUNTS,
+  SERVICES,
+  STATEFULSETS,
+} from '@quorum-operator/common/kube/resources.ts';
+import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import {
+  podOf,
+  prepareCluster,
+  startOperator,
+  type TestOperator,
+  testConsortium,
+  testMember,
+} from '../../../test/workload/operator-testing.ts';
+import { secretText } from '../../domain/pki/secrets.ts';
+import { getCondition } from '../../runtime/conditions.ts';
+import { quorumNodeController } from '../quorum-node/controller.ts';
+import { tesseraNodeController } from './controller.ts';
+
+const unique = Date.now().toString(36);
+const consortium = `ts${unique}`;
+const home = `${consortium}-alpha`;
+const segment = `${home}-tessera`;
+const operatorNamespace = `ts-operator-${unique}`;
+
+let client: KubeClient;
+let operator: TestOperator;
+
+const get = (type: ResourceType, name: string, namespace = segment) =>
+  client.get<KubeObject>(type, { namespace, name });
+const exists = (type: ResourceType, name: string, namespace = segment) =>
+  eventually(() => get(type, name, namespace), `${type.kind} ${namespace}/${name} exists`);
+const becomes = (type: ResourceType, name: string, reason: string, namespace = segment) =>
+  eventually(async () => {
+    const conditions = (await get(type, name, namespace))?.status?.conditions as Condition[] | undefined;
+    const condition = getCondition(conditions, 'Ready');
+    return condition?.reason === reason ? condition : undefined;
+  }, `${type.kind} ${name} has reason ${reason}`);
+
+function manager(name: string, namespace: string, segmentOf: string): KubeObject {
+  const keys = [{ name: 'default', secretRef: { name: `${name}-key`, generate: true } }];
+  const spec = { keys, database: { embedded: {} }, segment: segmentOf };
+  const tessera = testMember(consortium, 'TesseraNode', name, spec);
+  return { ...tessera, metadata: { ...tessera.metadata, namespace } };
+}
+
+beforeAll(async () => {
+  client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
+  operator = await startOperator(apiServer().kubeconfig, operatorNamespace, [
+    tesseraNodeController,
+    quorumNodeController,
+  ]);
+  const { spec, ...rest } = testConsortium(consortium);
+  const organizations = [{ name: 'alpha', transactionManagers: 'Namespace' }, { name: 'bravo' }];
+  await client.create(CONSORTIUMS, { ...rest, spec: { ...spec, organizations } });
+});
+
+afterAll(async () => {
+  await operator?.stop();
+  await client?.close();
+});
+
+describe('a namespace for transaction managers', () => {
+  it('is made with labels, rights and bounds, and without the key of the authority', async () => {
+    await exists(CONFIGMAPS, `${consortium}-members`);
+    expect((await client.get(NAMESPACES, { name: segment }))?.metadata.labels).toMatchObject({
+      [labels.consortium]: consortium,
+      [labels.organization]: 'alpha',
+      [labels.environment]: 'Development',
+      'pod-security.kubernetes.io/enforce': 'restricted',
+    });
+    const wanted: [ResourceType, string][] = [
+      [ROLEBINDINGS, 'quorum-operator'],
+      [NETWORKPOLICIES, 'default-deny'],
+      [NETWORKPOLICIES, 'allow-dns'],
+      [RESOURCEQUOTAS, 'organization'],
+      [LIMITRANGES, 'organization'],
+      [CONFIGMAPS, 'operator-ca'],
+      [CONFIGMAPS, 'organization-ca'],
+      [CONFIGMAPS, 'members-ca'],
+    ];
+    for (const [type, name] of wanted) await exists(type, name);
+    expect(await get(SECRETS, 'organization-ca')).toBeUndefined();
+    expect(await client.get(NAMESPACES, { name: `${consortium}-bravo-tessera` })).toBeUndefined();
+  });
+
+  it('that is edited is put back', async () => {
+    await client.delete(NETWORKPOLICIES, { namespace: segment, name: 'default-deny' });
+    await exists(NETWORKPOLICIES, 'default-deny');
+  });
+});
+
+describe('a TesseraNode in it', () => {
+  it('has pod, Service, policy, keys and a certificate by the organization’s authority there', async () => {
+    await client.create(TESSERANODES, manager('box', segment, 'Namespace'));
+    const statefulSet = await exists(STATEFULSETS, 'box');
+    await Promise.all([
+      exists(SERVICES, 'box'),
+      exists(NETWORKPOLICIES, 'box'),
+      exists(SECRETS, 'box-key'),
+      exists(SECRETS, 'box-nodes-ca'),
+    ]);
+    const certificate = new X509Certificate(secretText((await exists(SECRETS, 'box-tls'))!, 'tls.crt')!);
+    const authority = secretText((await exists(SECRETS, 'organization-ca', home))!, 'tls.crt')!;
+    expect(certificate.verify(new X509Certificate(authority).publicKey)).toBe(true);
+    expect(certificate.subjectAltName).toContain(`DNS:box.${segment}.svc.cluster.local`);
+    expect(certificate.subjectAltName).toContain(`quorum-operator://${consortium}/alpha/tessera/box`);
+    const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace: segment, name: 'default' } };
+    await client.apply(SERVICEACCOUNTS, account, { fieldManager: 'test' });
+    await client.apply(PODS, podOf(statefulSet!), { fieldManager: 'test', dryRun: true });
+    expect(await get(STATEFULSETS, 'box', home)).toBeUndefined();
+  });
+
+  it('is in the member directory by its address there, in every namespace', async () => {
+    const url = `https://box.${segment}.svc.cluster.local:9000/`;
+    for (const namespace of [home, segment, `${consortium}-bravo`])
+      await eventually(async () => {
+        const found = await get(CONFIGMAPS, `${consortium}-members`, namespace);
+        return String(found?.data?.['members.json']).includes(url);
+      }, `the directory in ${namespace} lists it`);
+  });
+
+  it('is the transaction manager of a node in the organization’s namespace', async () => {
+    const tesseraRef = { name: 'box', namespace: segment };
+    await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', 'mem', { role: 'Member', tesseraRef }));
+    const ptm = await exists(SECRETS, 'mem-ptm-tls', home);
+    const nodes = secretText((await get(SECRETS, 'box-nodes-ca'))!, 'tls.crt')!;
+    const certificate = new X509Certificate(secretText(ptm!, 'tls.crt')!);
+    expect(certificate.verify(new X509Certificate(nodes).publicKey)).toBe(true);
+    const policy = (await exists(NETWORKPOLICIES, 'mem', home))!;
+    const out = policy.spec.egress.find((rule: { ports: { port: number }[] }) => rule.ports[0]?.port === 9101);
+    expect(out.to[0].namespaceSelector.matchLabels).toEqual({ 'kubernetes.io/metadata.name': segment });
+    const into = (await get(NETWORKPOLICIES, 'box'))!.spec.ingress;
+    const q2t = into.find((rule: { ports: { port: number }[] }) => rule.ports[0]?.port === 9101);
+    expect(q2t.from[0].namespaceSelector.matchLabels).toEqual({ 'kubernetes.io/metadata.name': home });
+    // Until it is Ready, the node is told to wait for it, and not that it is not there.
+    expect((await becomes(QUORUMNODES, 'mem', 'TesseraNotReady', home)).message).toContain('TesseraNode box');
+  });
+
+  it('is no transaction manager of another organization’s node', async () => {
+    const node = testMember(consortium, 'QuorumNode', 'thief', {
+      organization: 'bravo',
+      role: 'Member',
+      tesseraRef: { name: 'box', namespace: segment },
+    });
+    node.metadata.namespace = `${consortium}-bravo`;
+    await client.create(QUORUMNODES, node);
+    await becomes(QUORUMNODES, 'thief', 'TesseraMismatch', `${consortium}-bravo`);
+    expect(await get(SECRETS, 'thief-ptm-tls', `${consortium}-bravo`)).toBeUndefined();
+  });
+
+  it('keeps its name for itself in the organization', async () => {
+    // Who was there before is told by the second in which each was made.
+    const made = Date.parse((await get(TESSERANODES, 'box'))!.metadata.creationTimestamp!);
+    await eventually(() => Date.now() - made > 1_000, 'a second later');
+    await client.create(TESSERANODES, manager('box', home, 'Shared'));
+    expect((await becomes(TESSERANODES, 'box', 'NameTaken', home)).message).toContain(`${segment}/box`);
+    expect(await get(SECRETS, 'box-tls', home)).toBeUndefined();
+    await client.delete(TESSERANODES, { namespace: home, name: 'box' });
+  });
+
+  it('says where it belongs when segment and namespace do not agree', async () => {
+    await client.create(TESSERANODES, manager('stray', segment, 'Shared'));
+    expect((await becomes(TESSERANODES, 'stray', 'NamespaceMismatch')).message).toContain(`namespace ${home};`);
+  });
+});
+
+it('of an organization that declares none is not made', async () => {
+  const namespace = `${consortium}-bravo-tessera`;
+  const held = { [labels.consortium]: consortium, [labels.organization]: 'bravo' };
+  await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: held } });
+  const tessera = manager('lost', namespace, 'Namespace');
+  tessera.spec.organization = 'bravo';
+  await client.create(TESSERANODES, tessera);
+  expect((await becomes(TESSERANODES, 'lost', 'SegmentNotDeclared', namespace)).message).toContain(
+    'organization bravo',
+  );
+});

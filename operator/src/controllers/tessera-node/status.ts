@@ -1,0 +1,307 @@
+import type { TesseraNodeStatus } from '@quorum-operator/common/api/tessera-node.ts';
+import type { TesseraStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
+import type { Condition } from '@quorum-operator/common/kube/types.ts';
+import { certificatesValid } from '../../domain/pki/condition.ts';
+import type { GivenCertificate } from '../../domain/pki/given.ts';
+import type { EnsuredCertificate } from '../../domain/pki/request.ts';
+import { certificateStatuses } from '../../domain/pki/status.ts';
+import { type Reason, reasons } from '../../domain/reasons/tessera-node.ts';
+import { peerUrl } from '../../domain/tessera/frame.ts';
+import type { KeyInUse } from '../../domain/tessera/gather-keys.ts';
+import { generationOf } from '../../domain/tessera/key-names.ts';
+import { podIsReady, podTrouble, runningImage } from '../../domain/workload/pod.ts';
+import { getCondition, readyFrom, setCondition, type Verdict } from '../../runtime/conditions.ts';
+import { nextBaseline } from './baseline.ts';
+import { surgeSince } from './build/stateful-set.ts';
+import {
+  answers,
+  databaseReachable,
+  endedAtItsPort,
+  keysAvailable,
+  peersReachable,
+  peersSeen,
+  versionSupported,
+} from './conditions.ts';
+import { headline } from './decide.ts';
+import { lastingKey, removedKeys } from './decide-keys.ts';
+import { drain } from './drain.ts';
+import { externalEndpoint } from './exposure.ts';
+import type { Finding } from './finding.ts';
+import { keysInUse } from './lineage.ts';
+import { nodesAuthorityCertificate, nodesAuthorityMadeAnew, nodesAuthorityRotation } from './nodes-authority.ts';
+import type { TesseraObservation } from './observation.ts';
+import { frameOf, peersOf } from './plan.ts';
+import type { Rollout } from './rollout.ts';
+import { startFailure } from './start-failure.ts';
+
+const progressing = (reason: Reason, message: string): Verdict => ({ kind: 'progressing', reason, message });
+const failing = (reason: Reason, message: string): Verdict => ({ kind: 'failing', reason, message });
+
+/** How it stands with the transaction manager, in the terms of kstatus. */
+export function verdict(observation: TesseraObservation, findings: readonly Finding[], rollout: Rollout): Verdict {
+  const result = healthVerdict(observation, findings, rollout);
+  const eviction = drain(observation);
+  return eviction.kind === 'none' ? result : { ...result, message: `${result.message} ${eviction.message}` };
+}
+
+function healthVerdict(observation: TesseraObservation, findings: readonly Finding[], rollout: Rollout): Verdict {
+  const first = headline(findings);
+  if (first) {
+    const kept =
+      observation.statefulSet && first.blocks === 'template' ? ' The running pod keeps its last configuration.' : '';
+    return {
+      kind: first.kind === 'stalled' ? 'stalled' : 'progressing',
+      reason: first.reason,
+      message: first.message + kept,
+    };
+  }
+  const restart = rolloutVerdict(rollout);
+  return podVerdict(observation) ?? notWritable(observation, restart) ?? restart ?? serving(observation);
+}
+
+/** Only a successful write ends it: a sidecar that does not answer is no sign of recovery. */
+function notWritable(observation: TesseraObservation, restart: Verdict | undefined): Verdict | undefined {
+  const { tessera, database } = observation;
+  const states = answers(observation).map(({ status }) => status.database.state);
+  const before = getCondition(tessera.status?.conditions as Condition[] | undefined, 'Ready');
+  const unrefuted = before?.reason === reasons.DatabaseNotWritable && !states.includes('reachable');
+  if (!states.includes('readOnly') && !unrefuted) return undefined;
+  const remedy =
+    database.kind === 'postgres'
+      ? `Check whether the Postgres server ${database.host} is out of disk or read-only.`
+      : 'If the volume is full, increase spec.storage.size.';
+  const message = `The database cannot store new payloads, so private transactions from and to this Tessera fail. Existing payloads stay readable. ${remedy}`;
+  return failing(reasons.DatabaseNotWritable, restart ? `${message} ${restart.message}` : message);
+}
+
+/** What is the matter with the pods: of two, each is to serve. */
+function podVerdict(observation: TesseraObservation): Verdict | undefined {
+  const { tessera, pods } = observation;
+  if (pods.length === 0) return progressing(reasons.PodStarting, `Pod ${tessera.metadata.name}-0 is being made.`);
+  for (const pod of pods) {
+    const { name, deletionTimestamp } = pod.metadata;
+    if (deletionTimestamp) return progressing(reasons.RolloutUnderway, `Pod ${name} is stopping.`);
+    const trouble = podTrouble(pod);
+    // Of a second pod for the time of a restart it is no fault: without it the restart takes place all the same.
+    if (trouble?.kind === 'unschedulable' && pod !== pods[0] && surgeSince(observation.statefulSet))
+      return progressing(reasons.RolloutUnderway, `Pod ${name} is to serve during a restart and waits for a machine.`);
+    if (trouble?.kind === 'unschedulable')
+      return failing(reasons.PodUnschedulable, `Pod ${name} fits no machine: ${trouble.message}`);
+    if (trouble) {
+      return failing(reasons.ContainerFailing, `Pod ${name}, ${trouble.message}; ${troubleCause(observation)}`);
+    }
+    if (podIsReady(pod)) continue;
+    const database = databaseReachable(observation);
+    if (database.status === 'False') return failing(reasons.DatabaseUnreachable, database.message);
+    return progressing(reasons.PodStarting, `Pod ${name} is starting.`);
+  }
+  return undefined;
+}
+
+/** Keys and database are what a start fails by; of anything else Tessera's own words are told. */
+function troubleCause(observation: TesseraObservation): string {
+  const cause = [keysAvailable(observation), databaseReachable(observation)].find(({ status }) => status === 'False');
+  return cause?.message ?? startFailure(observation)?.words ?? 'see the logs of that container.';
+}
+
+function rolloutVerdict(rollout: Rollout): Verdict | undefined {
+  if (rollout.kind === 'wait') {
+    return progressing(reasons.RolloutWaiting, `The pod runs the previous configuration and waits: ${rollout.message}`);
+  }
+  if (rollout.kind === 'restart')
+    return progressing(reasons.RolloutUnderway, `Pod ${rollout.pod.metadata.name} is being replaced.`);
+  if (rollout.kind === 'underway') return progressing(reasons.RolloutUnderway, 'A pod is being replaced.');
+  if (rollout.kind !== 'none') return progressing(reasons.RolloutUnderway, rollout.message);
+  return undefined;
+}
+
+function serving(observation: TesseraObservation): Verdict {
+  const peers = peerCount(observation) ?? 0;
+  const { current, decrypting } = keysInUse(observation);
+  const keys = `${current.length} ${current.length === 1 ? 'key' : 'keys'}`;
+  const others = decrypting.length > 0 ? ` and ${decrypting.length} that decrypt only` : '';
+  return {
+    kind: 'ready',
+    reason: reasons.Serving,
+    message: `Serves with ${keys}${others}; knows ${peers} other transaction managers.`,
+  };
+}
+
+function peerCount(observation: TesseraObservation): number | undefined {
+  return observation.directory && peersOf(observation.directory, frameOf(observation)).length;
+}
+
+/** The whole status. Keys that were known once stay, so that the loss of a key shows. */
+export function status(observation: TesseraObservation, result: Verdict, now: Date): TesseraNodeStatus {
+  const { tessera, pods } = observation;
+  const previous = tessera.status;
+  let conditions = (previous?.conditions ?? []) as Condition[];
+  for (const condition of conditionsOf(observation, now)) {
+    conditions = setCondition(conditions, { ...condition, observedGeneration: tessera.metadata.generation ?? 0 }, now);
+  }
+  const readiness = readyFrom({ ...previous, conditions }, result, tessera.metadata.generation ?? 0, now);
+  const running = runningImage(pods.find(podIsReady) ?? pods[0], 'tessera');
+  const fields = {
+    url: urlOf(observation),
+    ...keyFields(observation),
+    image: running.image ?? previous?.image,
+    digest: running.digest ?? previous?.digest,
+    ...observedFields(observation),
+    replicas: pods.filter(podIsReady).length,
+    baseline: nextBaseline(observation),
+  };
+  const known = Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
+  const certificates = certificateStatuses(issuedTo(observation), previous?.certificates, givenOf(observation));
+  return {
+    ...readiness,
+    ...(previous?.checklist ? { checklist: previous.checklist } : {}),
+    ...certificates,
+    ...known,
+  } as TesseraNodeStatus;
+}
+
+/** While its address outside is not known, the one of before goes on. */
+function urlOf(observation: TesseraObservation): string | undefined {
+  const { kind } = externalEndpoint(observation);
+  return kind === 'known' || kind === 'none' ? peerUrl(frameOf(observation)) : observation.tessera.status?.url;
+}
+
+function keyFields(observation: TesseraObservation): Pick<TesseraNodeStatus, 'publicKeys' | 'keys'> {
+  const previous = observation.tessera.status;
+  // The pod runs on with what it had, and what is not told any more would not be missed at the next look.
+  if (removedKeys(observation).length > 0) return { publicKeys: previous?.publicKeys, keys: previous?.keys };
+  const { current, decrypting } = keysInUse(observation);
+  // What a key is stays as it was told first: a Secret that holds another one is found out by that.
+  const asTold = (key: KeyInUse) => ({ ...key, publicKey: lastingKey(observation, key) ?? key.publicKey });
+  const read = new Map([...current, ...decrypting].map((key) => [key.name, key]));
+  const told = [...current, ...decrypting].map((key) => keyStatus(asTold(key), current.includes(key)));
+  // One whose Secret is lost is in use for as long as its pod runs; one that was given up is not.
+  const isInUse = (name: string) => {
+    const { lineage } = generationOf(name);
+    const isListed = observation.tessera.spec.keys.some((entry) => entry.name === lineage);
+    return isListed && !current.some((key) => key.lineage === lineage);
+  };
+  const gone = (previous?.keys ?? [])
+    .filter(({ name }) => !read.has(name))
+    .map((key) => ({ ...key, current: key.current && isInUse(key.name) }));
+  const keys = [...told, ...gone];
+  const complete = observation.keys.length > 0 && observation.keys.every(({ kind }) => kind === 'ok');
+  const publicKeys = complete ? told.map(({ publicKey }) => publicKey) : previous?.publicKeys;
+  return { publicKeys, keys: keys.length > 0 ? keys : undefined };
+}
+
+function keyStatus({ name, publicKey, source, secretName, createdAt }: KeyInUse, current: boolean) {
+  return {
+    name,
+    publicKey,
+    source,
+    ...(secretName ? { secretName } : {}),
+    ...(createdAt ? { createdAt } : {}),
+    current,
+  };
+}
+
+/** What the companions say; what they said before stays while nobody answers. */
+function observedFields(observation: TesseraObservation): Partial<TesseraNodeStatus> {
+  const previous = observation.tessera.status;
+  const all = answers(observation);
+  const { reachable, unreachable } = peersSeen(observation);
+  const first = all[0]?.status;
+  return {
+    version: first?.version ?? previous?.version,
+    peers:
+      all.length === 0
+        ? previous?.peers
+        : { reachable: [...reachable], unreachable: unreachable.map(({ name }) => name) },
+    database: databaseStatus(observation),
+    jvm: jvmOfAll(all.map(({ status }) => status)) ?? previous?.jvm,
+  };
+}
+
+function databaseStatus(observation: TesseraObservation): TesseraNodeStatus['database'] {
+  const { database } = observation;
+  if (database.kind === 'unread') return observation.tessera.status?.database;
+  const condition = databaseReachable(observation);
+  const reachable =
+    condition.status === 'Unknown'
+      ? {}
+      : {
+          reachable: condition.status === 'True',
+          ...(condition.status === 'False' ? { message: condition.message.slice(0, 1024) } : {}),
+        };
+  if (database.kind === 'embedded') return { kind: 'Embedded', ...reachable };
+  return {
+    kind: database.cloudNativePg ? 'CloudNativePG' : 'Postgres',
+    host: database.host,
+    authentication: database.authentication.kind === 'password' ? 'Password' : 'Certificate',
+    ...reachable,
+  };
+}
+
+/** Of two pods the one that may leave a dump, if there is one. While Tessera starts, its process is another. */
+function jvmOfAll(all: readonly TesseraStatus[]): TesseraNodeStatus['jvm'] {
+  const running = all.filter(({ reachable }) => reachable);
+  const told = (running.length > 0 ? running : all).map(({ jvm }) => jvmStatus(jvm));
+  return told.find((jvm) => !jvm.dumpsOff) ?? told[0];
+}
+
+/** A process that is no JVM has no heap dumps to turn off; what of it is shown is the kernel's part alone. */
+function jvmStatus(jvm: TesseraStatus['jvm']): NonNullable<TesseraNodeStatus['jvm']> {
+  const { runtime, coreLimitZero, coreFilterZero, heapDumpOnOutOfMemory, coreDumpOnCrash, attachDisabled, perfData } =
+    jvm;
+  const kernel = coreLimitZero === true && coreFilterZero === true;
+  const heapOpenedBy = jvm.heapOpenedBy?.slice(0, 32).map((option) => option.slice(0, 128));
+  return {
+    runtime,
+    dumpsOff: runtime === 'java' && kernel && heapOpenedBy?.length === 0,
+    ...(heapOpenedBy?.length ? { heapOpenedBy } : {}),
+    ...(coreLimitZero === undefined ? {} : { coreLimitZero }),
+    ...(coreFilterZero === undefined ? {} : { coreFilterZero }),
+    heapDumpOnOutOfMemory,
+    coreDumpOnCrash,
+    attachDisabled,
+    perfData,
+  };
+}
+
+/** Those that say something: nothing while nobody could look yet, since the namespace is not prepared. */
+function conditionsOf(observation: TesseraObservation, now: Date) {
+  if (observation.database.kind === 'unread') return certificateCondition(observation, now);
+  return [
+    ...certificateCondition(observation, now),
+    keysAvailable(observation),
+    databaseReachable(observation),
+    peersReachable(observation, peerCount(observation)),
+    versionSupported(observation),
+  ];
+}
+
+/** Its certificates, and the authority that issues those of its nodes. */
+function issuedTo(observation: TesseraObservation): EnsuredCertificate[] | undefined {
+  return observation.certificates && [...observation.certificates, ...nodesAuthorityCertificate(observation)];
+}
+
+function certificateCondition(observation: TesseraObservation, now: Date) {
+  const { tessera, certificateProblem: problem } = observation;
+  const certificates = issuedTo(observation);
+  const known = tessera.status?.certificates;
+  const given = givenOf(observation);
+  if (!certificates && !problem && !known && !given) return [];
+  const condition = certificatesValid({ owner: tessera, now, certificates, known, given, problem });
+  if (condition.status !== 'True') return [condition];
+  const { type, status, reason } = condition;
+  const anew = nodesAuthorityMadeAnew(observation);
+  if (anew !== undefined) return [{ type, status: 'False' as const, reason: reasons.AuthorityRotating, message: anew }];
+  const rotating = nodesAuthorityRotation(observation);
+  const told =
+    rotating !== undefined && reason === reasons.CertificatesValid
+      ? { type, status, reason: reasons.AuthorityRotating, message: `${rotating}.` }
+      : condition;
+  return [endedAtItsPort(observation, now) ?? told];
+}
+
+function givenOf({ database }: TesseraObservation): GivenCertificate[] | undefined {
+  if (database.kind !== 'postgres' || database.authentication.kind !== 'certificate') return undefined;
+  const { given } = database.authentication;
+  return given && [given];
+}

@@ -1,0 +1,239 @@
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { CONSORTIUMS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import {
+  EVENTS,
+  NAMESPACES,
+  PODS,
+  SECRETS,
+  SERVICEACCOUNTS,
+  STATEFULSETS,
+} from '@quorum-operator/common/kube/resources.ts';
+import type { Condition, Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { shortenRequeues } from '../../../test/kube/requeues.ts';
+import {
+  podOf,
+  prepareCluster,
+  startOperator,
+  type TestOperator,
+  testConsortium,
+  testMember,
+} from '../../../test/workload/operator-testing.ts';
+import { secretText } from '../../domain/pki/secrets.ts';
+import { PairedStops } from '../../domain/rollout/paired-stops.ts';
+import { getCondition } from '../../runtime/conditions.ts';
+import { tesseraNodeController } from './controller.ts';
+import { payloadAccess } from './payloads.ts';
+
+const unique = Date.now().toString(36);
+const consortium = `tr${unique}`;
+const namespace = `${consortium}-alpha`;
+const operatorNamespace = `tr-operator-${unique}`;
+
+let client: KubeClient;
+let operator: TestOperator;
+let paired: PairedStops;
+
+const start = () =>
+  startOperator(apiServer().kubeconfig, operatorNamespace, [
+    (deps) => {
+      paired = new PairedStops(deps);
+      return tesseraNodeController(deps, paired);
+    },
+  ]);
+const get = (type: ResourceType, name: string) => client.get<KubeObject>(type, { namespace, name });
+const setStatus = (type: ResourceType, name: string, status: object) =>
+  client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
+
+/** What the StatefulSet's controller does: it has seen the newest template, and calls it so. */
+async function observed(updateRevision: string, name = 'box'): Promise<void> {
+  const { metadata, spec } = (await get(STATEFULSETS, name))!;
+  await setStatus(STATEFULSETS, name, {
+    observedGeneration: metadata.generation,
+    updateRevision,
+    replicas: spec.replicas,
+  });
+}
+
+async function serves(name: string, revision: string): Promise<KubeObject> {
+  const pod = podOf((await get(STATEFULSETS, name.slice(0, -2)))!);
+  const held = { ...pod.metadata.labels, 'controller-revision-hash': revision };
+  const created = await client.create(PODS, { ...pod, metadata: { ...pod.metadata, name, labels: held } });
+  await setStatus(PODS, name, { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] });
+  return created;
+}
+
+const replicasBecome = (replicas: number) =>
+  eventually(async () => (await get(STATEFULSETS, 'box'))?.spec.replicas === replicas, `${replicas} replicas`);
+const becomes = (name: string, reason: string) =>
+  eventually(async () => {
+    const conditions = (await get(TESSERANODES, name))?.status?.conditions as Condition[] | undefined;
+    const condition = getCondition(conditions, 'Ready');
+    return condition?.reason === reason ? condition : undefined;
+  }, `TesseraNode ${name} has reason ${reason}`);
+
+/** From the next template on the operator's cache stands still. @returns how often it was read */
+function stopCache(): () => number {
+  const { informers } = operator.deps;
+  const real = informers.of.bind(informers);
+  let stale: KubeObject | undefined;
+  let reads = 0;
+  const read = (key: Key) => {
+    reads += 1;
+    const now = real<KubeObject>(STATEFULSETS).get(key);
+    if (now?.status?.updateRevision === 'two') stale ??= now;
+    return stale ?? now;
+  };
+  const reader = { get: read } as ReturnType<typeof real>;
+  vi.spyOn(informers, 'of').mockImplementation((type) => (type === STATEFULSETS ? reader : real(type)) as never);
+  return () => reads;
+}
+
+shortenRequeues();
+
+beforeAll(async () => {
+  client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
+  operator = await start();
+  const held = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
+  await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: held } });
+  const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace, name: 'default' } };
+  await client.apply(SERVICEACCOUNTS, account, { fieldManager: 'test' });
+  const postgres = { host: 'db.data.svc', name: 'tessera', user: 'tessera', certificate: {} };
+  for (const [name, database] of Object.entries({ box: { postgres }, other: { embedded: {} } })) {
+    const keys = [{ name: 'default', secretRef: { name: `${name}-key`, generate: true } }];
+    await client.create(TESSERANODES, testMember(consortium, 'TesseraNode', name, { keys, database }));
+  }
+  // last, so that each manager starts with both in the directory
+  await client.create(CONSORTIUMS, testConsortium(consortium));
+  for (const name of ['box', 'other']) {
+    await eventually(() => get(STATEFULSETS, name), `the StatefulSet of ${name} exists`);
+    await serves(`${name}-0`, 'one');
+    await observed('one', name);
+    await becomes(name, 'Serving');
+  }
+});
+
+afterAll(async () => {
+  await operator?.stop();
+  await client?.close();
+});
+
+it('a manager with one pod has a second one while that restarts, also when another process of the operator goes on', async () => {
+  const old = (await get(PODS, 'box-0'))!;
+  const before = (await get(STATEFULSETS, 'box'))!;
+  expect(before.spec.replicas).toBe(1);
+
+  const reads = stopCache();
+  await observed('two');
+  await replicasBecome(2);
+  // what it reads of its StatefulSet is from before that; the second look shows that the first has ended
+  for (const look of ['first', 'second']) {
+    const last = reads();
+    await client.patch(TESSERANODES, { namespace, name: 'box' }, { metadata: { labels: { look } } });
+    await eventually(() => reads() > last, 'it has looked again');
+  }
+  await operator.stop();
+  operator = await start();
+  await observed('two', 'other');
+  expect((await becomes('other', 'RolloutWaiting')).message).toContain('transaction manager box is restarting');
+  await serves('box-1', 'two');
+  expect((await get(PODS, 'box-0'))?.metadata.uid).toBe(old.metadata.uid);
+
+  await observed('two');
+  await eventually(async () => (await get(PODS, 'box-0')) === undefined, 'the outdated pod is deleted');
+  expect((await get(STATEFULSETS, 'box'))!.spec.replicas).toBe(2);
+  await serves('box-0', 'two');
+  await replicasBecome(1);
+
+  await client.delete(PODS, { namespace, name: 'box-1' });
+  await observed('two');
+  await becomes('box', 'Serving');
+  const { spec, metadata } = (await get(STATEFULSETS, 'box'))!;
+  expect(spec.replicas).toBe(1);
+  // to two and back, once
+  expect(metadata.generation! - before.metadata.generation!).toBe(2);
+});
+
+it('a new key decrypts until every pod has it and sends then, also when another process of the operator goes on', async () => {
+  const keys = async () => {
+    const { status } = (await get(TESSERANODES, 'box'))!;
+    return { starts: payloadAccess((await get(STATEFULSETS, 'box'))!.spec.template)!.keys, told: status.publicKeys };
+  };
+  const become = (expected: string[]) =>
+    eventually(async () => {
+      const { starts, told } = await keys();
+      return `${starts}` === `${expected}` && `${told}` === `${expected}`;
+    }, `the keys are ${expected}`);
+  // that had waited for its turn
+  await eventually(async () => (await get(PODS, 'other-0')) === undefined, 'the other manager restarts');
+  await serves('other-0', 'two');
+  await becomes('other', 'Serving');
+  const [old] = (await keys()).starts as [string];
+  const asked = { 'quorum-operator.io/rotate-key': 'now' };
+  await client.patch(TESSERANODES, { namespace, name: 'box' }, { metadata: { annotations: asked } });
+  const secret = await eventually(() => get(SECRETS, 'box-key-g2'), 'the new key is made');
+  const made = secretText(secret, 'publicKey')!;
+  await become([old, made]);
+
+  await observed('three');
+  await replicasBecome(2);
+  await serves('box-1', 'three');
+  await operator.stop();
+  operator = await start();
+  await observed('three');
+  await eventually(async () => (await get(PODS, 'box-0')) === undefined, 'the pod without the new key is deleted');
+  expect((await keys()).starts).toEqual([old, made]);
+  await serves('box-0', 'three');
+  await become([made, old]);
+});
+
+it('two pods stop together when they get another database', async () => {
+  const template = async () => (await get(STATEFULSETS, 'box'))!.spec.template;
+  const before = payloadAccess(await template())!.database;
+  const spec = { replicas: 2, database: { postgres: { host: 'other.data.svc' } } };
+  await client.patch(TESSERANODES, { namespace, name: 'box' }, { spec });
+  await eventually(async () => payloadAccess(await template())!.database !== before, 'it has another database');
+  await observed('four');
+  await eventually(async () => {
+    const pods = await Promise.all(['box-0', 'box-1'].map((name) => get(PODS, name)));
+    return pods.every((pod) => pod === undefined);
+  }, 'both pods are deleted');
+  await eventually(async () => {
+    const { items } = await client.list(EVENTS, { namespace });
+    return items.some(({ note }) => note.startsWith('Restarting pod box-0 and at the same time box-1: '));
+  }, 'an event tells of both');
+});
+
+it('a manager that nobody stands in for waits while its node restarts, and its node for it from the moment of its stop', async () => {
+  for (const name of ['box-0', 'box-1']) await serves(name, 'four');
+  await becomes('box', 'Serving');
+  const spec = { role: 'Member', tesseraRef: { name: 'other' } };
+  const node = (await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', 'member', spec))) as QuorumNode;
+  const pod = podOf((await get(STATEFULSETS, 'other'))!);
+  const held = { ...pod.metadata.labels, [labels.component]: 'node', [labels.instance]: 'member' };
+  await client.create(PODS, { ...pod, metadata: { ...pod.metadata, name: 'member-0', labels: held } });
+  await eventually(() => operator.deps.informers.of(PODS).get({ namespace, name: 'member-0' }), 'the pod is seen');
+
+  await observed('five', 'other');
+  expect((await becomes('other', 'RolloutWaiting')).message).toContain('node member, which uses it, is restarting');
+  expect(await get(PODS, 'other-0')).toBeDefined();
+  expect(paired.managerAway(node)).toBeUndefined();
+
+  await setStatus(PODS, 'member-0', { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] });
+  await eventually(async () => (await get(PODS, 'other-0')) === undefined, 'the manager restarts', 30_000);
+  expect(paired.managerAway(node)).toBe('other');
+});
+
+it('keeps the certificate of its database good when the spec asks for it no more: a rotation of the authority waits for it', async () => {
+  const key = { namespace, name: 'box-database-tls' };
+  const passwordSecretRef = { name: 'pg-password', key: 'password' };
+  const database = { postgres: { certificate: null, passwordSecretRef } };
+  await client.patch(TESSERANODES, { namespace, name: 'box' }, { spec: { database } });
+  await becomes('box', 'DatabaseCredentialsNotFound');
+  await client.patch(SECRETS, key, { data: { 'ca.crt': '' } });
+  await eventually(async () => secretText(await get(SECRETS, key.name), 'ca.crt'), 'it is as it should be');
+});

@@ -1,0 +1,194 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { CONSORTIUMS, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import {
+  EVENTS,
+  NAMESPACES,
+  PERSISTENTVOLUMECLAIMS,
+  PODS,
+  SECRETS,
+  SERVICEACCOUNTS,
+  STATEFULSETS,
+} from '@quorum-operator/common/kube/resources.ts';
+import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { readAuditLog, writes } from '@quorum-operator/common/test/api-server/audit.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import {
+  podOf,
+  prepareCluster,
+  startOperator,
+  type TestOperator,
+  testConsortium,
+  testMember,
+} from '../../../test/workload/operator-testing.ts';
+import { ROTATE_ANNOTATION } from '../../domain/pki/authority.ts';
+import { certificatesOf, inspect } from '../../domain/pki/inspect.ts';
+import { secretText } from '../../domain/pki/secrets.ts';
+import { publicKeyOf } from '../../domain/tessera/keys.ts';
+import { getCondition } from '../../runtime/conditions.ts';
+import { tesseraNodeController } from './controller.ts';
+import { configurationOf } from './rollout.ts';
+
+const unique = Date.now().toString(36);
+const consortium = `tn${unique}`;
+const namespace = `${consortium}-alpha`;
+const operatorNamespace = `tn-operator-${unique}`;
+
+let client: KubeClient;
+let operator: TestOperator;
+
+const get = (type: ResourceType, name: string) => client.get<KubeObject>(type, { namespace, name });
+const becomes = (reason: string) =>
+  eventually(async () => {
+    const conditions = (await get(TESSERANODES, 'box'))?.status?.conditions as Condition[] | undefined;
+    const condition = getCondition(conditions, 'Ready');
+    return condition?.reason === reason ? condition : undefined;
+  }, `TesseraNode box has reason ${reason}`);
+const exists = (type: ResourceType, name: string) => eventually(() => get(type, name), `${type.kind} ${name} exists`);
+const setStatus = (type: ResourceType, name: string, status: object) =>
+  client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
+
+async function writesSeen(): Promise<string[]> {
+  return writes(await readAuditLog(apiServer().auditLog))
+    .filter((entry) => entry.namespace?.startsWith(`${consortium}-`) || entry.name?.startsWith(consortium))
+    .map(({ verb, resource, name }) => `${verb} ${resource} ${name}`);
+}
+
+async function quiet(): Promise<void> {
+  for (let last = -1, attempt = 0; attempt < 15; attempt++) {
+    const { length } = await writesSeen();
+    if (length === last) return;
+    last = length;
+    await sleep(2000);
+  }
+  throw new Error(`still writing after 30 s: ${(await writesSeen()).slice(-12).join('; ')}`);
+}
+
+beforeAll(async () => {
+  client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
+  operator = await startOperator(apiServer().kubeconfig, operatorNamespace, [tesseraNodeController]);
+  const held = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
+  await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: held } });
+});
+
+afterAll(async () => {
+  await operator?.stop();
+  await client?.close();
+});
+
+describe('a TesseraNode', () => {
+  it('that comes before its Consortium names it', async () => {
+    const keys = [{ name: 'default', secretRef: { name: 'box-key', generate: true } }];
+    await client.create(
+      TESSERANODES,
+      testMember(consortium, 'TesseraNode', 'box', { keys, database: { embedded: {} } }),
+    );
+    expect((await becomes('ConsortiumNotFound')).message).toContain(`Consortium ${consortium}`);
+  });
+
+  it('gets its key, its configuration and its pod when the Consortium appears', async () => {
+    await client.create(CONSORTIUMS, testConsortium(consortium));
+    const statefulSet = await exists(STATEFULSETS, 'box');
+    const { publicKeys, url } = (await eventually(async () => {
+      const { status } = (await get(TESSERANODES, 'box'))!;
+      return status.publicKeys && status;
+    }, 'its public keys are known')) as { publicKeys: string[]; url: string };
+    const key = (await get(SECRETS, 'box-key'))!;
+    expect(publicKeys).toEqual([publicKeyOf(secretText(key, 'privateKey')!)]);
+    expect(key.metadata.ownerReferences).toBeUndefined();
+    expect(url).toBe(`https://box.${namespace}.svc.cluster.local:9000/`);
+    const { secretName } = statefulSet.spec.template.spec.volumes.find(
+      ({ name }: { name: string }) => name === 'config',
+    ).secret;
+    expect((await get(SECRETS, secretName))?.immutable).toBe(true);
+    // Tessera reads no other from PEM
+    const certificate = secretText(await get(SECRETS, 'box-tls'), 'tls.crt');
+    expect(inspect(certificate!).keyKind).toBe('rsa');
+  });
+
+  it('has a pod that is admitted under Pod Security restricted', async () => {
+    const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace, name: 'default' } };
+    await client.apply(SERVICEACCOUNTS, account, { fieldManager: 'test' });
+    const pod = podOf((await get(STATEFULSETS, 'box'))!);
+    await client.apply(PODS, pod, { fieldManager: 'test', dryRun: true });
+  });
+
+  it('is Ready when its pod is, and then the pod of an older template is replaced', async () => {
+    const statefulSet = (await get(STATEFULSETS, 'box'))!;
+    const pod = podOf(statefulSet);
+    pod.metadata.labels = { ...pod.metadata.labels, 'controller-revision-hash': 'one' };
+    const created = await client.create(PODS, pod);
+    const observedGeneration = statefulSet.metadata.generation;
+    await setStatus(STATEFULSETS, 'box', { observedGeneration, updateRevision: 'one', replicas: 1 });
+    await setStatus(PODS, 'box-0', { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] });
+    await becomes('Serving');
+    await setStatus(STATEFULSETS, 'box', { observedGeneration, updateRevision: 'two', replicas: 1 });
+    await eventually(async () => {
+      const now = await get(PODS, 'box-0');
+      return (
+        now === undefined || now.metadata.deletionTimestamp !== undefined || now.metadata.uid !== created.metadata.uid
+      );
+    }, 'the outdated pod is deleted');
+  });
+
+  it('that lost its key is stalled, and the key is not made anew', async () => {
+    const key = (await get(SECRETS, 'box-key'))!;
+    await client.delete(SECRETS, { namespace, name: 'box-key' });
+    expect((await becomes('KeyLost')).message).toContain('box-key');
+    expect(await get(SECRETS, 'box-key')).toBeUndefined();
+    await client.create(SECRETS, { ...key, metadata: { name: 'box-key', namespace, labels: key.metadata.labels! } });
+    await becomes('PodStarting');
+  });
+
+  it('gives its nodes another authority at the word of a person, and the next pod trusts both', async () => {
+    const authority = async () => (await get(SECRETS, 'box-nodes-ca'))!;
+    const old = secretText(await authority(), 'tls.crt')!;
+    const annotations = { [ROTATE_ANNOTATION]: 'one' };
+    await client.patch(SECRETS, { namespace, name: 'box-nodes-ca' }, { metadata: { annotations } });
+    const trusted = await eventually(async () => {
+      const name = configurationOf((await get(STATEFULSETS, 'box'))!.spec.template)!;
+      const all = certificatesOf(secretText(await get(SECRETS, name), 'nodes-ca.crt') ?? '');
+      return all.length === 2 ? all : undefined;
+    }, 'the next pod trusts two authorities');
+    expect(new Set(trusted)).toEqual(new Set([old, secretText(await authority(), 'next.crt')]));
+    expect(secretText(await authority(), 'tls.crt')).toBe(old);
+    const { certificates } = await eventually(async () => {
+      const status = (await get(TESSERANODES, 'box'))!.status as { conditions: Condition[]; certificates: object[] };
+      const rotating = getCondition(status.conditions, 'CertificatesValid')?.reason === 'AuthorityRotating';
+      return rotating ? status : undefined;
+    }, 'its status tells of it');
+    expect(certificates).toContainEqual(expect.objectContaining({ name: 'box-nodes-ca' }));
+  });
+
+  it('asks for a larger volume at its claim, and tells when the cluster refuses', async () => {
+    const [{ metadata, spec }] = (await get(STATEFULSETS, 'box'))!.spec.volumeClaimTemplates;
+    const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { ...metadata, namespace }, spec };
+    await client.create(PERSISTENTVOLUMECLAIMS, { ...claim, metadata: { ...claim.metadata, name: 'data-box-0' } });
+    await client.patch(TESSERANODES, { namespace, name: 'box' }, { spec: { storage: { size: '6Gi' } } });
+    await eventually(async () => {
+      const { items } = await client.list(EVENTS, { namespace });
+      return items.find(({ reason, note }) => reason === 'VolumeNotGrown' && note.includes('data-box-0 stays at 5Gi'));
+    }, 'an event tells that the volume stays');
+    // or it is asked again by the next run
+    const key = { namespace, name: 'data-box-0' };
+    await client.delete(PERSISTENTVOLUMECLAIMS, key);
+    await client.patch(PERSISTENTVOLUMECLAIMS, key, { metadata: { finalizers: null } });
+    await eventually(async () => {
+      const conditions = (await get(TESSERANODES, 'box'))!.status.conditions as Condition[];
+      return conditions.every(({ reason }) => reason !== 'VolumeNotGrown');
+    }, 'the status no longer reports the claim');
+  });
+
+  it('is not touched by a second run', async () => {
+    await quiet();
+    await operator.stop();
+    const before = (await writesSeen()).length;
+    operator = await startOperator(apiServer().kubeconfig, operatorNamespace, [tesseraNodeController]);
+    await eventually(() => operator.deps.informers.isFollowing(namespace), 'the namespace is followed');
+    await quiet();
+    expect((await writesSeen()).slice(before)).toEqual([]);
+  });
+});

@@ -1,0 +1,205 @@
+import { CONSORTIUMS, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import {
+  NAMESPACES,
+  NODES,
+  PODDISRUPTIONBUDGETS,
+  PODS,
+  SERVICEACCOUNTS,
+  STATEFULSETS,
+} from '@quorum-operator/common/kube/resources.ts';
+import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { shortenRequeues } from '../../../test/kube/requeues.ts';
+import {
+  podOf,
+  prepareCluster,
+  startOperator,
+  TEST_IMAGES,
+  type TestOperator,
+  testConsortium,
+  testMember,
+} from '../../../test/workload/operator-testing.ts';
+import { getCondition } from '../../runtime/conditions.ts';
+import { tesseraNodeController } from './controller.ts';
+
+const unique = Date.now().toString(36);
+const consortium = `tt${unique}`;
+const namespace = `${consortium}-alpha`;
+const operatorNamespace = `tt-operator-${unique}`;
+const NAMES = ['one', 'two', 'three'] as const;
+
+let client: KubeClient;
+let operator: TestOperator;
+/** How far the operator's clock is ahead. */
+let aheadSeconds = 0;
+
+const now = (): Date => new Date(Date.now() + aheadSeconds * 1000);
+const start = (sidecarImage: string = TEST_IMAGES.SIDECAR_IMAGE): Promise<TestOperator> =>
+  startOperator(apiServer().kubeconfig, operatorNamespace, [
+    (deps) => tesseraNodeController({ ...deps, now, config: { ...deps.config, sidecarImage } }),
+  ]);
+const get = (type: ResourceType, name: string) => client.get<KubeObject>(type, { namespace, name });
+const setStatus = (type: ResourceType, name: string, status: object) =>
+  client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
+const cordon = (name: string, unschedulable = true) =>
+  client.patch(NODES, { name: `${name}-${unique}` }, { spec: { unschedulable } });
+const says = (name: string, pattern: RegExp) =>
+  eventually(async () => {
+    const ready = getCondition((await get(TESSERANODES, name))?.status?.conditions as Condition[], 'Ready');
+    return pattern.test(`${ready?.reason}: ${ready?.message}`);
+  }, `TesseraNode ${name} reports ${pattern}`);
+
+const condition = (type: string, status: string, reason?: string) => ({
+  conditions: [{ type, status, reason, lastTransitionTime: now().toISOString() }],
+});
+const ready = () => ({ phase: 'Running', ...condition('Ready', 'True') });
+const pending = () => ({ phase: 'Pending', ...condition('PodScheduled', 'False', 'Unschedulable') });
+const crashing = () => {
+  const container = { ready: false, restartCount: 3, image: '', imageID: '' };
+  return {
+    phase: 'Running',
+    ...condition('Ready', 'False'),
+    initContainerStatuses: [{ ...container, name: 'companion', state: { running: {} } }],
+    containerStatuses: [{ ...container, name: 'tessera', state: { waiting: { reason: 'CrashLoopBackOff' } } }],
+  };
+};
+
+/** Acts as the StatefulSet controller, which has seen the newest template. */
+async function observed(name: string, updateRevision: string): Promise<void> {
+  const { generation } = (await get(STATEFULSETS, name))!.metadata;
+  await setStatus(STATEFULSETS, name, { observedGeneration: generation, updateRevision, replicas: 1 });
+}
+
+/** Acts as StatefulSet controller, scheduler and kubelet. Each TesseraNode has a Kubernetes node of its own. */
+async function replacePod(name: string, status: { phase: string }): Promise<void> {
+  const key = { namespace, name: `${name}-0` };
+  await client.delete(PODS, key, { gracePeriodSeconds: 0 });
+  const statefulSet = (await get(STATEFULSETS, name))!;
+  const pod = podOf(statefulSet);
+  pod.metadata.labels = { ...pod.metadata.labels, 'controller-revision-hash': statefulSet.status.updateRevision };
+  if (status.phase === 'Running') pod.spec.nodeName = `${name}-${unique}`;
+  await client.create(PODS, pod);
+  await setStatus(PODS, key.name, status);
+}
+
+/** The TesseraNode whose pod may be evicted. The budgets are read in one request, and never are two open. */
+async function evictable(): Promise<string | undefined> {
+  const { items } = await client.list(PODDISRUPTIONBUDGETS, { namespace });
+  const open = items.filter(({ spec }) => spec.maxUnavailable > 0).map(({ metadata }) => metadata.name);
+  expect(open.length).toBeLessThan(2);
+  return open[0];
+}
+
+const stopped = (names: readonly string[]) =>
+  eventually(async () => {
+    const pods = await Promise.all(names.map((name) => get(PODS, `${name}-0`)));
+    return names.find((_, index) => pods[index]?.metadata.deletionTimestamp);
+  }, `the pod of one of ${names} is deleted`);
+
+async function release(image: string): Promise<void> {
+  await operator.stop();
+  operator = await start(image);
+  for (const name of NAMES) {
+    const template = async () => JSON.stringify((await get(STATEFULSETS, name))!.spec.template);
+    await eventually(async () => (await template()).includes(image), `${name} is to run ${image}`);
+  }
+}
+
+shortenRequeues();
+
+beforeAll(async () => {
+  client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
+  operator = await start();
+  const held = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
+  await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: held } });
+  const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace, name: 'default' } };
+  await client.apply(SERVICEACCOUNTS, account, { fieldManager: 'test' });
+  for (const name of NAMES) {
+    const keys = [{ name: 'default', secretRef: { name: `${name}-key`, generate: true } }];
+    await client.create(NODES, { apiVersion: 'v1', kind: 'Node', metadata: { name: `${name}-${unique}` } });
+    await client.create(
+      TESSERANODES,
+      testMember(consortium, 'TesseraNode', name, { keys, database: { embedded: {} } }),
+    );
+  }
+  await client.create(CONSORTIUMS, testConsortium(consortium));
+  for (const name of NAMES) {
+    await eventually(() => get(STATEFULSETS, name), `the StatefulSet of ${name} exists`);
+    await observed(name, 'r1');
+    await replacePod(name, ready());
+    await says(name, /^Serving/);
+  }
+});
+
+afterAll(async () => {
+  await operator?.stop();
+  for (const name of NAMES) await client?.delete(NODES, { name: `${name}-${unique}` });
+  await client?.close();
+});
+
+describe('drains', () => {
+  it('a cordoned Kubernetes node that nobody drains passes the turn on', async () => {
+    await cordon('one');
+    await eventually(async () => (await evictable()) === 'one', 'the first pod may be evicted');
+    await cordon('two');
+    aheadSeconds += 21;
+    await eventually(async () => (await evictable()) === 'two', 'the second pod may be evicted');
+    await says('one', /^Serving: .*is cordoned/);
+  });
+
+  it('an evicted pod that stays Pending is waited for, also by the next operator process, but not for ever', async () => {
+    await replacePod('two', pending());
+    await says('two', /^PodUnschedulable/);
+    await operator.stop();
+    operator = await start();
+    await says('one', new RegExp(`until the pod of TesseraNode ${namespace}/two is scheduled`));
+    expect(await evictable()).toBeUndefined();
+    aheadSeconds += 301;
+    await eventually(async () => (await evictable()) === 'one', 'the next pod may be evicted');
+    for (const name of NAMES) await cordon(name, false);
+    await replacePod('two', ready());
+    await eventually(async () => (await evictable()) === undefined, 'no pod may be evicted');
+  });
+
+  it('a pod that is not Ready is evicted without a turn', async () => {
+    await setStatus(PODS, 'three-0', crashing());
+    const api = new ApiClient(apiServer().kubeconfig);
+    const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { namespace, name: 'three-0' } };
+    const path = `/api/v1/namespaces/${namespace}/pods/three-0/eviction`;
+    const reply = await api.request('POST', path, { body, query: { dryRun: 'All' } });
+    api.close();
+    expect(reply.status).toBe(201);
+  });
+});
+
+describe('a new sidecar image', () => {
+  let first: string;
+  const other = (): string => (first === 'one' ? 'two' : 'one');
+
+  it('reaches the others although a Tessera that was already failing fails with it', async () => {
+    await setStatus(PODS, 'three-0', crashing());
+    await says('three', /^ContainerFailing/);
+    await release('test.local/sidecar:2');
+    await observed('three', 'r2');
+    await stopped(['three']);
+    await replacePod('three', crashing());
+    for (const name of ['one', 'two']) await observed(name, 'r2');
+    first = await stopped(['one', 'two']);
+  });
+
+  it('is stopped when a healthy Tessera fails with it, and the one that waits says for whom and what to do', async () => {
+    await replacePod(first, crashing());
+    await says(other(), new RegExp(`^RolloutWaiting: .*${namespace}/${first} did not come up .*sidecar:2.*delete pod`));
+    expect((await get(PODS, `${other()}-0`))!.metadata.deletionTimestamp).toBeUndefined();
+  });
+
+  it('goes on once any Tessera serves with it', async () => {
+    await replacePod('three', ready());
+    await stopped([other()]);
+  });
+});

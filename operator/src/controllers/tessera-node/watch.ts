@@ -1,0 +1,67 @@
+import type { TesseraStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { DoorClient, DoorTarget } from '../../domain/gateway-client/client.ts';
+import { DoorError } from '../../domain/gateway-client/errors.ts';
+import { podIsReady } from '../../domain/workload/pod.ts';
+import type { CompanionReading, TesseraObservation } from './observation.ts';
+
+/** How often a companion is asked, in milliseconds: an answer that is younger is used again. */
+const POLL_MS = { ready: 25_000, notReady: 3_000 } as const;
+/** Seconds until it is asked again. */
+export const ASK_AGAIN_SECONDS = 30;
+
+/** Remembers what the companion of each pod said last, and asks again when that is too old. */
+export class CompanionWatch {
+  readonly #doors: Pick<DoorClient, 'managerStatus'>;
+  readonly #now: () => Date;
+  readonly #readings = new Map<string, CompanionReading>();
+
+  constructor(doors: Pick<DoorClient, 'managerStatus'>, now: () => Date) {
+    this.#doors = doors;
+    this.#now = now;
+  }
+
+  /** What each pod's companion says; undefined for one that has no address yet or stops. */
+  async read({ tessera, pods, authorities }: TesseraObservation): Promise<(CompanionReading | undefined)[]> {
+    const { name, namespace } = tessera.metadata;
+    return Promise.all(
+      pods.map((pod) => {
+        const address: unknown = pod.status?.podIP;
+        if (typeof address !== 'string' || pod.metadata.deletionTimestamp || !authorities.organization)
+          return undefined;
+        return this.#reading(pod, {
+          address,
+          servername: `${name}.${namespace}.svc`,
+          caBundle: authorities.organization,
+        });
+      }),
+    );
+  }
+
+  /** Forgets pods that are no more. */
+  keepOnly(pods: readonly KubeObject[], of: string): void {
+    const uids = new Set(pods.map(({ metadata }) => `${of} ${metadata.uid}`));
+    for (const key of this.#readings.keys()) if (key.startsWith(`${of} `) && !uids.has(key)) this.#readings.delete(key);
+  }
+
+  async #reading(pod: KubeObject, target: DoorTarget): Promise<CompanionReading> {
+    const { namespace, name, uid } = pod.metadata;
+    const key = `${namespace}/${name.replace(/-[0-9]+$/, '')} ${uid}`;
+    const known = this.#readings.get(key);
+    const maxAge = podIsReady(pod) && known?.status ? POLL_MS.ready : POLL_MS.notReady;
+    if (known && this.#now().getTime() - known.at.getTime() < maxAge) return known;
+    const reading = await this.#ask(target);
+    this.#readings.set(key, reading);
+    return reading;
+  }
+
+  async #ask(target: DoorTarget): Promise<CompanionReading> {
+    try {
+      const status: TesseraStatus = await this.#doors.managerStatus(target);
+      return { at: this.#now(), status };
+    } catch (error) {
+      if (!(error instanceof DoorError)) throw error;
+      return { at: this.#now(), error: error.message };
+    }
+  }
+}

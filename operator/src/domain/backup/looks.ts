@@ -1,0 +1,92 @@
+import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import type { LastLook, StoreFindings } from '@quorum-operator/common/contracts/backup-look.ts';
+import { JOBS, PODS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ControllerDeps } from '../deps.ts';
+import { LOOK_AFTER_ANNOTATION, LOOK_COMPONENT } from './look-job.ts';
+
+/** A look at the destination of a QuorumBackup, which the checklist has made. */
+export interface Look {
+  readonly job: KubeObject;
+  /** What came of it; undefined while it goes on, `lost` where its pod is gone with what it said. */
+  readonly outcome: Reading<StoreFindings> | 'lost' | undefined;
+}
+
+/** What was last seen at the destination; a look that failed has seen nothing. */
+export function lastSeen(informers: ControllerDeps['informers'], backup: QuorumBackup): DestinationSeen | undefined {
+  for (const { job, outcome } of looksOf(informers, backup)) {
+    if (typeof outcome !== 'object' || !('value' in outcome)) continue;
+    return { found: outcome.value, after: job.metadata.annotations?.[LOOK_AFTER_ANNOTATION] };
+  }
+  return undefined;
+}
+
+/** Those that the cluster still has, newest first. */
+export function looksOf(
+  informers: ControllerDeps['informers'],
+  { metadata: { name, namespace, uid } }: QuorumBackup,
+): Look[] {
+  const isIts = ({ metadata }: KubeObject) =>
+    metadata.labels?.[labels.component] === LOOK_COMPONENT && metadata.labels[labels.instance] === name;
+  const pods = informers.of<KubeObject>(PODS).list(namespace).filter(isIts);
+  return (
+    informers
+      .of<KubeObject>(JOBS)
+      .list(namespace)
+      .filter(isIts)
+      // not those of a resource of before with the same name
+      .filter(({ metadata }) => !metadata.deletionTimestamp && metadata.ownerReferences?.some((one) => one.uid === uid))
+      .sort((a, b) => (a.metadata.creationTimestamp! < b.metadata.creationTimestamp! ? 1 : -1))
+      .map((job) => {
+        const pod = pods.find(
+          ({ metadata }) => metadata.labels?.['batch.kubernetes.io/job-name'] === job.metadata.name,
+        );
+        return { job, outcome: outcomeOf(job, pod) };
+      })
+  );
+}
+
+interface Ended {
+  readonly exitCode: number;
+  /** RFC 3339. */
+  readonly finishedAt: string;
+  readonly message?: string;
+}
+
+function outcomeOf(job: KubeObject, pod: KubeObject | undefined): Look['outcome'] {
+  const [container] = (pod?.status?.containerStatuses ?? []) as { state?: { terminated?: Ended } }[];
+  const ended = container?.state?.terminated;
+  if (ended) {
+    const at = new Date(ended.finishedAt);
+    const said = parse(ended.message) ?? { error: `its container ended with code ${ended.exitCode}, and said nothing` };
+    return 'error' in said ? { at, error: said.error } : { at, value: said };
+  }
+  const conditions = (job.status?.conditions ?? []) as Record<
+    'type' | 'status' | 'message' | 'lastTransitionTime',
+    string
+  >[];
+  const condition = conditions.find(({ type, status }) => ['Complete', 'Failed'].includes(type) && status === 'True');
+  if (condition?.type === 'Failed') return { at: new Date(condition.lastTransitionTime), error: condition.message };
+  return condition && !pod ? 'lost' : undefined;
+}
+
+function parse(message: string | undefined): LastLook | undefined {
+  try {
+    return JSON.parse(message ?? '') as LastLook;
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * What was seen, and when. A look that failed is a reading, too: it says why nothing is known. Absent means that nobody has
+ * looked yet.
+ */
+export type Reading<T> = { readonly at: Date; readonly value: T } | { readonly at: Date; readonly error: string };
+
+export interface DestinationSeen {
+  readonly found: StoreFindings;
+  /** Name of the last backup that was made before somebody looked. */
+  readonly after?: string | undefined;
+}

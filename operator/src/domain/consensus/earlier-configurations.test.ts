@@ -1,0 +1,29 @@
+import { sha256Hex } from '@quorum-operator/common/ethereum/genesis-json.ts';
+import { expect, it } from 'vitest';
+import { hsmSigner, observe, quorumNode } from '../../../test/quorum-node/testing.ts';
+import { doorPlanOf } from '../../controllers/quorum-node/plan.ts';
+import { earlierConfigurations } from './earlier-configurations.ts';
+
+const configMaps = ['demo-genesis', 'demo-members', 'demo-genesis-b', 'demo-genesis-a'].map((name, day) => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: { name, creationTimestamp: `2026-03-0${day + 1}T00:00:00Z` },
+  data: { 'genesis.json': name, configHash: 'hash' },
+}));
+
+it.each([
+  ['demo-genesis', []],
+  ['demo-genesis-b', ['demo-genesis']],
+  ['demo-genesis-a', ['demo-genesis', 'demo-genesis-b']],
+])('before %s nodes were given %j', (given, names) => {
+  expect(earlierConfigurations('demo', given, configMaps)).toEqual(
+    names.map((name) => `${sha256Hex(name)}/hash`).sort(),
+  );
+});
+
+it('only a gateway that signs is told of them', () => {
+  const earlier = { earlierConfigurations: ['sha/hash'] };
+  const node = quorumNode({ signerRef: { name: 'alpha-signer' } });
+  expect(doorPlanOf(observe({ ...earlier, node, signer: hsmSigner() })).chain.earlier).toEqual(['sha/hash']);
+  expect(doorPlanOf(observe(earlier)).chain).not.toHaveProperty('earlier');
+});

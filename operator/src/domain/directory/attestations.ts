@@ -1,0 +1,73 @@
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import type { DomainCondition } from '../reasons/consortium.ts';
+import { reasons } from '../reasons/consortium.ts';
+
+/** Warn this long before an attestation or a document ends: somebody has to look again, and to sign. */
+const WARNING_MS = 30 * 86_400_000;
+const DAY_MS = 86_400_000;
+/** How many a message names. */
+const NAMED = 4;
+
+export const ATTESTATIONS = 'AttestationsCurrent';
+
+/** When something attested stops to count. */
+export interface AttestationEnd {
+  /** Id of the control that rests on it. */
+  readonly control: string;
+  /** An organization, or the key of the document; empty for the consortium. */
+  readonly subject: string;
+  /** The first moment in which it no longer counts: the end of its last day, UTC. */
+  readonly end: Date;
+}
+
+type Attesting = Pick<Partial<Consortium['spec']>, 'attestations' | 'documents'>;
+
+/** All attestations, and the documents that say until when they hold. */
+export function attestationEnds({ attestations = [], documents = {} }: Attesting): AttestationEnd[] {
+  const dated = [
+    ...attestations.map(({ control, subject = '', expires }) => ({ control, subject, expires })),
+    ...Object.entries(documents).map(([subject, document]) => ({
+      control: 'consortium.documents',
+      subject,
+      expires: document?.expires,
+    })),
+  ];
+  return dated.flatMap(({ control, subject, expires }) => {
+    const end = new Date(Date.parse(`${expires}T00:00:00Z`) + DAY_MS);
+    return Number.isNaN(end.getTime()) ? [] : [{ control, subject, end }];
+  });
+}
+
+/** Condition AttestationsCurrent; undefined where nothing is attested, which the checklist tells control by control. */
+export function attestationsCurrent({ spec }: Consortium, now: Date): DomainCondition | undefined {
+  const all = attestationEnds(spec).sort((a, b) => a.end.getTime() - b.end.getTime());
+  if (all.length === 0) return undefined;
+  const expired = all.filter(({ end }) => end <= now);
+  const ending = all.filter(({ end }) => end > now && end.getTime() - now.getTime() <= WARNING_MS);
+  if (expired.length > 0) {
+    const message = `${list(expired)}: no longer counts; have it attested anew, until then the control fails`;
+    return { type: ATTESTATIONS, status: 'False', reason: reasons.AttestationExpired, message };
+  }
+  if (ending.length > 0) {
+    const message = `${list(ending)}: have it attested anew in time, after that day the control fails`;
+    return { type: ATTESTATIONS, status: 'True', reason: reasons.AttestationEnding, message };
+  }
+  const message = `all ${all.length} hold; the first to end is ${list(all.slice(0, 1))}`;
+  return { type: ATTESTATIONS, status: 'True', reason: reasons.AttestationsCurrent, message };
+}
+
+/** When the condition changes next by time alone. */
+export function attestationsDue({ spec }: Consortium, now: Date): Date | undefined {
+  const times = attestationEnds(spec)
+    .flatMap(({ end }) => [end.getTime() - WARNING_MS, end.getTime()])
+    .filter((time) => time > now.getTime());
+  return times.length === 0 ? undefined : new Date(Math.min(...times));
+}
+
+function list(ends: readonly AttestationEnd[]): string {
+  const named = ends.slice(0, NAMED).map(({ control, subject, end }) => {
+    const lastDay = new Date(end.getTime() - DAY_MS).toISOString().slice(0, 10);
+    return `${control}${subject === '' ? '' : ` of ${subject}`} (last day ${lastDay})`;
+  });
+  return `${named.join(', ')}${ends.length > NAMED ? ` and ${ends.length - NAMED} more` : ''}`;
+}

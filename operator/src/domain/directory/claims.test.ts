@@ -1,0 +1,196 @@
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { describe, expect, it } from 'vitest';
+import { consortium } from '../../../test/consortium/testing.ts';
+import { decideClaims } from './claims.ts';
+
+function namespace(name: string, labels: Record<string, string>, deletionTimestamp?: string): [string, KubeObject] {
+  return [
+    name,
+    {
+      apiVersion: 'v1',
+      kind: 'Namespace',
+      metadata: { name, labels, ...(deletionTimestamp ? { deletionTimestamp } : {}) },
+    },
+  ];
+}
+
+const ours = (organization: string, name = 'demo') => ({
+  'quorum-operator.io/consortium': name,
+  'quorum-operator.io/organization': organization,
+});
+
+function named(name: string, creationTimestamp: string, spec: object = {}) {
+  const base = consortium(spec);
+  return { ...base, metadata: { ...base.metadata, name, creationTimestamp } };
+}
+
+describe('a namespace', () => {
+  it('that does not exist is to be created, by the default name or the one given', () => {
+    const of = consortium({
+      organizations: [
+        { name: 'alpha', namespace: 'bank-a' },
+        { name: 'bravo' },
+        { name: 'charlie' },
+        { name: 'delta' },
+      ],
+    });
+    expect(decideClaims(of, [of], new Map()).map((claim) => [claim.namespace, claim.state])).toEqual([
+      ['bank-a', 'create'],
+      ['demo-bravo', 'create'],
+      ['demo-charlie', 'create'],
+      ['demo-delta', 'create'],
+    ]);
+  });
+
+  it('of an organization that runs elsewhere is no concern', () => {
+    const of = consortium({
+      organizations: [
+        { name: 'alpha' },
+        { name: 'bravo' },
+        { name: 'charlie' },
+        { name: 'delta', hosted: false, remote: {} },
+      ],
+      validators: [{ organization: 'alpha', node: 'a' }],
+    });
+    expect(decideClaims(of, [], new Map()).map((claim) => claim.organization.name)).toEqual([
+      'alpha',
+      'bravo',
+      'charlie',
+    ]);
+  });
+
+  it.each([
+    ['with both labels is ours', ours('alpha'), 'ours', undefined],
+    [
+      'without labels is not',
+      {},
+      'blocked',
+      /no label quorum-operator.io\/consortium and no label .*organization; .*kubectl label namespace demo-alpha/,
+    ],
+    ['of another organization is not', ours('bravo'), 'blocked', /label quorum-operator.io\/organization=bravo/],
+    ['of another network is not', ours('alpha', 'other'), 'blocked', /label quorum-operator.io\/consortium=other/],
+  ])('%s', (_, labels, state, message) => {
+    const [claim] = decideClaims(consortium(), [], new Map([namespace('demo-alpha', labels)]));
+    expect(claim?.state).toBe(state);
+    expect(claim?.finding?.message ?? '').toMatch(message ?? /^$/);
+    expect(claim?.finding?.reason).toBe(message && 'NamespaceNotOurs');
+  });
+
+  it('that is being deleted is waited for', () => {
+    const [claim] = decideClaims(
+      consortium(),
+      [],
+      new Map([namespace('demo-alpha', ours('alpha'), '2026-01-01T00:00:00Z')]),
+    );
+    expect(claim).toMatchObject({ state: 'blocked', finding: { kind: 'waiting', reason: 'NamespaceTerminating' } });
+  });
+
+  it('cannot be shared by two organizations', () => {
+    // A default name can meet a given one, which no rule of the schema sees.
+    const of = consortium({
+      organizations: [
+        { name: 'alpha' },
+        { name: 'bravo', namespace: 'demo-alpha' },
+        { name: 'charlie' },
+        { name: 'delta' },
+      ],
+    });
+    const claims = decideClaims(of, [of], new Map());
+    expect(claims.map((claim) => claim.finding?.reason)).toEqual([
+      'NamespaceConflict',
+      'NamespaceConflict',
+      undefined,
+      undefined,
+    ]);
+    expect(claims[0]?.finding?.message).toContain('organizations alpha and bravo both have namespace demo-alpha');
+  });
+
+  it('belongs to the older Consortium, and by name to one when they have the same age', () => {
+    const spec = {
+      organizations: [
+        { name: 'alpha', namespace: 'shared' },
+        { name: 'bravo' },
+        { name: 'charlie' },
+        { name: 'delta' },
+      ],
+    };
+    const [older, younger, twin] = [
+      named('z', '2026-01-01T00:00:00Z', spec),
+      named('a', '2026-01-02T00:00:00Z', spec),
+      named('b', '2026-01-02T00:00:00Z', spec),
+    ];
+    const all = [twin, younger, older];
+    expect(decideClaims(older, all, new Map())[0]?.state).toBe('create');
+    expect(decideClaims(younger, all, new Map())[0]?.finding?.message).toContain(
+      'belongs to organization alpha of Consortium z already',
+    );
+    expect(decideClaims(younger, [younger, twin], new Map())[0]?.state).toBe('create');
+    expect(decideClaims(twin, [younger, twin], new Map())[0]?.finding?.reason).toBe('NamespaceConflict');
+  });
+
+  it('stays with the Consortium that has it when an older one names it, too', () => {
+    const others = [{ name: 'bravo' }, { name: 'charlie' }, { name: 'delta' }];
+    // Both names are the default: <consortium>-<organization>.
+    const late = named('bank', '2026-01-01T00:00:00Z', {
+      organizations: [{ name: 'test-alpha' }, ...others],
+      validators: [{ organization: 'bravo', node: 'b' }],
+    });
+    const running = named('bank-test', '2026-01-02T00:00:00Z', { organizations: [{ name: 'alpha' }, ...others] });
+    const found = new Map([namespace('bank-test-alpha', ours('alpha', 'bank-test'))]);
+    expect(decideClaims(running, [late, running], found)[0]).toMatchObject({ state: 'ours' });
+    expect(decideClaims(late, [late, running], found)[0]?.finding?.message).toContain(
+      'belongs to organization alpha of Consortium bank-test already',
+    );
+  });
+});
+
+describe('a namespace of transaction managers', () => {
+  const others = [{ name: 'charlie' }, { name: 'delta' }];
+  const segmented = { name: 'alpha', transactionManagers: 'Namespace' };
+  const claims = (of: ReturnType<typeof consortium>, all: ReturnType<typeof consortium>[] = [], found = new Map()) =>
+    decideClaims(of, all, found).filter(({ segment }) => segment);
+
+  it('is claimed where it is asked for, after those of organizations', () => {
+    const of = consortium({ organizations: [segmented, { name: 'bravo' }, ...others] });
+    expect(decideClaims(of, [of], new Map()).map(({ namespace: name, segment }) => [name, segment])).toEqual([
+      ['demo-alpha', false],
+      ['demo-bravo', false],
+      ['demo-charlie', false],
+      ['demo-delta', false],
+      ['demo-alpha-tessera', true],
+    ]);
+  });
+
+  it('that exists must carry the labels of the organization', () => {
+    const of = consortium({ organizations: [segmented, { name: 'bravo' }, ...others] });
+    const held = (labels: Record<string, string>) => new Map([namespace('demo-alpha-tessera', labels)]);
+    expect(claims(of, [], held(ours('alpha')))[0]).toMatchObject({ state: 'ours' });
+    expect(claims(of, [], held(ours('bravo')))[0]).toMatchObject({
+      state: 'blocked',
+      finding: { reason: 'NamespaceNotOurs' },
+    });
+  });
+
+  it('gives way to an organization that has the name, and does not stop it', () => {
+    const bravo = { name: 'bravo', namespace: 'demo-alpha-tessera' };
+    const all = decideClaims(consortium({ organizations: [segmented, bravo, ...others] }), [], new Map());
+    expect(all.map(({ state }) => state)).toEqual(['create', 'create', 'create', 'create', 'blocked']);
+    expect(all.at(-1)?.finding?.message).toContain('which organization bravo has');
+  });
+
+  it('of another, older Consortium is no namespace for an organization', () => {
+    const older = named('z', '2026-01-01T00:00:00Z', {
+      organizations: [{ ...segmented, namespace: 'bank' }, { name: 'bravo' }, ...others],
+    });
+    const younger = named('a', '2026-01-02T00:00:00Z', {
+      organizations: [{ name: 'alpha', namespace: 'bank-tessera' }, { name: 'bravo' }, ...others],
+    });
+    const [claim] = decideClaims(younger, [older, younger], new Map());
+    expect(claim?.finding?.message).toContain('belongs to organization alpha of Consortium z');
+  });
+
+  it('is not made where the own namespace of the organization is not ours', () => {
+    const of = consortium({ organizations: [segmented, { name: 'bravo' }, ...others] });
+    expect(claims(of, [], new Map([namespace('demo-alpha', ours('bravo'))]))[0]?.state).toBe('blocked');
+  });
+});

@@ -1,0 +1,227 @@
+import { ports, uids } from '@quorum-operator/common/base/names.ts';
+import type { DoorConfigInput } from '@quorum-operator/common/contracts/door-config.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { POLICIES_FILE } from '@quorum-operator/common/policies/document.ts';
+import { shortHash, stableJson } from '../workload/hash.ts';
+import { base64Values, manifest } from '../workload/manifest.ts';
+import { frameLabels, type NodeFrame } from '../workload/node-frame.ts';
+import { type ModuleSettings, moduleFile } from './module.ts';
+import { DOORS_KEY, MEMBERS_KEY } from './peers.ts';
+
+/** Where the sidecar finds its files; the StatefulSet mounts them there. */
+export const doorPaths = {
+  config: '/etc/quorum/door',
+  tls: '/etc/quorum/tls',
+  operatorCa: '/etc/quorum/operator-ca',
+  organizationCa: '/etc/quorum/organization-ca',
+  token: '/etc/quorum/token',
+  pin: '/etc/quorum/pin',
+  databaseTls: '/etc/quorum/database-tls',
+  databaseCa: '/etc/quorum/database-ca',
+  policies: '/etc/quorum/policies',
+  transactionManagerTls: '/etc/quorum/ptm-tls',
+  doors: '/etc/quorum/doors',
+  softhsm: '/run/softhsm',
+  database: '/var/lib/quorum',
+} as const;
+
+export type SignerDatabase =
+  | {
+      readonly kind: 'postgres';
+      readonly host: string;
+      readonly port: number;
+      readonly database: string;
+      readonly user: string;
+      /** The server's certificate comes from another authority than the organization's. */
+      readonly ownCa: boolean;
+    }
+  | { readonly kind: 'embedded' };
+
+/** What the door needs to know to sign. */
+export interface DoorSigner {
+  readonly name: string;
+  readonly accounts: readonly {
+    readonly name: string;
+    readonly address: string;
+    readonly keyId: string;
+    readonly retired?: boolean | undefined;
+    readonly imported?: boolean | undefined;
+  }[];
+  readonly module: ModuleSettings;
+  readonly tokenLabel: string;
+  readonly tokenSerial: string;
+  /** The token, or user of it, whose key signs the audit log's checkpoints. */
+  readonly service?: { readonly label: string; readonly serial: string; readonly keyId: string } | undefined;
+  readonly database: SignerDatabase;
+  /** How long users' sessions last when they do not say, and at most. */
+  readonly sessions: { readonly defaultSeconds: number; readonly maxSeconds: number };
+  readonly anchor?: { readonly account?: string | undefined; readonly everySeconds: number } | undefined;
+}
+
+export interface DoorPlan {
+  readonly chain: {
+    readonly chainId: number;
+    readonly genesisSha256: string;
+    readonly configHash: string;
+    readonly earlier?: readonly string[];
+  };
+  readonly issuers: readonly {
+    readonly issuer: string;
+    readonly audience: string;
+    readonly jwks: { readonly keys: readonly unknown[] };
+  }[];
+  readonly cors: readonly string[];
+  readonly limits: {
+    readonly requestsPerSecond: number;
+    readonly burst: number;
+    readonly concurrency: number;
+    readonly maxBodyBytes: number;
+    readonly maxBatch: number;
+  };
+  readonly signer?: DoorSigner | undefined;
+  /** The node's TesseraNode. */
+  readonly transactionManager?: { readonly name: string; readonly url: string } | undefined;
+}
+
+/** Sessions of the process that signs checkpoints: one at a time, and one beside it. */
+const SERVICE_SESSIONS = 2;
+
+/** How long blocks, transactions and events are kept in the organization's database. */
+const LEDGER_DAYS = 400;
+
+/** Content of door.json. Secrets (PIN, token, keys) are not in it, only the files they are in. */
+export function doorConfig(frame: NodeFrame, plan: DoorPlan): DoorConfigInput {
+  const host = '0.0.0.0';
+  return {
+    node: {
+      name: frame.name,
+      namespace: frame.namespace,
+      organization: frame.organization,
+      consortium: frame.consortium,
+      role: frame.role,
+    },
+    chain: plan.chain,
+    listen: { door: { host, port: ports.door }, ops: { host, port: ports.ops }, probes: { host, port: ports.probes } },
+    tls: {
+      certFile: `${doorPaths.tls}/tls.crt`,
+      keyFile: `${doorPaths.tls}/tls.key`,
+      organizationCaFile: `${doorPaths.organizationCa}/ca.crt`,
+      operatorCaFile: `${doorPaths.operatorCa}/ca.crt`,
+    },
+    upstream: {
+      http: `http://127.0.0.1:${ports.gethHttp}`,
+      ws: `ws://127.0.0.1:${ports.gethWebSocket}`,
+      metrics: `http://127.0.0.1:${ports.gethMetrics}/debug/metrics/prometheus`,
+    },
+    doorsFile: `${doorPaths.doors}/${DOORS_KEY}`,
+    ...(plan.transactionManager ? { tessera: tesseraConfig(plan.transactionManager) } : {}),
+    issuers: plan.issuers as DoorConfigInput['issuers'],
+    cors: { origins: [...plan.cors] },
+    limits: plan.limits,
+    ledger: { membersFile: `${doorPaths.doors}/${MEMBERS_KEY}`, retentionDays: LEDGER_DAYS },
+    logging: { level: 'info' },
+    evidence: {
+      processes: [
+        { container: 'geth', uid: uids.geth, command: 'geth' },
+        { container: 'door', uid: uids.sidecar, command: 'main.mjs' },
+      ],
+    },
+    ...(plan.signer ? { signer: signerConfig(plan.signer) } : {}),
+  };
+}
+
+/** With the certificate that geth shows to it; the door reads it again as it is renewed. */
+function tesseraConfig(manager: NonNullable<DoorPlan['transactionManager']>): NonNullable<DoorConfigInput['tessera']> {
+  const file = (name: string) => `${doorPaths.transactionManagerTls}/${name}`;
+  return { ...manager, tls: { caFile: file('ca.crt'), certFile: file('tls.crt'), keyFile: file('tls.key') } };
+}
+
+function signerConfig(signer: DoorSigner): NonNullable<DoorConfigInput['signer']> {
+  return {
+    name: signer.name,
+    accounts: signer.accounts.map(({ name, address, keyId, retired, imported }) => ({
+      name,
+      address,
+      keyId,
+      ...(retired ? { retired } : {}),
+      ...(imported ? { imported } : {}),
+    })),
+    hsm: {
+      ...hsmConfig(signer.module, 'account'),
+      tokenLabel: signer.tokenLabel,
+      tokenSerial: signer.tokenSerial,
+      sessions: signer.module.sessions,
+    },
+    ...(signer.service ? { service: serviceConfig(signer.module, signer.service) } : {}),
+    database: databaseConfig(signer.database),
+    ...(signer.anchor ? { anchor: anchorConfig(signer.anchor) } : {}),
+    sessions: signer.sessions,
+    policiesFile: `${doorPaths.policies}/${POLICIES_FILE}`,
+  };
+}
+
+function anchorConfig({ account, everySeconds }: NonNullable<DoorSigner['anchor']>) {
+  return { everySeconds, ...(account === undefined ? {} : { account }) };
+}
+
+/** The process that signs with the service token; its PIN alone is mounted. */
+function serviceConfig(
+  module: ModuleSettings,
+  { label, serial, keyId }: NonNullable<DoorSigner['service']>,
+): NonNullable<NonNullable<DoorConfigInput['signer']>['service']> {
+  return {
+    hsm: {
+      ...hsmConfig(module, 'service'),
+      tokenLabel: label,
+      tokenSerial: serial,
+      pinFile: `${doorPaths.pin}/service-pin`,
+      sessions: SERVICE_SESSIONS,
+    },
+    keyId,
+  };
+}
+
+/** Each process has its own copy of SoftHSM's tokens, since a login rewrites them. */
+function hsmConfig(module: ModuleSettings, process: 'account' | 'service') {
+  const { environment, signTimeoutMs, softhsm } = module;
+  const directory = `${doorPaths.softhsm}/${process}`;
+  return {
+    modulePath: moduleFile(module),
+    signTimeoutMs,
+    ...(Object.keys(environment).length > 0 ? { environment: { ...environment } } : {}),
+    ...(softhsm ? { softhsm: { archiveFile: `${doorPaths.token}/token.tar.gz`, directory } } : {}),
+  };
+}
+
+function databaseConfig(database: SignerDatabase): NonNullable<DoorConfigInput['signer']>['database'] {
+  if (database.kind === 'embedded') return { kind: 'embedded', directory: doorPaths.database };
+  const { ownCa, ...server } = database;
+  return {
+    ...server,
+    caFile: `${ownCa ? doorPaths.databaseCa : doorPaths.organizationCa}/ca.crt`,
+    certFile: `${doorPaths.databaseTls}/tls.crt`,
+    keyFile: `${doorPaths.databaseTls}/tls.key`,
+  };
+}
+
+/** Value of the label by which a node's door configurations are found, those of the past included. */
+export const DOOR_CONFIG_LABEL = 'quorum-operator.io/config';
+
+/**
+ * Immutable Secret `<node>-door-<hash>`. Another configuration is another Secret, and so another pod template: what a pod
+ * was started with never changes under it, and a roll-out is a restart in the order that the network allows.
+ */
+export function doorConfigSecret(frame: NodeFrame, plan: DoorPlan): KubeObject {
+  const text = stableJson(doorConfig(frame, plan));
+  return manifest(
+    {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      name: `${frame.name}-door-${shortHash(text)}`,
+      namespace: frame.namespace,
+      labels: { ...frameLabels(frame), [DOOR_CONFIG_LABEL]: 'door' },
+      owner: frame.owner,
+    },
+    { type: 'Opaque', immutable: true, data: base64Values({ 'door.json': text }) },
+  );
+}

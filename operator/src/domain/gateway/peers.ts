@@ -1,0 +1,67 @@
+import { objectNames } from '@quorum-operator/common/base/names.ts';
+import type { OtherDoor } from '@quorum-operator/common/contracts/door-config.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { allNodes, type MemberDirectory } from '../directory/directory.ts';
+import { permissionedNodes, staticNodes } from '../directory/static-nodes.ts';
+import { stableJson } from '../workload/hash.ts';
+import { manifest } from '../workload/manifest.ts';
+import { frameLabels, type NodeFrame } from '../workload/node-frame.ts';
+
+/** Key of the list of the organization's other doors. */
+export const DOORS_KEY = 'doors.json';
+
+/** `doors.json`: the organization's other doors, which the node's own turns to when geth is down or behind. */
+export function doorsJson(doors: readonly OtherDoor[]): string {
+  const sorted = [...doors].sort((a, b) => (a.name < b.name ? -1 : 1));
+  return stableJson({
+    doors: sorted.map(({ name, url, tessera }) => (tessera ? { name, url, tessera } : { name, url })),
+  });
+}
+
+/** Key of the list of who is who, for the door's events and metrics. */
+export const MEMBERS_KEY = 'members.json';
+
+/** `members.json`: the network's nodes by public key and address, as the door's ledger names them. */
+export function membersJson(directory: MemberDirectory): string {
+  const known = membersOf.get(directory);
+  if (known !== undefined) return known;
+  const members = allNodes(directory).map(({ publicKey, address, name, organization, role, validator }) => {
+    return { id: publicKey.toLowerCase(), address: address.toLowerCase(), node: name, organization, role, validator };
+  });
+  const text = stableJson({ members: members.sort((a, b) => (a.id < b.id ? -1 : 1)) });
+  membersOf.set(directory, text);
+  return text;
+}
+
+/** The same for all nodes of a network; a directory is never changed. */
+const membersOf = new WeakMap<MemberDirectory, string>();
+
+/**
+ * ConfigMap `<node>-peers`, mounted as a directory so that geth sees a changed list of allowed peers, and the door one of other doors,
+ * without a restart: a node that comes or goes must not restart its neighbours.
+ */
+export function peersConfigMap(
+  frame: NodeFrame,
+  directory: MemberDirectory,
+  publicKey: string,
+  doors: readonly OtherDoor[] = [],
+): KubeObject {
+  return manifest(
+    {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      name: objectNames.peers(frame.name),
+      namespace: frame.namespace,
+      labels: frameLabels(frame),
+      owner: frame.owner,
+    },
+    {
+      data: {
+        'static-nodes.json': staticNodes(directory, { publicKey }),
+        'permissioned-nodes.json': permissionedNodes(directory),
+        [DOORS_KEY]: doorsJson(doors),
+        [MEMBERS_KEY]: membersJson(directory),
+      },
+    },
+  );
+}

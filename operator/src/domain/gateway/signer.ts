@@ -1,0 +1,99 @@
+/** The signer settings of a gateway, in a node pod or in a Deployment of its own. */
+
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
+import { databasePeers } from '../workload/database-pods.ts';
+import { selectorLabels } from '../workload/labels.ts';
+import { type PolicyPeer, podsHere } from '../workload/network-policy.ts';
+import type { DoorSigner, SignerDatabase } from './config.ts';
+import { modulePlan, moduleSettings } from './module.ts';
+import type { SignerVolumes } from './volumes.ts';
+
+export const DATABASE = 'signer';
+
+export const DATABASE_USER = 'signer';
+
+/** Where keys of transaction managers are opened: `doors` in the configuration of `tessera-keys`. */
+export function keyOpeningUrl(signer: string, namespace: string): string {
+  return `https://${objectNames.signerOps(signer)}.${namespace}.svc:${ports.ops}`;
+}
+
+/** Where the signer's database is; undefined where it is embedded. */
+export function databaseAccess(signer: HsmSigner): { peers: PolicyPeer[]; port: number } | undefined {
+  const { provision, postgres } = signer.spec.database;
+  if (provision) {
+    const pods = selectorLabels({ instance: signer.metadata.name, component: 'postgres' });
+    return { peers: [podsHere(pods)], port: ports.postgres };
+  }
+  return postgres && { peers: databasePeers({ postgres }), port: postgres.port };
+}
+
+/** What a door signs with. @throws Error while the signer has no token */
+export function doorSigner(signer: HsmSigner): DoorSigner {
+  const { token, accounts } = signer.status ?? {};
+  if (!token || !accounts) throw new Error(`HsmSigner ${signer.metadata.name} has no token yet`);
+  const { name } = signer.metadata;
+  const { anchor } = signer.spec.audit;
+  const { defaultMinutes, maxMinutes } = signer.spec.sessions;
+  return {
+    name,
+    accounts,
+    module: moduleSettings(signer),
+    tokenLabel: token.label,
+    tokenSerial: token.serial,
+    service: signer.status?.service,
+    database: signerDatabase(signer),
+    sessions: { defaultSeconds: Math.min(defaultMinutes, maxMinutes) * 60, maxSeconds: maxMinutes * 60 },
+    anchor: anchor && { account: anchor.account, everySeconds: anchor.everyMinutes * 60 },
+  };
+}
+
+function signerDatabase(signer: HsmSigner): SignerDatabase {
+  const { provision, postgres } = signer.spec.database;
+  const { name, namespace } = signer.metadata;
+  if (postgres) {
+    return {
+      kind: 'postgres',
+      host: postgres.host,
+      port: postgres.port,
+      database: postgres.name,
+      user: postgres.user,
+      ownCa: postgres.caConfigMapRef !== undefined,
+    };
+  }
+  if (!provision) return { kind: 'embedded' };
+  const host = `${objectNames.postgres(name)}.${namespace}.svc`;
+  return {
+    kind: 'postgres',
+    host,
+    port: ports.postgres,
+    database: DATABASE,
+    user: DATABASE_USER,
+    ownCa: false,
+  };
+}
+
+/**
+ * What a pod that signs needs beyond its door's configuration.
+ * @param claim of the volume for an embedded database
+ */
+export function signerVolumesFor(
+  signer: HsmSigner,
+  defaultModuleImage: string | undefined,
+  claim: string,
+): SignerVolumes {
+  const { database, token } = signer.spec;
+  const name = signer.metadata.name;
+  const embedded = !database.provision && !database.postgres;
+  return {
+    module: modulePlan(signer, defaultModuleImage),
+    tokenSecret: objectNames.token(name),
+    pinSecret: token.pinSecretRef?.name ?? objectNames.pin(name),
+    policiesConfigMap: objectNames.policies(name),
+    databaseTlsSecret: embedded
+      ? undefined
+      : (database.postgres?.certificate?.secretRef?.name ?? objectNames.databaseTls(name)),
+    databaseCa: database.postgres?.caConfigMapRef,
+    embeddedDatabaseClaim: embedded ? claim : undefined,
+  };
+}

@@ -1,0 +1,75 @@
+/** Volumes, mounts and the init container that a signing gateway needs. */
+
+import type { NodeFrame } from '../workload/node-frame.ts';
+import { SECRET_MODE } from '../workload/security.ts';
+import type { VolumeMount } from '../workload/sidecar.ts';
+import { doorPaths } from './config.ts';
+import { type ModulePlan, moduleContainer, moduleMounts, moduleVolumes } from './module.ts';
+
+/** What the pod needs of the signer beyond the door's configuration. */
+export interface SignerVolumes {
+  readonly module: ModulePlan;
+  readonly tokenSecret: string;
+  readonly pinSecret: string;
+  /** ConfigMap with the policies of the signer. */
+  readonly policiesConfigMap: string;
+  /** Secret with the database's client certificate; absent with the embedded database. */
+  readonly databaseTlsSecret?: string | undefined;
+  /** ConfigMap and key with the authority of the database's server, where it is not the organization's. */
+  readonly databaseCa?: { readonly name: string; readonly key: string } | undefined;
+  /** Claim of the volume of an embedded database. */
+  readonly embeddedDatabaseClaim?: string | undefined;
+}
+
+/** Copies the PKCS#11 module out of its image. */
+export function moduleInit(frame: Pick<NodeFrame, 'environment'>, signer: SignerVolumes): Record<string, unknown> {
+  return moduleContainer(frame.environment, signer.module);
+}
+
+export function signerMounts(signer: SignerVolumes): VolumeMount[] {
+  return [
+    ...moduleMounts(signer.module),
+    { name: 'hsm-pin', mountPath: doorPaths.pin, readOnly: true },
+    { name: 'policies', mountPath: doorPaths.policies, readOnly: true },
+    ...(signer.module.softhsm
+      ? [
+          { name: 'hsm-token', mountPath: doorPaths.token, readOnly: true },
+          { name: 'softhsm', mountPath: doorPaths.softhsm },
+        ]
+      : []),
+    ...(signer.databaseTlsSecret ? [{ name: 'database-tls', mountPath: doorPaths.databaseTls, readOnly: true }] : []),
+    ...(signer.databaseCa ? [{ name: 'database-ca', mountPath: doorPaths.databaseCa, readOnly: true }] : []),
+    ...(signer.embeddedDatabaseClaim ? [{ name: 'database', mountPath: doorPaths.database }] : []),
+  ];
+}
+
+export function signerVolumes(signer: SignerVolumes): Record<string, unknown>[] {
+  return [
+    ...moduleVolumes(signer.module),
+    // the account token's PIN is nobody's but the users'
+    secret('hsm-pin', signer.pinSecret, ['service-pin']),
+    // not there yet, or taken away: the node runs, and its door signs nothing
+    { name: 'policies', configMap: { name: signer.policiesConfigMap, defaultMode: 0o444, optional: true } },
+    ...(signer.module.softhsm
+      ? [secret('hsm-token', signer.tokenSecret), { name: 'softhsm', emptyDir: { medium: 'Memory', sizeLimit: '8Mi' } }]
+      : []),
+    ...(signer.databaseTlsSecret ? [secret('database-tls', signer.databaseTlsSecret)] : []),
+    ...(signer.databaseCa ? [databaseCa(signer.databaseCa)] : []),
+    ...(signer.embeddedDatabaseClaim
+      ? [{ name: 'database', persistentVolumeClaim: { claimName: signer.embeddedDatabaseClaim } }]
+      : []),
+  ];
+}
+
+function databaseCa({ name, key }: { readonly name: string; readonly key: string }): Record<string, unknown> {
+  return { name: 'database-ca', configMap: { name, defaultMode: 0o444, items: [{ key, path: 'ca.crt' }] } };
+}
+
+export function secret(name: string, secretName: string, keys?: readonly string[]): Record<string, unknown> {
+  const items = keys?.map((key) => ({ key, path: key }));
+  return { name, secret: { secretName, defaultMode: SECRET_MODE, ...(items ? { items } : {}) } };
+}
+
+export function configMap(name: string, configMapName: string): Record<string, unknown> {
+  return { name, configMap: { name: configMapName, defaultMode: 0o444 } };
+}

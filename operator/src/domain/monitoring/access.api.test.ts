@@ -1,0 +1,75 @@
+import { X509Certificate } from 'node:crypto';
+import { CONSORTIUMS } from '@quorum-operator/common/api/resources.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { CONFIGMAPS, NETWORKPOLICIES, SECRETS } from '@quorum-operator/common/kube/resources.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { identifyCertificate } from '@quorum-operator/signer-sidecar/base/certificates.ts';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import {
+  prepareCluster,
+  startControllers,
+  type TestOperator,
+  testConsortium,
+} from '../../../test/workload/operator-testing.ts';
+import { consortiumController } from '../../controllers/consortium/controller.ts';
+import { certificatesOf } from '../pki/inspect.ts';
+import { secretText } from '../pki/secrets.ts';
+import { MONITORING_CA, MONITORING_SECRET } from './access.ts';
+
+const unique = Date.now().toString(36);
+const name = `mon${unique}`;
+const operatorNamespace = `mon-operator-${unique}`;
+let client: KubeClient;
+let operator: TestOperator;
+
+beforeAll(async () => {
+  client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
+  const environment = {
+    OPERATOR_NAMESPACE: operatorNamespace,
+    SIDECAR_IMAGE: 'sidecar',
+    MONITORING_NAMESPACE: 'monitoring',
+  };
+  operator = await startControllers(apiServer().kubeconfig, environment, (deps) => [consortiumController(deps)]);
+  await client.create(CONSORTIUMS, testConsortium(name));
+});
+
+afterAll(async () => {
+  await operator.stop();
+  await client.close();
+});
+
+it('each organization lets the pods of one namespace reach the ops port, and nothing else', async () => {
+  for (const organization of ['alpha', 'bravo']) {
+    const key = { namespace: `${name}-${organization}`, name: 'allow-monitoring' };
+    await eventually(async () => (await client.get(NETWORKPOLICIES, key)) !== undefined, 'the policy is there');
+    const policy = await client.get(NETWORKPOLICIES, key);
+    expect(policy!.spec.ingress).toEqual([
+      {
+        from: [{ namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'monitoring' } } }],
+        ports: [{ port: 9443, protocol: 'TCP' }],
+      },
+    ]);
+    expect(policy!.spec.policyTypes).toEqual(['Ingress']);
+  }
+});
+
+it('Prometheus has a certificate that doors of every organization take, for monitoring and no more, and knows their authorities', async () => {
+  const where = { namespace: operatorNamespace };
+  await eventually(async () => {
+    const bundle = await client.get(CONFIGMAPS, { ...where, name: MONITORING_CA });
+    return certificatesOf(String(bundle?.data?.['ca.crt'] ?? '')).length >= 2;
+  }, 'both authorities are in the bundle');
+  const secret = await client.get(SECRETS, { ...where, name: MONITORING_SECRET });
+  const { raw } = new X509Certificate(secretText(secret, 'tls.crt')!);
+  for (const organization of ['alpha', 'bravo']) {
+    const namespace = `${name}-${organization}`;
+    const text = async (configMap: string) => {
+      const found = async () => (await client.get(CONFIGMAPS, { namespace, name: configMap }))?.data?.['ca.crt'];
+      await eventually(async () => (await found()) !== undefined, `${configMap} is there`);
+      return String(await found());
+    };
+    const trusted = { operatorCa: await text('operator-ca'), organizationCa: await text('organization-ca') };
+    expect(identifyCertificate(raw, trusted, { consortium: name, organization })).toMatchObject({ role: 'monitoring' });
+  }
+});

@@ -1,0 +1,53 @@
+/** What Prometheus needs to scrape the ops ports: a certificate of its own, and whom to believe. */
+
+import { certificateUri, labels, MANAGED_BY, objectNames } from '@quorum-operator/common/base/names.ts';
+import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { Applier } from '../../runtime/apply.ts';
+import type { InformerView } from '../../runtime/informer.ts';
+import { authorityState, bundle, issuingAuthority } from '../pki/authority.ts';
+import { type CertificateDeps, ensureCertificate } from '../pki/certificate.ts';
+import { manifest } from '../workload/manifest.ts';
+
+/** Secret with the client certificate (tls.crt, tls.key), in the operator's namespace. */
+export const MONITORING_SECRET = 'quorum-operator-monitoring-tls';
+/** ConfigMap with the authorities of all organizations hosted here (ca.crt), beside it. */
+export const MONITORING_CA = 'quorum-operator-monitoring-ca';
+
+export interface MonitoringDeps extends CertificateDeps {
+  readonly applier: Pick<Applier, 'apply' | 'createOnly'>;
+  readonly config: { readonly namespace: string; readonly monitoringNamespace?: string | undefined };
+  readonly informers: {
+    of<T extends KubeObject = KubeObject>(type: ResourceType): Pick<InformerView<T>, 'get' | 'list'>;
+  };
+}
+
+/** Role `monitoring`, by the operator's authority: every door of this cluster takes it, and gives it metrics, status and evidence. */
+export const MONITORING_URI = certificateUri('operator', 'operator', 'monitoring', 'prometheus');
+
+/** Keeps both as they must be; does nothing while no namespace is named from which is scraped. Call it after the operator's authority is ensured. */
+export async function ensureMonitoringAccess(deps: MonitoringDeps): Promise<void> {
+  const { namespace, monitoringNamespace } = deps.config;
+  if (monitoringNamespace === undefined) return;
+  const own = { [labels.managedBy]: MANAGED_BY };
+  const secret = await deps.client.get(SECRETS, { namespace, name: objectNames.operatorCaSecret });
+  const state = secret && authorityState(secret);
+  if (!state) return;
+  await ensureCertificate(deps, {
+    namespace,
+    secretName: MONITORING_SECRET,
+    labels: own,
+    authority: issuingAuthority(secret)!,
+    commonName: 'prometheus',
+    uris: [MONITORING_URI],
+    usages: ['client'],
+  });
+  const authorities = deps.informers
+    .of(CONFIGMAPS)
+    .list()
+    .filter(({ metadata }) => metadata.name === objectNames.organizationCa)
+    .flatMap(({ data }) => (typeof data?.['ca.crt'] === 'string' ? [data['ca.crt'] as string] : []));
+  if (authorities.length === 0) return;
+  const about = { apiVersion: 'v1', kind: 'ConfigMap', name: MONITORING_CA, namespace, labels: own } as const;
+  await deps.applier.apply(CONFIGMAPS, manifest(about, { data: { 'ca.crt': bundle([...authorities].sort()) } }));
+}

@@ -1,0 +1,152 @@
+/** What resources and their pods say, as metrics for alerts and dashboards: no other component has to read custom resources for that. */
+
+import type { Consortium, ConsortiumSpec } from '@quorum-operator/common/api/consortium.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { Gauge, type Registry } from 'prom-client';
+import { freshBlockLimit } from '../consensus/block-age.ts';
+import { timingInForce } from '../consensus/timing-in-force.ts';
+import { attestationEnds } from '../directory/attestations.ts';
+
+export interface ResourceSources {
+  /** All four kinds. */
+  resources(): readonly KubeObject[];
+  /** Pods of organizations' namespaces. */
+  pods(): readonly KubeObject[];
+}
+
+type WithStatus = KubeObject & {
+  spec?: {
+    consortiumRef?: { name?: string };
+    organization?: string;
+    attestations?: ConsortiumSpec['attestations'];
+    documents?: ConsortiumSpec['documents'];
+  };
+  status?: { conditions?: readonly Condition[] };
+};
+
+type PodStatus = KubeObject & {
+  status?: {
+    containerStatuses?: readonly ContainerStatus[];
+    initContainerStatuses?: readonly ContainerStatus[];
+  };
+};
+
+interface ContainerStatus {
+  readonly name: string;
+  readonly state?: { readonly terminated?: Termination };
+  readonly lastState?: { readonly terminated?: Termination };
+}
+
+interface Termination {
+  readonly exitCode: number;
+  readonly finishedAt?: string | null;
+}
+
+const value = { True: 1, False: 0, Unknown: -1 } as const;
+
+/**
+ * `quorum_condition`: one series for each condition that a resource has now. `quorum_container_failed_timestamp_seconds`: containers whose
+ * last end was none of their own will. `quorum_attestation_not_after_seconds`: when each attestation and document of a Consortium ends.
+ */
+export function resourceMetrics(registry: Registry, { resources, pods }: ResourceSources): void {
+  const registers = [registry];
+  const consortiums = () => resources().filter(({ kind }) => kind === 'Consortium') as (Consortium & KubeObject)[];
+  const condition: Gauge = new Gauge({
+    name: 'quorum_condition',
+    help: 'Conditions of resources: 1 True, 0 False, -1 Unknown.',
+    labelNames: ['kind', 'namespace', 'name', 'consortium', 'organization', 'type', 'reason'],
+    registers,
+    collect: () => {
+      condition.reset();
+      for (const resource of resources() as WithStatus[]) {
+        for (const { type, status, reason } of resource.status?.conditions ?? []) {
+          condition.set({ ...who(resource), type, reason: reason ?? '' }, value[status as keyof typeof value] ?? -1);
+        }
+      }
+    },
+  });
+  const attestation: Gauge = new Gauge({
+    name: 'quorum_attestation_not_after_seconds',
+    help: 'When an attestation or a document of a Consortium ends, seconds since 1970.',
+    labelNames: ['consortium', 'control', 'subject'],
+    registers,
+    collect: () => {
+      attestation.reset();
+      for (const { metadata, kind, spec } of resources() as WithStatus[]) {
+        if (kind !== 'Consortium') continue;
+        for (const { control, subject, end } of attestationEnds(spec ?? {})) {
+          attestation.set({ consortium: metadata.name, control, subject }, end.getTime() / 1000);
+        }
+      }
+    },
+  });
+  const timeout: Gauge = new Gauge({
+    name: 'quorum_consortium_request_timeout_seconds',
+    help: 'How long a validator waits for a block before it gives the round up: what "no block for long" means on this chain.',
+    labelNames: ['consortium'],
+    registers,
+    collect: () => {
+      timeout.reset();
+      for (const consortium of consortiums())
+        timeout.set({ consortium: consortium.metadata.name }, timingInForce(consortium).requestTimeoutSeconds);
+    },
+  });
+  const fresh: Gauge = new Gauge({
+    name: 'quorum_consortium_fresh_block_seconds',
+    help: 'Age up to which the last block of this chain is no sign of a halt.',
+    labelNames: ['consortium'],
+    registers,
+    collect: () => {
+      fresh.reset();
+      for (const consortium of consortiums())
+        fresh.set({ consortium: consortium.metadata.name }, freshBlockLimit(consortium));
+    },
+  });
+  const failed: Gauge = new Gauge({
+    name: 'quorum_container_failed_timestamp_seconds',
+    help: 'When a container last ended with another exit code than 0, seconds since 1970.',
+    labelNames: ['consortium', 'organization', 'namespace', 'node', 'container', 'exit_code'],
+    registers,
+    collect: () => {
+      failed.reset();
+      for (const pod of pods() as PodStatus[]) {
+        for (const { container, exitCode, seconds } of failures(pod)) {
+          const has = pod.metadata.labels ?? {};
+          failed.set(
+            {
+              consortium: has[labels.consortium] ?? '',
+              organization: has[labels.organization] ?? '',
+              namespace: pod.metadata.namespace ?? '',
+              node: has[labels.instance] ?? pod.metadata.name,
+              container,
+              exit_code: String(exitCode),
+            },
+            seconds,
+          );
+        }
+      }
+    },
+  });
+}
+
+function who({ kind, metadata, spec }: WithStatus): Record<string, string> {
+  return {
+    kind: String(kind),
+    namespace: metadata.namespace ?? '',
+    name: metadata.name,
+    consortium: spec?.consortiumRef?.name ?? (kind === 'Consortium' ? metadata.name : ''),
+    organization: spec?.organization ?? '',
+  };
+}
+
+/** 143 is the answer to SIGTERM of a program that does not handle it; geth does and ends with 0. */
+function failures({ status }: PodStatus): { container: string; exitCode: number; seconds: number }[] {
+  const all = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];
+  return all.flatMap(({ name, state, lastState }) => {
+    const ended = state?.terminated ?? lastState?.terminated;
+    if (ended === undefined || ended === null || ended.exitCode === 0) return [];
+    const seconds = Date.parse(ended.finishedAt ?? '') / 1000;
+    return Number.isFinite(seconds) ? [{ container: name, exitCode: ended.exitCode, seconds }] : [];
+  });
+}

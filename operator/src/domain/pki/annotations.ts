@@ -1,0 +1,9 @@
+import { GROUP } from '@quorum-operator/common/base/names.ts';
+
+/** On pods whose main process reads certificates at its start only: SHA-256 of the certificate that it shows. */
+export const CERTIFICATE_ANNOTATION = `${GROUP}/certificate-sha256`;
+/** On the same pods: what it trusts, see EnsuredCertificate.trusts. */
+export const TRUSTS_ANNOTATION = `${GROUP}/trusts`;
+
+/** Certificate (and Secret) by which the operator learns whom an issuer's certificates are verified by. It opens nothing. */
+export const PROBE = 'organization-ca-probe';

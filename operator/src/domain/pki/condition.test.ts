@@ -1,0 +1,174 @@
+import { type Authority, createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { type CertificateView, certificatesValid, nextChange } from './condition.ts';
+import { type GivenCertificate, givenCertificate } from './given.ts';
+import { LIFE_ANNOTATION } from './life.ts';
+import type { EnsuredCertificate } from './request.ts';
+import { secretData } from './secrets.ts';
+import { certificateStatuses } from './status.ts';
+
+const now = new Date('2026-03-01T00:00:00Z');
+const day = 86_400_000;
+const days = (count: number) => new Date(now.getTime() + count * day);
+const text = (time: Date) => `${time.toISOString().slice(0, 19)}Z`;
+
+const issued = (secretName: string, end: number, renew = end * 0.6): EnsuredCertificate => ({
+  secretName,
+  notAfter: text(days(end)),
+  renewAt: days(renew),
+  fingerprint: '',
+  trusts: '',
+  renewed: false,
+});
+const given = (end: number): GivenCertificate => ({ kind: 'usable', secretName: 'own-tls', notAfter: days(end) });
+
+const view = (change: Partial<CertificateView>): CertificateView => ({
+  owner: { metadata: { name: 'a', namespace: 'demo-alpha' } },
+  now,
+  ...change,
+});
+
+describe('condition CertificatesValid', () => {
+  it.each<[string, Partial<CertificateView>, string, string, string]>([
+    ['all good', { certificates: [issued('a-tls', 90)] }, 'True', 'CertificatesValid', 'Every certificate is valid.'],
+    ['none at all', { certificates: [] }, 'True', 'CertificatesValid', 'It has none.'],
+    [
+      'expired, and its authority issues nothing',
+      {
+        known: [{ name: 'a-tls', notAfter: text(days(-1)), renewAt: text(days(-30)) }],
+        problem: 'Secret demo-alpha/a-tls needs a new certificate, but the authority is gone',
+      },
+      'False',
+      'CertificateExpired',
+      `Expired: Secret demo-alpha/a-tls at ${text(days(-1))}. Secret demo-alpha/a-tls needs a new certificate, but the authority is gone.`,
+    ],
+    [
+      'one that a user brings has expired',
+      { certificates: [issued('a-tls', 90)], given: [given(-1)] },
+      'False',
+      'CertificateExpired',
+      `Secret demo-alpha/own-tls at ${text(days(-1))}. The operator does not replace a certificate that you bring`,
+    ],
+    [
+      'one that a user brings ends soon',
+      { given: [given(10)] },
+      'True',
+      'CertificateExpiring',
+      `Secret demo-alpha/own-tls at ${text(days(10))}`,
+    ],
+    [
+      'one that was due yesterday',
+      { certificates: [issued('a-tls', 20, -1)] },
+      'True',
+      'CertificateExpiring',
+      `Secret demo-alpha/a-tls at ${text(days(20))}. It was due for replacement`,
+    ],
+    [
+      'one that a user brings is none',
+      { given: [{ kind: 'unusable', secretName: 'own-tls', message: 'lacks tls.crt or tls.key' }] },
+      'False',
+      'CertificateInvalid',
+      'Secret demo-alpha/own-tls lacks tls.crt or tls.key; bring a good one.',
+    ],
+    [
+      'not issued yet',
+      { problem: 'waiting for Secret demo-alpha/organization-ca' },
+      'False',
+      'CertificateNotReady',
+      'waiting for Secret demo-alpha/organization-ca.',
+    ],
+  ])('%s', (_, change, status, reason, message) => {
+    const condition = certificatesValid(view(change));
+    expect(condition).toMatchObject({ type: 'CertificatesValid', status, reason });
+    expect(condition.message).toContain(message);
+  });
+
+  it('tells of a life that cannot be read', () => {
+    const owner = { metadata: { name: 'a', annotations: { [LIFE_ANNOTATION]: 'long' } } };
+    expect(certificatesValid(view({ owner, certificates: [] })).message).toContain('from 5m to 365d');
+  });
+
+  it('is looked at again when one that a user brings is near its end, and at its end', () => {
+    expect(nextChange(undefined, now)).toBeUndefined();
+    expect(nextChange([given(30)], now)).toEqual(days(9));
+    expect(nextChange([given(10)], now)).toEqual(days(10));
+    expect(nextChange([given(-1)], now)).toBeUndefined();
+  });
+
+  it('leaves one that CloudNativePG makes to its renewal, seven days before the end, and tells when that does not come', () => {
+    const renewed = (end: number) => [{ ...given(end), renewed: true }];
+    expect(certificatesValid(view({ given: renewed(7) }))).toMatchObject({ reason: 'CertificatesValid' });
+    expect(certificatesValid(view({ given: renewed(5) }))).toMatchObject({ reason: 'CertificateExpiring' });
+    expect(nextChange(renewed(10), now)).toEqual(days(4));
+  });
+});
+
+describe('status.certificates', () => {
+  it('has what is issued, with its renewal, and what a user brings, without', () => {
+    expect(certificateStatuses([issued('a-tls', 90)], [], [given(30)])).toEqual({
+      certificates: [
+        { name: 'a-tls', notAfter: text(days(90)), renewAt: text(days(54)) },
+        { name: 'own-tls', notAfter: text(days(30)) },
+      ],
+    });
+  });
+
+  it('keeps what it told while nothing is looked at, but for what a user brings', () => {
+    const known = [
+      { name: 'a-tls', notAfter: text(days(90)) },
+      { name: 'own-tls', notAfter: text(days(1)) },
+    ];
+    expect(certificateStatuses(undefined, known)).toEqual({ certificates: known });
+    expect(certificateStatuses(undefined, known, [given(30)]).certificates).toContainEqual({
+      name: 'own-tls',
+      notAfter: text(days(30)),
+    });
+    expect(certificateStatuses(undefined, undefined)).toEqual({});
+  });
+});
+
+describe('a certificate that a user brings', () => {
+  let authority: Authority;
+  const secret = (data: Record<string, string>): KubeObject => ({
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: 'own-tls' },
+    data: secretData(data),
+  });
+  const issue = () => issueCertificate({ authority, commonName: 'db', usages: ['client'], now, days: 30 });
+
+  beforeAll(async () => {
+    authority = await createAuthority({ commonName: 'own', now, days: 365 });
+  });
+
+  it('is read, its end told', async () => {
+    const { certificatePem, keyPem } = await issue();
+    expect(givenCertificate('own-tls', secret({ 'tls.crt': certificatePem, 'tls.key': keyPem }))).toEqual({
+      kind: 'usable',
+      secretName: 'own-tls',
+      notAfter: days(30),
+    });
+  });
+
+  it('is known as one that CloudNativePG renews by the owner of its Secret', async () => {
+    const { certificatePem, keyPem } = await issue();
+    const own = secret({ 'tls.crt': certificatePem, 'tls.key': keyPem });
+    const owner = { apiVersion: 'postgresql.cnpg.io/v1', kind: 'DatabaseRole', name: 'payloads-app', uid: '1' };
+    own.metadata.ownerReferences = [owner];
+    expect(givenCertificate('own-tls', own)).toMatchObject({ kind: 'usable', renewed: true });
+  });
+
+  it.each<[string, (one: string, other: string) => KubeObject | undefined, string]>([
+    ['is not there', () => undefined, 'does not exist'],
+    ['has no key', (one) => secret({ 'tls.crt': one }), 'lacks tls.crt or tls.key'],
+    ['is no PEM', (_, key) => secret({ 'tls.crt': 'x', 'tls.key': key }), 'no PEM certificate'],
+    ['has the key of another', (one, key) => secret({ 'tls.crt': one, 'tls.key': key }), 'does not belong to tls.crt'],
+    ['has a key that is none', (one) => secret({ 'tls.crt': one, 'tls.key': 'hunter2' }), 'no PEM key'],
+  ])('that %s is told, without a word of its content', async (_, of, message) => {
+    const [{ certificatePem }, { keyPem }] = [await issue(), await issue()];
+    const read = givenCertificate('own-tls', of(certificatePem, keyPem));
+    expect(read).toMatchObject({ kind: 'unusable', message: expect.stringContaining(message) });
+    expect(JSON.stringify(read)).not.toContain('hunter2');
+  });
+});

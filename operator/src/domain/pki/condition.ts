@@ -1,0 +1,107 @@
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { NewCondition } from '../../runtime/conditions.ts';
+import type { GivenCertificate } from './given.ts';
+import { askedLife } from './life.ts';
+import type { EnsuredCertificate } from './request.ts';
+import { type CertificateStatus, certificateEntries } from './status.ts';
+
+/** Reasons of condition CertificatesValid; part of each kind's closed list. */
+export const certificateReasons = {
+  /** Every certificate is valid. */
+  CertificatesValid: 'CertificatesValid',
+  /** Valid still, but nobody replaced it in time. */
+  CertificateExpiring: 'CertificateExpiring',
+  CertificateExpired: 'CertificateExpired',
+  /** A certificate that a user brings cannot be used. */
+  CertificateInvalid: 'CertificateInvalid',
+  /** The authority, or cert-manager, has not issued it. */
+  CertificateNotReady: 'CertificateNotReady',
+} as const;
+
+type CertificateReason = (typeof certificateReasons)[keyof typeof certificateReasons];
+
+/** What is known of the certificates of a QuorumNode, TesseraNode or HsmSigner. */
+export interface CertificateView {
+  readonly owner: Pick<KubeObject, 'metadata'>;
+  readonly now: Date;
+  /** As they were seen to in this reconcile; undefined when they were not, or could not be. */
+  readonly certificates?: readonly EnsuredCertificate[] | undefined;
+  /** Those that a user brings. */
+  readonly given?: readonly GivenCertificate[] | undefined;
+  /** What the status told before. */
+  readonly known?: readonly CertificateStatus[] | undefined;
+  /** Why they could not be seen to. */
+  readonly problem?: string | undefined;
+}
+
+/** A certificate that is due by age is replaced within minutes; after this time something stands in the way. */
+const OVERDUE_MS = 6 * 3_600_000;
+const DAY_MS = 86_400_000;
+
+/** How long before the end of a certificate people are told who bring it; CloudNativePG renews its own seven days before. */
+function warningMs(given: GivenCertificate | undefined): number {
+  return given?.kind === 'usable' && given.renewed ? 6 * DAY_MS : 21 * DAY_MS;
+}
+
+/** Condition CertificatesValid: what is wrong first, by the name of its Secret. */
+export function certificatesValid(view: CertificateView): Omit<NewCondition, 'observedGeneration'> {
+  const { problem, given = [] } = view;
+  const broken = given.flatMap((one) =>
+    one.kind === 'unusable' ? [`${at(view, one.secretName)} ${one.message}`] : [],
+  );
+  if (broken.length > 0) return told('False', 'CertificateInvalid', `${broken.join('; ')}; bring a good one.`);
+  const entries = certificateEntries(view.certificates, given, view.known) ?? [];
+  const expired = entries.filter(({ notAfter }) => Date.parse(notAfter) <= view.now.getTime());
+  if (expired.length > 0) {
+    const why = problem === undefined ? bringAnother(expired) : `${problem}.`;
+    return told('False', 'CertificateExpired', `Expired: ${named(view, expired)}. ${why}`);
+  }
+  if (problem !== undefined) return told('False', 'CertificateNotReady', `${problem}.`);
+  const expiring = entries.filter((entry) => isExpiring(entry, view));
+  if (expiring.length > 0) {
+    return told(
+      'True',
+      'CertificateExpiring',
+      `Valid still, and ends soon: ${named(view, expiring)}. ${bringAnother(expiring)}`,
+    );
+  }
+  const life = askedLife(view.owner);
+  const note = life.kind === 'invalid' ? ` But ${life.message}.` : '';
+  return told(
+    'True',
+    'CertificatesValid',
+    `${entries.length > 0 ? 'Every certificate is valid.' : 'It has none.'}${note}`,
+  );
+}
+
+/** When the condition changes by time alone: look again then. Undefined while nothing of a user's can end. */
+export function nextChange(given: readonly GivenCertificate[] | undefined, now: Date): Date | undefined {
+  const times = (given ?? [])
+    .flatMap((one) => (one.kind === 'usable' ? [one.notAfter.getTime() - warningMs(one), one.notAfter.getTime()] : []))
+    .filter((time) => time > now.getTime());
+  return times.length > 0 ? new Date(Math.min(...times)) : undefined;
+}
+
+function told(status: 'True' | 'False', reason: CertificateReason, message: string) {
+  return { type: 'CertificatesValid', status, reason: certificateReasons[reason], message };
+}
+
+function isExpiring({ name, notAfter, renewAt }: CertificateStatus, { now, given }: CertificateView): boolean {
+  if (renewAt !== undefined) return Date.parse(renewAt) + OVERDUE_MS < now.getTime();
+  const brought = given?.find(({ secretName }) => secretName === name);
+  return Date.parse(notAfter) - warningMs(brought) < now.getTime();
+}
+
+function named(view: CertificateView, entries: readonly CertificateStatus[]): string {
+  return entries.map(({ name, notAfter }) => `${at(view, name)} at ${notAfter}`).join(', ');
+}
+
+function at({ owner }: CertificateView, secretName: string): string {
+  return `Secret ${owner.metadata.namespace}/${secretName}`;
+}
+
+function bringAnother(entries: readonly CertificateStatus[]): string {
+  return entries.some(({ renewAt }) => renewAt === undefined)
+    ? 'The operator does not replace a certificate that you bring: put another one into the Secret.'
+    : 'It was due for replacement; see the log of the operator.';
+}

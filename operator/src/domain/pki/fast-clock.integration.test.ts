@@ -1,0 +1,153 @@
+import { once } from 'node:events';
+import type { AddressInfo } from 'node:net';
+import { connect, createServer } from 'node:tls';
+import { objectNames } from '@quorum-operator/common/base/names.ts';
+import { type Authority, createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { describe, expect, it } from 'vitest';
+import { authorityState } from './authority.ts';
+import { ensureManagedCertificate } from './cert-manager/certificate.ts';
+import { certificatesValid } from './condition.ts';
+import { givenCertificate } from './given.ts';
+import { inspect } from './inspect.ts';
+import { ensureOperatorAuthority } from './operator-authority.ts';
+import { takeRotationStep } from './rotate.ts';
+import { decideRotation, type RotationView } from './rotation.ts';
+import { secretData, secretText } from './secrets.ts';
+
+const now = new Date();
+const fast = new Date(now.getTime() + 30.5 * 86_400_000);
+const authorityAt = (time: Date, days = 3650) => createAuthority({ commonName: 'ca', now: time, days });
+const leafOf = (authority: Authority, time: Date) =>
+  issueCertificate({
+    authority,
+    now: time,
+    days: 90,
+    commonName: 'localhost',
+    dnsNames: ['localhost'],
+    usages: ['server'],
+  });
+const secretOf = (data: Record<string, string>): KubeObject => ({
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata: { namespace: 'ns', name: 'ca' },
+  data: secretData(data),
+});
+const decide = (state: RotationView['state']) =>
+  decideRotation({ state, now, spreadMs: 600_000, untrusting: [], holding: [], awaited: [] });
+
+/** Secrets in memory, by name. */
+function cluster(time: Date) {
+  const secrets = new Map<string, KubeObject>();
+  const put = async (_: ResourceType, object: KubeObject) => {
+    deps.writes += 1;
+    secrets.set(object.metadata.name, object);
+    return { object, created: true };
+  };
+  const deps = {
+    secrets,
+    time,
+    writes: 0,
+    now: () => deps.time,
+    config: { namespace: 'operator', trustSpreadSeconds: 600 },
+    applier: { apply: put, createOnly: put },
+    client: {
+      get: async (_: ResourceType, { name }: Key) => secrets.get(name),
+      patch: async (type: ResourceType, { name }: Key, { data }: KubeObject) => {
+        const live = secrets.get(name)!;
+        return (await put(type, { ...live, data: { ...live.data, ...data } })).object;
+      },
+    },
+  };
+  return deps;
+}
+
+/** @returns the error code of a real TLS handshake, or `ok` */
+async function handshake(leaf: Authority, ca: string): Promise<string> {
+  const server = createServer({ cert: leaf.certificatePem, key: leaf.keyPem }, (socket) => socket.end());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const socket = connect({
+    host: '127.0.0.1',
+    port: (server.address() as AddressInfo).port,
+    servername: 'localhost',
+    ca,
+  });
+  const result = await once(socket, 'secureConnect').then(
+    () => 'ok',
+    (error) => error.code,
+  );
+  socket.destroy();
+  server.close();
+  return result;
+}
+
+describe('once the clock is right again', () => {
+  it("the operator's CA and client certificate are valid after one reconcile, and then left alone", async () => {
+    const deps = cluster(fast);
+    await ensureOperatorAuthority(deps as never);
+    deps.time = now;
+    const { caPem } = await ensureOperatorAuthority(deps as never);
+    const client = deps.secrets.get(objectNames.operatorClientTls);
+    for (const pem of [caPem, secretText(client, 'tls.crt')!, secretText(client, 'ca.crt')!])
+      expect(inspect(pem).notBefore.getTime()).toBeLessThan(now.getTime());
+    const { writes } = deps;
+    await ensureOperatorAuthority(deps as never);
+    expect(deps.writes).toBe(writes);
+  });
+
+  it.each(['tls', 'next'])('the CA in %s.crt keeps its key and name, so what it issued stays trusted', async (slot) => {
+    const [good, early] = [await authorityAt(now), await authorityAt(fast)];
+    const leaf = await leafOf(early, now);
+    expect(await handshake(leaf, early.certificatePem)).toBe('CERT_NOT_YET_VALID');
+    const secret = secretOf({
+      'tls.crt': good.certificatePem,
+      'tls.key': good.keyPem,
+      [`${slot}.crt`]: early.certificatePem,
+      [`${slot}.key`]: early.keyPem,
+    });
+    const deps = cluster(now);
+    deps.secrets.set('ca', secret);
+    const stepped = await takeRotationStep(deps as never, secret, decide(authorityState(secret)!), 'ca');
+    const corrected = secretText(stepped, `${slot}.crt`)!;
+    expect(await handshake(leaf, corrected)).toBe('ok');
+    expect(secretText(stepped, `${slot}.key`)).toBe(early.keyPem);
+    expect(inspect(corrected).notAfter).toEqual(inspect(early.certificatePem).notAfter);
+    expect(decide(authorityState(stepped!)!).kind).toBe(slot === 'tls' ? 'rest' : 'markTrusted');
+  });
+
+  it('a CA that the operator did not create is left alone', async () => {
+    expect(decide({ current: (await authorityAt(fast, 365.25)).certificatePem }).kind).toBe('rest');
+  });
+
+  it('a rotation does not wait for times in the future', async () => {
+    const [current, other] = [(await authorityAt(now)).certificatePem, (await authorityAt(now)).certificatePem];
+    expect(decide({ current, next: other, trustedSince: fast }).kind).toBe('markTrusted');
+    expect(decide({ current, previous: other, unusedSince: fast }).kind).toBe('markUnused');
+  });
+});
+
+it("a user's certificate that is not yet valid is reported", async () => {
+  const { certificatePem, keyPem } = await leafOf(await authorityAt(now), fast);
+  const secret = secretOf({ 'tls.crt': certificatePem, 'tls.key': keyPem });
+  const conditionAt = (time: Date) =>
+    certificatesValid({ owner: secret, now: time, given: [givenCertificate('own-tls', secret, time)] });
+  expect(conditionAt(now)).toMatchObject({
+    status: 'False',
+    reason: 'CertificateInvalid',
+    message: expect.stringContaining('not valid before'),
+  });
+  expect(conditionAt(fast).status).toBe('True');
+});
+
+it("cert-manager's certificate that is not yet valid is reported", async () => {
+  const { certificatePem, keyPem } = await leafOf(await authorityAt(now), fast);
+  const names = { commonName: 'localhost', dnsNames: ['localhost'], usages: ['server'] } as const;
+  const request = { namespace: 'ns', secretName: 'tls', labels: {}, ...names };
+  const source = { issuer: { name: 'issuer', kind: 'Issuer', group: 'cert-manager.io' }, bundle: '' } as const;
+  const ensure = (time: Date) =>
+    ensureManagedCertificate(cluster(time) as never, request, source, async () =>
+      secretOf({ 'tls.crt': certificatePem, 'tls.key': keyPem }),
+    );
+  await expect(ensure(now)).rejects.toThrow('not valid before');
+  await expect(ensure(fast)).resolves.toMatchObject({ renewed: false });
+});

@@ -1,0 +1,59 @@
+import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { memoize } from '@quorum-operator/common/base/memoize.ts';
+import { isInFuture } from '@quorum-operator/common/kube/server-clock.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { tlsPair } from './secrets.ts';
+
+/** A certificate in a Secret that a user brings; the operator neither issues nor replaces it. Never the key. */
+export type GivenCertificate =
+  | {
+      readonly kind: 'usable';
+      readonly secretName: string;
+      readonly notAfter: Date;
+      /** CloudNativePG made it, and renews it by age. */
+      readonly renewed?: boolean;
+    }
+  | { readonly kind: 'unusable'; readonly secretName: string; readonly message: string };
+
+/**
+ * Reads the certificate of a user's Secret. The message of an unusable one quotes nothing of the Secret.
+ * @param now if given, a certificate that is not yet valid is unusable
+ */
+export function givenCertificate(secretName: string, secret: KubeObject | undefined, now?: Date): GivenCertificate {
+  const unusable = (message: string): GivenCertificate => ({ kind: 'unusable', secretName, message });
+  if (!secret) return unusable('does not exist');
+  const pair = tlsPair(secret);
+  if (!pair) return unusable('lacks tls.crt or tls.key');
+  const read = readPair(JSON.stringify([pair.certificatePem, pair.keyPem]));
+  if (typeof read === 'string') return unusable(read);
+  if (now && isInFuture(read.notBefore, now))
+    return unusable(`holds a certificate that is not valid before ${read.notBefore.toISOString()}`);
+  return {
+    kind: 'usable',
+    secretName,
+    notAfter: read.notAfter,
+    ...(isOfCloudNativePg(secret) ? { renewed: true } : {}),
+  };
+}
+
+function isOfCloudNativePg({ metadata }: KubeObject): boolean {
+  return metadata.ownerReferences?.some(({ apiVersion }) => apiVersion.startsWith('postgresql.cnpg.io/')) === true;
+}
+
+/** The validity period of the pair, or what is wrong with it. */
+const readPair = memoize((texts): { notBefore: Date; notAfter: Date } | string => {
+  const [certificatePem, keyPem] = JSON.parse(texts) as [string, string];
+  let certificate: X509Certificate;
+  try {
+    certificate = new X509Certificate(certificatePem);
+  } catch {
+    return 'has a tls.crt that is no PEM certificate';
+  }
+  try {
+    if (certificate.checkPrivateKey(createPrivateKey(keyPem)))
+      return { notBefore: certificate.validFromDate, notAfter: certificate.validToDate };
+  } catch {
+    // Told as one that does not belong.
+  }
+  return 'has a tls.key that is no PEM key without a password, or does not belong to tls.crt';
+});

@@ -1,0 +1,60 @@
+/** Which pods still use a certificate of a given CA. */
+
+import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
+import { PODS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ControllerDeps } from '../deps.ts';
+import { CERTIFICATE_ANNOTATION, PROBE } from './annotations.ts';
+import { inspect, issuedBy } from './inspect.ts';
+import { isOfBackup, secretText } from './secrets.ts';
+
+type GatherDeps = Pick<ControllerDeps, 'informers'>;
+
+/** Who still shows a certificate of an authority: certificates in Secrets, and those that a process read at its start and still uses. */
+export function holding(deps: GatherDeps, previous: string, namespaces: readonly string[]): string[] {
+  const shown = leaves(deps, namespaces);
+  const old = shown.filter((secret) => issuedBy(secretText(secret, 'tls.crt') ?? '', previous));
+  const fingerprints = new Set(
+    shown.flatMap((secret) => {
+      const pem = secretText(secret, 'tls.crt');
+      return pem ? [inspect(pem).fingerprint] : [];
+    }),
+  );
+  const running = namespaces.flatMap((namespace) => pods(deps, namespace));
+  const outdated = running.filter((pod) => {
+    const used = pod.metadata.annotations?.[CERTIFICATE_ANNOTATION];
+    return used !== undefined && !fingerprints.has(used);
+  });
+  return [
+    ...old.map((secret) => `Secret ${secret.metadata.namespace}/${secret.metadata.name}`),
+    ...outdated.map((pod) => `Pod ${pod.metadata.namespace}/${pod.metadata.name}`),
+  ];
+}
+
+/**
+ * Secrets with a certificate that an authority issued; the authority's own is none. That of a backup counts while its pod runs: a backup that is
+ * made once would hold the authority up for ever.
+ */
+export function leaves(deps: GatherDeps, namespaces: readonly string[]): KubeObject[] {
+  return namespaces
+    .flatMap((namespace) => deps.informers.of(SECRETS).list(namespace))
+    .filter(
+      ({ type, metadata }) =>
+        type === 'kubernetes.io/tls' && ![objectNames.organizationCa, PROBE].includes(metadata.name),
+    )
+    .filter((secret) => !isOfBackup(secret) || isBeingMade(deps, secret));
+}
+
+function isBeingMade(deps: GatherDeps, { metadata }: KubeObject): boolean {
+  const backup = metadata.labels?.[labels.instance];
+  return pods(deps, metadata.namespace!).some(
+    (pod) => isOfBackup(pod) && pod.metadata.labels?.[labels.instance] === backup,
+  );
+}
+
+export function pods(deps: GatherDeps, namespace: string): KubeObject[] {
+  return deps.informers
+    .of(PODS)
+    .list(namespace)
+    .filter((pod) => pod.status?.phase !== 'Succeeded' && pod.status?.phase !== 'Failed');
+}

@@ -1,0 +1,34 @@
+import { createHash } from 'node:crypto';
+import { pemBytes } from '@quorum-operator/common/formats/x509.ts';
+
+const MAGIC = 0xfeedfeed;
+const VERSION = 2;
+const TRUSTED_CERTIFICATE = 2;
+/** An entry's date says nothing to anybody, and one text has to make one file. */
+const NO_DATE = Buffer.alloc(8);
+
+/** Java's words before whatever a store's digest is made of. */
+export function digestOf(content: Buffer, password: string): Buffer {
+  const characters = Buffer.from(password, 'utf16le').swap16();
+  return createHash('sha1').update(characters).update('Mighty Aphrodite').update(content).digest();
+}
+
+/**
+ * Certificates in Java's key store format JKS, for programs that want one.
+ * @param certificates PEM, one each
+ * @param password by which Java sees that the file is whole; it hides nothing
+ */
+export function trustStore(certificates: readonly string[], password: string): Buffer {
+  const number = (value: number) => {
+    const bytes = Buffer.alloc(4);
+    bytes.writeUInt32BE(value);
+    return bytes;
+  };
+  const text = (value: string) => Buffer.concat([number(value.length).subarray(2), Buffer.from(value)]);
+  const entries = certificates.flatMap((pem, index) => {
+    const der = Buffer.from(pemBytes(pem));
+    return [number(TRUSTED_CERTIFICATE), text(`ca-${index}`), NO_DATE, text('X.509'), number(der.length), der];
+  });
+  const content = Buffer.concat([number(MAGIC), number(VERSION), number(certificates.length), ...entries]);
+  return Buffer.concat([content, digestOf(content, password)]);
+}

@@ -1,0 +1,72 @@
+import { certificateReasons } from '../pki/condition.ts';
+
+/** Every reason that an HsmSigner's conditions and events use. Closed: a new one needs a runbook (docs/runbooks/<reason>.md). */
+export const reasons = {
+  /** Ready. */
+  Usable: 'Usable',
+
+  ConsortiumNotFound: 'ConsortiumNotFound',
+  OrganizationUnknown: 'OrganizationUnknown',
+  OrganizationNotHosted: 'OrganizationNotHosted',
+  NamespaceMismatch: 'NamespaceMismatch',
+  EnvironmentMismatch: 'EnvironmentMismatch',
+  /** The Consortium's controller has not prepared the namespace yet. */
+  OrganizationNotPrepared: 'OrganizationNotPrepared',
+
+  /** Of pods of its own. */
+  GenesisNotReady: 'GenesisNotReady',
+  JwksNotFound: 'JwksNotFound',
+  JwksInvalid: 'JwksInvalid',
+  SignersStarting: 'SignersStarting',
+  SignersFailing: 'SignersFailing',
+  SignersServing: 'SignersServing',
+  /** No image is named and the operator has no default for it. */
+  ImageMissing: 'ImageMissing',
+  DatabasePasswordNotSupported: 'DatabasePasswordNotSupported',
+
+  PinSecretNotFound: 'PinSecretNotFound',
+  PinSecretInvalid: 'PinSecretInvalid',
+  /** PIN or token existed once and are gone. */
+  KeyLost: 'KeyLost',
+  TokenInvalid: 'TokenInvalid',
+  /** The Secret holds the token of another label. */
+  TokenMismatch: 'TokenMismatch',
+  /** The token refused a PIN of the Secret. */
+  PinRefused: 'PinRefused',
+  /** The spec lists keys that the token does not have yet. */
+  KeysNotInToken: 'KeysNotInToken',
+  /** An imported key is missing, lacks the opt-in or is not protected. */
+  ImportedKeyRefused: 'ImportedKeyRefused',
+  ApiServerUnknown: 'ApiServerUnknown',
+  TokenPending: 'TokenPending',
+  TokenJobFailed: 'TokenJobFailed',
+  TokenPresent: 'TokenPresent',
+
+  ...certificateReasons,
+  DatabaseStarting: 'DatabaseStarting',
+  DatabaseFailing: 'DatabaseFailing',
+  DatabaseRunning: 'DatabaseRunning',
+
+  PoliciesLoaded: 'PoliciesLoaded',
+  /** Some door goes by others than those in spec. */
+  PoliciesPending: 'PoliciesPending',
+  PoliciesInvalid: 'PoliciesInvalid',
+
+  /** Of events. */
+  TokenMade: 'TokenMade',
+  /** The cluster refuses a larger volume. */
+  VolumeNotGrown: 'VolumeNotGrown',
+} as const;
+
+export type Reason = (typeof reasons)[keyof typeof reasons];
+
+/**
+ * Something that stands in the way of a signer. `waiting` ends by itself; `stalled` needs a person.
+ * `blocks` says what must not be made while it holds: everything, or only what belongs to the token, the database or pods of its own.
+ */
+export interface Finding {
+  readonly kind: 'waiting' | 'stalled';
+  readonly reason: Reason;
+  readonly message: string;
+  readonly blocks: 'children' | 'token' | 'database' | 'pods' | 'nothing';
+}

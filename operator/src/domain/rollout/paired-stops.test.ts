@@ -1,0 +1,179 @@
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import { PODS } from '@quorum-operator/common/kube/resources.ts';
+import { type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { describe, expect, it } from 'vitest';
+import { NOW, observeServing, pod, quorumNode, statefulSet } from '../../../test/quorum-node/testing.ts';
+import { tesseraNode } from '../../../test/tessera-node/testing.ts';
+import { Rollouts } from '../../controllers/quorum-node/rollout/rollouts.ts';
+import type { ControllerDeps } from '../deps.ts';
+import type { ConsortiumLock, Holder } from './consortium-lock.ts';
+import { lacksManager, PairedStops } from './paired-stops.ts';
+
+/** A member, its only transaction manager, and what is seen of their pods. */
+const spec = { role: 'Member', tesseraRef: { name: 'alpha-tessera' } };
+const member = quorumNode(spec, { name: 'alpha-member' });
+const manager = tesseraNode();
+const ago = (seconds: number) => new Date(NOW.getTime() - seconds * 1000).toISOString();
+
+type Change = NonNullable<Parameters<typeof pod>[0]> & { uid?: string; age?: number };
+
+function podOf(owner: KubeObject, component: string, ordinal = 0) {
+  return ({ uid = 'old', age = 30, ...change }: Change = {}): KubeObject => {
+    const { metadata, ...rest } = pod(change);
+    const held = { ...metadata.labels, [labels.component]: component, [labels.instance]: owner.metadata.name };
+    const name = `${owner.metadata.name}-${ordinal}`;
+    return { ...rest, metadata: { ...metadata, name, uid, labels: held, creationTimestamp: ago(age) } };
+  };
+}
+const ofMember = podOf(member, 'node');
+const ofManager = podOf(manager, 'tessera');
+const second = podOf(manager, 'tessera', 1);
+
+const startedAt = ago(3600);
+const running = { geth: { state: { running: { startedAt } } } };
+const backOff = { ready: false, geth: { state: { waiting: { reason: 'CrashLoopBackOff' } } } };
+
+function world(pods: readonly KubeObject[], node: QuorumNode = member) {
+  const clock = { now: NOW };
+  const deleted: string[] = [];
+  const of = (type: ResourceType) => ({
+    byIndex: () => [node],
+    list: () => (type === PODS ? pods : []),
+    get: ({ name }: { name: string }) => (type === PODS ? pods.find(({ metadata }) => metadata.name === name) : node),
+  });
+  const deps = {
+    now: () => clock.now,
+    informers: { of },
+    client: { delete: async (_: ResourceType, { name }: { name: string }) => deleted.push(name) },
+    applier: { apply: async () => undefined },
+  } as unknown as ControllerDeps;
+  return { deps, clock, deleted, paired: new PairedStops(deps) };
+}
+
+describe('a transaction manager waits for its node', () => {
+  it.each<[string, KubeObject[], string | undefined]>([
+    ['that stops', [ofMember({ deleting: true })], 'alpha-member'],
+    ['that starts', [ofMember({ ready: false })], 'alpha-member'],
+    ['not one that serves', [ofMember()], undefined],
+    ['not one that fails, for want of this very manager or of anything', [ofMember(backOff)], undefined],
+    ['not one that hangs', [ofMember({ ready: false, age: 400 })], undefined],
+    ['not one that is stopped for long, as for a copy', [], undefined],
+  ])('%s', (_, pods, node) => expect(world(pods).paired.nodeAway(manager)).toBe(node));
+
+  it('but for one of another manager, and one that is being removed', () => {
+    const others = quorumNode({ ...spec, tesseraRef: { name: 'other' } }, { name: 'alpha-member' });
+    const removed = quorumNode(spec, { name: 'alpha-member', deletionTimestamp: ago(1) });
+    for (const node of [others, removed]) {
+      expect(world([ofMember({ ready: false })], node).paired.nodeAway(manager)).toBeUndefined();
+    }
+  });
+});
+
+describe('a node waits for its transaction manager', () => {
+  it.each<[string, KubeObject[], string | undefined]>([
+    ['that restarts', [ofManager({ ready: false })], 'alpha-tessera'],
+    ['not while a second pod serves', [ofManager({ ready: false }), second()], undefined],
+    ['not one that fails', [ofManager(backOff)], undefined],
+    ['not one that serves', [ofManager()], undefined],
+  ])('%s', (_, pods, name) => expect(world(pods).paired.managerAway(member)).toBe(name));
+
+  it('from the moment of its stop, before any cache shows it, until another pod serves, and not for ever', () => {
+    const pods = [ofManager()];
+    const { paired, clock } = world(pods);
+    paired.note(keyOf(manager), [...pods]);
+    expect(paired.managerAway(member)).toBe('alpha-tessera');
+    pods.length = 0;
+    expect(paired.managerAway(member)).toBe('alpha-tessera');
+    pods.push(ofManager({ uid: 'new' }));
+    expect(paired.managerAway(member)).toBeUndefined();
+    pods.length = 0;
+    clock.now = new Date(NOW.getTime() + 30_000);
+    expect(paired.managerAway(member)).toBeUndefined();
+  });
+
+  const changes = [
+    ['outdated', { statefulSet: statefulSet('two') }, 'restart'],
+    ['drained', { statefulSet: statefulSet('one'), cordoned: 'machine-1' }, 'drain'],
+  ] as const;
+  const own = ofMember(running);
+  const observation = (change: object) => observeServing({ node: member, pod: own, ...change }, { isValidator: false });
+  const message = 'its transaction manager alpha-tessera is restarting.';
+
+  it.each(changes)('before it takes the lock from others: %s', async (_, change) => {
+    const { deps, paired } = world([ofManager({ ready: false })]);
+    const lock = { holder: async () => undefined } as unknown as ConsortiumLock;
+    const decision = await new Rollouts(deps, lock, paired).step(observation(change), false);
+    expect(decision).toMatchObject({ kind: 'wait', message });
+  });
+
+  it.each(changes)('also when both controllers decide in the same second: %s', async (_, change) => {
+    const { deps, deleted, paired } = world([ofManager()]);
+    const take = async () => {
+      paired.note(keyOf(manager), [ofManager()]);
+      return true;
+    };
+    const lock = { holder: async () => undefined, take } as unknown as ConsortiumLock;
+    const decision = await new Rollouts(deps, lock, paired).step(observation(change), false);
+    expect(decision).toMatchObject({ kind: 'wait', message });
+    expect(deleted).toEqual([]);
+  });
+
+  it.each(changes)('and is waited for from the moment of its own stop: %s', async (_, change, kind) => {
+    const { deps, paired } = world([ofManager(), own]);
+    const lock = { holder: async () => undefined, take: async () => true } as unknown as ConsortiumLock;
+    expect(paired.nodeAway(manager)).toBeUndefined();
+    expect((await new Rollouts(deps, lock, paired).step(observation(change), false)).kind).toBe(kind);
+    expect(paired.nodeAway(manager)).toBe('alpha-member');
+  });
+});
+
+describe('a member that does not come up', () => {
+  const ended = (seconds: number, reason = 'CrashLoopBackOff') => ({
+    ready: false,
+    geth: {
+      state: { waiting: { reason } },
+      lastState: { terminated: { exitCode: 1, startedAt: ago(seconds), finishedAt: ago(seconds - 1) } },
+    },
+  });
+  const readyFor = (seconds: number) => {
+    const made = ofManager();
+    const conditions = [{ type: 'Ready', status: 'True', lastTransitionTime: ago(seconds) }];
+    return { ...made, status: { ...made.status, conditions } };
+  };
+
+  it.each<[string, Change, KubeObject[], boolean]>([
+    ['lacks its manager while there is none', ended(10), [], true],
+    ['lacks it while that does not serve', ended(10), [ofManager({ ready: false })], true],
+    ['lacks it until it is tried again', ended(10), [readyFor(4)], true],
+    ['lacks it where not every machine had found it yet', ended(10), [readyFor(11)], true],
+    ['has another fault when it ended beside one that served', ended(10), [readyFor(60)], false],
+    ['has another fault when its image cannot be had', ended(10, 'ImagePullBackOff'), [], false],
+    ['has another fault when it never ended', { ready: false, ...running }, [], false],
+  ])('%s', (_, change, pods, lacks) => expect(lacksManager(ofMember(change), pods)).toBe(lacks));
+
+  /** geth ended without its manager, and was started again beside it so many seconds ago. */
+  const again = (seconds: number) => ({
+    ...ended(seconds + 60),
+    geth: { ...ended(seconds + 60).geth, state: { running: { startedAt: ago(seconds) } } },
+  });
+
+  it.each<[string, Change, number, number, string, boolean]>([
+    ['is no failed roll-out while it lacks its manager', ended(10), 4, 20, 'underway', false],
+    ['holds others back no longer than its deadline, and has not failed then', ended(10), 4, 700, 'underway', true],
+    ['is a failed one when its manager served', ended(10), 60, 20, 'failed', false],
+    ['has its time from its next start on', again(20), 30, 700, 'underway', false],
+    ['is a failed one when it does not come up by then', again(700), 710, 1400, 'failed', false],
+  ])('%s', async (_, change, served, since, kind, released) => {
+    const own = ofMember({ uid: 'new', revision: 'two', ...change });
+    const { deps, paired } = world([readyFor(served), own]);
+    const id = 'demo-alpha/alpha-member';
+    const holder: Holder = { node: id, pod: 'old', purpose: 'Restart', since: new Date(ago(since)) };
+    const releases: string[] = [];
+    const release = async (_: string, node: string) => releases.push(node);
+    const lock = { holder: async () => holder, release } as unknown as ConsortiumLock;
+    const observation = observeServing({ node: member, pod: own, statefulSet: statefulSet('two'), door: undefined });
+    expect((await new Rollouts(deps, lock, paired).step(observation, false)).kind).toBe(kind);
+    expect(releases).toEqual(released ? [id] : []);
+  });
+});

@@ -1,0 +1,82 @@
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import { savedAs, unlockedKeyFile } from '@quorum-operator/common/test/key-file-fixture.ts';
+import { expect, it } from 'vitest';
+import { observe, PUBLIC_KEY, tesseraNode } from '../../../test/tessera-node/testing.ts';
+import { decide } from '../../controllers/tessera-node/decide.ts';
+import { FORGET_KEY_ANNOTATION } from '../../controllers/tessera-node/decide-keys.ts';
+import { status, verdict } from '../../controllers/tessera-node/status.ts';
+import { secretData } from '../pki/secrets.ts';
+import { readKeys } from './gather-keys.ts';
+import { generateTesseraKey } from './keys.ts';
+
+/** Reads the keys at a moment, with these Secrets in the namespace, and tells of them in the status; @returns when each key was made. */
+async function reconcile(tessera: TesseraNode, time: string, secrets: Record<string, object>) {
+  const now = new Date(time);
+  const informers = { of: () => ({ get: () => undefined, list: () => [] }) };
+  const client = { get: async (_: unknown, { name }: { name: string }) => secrets[name] };
+  const keys = await readKeys({ client, informers, now: () => now } as never, tessera);
+  const observation = observe({ tessera, keys, now });
+  tessera.status = status(observation, verdict(observation, decide(observation), { kind: 'none' }), now);
+  return tessera.status.keys?.map(({ createdAt }) => createdAt && new Date(createdAt).toISOString());
+}
+
+const secret = (creationTimestamp: string, data: Record<string, string>) => ({
+  metadata: { name: 's', creationTimestamp },
+  data: secretData(data),
+});
+
+it('a key in a vault is as old as it is known here, and one that takes its place is new', async () => {
+  const key = (publicKey: string) => ({
+    name: 'default',
+    vault: {
+      publicKey,
+      hashicorp: {
+        url: 'https://vault.example',
+        secretEngine: 'kv',
+        secretName: 'alpha',
+        credentialsSecretRef: { name: 'login' },
+      },
+    },
+  });
+  const secrets = { login: secret('2020-01-01T00:00:00Z', { roleId: 'role', secretId: 'secret' }) };
+  const tessera = tesseraNode({ keys: [key(PUBLIC_KEY)] });
+  const first = ['2026-03-01T12:00:00.000Z'];
+  expect(await reconcile(tessera, first[0]!, secrets)).toEqual(first);
+  expect(await reconcile(tessera, '2026-05-01T12:00:00.000Z', secrets)).toEqual(first);
+  tessera.spec = tesseraNode({ keys: [key(generateTesseraKey().publicKey)] }).spec;
+  tessera.metadata.annotations = { [FORGET_KEY_ANNOTATION]: PUBLIC_KEY };
+  expect(await reconcile(tessera, '2026-06-01T12:00:00.000Z', secrets)).toEqual(['2026-06-01T12:00:00.000Z']);
+});
+
+it('a key whose Secret was restored keeps its age, also when another one stood in its place meanwhile', async () => {
+  const pair = () => {
+    const { privateKey, publicKey } = generateTesseraKey();
+    return { privateKey: privateKey.toString('base64'), publicKey };
+  };
+  const [own, foreign] = [pair(), pair()];
+  const tessera = tesseraNode();
+  const at = (time: string, data: Record<string, string>) =>
+    reconcile(tessera, '2026-09-01T12:00:00Z', { 'alpha-tessera-key': secret(time, data) });
+  const made = ['2025-03-01T12:00:00.000Z'];
+  expect(await at('2025-03-01T12:00:00Z', own)).toEqual(made);
+  expect(await reconcile(tessera, '2026-08-01T12:00:00Z', {})).toEqual(made);
+  expect(await at('2026-08-02T12:00:00Z', foreign)).toEqual(made);
+  expect(await at('2026-08-03T12:00:00Z', own)).toEqual(made);
+});
+
+it.each(Object.entries(savedAs))("Tessera's key files saved as %s are accepted if they are a pair", async (_, save) => {
+  const { privateKey, publicKey } = generateTesseraKey();
+  const statusWith = async (pub: string) => {
+    const data = {
+      privateKey: save(unlockedKeyFile(privateKey)).toString('base64'),
+      publicKey: save(pub).toString('base64'),
+    };
+    const tessera = tesseraNode();
+    await reconcile(tessera, '2026-09-01T12:00:00Z', { 'alpha-tessera-key': { metadata: {}, data } });
+    return tessera.status;
+  };
+  expect((await statusWith(publicKey))?.publicKeys).toEqual([publicKey]);
+  expect((await statusWith(PUBLIC_KEY))?.conditions).toContainEqual(
+    expect.objectContaining({ reason: 'KeyInvalid', message: expect.stringContaining(`public key is ${publicKey}`) }),
+  );
+});

@@ -1,0 +1,208 @@
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import { parseKeyPair } from '@quorum-operator/common/formats/key-file.ts';
+import { sealedKeySchema } from '@quorum-operator/common/formats/sealed-key.ts';
+import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ControllerDeps } from '../deps.ts';
+import { secretText } from '../pki/secrets.ts';
+import { baseSecretName, generationName, generationOf, KEY_LABEL, ROTATED_FOR_ANNOTATION } from './key-names.ts';
+import { vaultSecrets } from './vaults.ts';
+
+type GatherDeps = Pick<ControllerDeps, 'client' | 'informers'>;
+type KeyDeps = Pick<ControllerDeps, 'client' | 'informers' | 'now'>;
+type SpecKey = TesseraNode['spec']['keys'][number];
+
+/** Secrets that the operator made are in the cache; what is not there is asked for before anybody calls it missing. */
+export async function readSecret(deps: GatherDeps, namespace: string, name: string): Promise<KubeObject | undefined> {
+  return (
+    deps.informers.of<KubeObject>(SECRETS).get({ namespace, name }) ??
+    (await deps.client.get(SECRETS, { namespace, name }))
+  );
+}
+
+/** Every key of every entry of spec.keys. */
+export async function readKeys(deps: KeyDeps, tessera: TesseraNode): Promise<KeyReading[]> {
+  const read = await readKeySecrets(deps, tessera);
+  return read.map((key) => (key.kind === 'ok' ? { ...key, createdAt: knownSince(tessera, key, deps.now()) } : key));
+}
+
+/** The same as their Secrets alone have them: of one in a vault it is not known when it was made. */
+export async function readKeySecrets(deps: GatherDeps, tessera: TesseraNode): Promise<KeyReading[]> {
+  const read = await Promise.all(tessera.spec.keys.map((key) => readLineage(deps, tessera, key)));
+  return read.flat();
+}
+
+/** The earliest time that is known of a key: a Secret that was restored is younger than its key, and a vault tells no age. */
+function knownSince({ status }: TesseraNode, key: KeyInUse, now: Date): string {
+  // What is listed in place of a vault's key is another key; a Secret that holds another one is a fault, and ages nothing.
+  const isSame = ({ name, publicKey }: { readonly name: string; readonly publicKey: string }) =>
+    publicKey === key.publicKey || (key.source !== 'vault' && name === key.name);
+  const told = (status?.keys ?? []).filter(isSame).map(({ createdAt }) => createdAt);
+  const [earliest] = [key.createdAt, ...told].filter((time) => time !== undefined).sort();
+  return earliest ?? now.toISOString();
+}
+
+async function readLineage(deps: GatherDeps, tessera: TesseraNode, key: SpecKey): Promise<KeyReading[]> {
+  const base = baseSecretName(tessera.metadata.name, key);
+  if (base === undefined) return [await readVault(deps, tessera, key)];
+  const generations = knownGenerations(deps, tessera, key.name, base);
+  return Promise.all(generations.map((generation) => readGeneration(deps, tessera, key, { base, generation })));
+}
+
+/** Those that Secrets in the cache or the status tell of, and all before them, so that a gap shows. */
+function knownGenerations(deps: GatherDeps, tessera: TesseraNode, name: string, base: string): number[] {
+  const { namespace, name: instance } = tessera.metadata;
+  const made = deps.informers
+    .of<KubeObject>(SECRETS)
+    .list(namespace)
+    .filter(({ metadata }) => metadata.labels?.[labels.instance] === instance)
+    .filter(({ metadata }) => metadata.labels?.[KEY_LABEL] === name)
+    .filter(({ metadata }) => metadata.name.startsWith(`${base}-g`))
+    .map(({ metadata }) => generationOf(metadata.name).generation);
+  const told = (tessera.status?.keys ?? [])
+    .map((key) => generationOf(key.name))
+    .filter(({ lineage }) => lineage === name)
+    .map(({ generation }) => generation);
+  const last = Math.max(1, ...made, ...told);
+  return Array.from({ length: last }, (_, index) => index + 1);
+}
+
+async function readGeneration(
+  deps: GatherDeps,
+  tessera: TesseraNode,
+  spec: SpecKey,
+  { base, generation }: { readonly base: string; readonly generation: number },
+): Promise<KeyReading> {
+  const name = generationName(spec.name, generation);
+  const source = spec.hsmSealed ? 'hsmSealed' : 'secretRef';
+  const of = { name, lineage: spec.name, generation, source } as const;
+  const secretName = generationName(base, generation);
+  const secret = await readSecret(deps, tessera.metadata.namespace!, secretName);
+  if (!secret) {
+    const generate = spec.hsmSealed !== undefined || spec.secretRef?.generate === true;
+    return { kind: 'missing', ...of, secretName, generate };
+  }
+  const found = spec.hsmSealed ? sealedPublicKey(secret, tessera, name) : plainPublicKey(secret);
+  if ('problem' in found) return { kind: 'invalid', ...of, secretName, problem: found.problem };
+  return {
+    kind: 'ok',
+    ...of,
+    secretName,
+    publicKey: found.publicKey,
+    createdAt: secret.metadata.creationTimestamp,
+    rotatedFor: secret.metadata.annotations?.[ROTATED_FOR_ANNOTATION],
+  };
+}
+
+type Found = { readonly publicKey: string } | { readonly problem: string };
+
+function plainPublicKey(secret: KubeObject): Found {
+  const { privateKey, publicKey }: Partial<Record<string, string>> = secret.data ?? {};
+  if (!privateKey || !publicKey) return { problem: 'it lacks privateKey or publicKey' };
+  try {
+    const pair = parseKeyPair({
+      privateKey: Buffer.from(privateKey, 'base64'),
+      publicKey: Buffer.from(publicKey, 'base64'),
+    });
+    pair.privateKey.fill(0);
+    return { publicKey: pair.publicKey };
+  } catch (error) {
+    return { problem: (error as Error).message };
+  }
+}
+
+/** A sealed key is opened by the signer alone; here it is only seen to be one, and whose. */
+function sealedPublicKey(secret: KubeObject, { metadata, spec }: TesseraNode, name: string): Found {
+  const item = `${name}.json`;
+  const text = secretText(secret, item);
+  if (text === undefined) return { problem: `it lacks ${item}` };
+  let input: unknown;
+  try {
+    input = JSON.parse(text);
+  } catch {
+    return { problem: `${item} is not JSON` };
+  }
+  const parsed = sealedKeySchema.safeParse(input);
+  if (!parsed.success) {
+    const fields = [...new Set(parsed.error.issues.map((issue) => issue.path.join('.') || issue.code))];
+    return { problem: `${item} is no sealed key: ${fields.join(', ')}` };
+  }
+  const sealed = parsed.data;
+  if (sealed.organization !== spec.organization || sealed.tesseraNode !== metadata.name || sealed.name !== name) {
+    const whose = `${sealed.organization}/${sealed.tesseraNode}/${sealed.name}`;
+    return { problem: `${item} was sealed for ${whose}, so the signer opens it for nobody else` };
+  }
+  return { publicKey: sealed.publicKey };
+}
+
+/** Of a vault the Secrets alone are looked at that its pod mounts: without one of them it would wait for ever. */
+async function readVault(deps: GatherDeps, tessera: TesseraNode, { name, vault }: SpecKey): Promise<KeyReading> {
+  const of = { name, lineage: name, generation: 1, source: 'vault' } as const;
+  for (const { secretName, keys } of vaultSecrets(vault!)) {
+    const secret = await readSecret(deps, tessera.metadata.namespace!, secretName);
+    if (!secret) return { kind: 'missing', ...of, secretName, generate: false };
+    const missing = keys.filter((key) => !secretText(secret, key));
+    if (missing.length > 0) return { kind: 'invalid', ...of, secretName, problem: `it lacks ${missing.join(', ')}` };
+  }
+  return { kind: 'ok', ...of, publicKey: vault!.publicKey };
+}
+
+/** The signers that sealed keys name. @param namespace of the organization */
+export function readSigners(
+  deps: Pick<GatherDeps, 'informers'>,
+  tessera: TesseraNode,
+  namespace: string,
+): Record<string, SignerReading> {
+  const names = new Set(tessera.spec.keys.flatMap(({ hsmSealed }) => hsmSealed?.signerRef.name ?? []));
+  const readings = [...names].map((name): [string, SignerReading] => {
+    const key = { name, namespace };
+    const signer = deps.informers.of<KubeObject>(HSMSIGNERS).get(key) as HsmSigner | undefined;
+    return [name, readSigner(signer, tessera.spec.organization)];
+  });
+  return Object.fromEntries(readings);
+}
+
+function readSigner(signer: HsmSigner | undefined, organization: string): SignerReading {
+  if (!signer) return { kind: 'missing' };
+  if (signer.spec.organization !== organization) return { kind: 'foreign', organization: signer.spec.organization };
+  const { sealingKey, sealingKeyProblem: problem } = signer.status?.service ?? {};
+  return sealingKey ? { kind: 'ok', sealingKey } : { kind: 'noSealingKey', problem };
+}
+
+export type KeySource = 'secretRef' | 'hsmSealed' | 'vault';
+
+interface KeyOf {
+  /** Name of the key: that of spec.keys, and `-g2` and so on for what rotation made. */
+  readonly name: string;
+  /** Its name in spec.keys. */
+  readonly lineage: string;
+  readonly generation: number;
+  readonly source: KeySource;
+}
+
+export interface KeyInUse extends KeyOf {
+  readonly kind: 'ok';
+  /** Absent for a vault. */
+  readonly secretName?: string | undefined;
+  readonly publicKey: string;
+  /** RFC 3339; of a key in a vault, when it was seen here first. */
+  readonly createdAt?: string | undefined;
+  /** Value of the annotation that asked for it. */
+  readonly rotatedFor?: string | undefined;
+}
+
+export type KeyReading =
+  | KeyInUse
+  | (KeyOf & { readonly kind: 'missing'; readonly secretName: string; readonly generate: boolean })
+  | (KeyOf & { readonly kind: 'invalid'; readonly secretName: string; readonly problem: string });
+
+/** A signer as far as sealing needs it. */
+export type SignerReading =
+  | { readonly kind: 'missing' }
+  | { readonly kind: 'foreign'; readonly organization: string }
+  /** `problem`: why its device has no such key, where it says so. */
+  | { readonly kind: 'noSealingKey'; readonly problem?: string | undefined }
+  | { readonly kind: 'ok'; readonly sealingKey: string };

@@ -1,0 +1,119 @@
+import type { VaultKey } from '@quorum-operator/common/api/tessera-vault.ts';
+
+/** Vaults as Tessera is told of them: a part of its configuration, credentials by environment variables. */
+
+/** Where the credentials' Secrets are mounted, one folder a kind of vault. */
+export const VAULT_FOLDER = '/vault';
+
+interface VaultKind {
+  readonly type: 'HASHICORP' | 'AZURE' | 'AWS';
+  /** Secret with the credentials. */
+  readonly credentials: string;
+  /** Environment variable of each key of that Secret. */
+  readonly environment: Readonly<Record<string, string>>;
+  /** Further environment variables, nothing secret. */
+  readonly variables: Readonly<Record<string, string>>;
+  /** Further Secrets with Java key stores: file, and the variable of the password. */
+  readonly stores: readonly {
+    readonly secretName: string;
+    readonly key: string;
+    readonly passwordKey: string;
+    readonly file: 'trust-store' | 'key-store';
+    readonly variable: string;
+  }[];
+  readonly properties: Readonly<Record<string, string>>;
+  readonly url: string;
+}
+
+/** What Tessera needs to reach the vault of a key. */
+export function vaultKind(vault: VaultKey): VaultKind {
+  const { hashicorp, azure, aws } = vault;
+  if (hashicorp) return hashicorpKind(hashicorp);
+  if (azure) {
+    const environment = {
+      clientId: 'AZURE_CLIENT_ID',
+      clientSecret: 'AZURE_CLIENT_SECRET',
+      tenantId: 'AZURE_TENANT_ID',
+    };
+    const { url, credentialsSecretRef } = azure;
+    const credentials = credentialsSecretRef.name;
+    return { type: 'AZURE', credentials, environment, variables: {}, stores: [], properties: { url }, url };
+  }
+  if (!aws) throw new Error('a vault key names no vault');
+  const { endpoint, region, credentialsSecretRef } = aws;
+  return {
+    type: 'AWS',
+    credentials: credentialsSecretRef.name,
+    environment: { accessKeyId: 'AWS_ACCESS_KEY_ID', secretAccessKey: 'AWS_SECRET_ACCESS_KEY' },
+    variables: { AWS_REGION: region },
+    stores: [],
+    properties: { endpoint },
+    url: endpoint,
+  };
+}
+
+function hashicorpKind(vault: NonNullable<VaultKey['hashicorp']>): VaultKind {
+  const { url, approlePath, trustStoreRef, keyStoreRef } = vault;
+  const store = (ref: typeof trustStoreRef, file: 'trust-store' | 'key-store', variable: string) =>
+    ref ? [{ secretName: ref.name, key: ref.key, passwordKey: ref.passwordKey, file, variable }] : [];
+  const path = (file: string) => `${VAULT_FOLDER}/${file}/${file}`;
+  return {
+    type: 'HASHICORP',
+    credentials: vault.credentialsSecretRef.name,
+    environment: { roleId: 'HASHICORP_ROLE_ID', secretId: 'HASHICORP_SECRET_ID' },
+    variables: {},
+    stores: [
+      ...store(trustStoreRef, 'trust-store', 'HASHICORP_CLIENT_TRUSTSTORE_PWD'),
+      ...store(keyStoreRef, 'key-store', 'HASHICORP_CLIENT_KEYSTORE_PWD'),
+    ],
+    properties: {
+      url,
+      approlePath,
+      ...(trustStoreRef ? { tlsTrustStorePath: path('trust-store') } : {}),
+      ...(keyStoreRef ? { tlsKeyStorePath: path('key-store') } : {}),
+    },
+    url,
+  };
+}
+
+/** Keys that the Secret with the credentials must have. */
+export function vaultCredentials(vault: VaultKey): string[] {
+  return Object.keys(vaultKind(vault).environment);
+}
+
+/** All Secrets that are mounted for a vault, and the keys that each must have. */
+export function vaultSecrets(vault: VaultKey): { readonly secretName: string; readonly keys: readonly string[] }[] {
+  const { credentials, stores } = vaultKind(vault);
+  return [
+    { secretName: credentials, keys: vaultCredentials(vault) },
+    ...stores.map(({ secretName, key, passwordKey }) => ({ secretName, keys: [key, passwordKey] })),
+  ];
+}
+
+/** An entry of `keys.keyData`. */
+export function vaultKeyData({ hashicorp, azure, aws }: VaultKey): Record<string, unknown> {
+  if (hashicorp) {
+    return {
+      hashicorpVaultSecretEngineName: hashicorp.secretEngine,
+      hashicorpVaultSecretName: hashicorp.secretName,
+      hashicorpVaultSecretVersion: hashicorp.secretVersion,
+      hashicorpVaultPrivateKeyId: hashicorp.privateKeyId,
+      hashicorpVaultPublicKeyId: hashicorp.publicKeyId,
+    };
+  }
+  if (azure) {
+    return {
+      azureVaultPrivateKeyId: azure.privateKeyId,
+      azureVaultPublicKeyId: azure.publicKeyId,
+      ...(azure.privateKeyVersion ? { azureVaultPrivateKeyVersion: azure.privateKeyVersion } : {}),
+      ...(azure.publicKeyVersion ? { azureVaultPublicKeyVersion: azure.publicKeyVersion } : {}),
+    };
+  }
+  return { awsSecretsManagerPrivateKeyId: aws?.privateKeyId, awsSecretsManagerPublicKeyId: aws?.publicKeyId };
+}
+
+/** Each kind of vault once. Tessera takes one configuration a kind; that all keys agree on it is decided before. */
+export function vaultKinds(vaults: readonly VaultKey[]): VaultKind[] {
+  const kinds = vaults.map(vaultKind);
+  return kinds.filter(({ type }, index) => kinds.findIndex((other) => other.type === type) === index);
+}

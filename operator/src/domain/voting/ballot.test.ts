@@ -1,0 +1,34 @@
+import { pino } from 'pino';
+import { expect, it } from 'vitest';
+import type { DoorTarget } from '../gateway-client/client.ts';
+import { takeVote } from './ballot.ts';
+
+const [a, b, c, d, joined, fresh, another] = ['a', 'b', 'c', 'd', 'e', '1', '2'].map((one) => `0x${one.repeat(40)}`);
+const first = [a!, b!, c!, d!];
+/** Two new nodes that still catch up tell the set of their last block; the one that is to go was voted in since. */
+const says: Record<string, { number: number; validators: string[] }> = {
+  [joined!]: { number: 5000, validators: [...first, joined!] },
+  [fresh!]: { number: 0, validators: first },
+  [another!]: { number: 120, validators: first },
+};
+
+it('nodes that still catch up do not say that a validator is out', async () => {
+  const proposed: string[] = [];
+  const doors = {
+    consensus: async ({ address }: DoorTarget, method: string) => {
+      if (method === 'istanbul_propose') proposed.push(address);
+      if (method === 'istanbul_status') return { sealerActivity: Object.fromEntries(first.map((one) => [one, 1])) };
+      return method === 'istanbul_getSnapshot' ? says[address] : null;
+    },
+  };
+  const voters = Object.keys(says).map((address) => {
+    const target = { address, servername: '', caBundle: '' };
+    return { name: address, organization: 'echo', address, withholds: false, target };
+  });
+  const request = { subject: joined!, goal: 'out', confirmed: true, voters, block: 4990 } as const;
+  const log = pino({ level: 'silent' });
+  expect(await takeVote(doors as never, request, log)).toMatchObject({ kind: 'vote', set: [...first, joined] });
+  expect(proposed).toEqual([joined]);
+  const others = { ...request, voters: voters.slice(1) };
+  expect(await takeVote(doors as never, others, log)).toEqual({ kind: 'unknown' });
+});

@@ -1,0 +1,290 @@
+import { beforeEach, describe, expect, it } from 'vitest';
+import { consortium, fixedIdentity } from '../../../test/consortium/testing.ts';
+import { type Party, VotingCluster } from '../../../test/validators/testing.ts';
+import { allNodes } from '../directory/directory.ts';
+import type { DoorTarget } from '../gateway-client/client.ts';
+import { type Electorate, questions } from './elsewhere.ts';
+import { RemovalLock } from './removal-lock.ts';
+
+const party = (organization: string): Party => ({ organization, identity: fixedIdentity(organization) });
+const [alpha, bravo, charlie, delta, echo, foxtrot] = ['alpha', 'bravo', 'charlie', 'delta', 'echo', 'foxtrot'].map(
+  party,
+) as [Party, Party, Party, Party, Party, Party];
+const addressesOf = (parties: readonly Party[]) => parties.map(({ identity }) => identity.address).sort();
+
+/** What the chain counts, what each validator here proposes, and with whom all are connected. */
+let set: string[];
+let proposals: Record<string, Record<string, boolean>>;
+let connected: Party[];
+let silent: string[];
+let calls: string[];
+let lock: RemovalLock;
+
+const doors = {
+  consensus: async ({ servername }: DoorTarget, method: string, params: readonly unknown[] = []) => {
+    const organization = /demo-(\w+)/.exec(servername)![1]!;
+    if (silent.includes(organization)) throw new Error('no answer');
+    const own = proposals[organization] ?? {};
+    proposals[organization] = own;
+    const [subject] = params as [string];
+    if (!/get|candidates|status|peers/.test(method)) calls.push(`${organization} ${method}`);
+    switch (method) {
+      case 'istanbul_getSnapshot':
+        return { number: 9, validators: set, votes: [] };
+      case 'istanbul_candidates':
+        return { ...own };
+      case 'istanbul_status':
+        return { sealerActivity: Object.fromEntries(set.map((address) => [address, 3])) };
+      case 'admin_peers':
+        return connected.map(({ identity }) => ({ id: identity.nodeId }));
+      case 'istanbul_propose':
+        own[subject] = params[1] as boolean;
+        return null;
+      case 'istanbul_discard':
+        delete own[subject];
+        return null;
+      default:
+        return null;
+    }
+  },
+};
+
+const cluster = (here: Party[], declared: Party[]) => new VotingCluster(here, declared, doors, lock);
+const held = (of: Party) =>
+  Object.entries(proposals).flatMap(([organization, own]) =>
+    own[of.identity.address] === undefined ? [] : `${organization} ${own[of.identity.address] ? 'in' : 'out'}`,
+  );
+const lists = (of: VotingCluster, one: Party) =>
+  allNodes(of.directory).find(({ publicKey }) => publicKey === one.identity.publicKey);
+const six = [alpha, bravo, charlie, delta, echo, foxtrot];
+const five = six.slice(0, 5);
+
+beforeEach(() => {
+  [set, proposals, connected, silent, calls] = [addressesOf(five), {}, six, [], []];
+  lock = new RemovalLock();
+});
+
+describe('a validator that joins in another cluster', () => {
+  it('is proposed by the validators here once it is connected, except by those that withhold their votes', async () => {
+    const here = cluster([alpha, bravo, charlie], six);
+    here.nodes.bravo = { annotations: { 'quorum-operator.io/withhold-votes': 'true' } };
+    connected = five;
+    await here.look();
+    expect(held(foxtrot)).toEqual([]);
+    expect(here.condition).toMatchObject({ reason: 'VotesMissing', message: expect.stringContaining('connected') });
+    connected = six;
+    await here.look();
+    expect(held(foxtrot)).toEqual(['alpha in', 'charlie in']);
+    expect(here.condition?.message).toContain(
+      'of foxtrot is not voted in yet: 2 votes of alpha, charlie where 3 are needed; none of bravo, delta, echo',
+    );
+    set = addressesOf(six);
+    await here.look();
+    expect([held(foxtrot), here.condition]).toEqual([[], undefined]);
+  });
+
+  it('is proposed only by a word that names it while the chain has fewer than four even with it', async () => {
+    set = addressesOf([alpha, bravo]);
+    const here = cluster([alpha, bravo], [alpha, bravo, charlie]);
+    const { address } = charlie.identity;
+    await here.look();
+    expect(held(charlie)).toEqual([]);
+    expect(here.condition).toMatchObject({
+      reason: 'JoiningNeedsConfirmation',
+      message: expect.stringMatching(
+        `would have 3 validators.*kubectl annotate consortium demo quorum-operator.io/confirm-joining=${address} --overwrite`,
+      ),
+    });
+    here.annotations = { 'quorum-operator.io/confirm-removal': address };
+    await here.look();
+    expect(held(charlie)).toEqual([]);
+    here.annotations = { 'quorum-operator.io/confirm-joining': address };
+    await here.look();
+    expect(held(charlie)).toEqual(['alpha in', 'bravo in']);
+  });
+
+  it('is proposed no longer when it is declared no longer', async () => {
+    const here = cluster([alpha, bravo], six);
+    await here.look();
+    expect(held(foxtrot)).toEqual(['alpha in', 'bravo in']);
+    here.declare(five);
+    await here.look();
+    await here.look();
+    expect([held(foxtrot), here.condition, lists(here, foxtrot)]).toEqual([[], undefined, undefined]);
+  });
+});
+
+describe('a validator elsewhere that is declared no longer', () => {
+  it('stays a peer until it is voted out, and is hung up on then', async () => {
+    const here = cluster([alpha, bravo], five);
+    here.declare([alpha, bravo, charlie, delta]);
+    await here.look();
+    expect(held(echo)).toEqual(['alpha out', 'bravo out']);
+    // Its organization is declared no longer, either.
+    expect(lists(here, echo)).toMatchObject({ organization: 'echo', validator: false, leaving: true });
+    set = addressesOf([alpha, bravo, charlie, delta]);
+    await here.look();
+    expect([held(echo), lists(here, echo)]).toEqual([[], undefined]);
+    expect(calls).not.toContain('alpha admin_removePeer');
+    await here.look();
+    expect(calls.filter((call) => call.includes('removePeer'))).toEqual([
+      'alpha admin_removePeer',
+      'bravo admin_removePeer',
+    ]);
+    await here.look();
+    expect(calls.filter((call) => call.includes('removePeer'))).toHaveLength(2);
+    expect(here.events.map(({ reason }) => reason)).toEqual(['VotedOut']);
+  });
+
+  it('stays when it is declared again: the votes are taken back', async () => {
+    const here = cluster([alpha, bravo], five);
+    here.declare([alpha, bravo, charlie, delta]);
+    await here.look();
+    here.declare(five);
+    await here.look();
+    expect([held(echo), here.condition]).toEqual([[], undefined]);
+    expect(lists(here, echo)).not.toHaveProperty('leaving');
+  });
+
+  it('goes below four only by a word that names it', async () => {
+    set = addressesOf([alpha, bravo, charlie, delta]);
+    const here = cluster([alpha, bravo], [alpha, bravo, charlie, delta]);
+    here.declare([alpha, bravo, charlie]);
+    await here.look();
+    const { address } = delta.identity;
+    expect(held(delta)).toEqual([]);
+    expect(here.condition).toMatchObject({
+      reason: 'RemovalNeedsConfirmation',
+      message: expect.stringContaining(
+        `kubectl annotate consortium demo quorum-operator.io/confirm-removal=${address} --overwrite`,
+      ),
+    });
+    here.annotations = { 'quorum-operator.io/confirm-removal': charlie.identity.address };
+    await here.look();
+    expect(held(delta)).toEqual([]);
+    here.annotations = { 'quorum-operator.io/confirm-removal': address };
+    await here.look();
+    expect(held(delta)).toEqual(['alpha out', 'bravo out']);
+  });
+
+  it('waits for another one, also for a QuorumNode that is being voted out', async () => {
+    set = addressesOf(six);
+    const here = cluster([alpha, bravo], six);
+    here.declare([alpha, bravo, charlie, delta]);
+    lock.take('demo', 'demo-alpha/validator');
+    await here.look();
+    expect([held(echo), held(foxtrot)]).toEqual([[], []]);
+    expect(here.condition?.reason).toBe('RemovalWaiting');
+    lock.release('demo-alpha/validator');
+    await here.look();
+    const first = [echo, foxtrot].filter((one) => held(one).length > 0);
+    expect(first).toHaveLength(1);
+    expect(lock.take('demo', 'demo-alpha/validator')).toBe(false);
+    set = set.filter((address) => address !== first[0]!.identity.address);
+    await here.look();
+    await here.look();
+    expect([echo, foxtrot].filter((one) => held(one).length > 0)).toEqual(
+      [echo, foxtrot].filter((one) => !first.includes(one)),
+    );
+  });
+
+  it('loses its entry where nobody has a vote as well, once the others have voted it out', async () => {
+    const here = cluster([foxtrot], five);
+    here.role = 'Member';
+    here.declare([alpha, bravo, charlie, delta]);
+    await here.look();
+    expect(here.condition?.message).toContain('of echo is not voted out yet: no vote where 3 are needed');
+    expect([held(echo), lists(here, echo)?.leaving]).toEqual([[], true]);
+    set = addressesOf([alpha, bravo, charlie, delta]);
+    await here.look();
+    expect(lists(here, echo)).toBeUndefined();
+  });
+
+  it('keeps its entry while nobody here answers', async () => {
+    const here = cluster([alpha, bravo], five);
+    here.declare([alpha, bravo, charlie, delta]);
+    silent = ['alpha', 'bravo'];
+    await here.look();
+    expect(here.condition?.reason).toBe('VotersUnreachable');
+    expect(lists(here, echo)?.leaving).toBe(true);
+  });
+});
+
+describe('a validator that was never declared here', () => {
+  it('is told, and goes by a word alone; without the word its votes are taken back', async () => {
+    set = addressesOf(six);
+    const here = cluster([alpha, bravo], five);
+    await here.look();
+    expect(held(foxtrot)).toEqual([]);
+    expect(here.condition).toMatchObject({
+      reason: 'RemovalNeedsConfirmation',
+      message: expect.stringContaining('was never declared here'),
+    });
+    here.annotations = { 'quorum-operator.io/confirm-removal': foxtrot.identity.address };
+    await here.look();
+    expect(held(foxtrot)).toEqual(['alpha out', 'bravo out']);
+    here.annotations = {};
+    await here.look();
+    expect(held(foxtrot)).toEqual([]);
+  });
+});
+
+describe('a validator with a QuorumNode here', () => {
+  it('is not voted out for being declared no longer', async () => {
+    const here = cluster([alpha, bravo], five);
+    here.declare([alpha, charlie, delta, echo]);
+    await here.look();
+    expect([held(bravo), here.condition]).toEqual([[], undefined]);
+    expect(calls).toEqual([]);
+  });
+
+  it('that went without a vote and is back keeps its seat', async () => {
+    const here = cluster([alpha, bravo], five);
+    proposals = { alpha: { [bravo.identity.address]: false } };
+    await here.look();
+    expect(held(bravo)).toEqual([]);
+    proposals = { alpha: { [bravo.identity.address]: false } };
+    here.nodes.bravo = { deletionTimestamp: '2026-03-01T12:00:00Z' };
+    await here.look();
+    expect(held(bravo)).toEqual(['alpha out']);
+  });
+
+  it('that went without a vote is voted out by the others once it is declared no longer', async () => {
+    const here = cluster([alpha, bravo, charlie], five);
+    here.nodes.charlie = 'gone';
+    await here.look();
+    expect([held(charlie), here.condition]).toEqual([[], undefined]);
+    here.declare([alpha, bravo, delta, echo]);
+    await here.look();
+    expect(held(charlie)).toEqual(['alpha out', 'bravo out']);
+    // It is back and deleted once more, so its QuorumNode sees to the vote.
+    here.nodes.charlie = { deletionTimestamp: '2026-03-01T12:00:00Z' };
+    await here.look();
+    expect(lock.take('demo', 'demo-charlie/validator')).toBe(true);
+    expect(held(charlie)).toEqual(['alpha out', 'bravo out']);
+  });
+});
+
+describe('who is meant', () => {
+  const ask = (validators: object[], change: Partial<Electorate> = {}) => {
+    const { directory } = cluster([alpha, bravo], five);
+    const declaring = consortium({ validators, organizations: organizationsOf(five) });
+    const electorate = { nodes: [], set, proposals: [], connected: new Set<string>(), ...change };
+    return questions({ consortium: declaring, directory, ...electorate }).filter(({ goal }) => goal === 'out');
+  };
+  const organizationsOf = (parties: readonly Party[]) =>
+    parties.map(({ organization: name }) => ({ name, ...(name === 'charlie' ? { hosted: false, remote: {} } : {}) }));
+  const here = [alpha, bravo].map(({ organization }) => ({ organization, node: 'validator' }));
+
+  it('is nobody while the key of a validator declared here is not known: it may be that of one that ran elsewhere', () => {
+    expect(ask([...here, { organization: 'echo', node: 'moved' }])).toEqual([]);
+    expect(ask(here).map(({ subject }) => subject)).toEqual(addressesOf([charlie, delta, echo]));
+  });
+
+  it('is neither of two nodes where the address of one is declared with the enode of the other', () => {
+    const enode = `enode://${charlie.identity.publicKey}@192.0.2.1:30303`;
+    const { address } = delta.identity;
+    const subjects = ask([...here, { organization: 'charlie', address, enode }]).map(({ subject }) => subject);
+    expect(subjects).toEqual(addressesOf([echo]));
+  });
+});

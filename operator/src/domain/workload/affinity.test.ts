@@ -1,0 +1,43 @@
+import { expect, it } from 'vitest';
+import { observe, postgresReading, tesseraNode } from '../../../test/tessera-node/testing.ts';
+import { tesseraStatefulSet } from '../../controllers/tessera-node/build/stateful-set.ts';
+import { frameOf, planOf, podPlanOf } from '../../controllers/tessera-node/plan.ts';
+
+const ofCluster = {
+  topologyKey: 'kubernetes.io/hostname',
+  labelSelector: { matchLabels: { 'cnpg.io/cluster': 'payloads' } },
+};
+
+/** What the pod of a transaction manager keeps away from, with this database. */
+function keptAway(environment: string, database: object): unknown[] {
+  const digest = `@sha256:${'a'.repeat(64)}`;
+  const keys = [{ name: 'default', hsmSealed: { signerRef: { name: 'alpha-signer' } } }];
+  const driver = { image: `driver${digest}` };
+  const tessera = tesseraNode({ environment, keys, image: `tessera${digest}`, database: { ...database, driver } });
+  const authentication = { kind: 'password', key: 'password', version: '1' } as const;
+  const sealed = { ...observe().keys[0]!, source: 'hsmSealed' } as const;
+  const observation = observe({ tessera, keys: [sealed], database: postgresReading({ authentication }) });
+  const config = { name: 'config', files: [] };
+  const plan = podPlanOf(observation, planOf(observation), config, 'f');
+  const { affinity = {} } = tesseraStatefulSet(frameOf(observation), plan).spec.template.spec;
+  return affinity.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
+}
+
+it('outside Development a transaction manager stands on no machine of its own Cluster of CloudNativePG', () => {
+  const cluster = { clusterRef: { name: 'payloads' } };
+  expect(keptAway('Production', cluster)).toEqual([expect.anything(), ofCluster]);
+  expect(keptAway('Development', cluster)).toEqual([]);
+});
+
+it('nor on one of a server in this cluster whose labels are declared; of any other nothing is known', () => {
+  const postgres = { host: 'db.data.svc', name: 't', user: 't', certificate: {} };
+  const labelled = { postgres: { ...postgres, podLabels: { app: 'postgres' } } };
+  const ofServer = {
+    topologyKey: 'kubernetes.io/hostname',
+    namespaces: ['data'],
+    labelSelector: { matchLabels: { app: 'postgres' } },
+  };
+  expect(keptAway('Production', labelled)).toEqual([expect.anything(), ofServer]);
+  expect(keptAway('Production', { postgres })).toHaveLength(1);
+  expect(keptAway('Development', labelled)).toEqual([]);
+});

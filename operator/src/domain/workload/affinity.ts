@@ -1,0 +1,76 @@
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import type { DatabasePods } from './database-pods.ts';
+import type { Environment } from './resources.ts';
+
+const HOSTNAME = 'kubernetes.io/hostname';
+
+/**
+ * No two pods of the consortium on one machine: neither two nodes, nor a node and a transaction manager or database.
+ * @param database has to be elsewhere, too: its pods carry no label of ours
+ */
+function apart(consortiumName: string, database: DatabasePods | undefined): Record<string, unknown> {
+  const consortium = { matchLabels: { [labels.consortium]: consortiumName } };
+  return {
+    podAntiAffinity: {
+      requiredDuringSchedulingIgnoredDuringExecution: [
+        {
+          topologyKey: HOSTNAME,
+          namespaceSelector: consortium,
+          labelSelector: {
+            ...consortium,
+            matchExpressions: [{ key: labels.component, operator: 'In', values: ['node', 'tessera', 'postgres'] }],
+          },
+        },
+        ...(database ? [offMachinesOf(database)] : []),
+      ],
+    },
+  };
+}
+
+/** A term without namespaces is about the pod's own. */
+function offMachinesOf({ namespace, labels: matchLabels }: DatabasePods): Record<string, unknown> {
+  return {
+    topologyKey: HOSTNAME,
+    ...(namespace ? { namespaces: [namespace] } : {}),
+    labelSelector: { matchLabels },
+  };
+}
+
+/** Label by which clouds and administrators say in which region a machine and its disks are. */
+export const REGION_LABEL = 'topology.kubernetes.io/region';
+
+/** Only machines of the regions. A volume is made where its pod is placed, or it keeps its pod from being placed elsewhere. */
+function within(regions: readonly string[]): Record<string, unknown> {
+  const expression = { key: REGION_LABEL, operator: 'In', values: [...regions].sort() };
+  return {
+    nodeAffinity: {
+      requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions: [expression] }] },
+    },
+  };
+}
+
+export interface Placement {
+  readonly environment: Environment;
+  readonly consortium: string;
+  /** Regions that may keep the organization's data; empty: any. */
+  readonly regions: readonly string[];
+  /** Pods of the database that keeps what the pod writes, where they are known. */
+  readonly database?: DatabasePods | undefined;
+}
+
+/** Where a pod may run, as the part `affinity` of its spec; nothing where anywhere will do. */
+export function podAffinity({ environment, consortium, regions, database }: Placement): {
+  affinity?: Record<string, unknown>;
+} {
+  const affinity = {
+    ...(regions.length > 0 ? within(regions) : {}),
+    ...(environment === 'Production' ? apart(consortium, database) : {}),
+  };
+  return Object.keys(affinity).length > 0 ? { affinity } : {};
+}
+
+/** `jurisdictions` of an organization, by its name. */
+export function regionsOf(consortium: Consortium | undefined, organization: string): readonly string[] {
+  return consortium?.spec.organizations.find(({ name }) => name === organization)?.jurisdictions ?? [];
+}

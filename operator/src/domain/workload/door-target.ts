@@ -1,0 +1,19 @@
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { objectNames } from '@quorum-operator/common/base/names.ts';
+import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
+import type { ControllerDeps } from '../deps.ts';
+import type { DoorTarget } from '../gateway-client/client.ts';
+import { podName } from './pod.ts';
+
+type Informers = Pick<ControllerDeps['informers'], 'of'>;
+
+/** Where the door of a node's pod is; undefined while it has no pod with an address. */
+export function doorTarget(informers: Informers, node: QuorumNode): DoorTarget | undefined {
+  const { name, namespace } = node.metadata;
+  const pod = informers.of(PODS).get({ namespace: namespace!, name: podName(name) });
+  const authority = informers.of(CONFIGMAPS).get({ namespace: namespace!, name: objectNames.organizationCa });
+  const caBundle: unknown = authority?.data?.['ca.crt'];
+  const address: unknown = pod?.status?.podIP;
+  if (typeof caBundle !== 'string' || typeof address !== 'string') return undefined;
+  return { address, servername: `${name}.${namespace}.svc`, caBundle };
+}

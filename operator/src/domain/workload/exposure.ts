@@ -1,0 +1,78 @@
+import { isIP } from 'node:net';
+import { objectNames } from '@quorum-operator/common/base/names.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+
+/** Where peers outside the cluster reach a port of a node or a transaction manager. */
+export type ExternalEndpoint =
+  /** Nowhere, and nobody asked for it. */
+  | { readonly kind: 'none' }
+  | { readonly kind: 'known'; readonly host: string; readonly port: number }
+  /** The cluster has not given it yet. */
+  | { readonly kind: 'pending'; readonly message: string }
+  | { readonly kind: 'invalid'; readonly message: string };
+
+export type ExposureType = 'None' | 'LoadBalancer' | 'NodePort' | 'Address';
+
+interface Exposed {
+  readonly name: string;
+  /** What it is, in words. */
+  readonly what: string;
+  /** The port that is to be reached. */
+  readonly port: number;
+  /** `spec.exposure` */
+  readonly exposure?: { readonly type: ExposureType; readonly address?: string | undefined } | undefined;
+  /** Service `<name>-p2p-external`. */
+  readonly service?: KubeObject | undefined;
+}
+
+/**
+ * The endpoint, from `spec.exposure` and what the cluster gave the Service `<name>-p2p-external`. A Service of another type than
+ * the one asked for says nothing yet.
+ */
+export function endpointOf(exposed: Exposed): ExternalEndpoint {
+  const { type, address } = exposed.exposure ?? { type: 'None' };
+  if (type === 'None') return { kind: 'none' };
+  const service = exposed.service?.spec?.type === type ? exposed.service : undefined;
+  if (type === 'LoadBalancer') {
+    const host = balancerHost(service?.status?.loadBalancer?.ingress);
+    return host === undefined
+      ? pending(exposed, 'has no address yet; the load balancers of the cluster give it one')
+      : { kind: 'known', host, port: exposed.port };
+  }
+  const given = parseAddress(address ?? '');
+  if (!given) {
+    const message = `spec.exposure.address ${address} is neither an IP address nor a host name, with or without a port from 1 to 65535; write one such as 203.0.113.7, [2001:db8::7]:${exposed.port} or node.example.com.`;
+    return { kind: 'invalid', message };
+  }
+  if (type === 'Address') return { kind: 'known', host: given.host, port: given.port ?? exposed.port };
+  const nodePort: unknown = service?.spec?.ports?.[0]?.nodePort;
+  const port = given.port ?? (typeof nodePort === 'number' ? nodePort : undefined);
+  return port === undefined
+    ? pending(exposed, 'has no node port yet; the API server gives it one')
+    : { kind: 'known', host: given.host, port };
+}
+
+function pending({ name, what }: Exposed, lacks: string): ExternalEndpoint {
+  return {
+    kind: 'pending',
+    message: `Service ${objectNames.externalPeerService(name)} ${lacks}. The ${what} starts with its address for peers outside the cluster, so it waits.`,
+  };
+}
+
+/** An address before a name: peers resolve a name once, when they start. */
+function balancerHost(ingress: unknown): string | undefined {
+  if (!Array.isArray(ingress)) return undefined;
+  const hosts = (ingress as { ip?: string; hostname?: string }[]).flatMap(({ ip, hostname }) => ip ?? hostname ?? []);
+  return hosts.find((host) => isIP(host) !== 0) ?? hosts[0];
+}
+
+/** `host` or `host:port`, an IPv6 address in brackets. */
+function parseAddress(address: string): { host: string; port?: number } | undefined {
+  const match = /^(?:\[([^\]]+)\]|([^:[\]]+))(?::(\d+))?$/.exec(address);
+  if (!match) return undefined;
+  const host = match[1] ?? match[2]!;
+  const port = match[3] === undefined ? undefined : Number(match[3]);
+  const looksLikeIp = match[1] !== undefined || /^[\d.]+$/.test(host);
+  if ((looksLikeIp && isIP(host) === 0) || (port !== undefined && (port < 1 || port > 65535))) return undefined;
+  return port === undefined ? { host } : { host, port };
+}

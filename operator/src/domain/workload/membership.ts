@@ -1,0 +1,107 @@
+import type { Consortium, ConsortiumSpec } from '@quorum-operator/common/api/consortium.ts';
+import { segmentNamespace } from '@quorum-operator/common/base/names.ts';
+import type { Environment } from './resources.ts';
+
+/** A namespaced resource that says which consortium and organization it belongs to. */
+export interface Member {
+  readonly metadata: { readonly name: string; readonly namespace?: string };
+  readonly spec: {
+    readonly consortiumRef: { readonly name: string };
+    readonly organization: string;
+    readonly environment: Environment;
+  };
+}
+
+export type MembershipReason =
+  | 'ConsortiumNotFound'
+  | 'OrganizationUnknown'
+  | 'OrganizationNotHosted'
+  | 'NamespaceMismatch'
+  | 'EnvironmentMismatch';
+
+/** Something in which a resource and its Consortium do not agree. `waiting` ends when the Consortium appears. */
+export interface MembershipFinding {
+  readonly kind: 'waiting' | 'stalled';
+  readonly reason: MembershipReason;
+  readonly message: string;
+}
+
+type Organization = ConsortiumSpec['organizations'][number];
+
+/** The organization of a resource in its Consortium. */
+export function organizationOf(member: Member, consortium: Consortium | undefined): Organization | undefined {
+  return consortium?.spec.organizations.find((entry) => entry.name === member.spec.organization);
+}
+
+/** Namespace of an organization that is hosted in this cluster. */
+export function namespaceOf(consortium: Consortium, organization: Organization): string {
+  return organization.namespace ?? `${consortium.metadata.name}-${organization.name}`;
+}
+
+/** Namespace of an organization's transaction managers; undefined where they have none of their own. */
+export function tesseraNamespaceOf(
+  consortium: Consortium | undefined,
+  organization: Organization | undefined,
+): string | undefined {
+  if (!consortium || !organization?.hosted || organization.transactionManagers !== 'Namespace') return undefined;
+  return segmentNamespace(namespaceOf(consortium, organization));
+}
+
+/** Where a resource may be: the organization's namespace, that of its transaction managers, or either. */
+export type Place = 'Shared' | 'Namespace' | 'Either';
+
+/** The first thing in which resource and Consortium do not agree, naming both values. */
+export function membershipFinding(
+  member: Member,
+  consortium: Consortium | undefined,
+  place: Place = 'Shared',
+): MembershipFinding | undefined {
+  const { spec } = member;
+  if (!consortium) {
+    const message = `Consortium ${spec.consortiumRef.name} does not exist; create it, or correct spec.consortiumRef.name.`;
+    return { kind: 'waiting', reason: 'ConsortiumNotFound', message };
+  }
+  const stalled = (reason: MembershipReason, message: string): MembershipFinding => ({
+    kind: 'stalled',
+    reason,
+    message,
+  });
+  const organization = organizationOf(member, consortium);
+  if (!organization) {
+    const listed = consortium.spec.organizations.map((entry) => entry.name).join(', ');
+    return stalled(
+      'OrganizationUnknown',
+      `spec.organization is ${spec.organization}, but Consortium ${consortium.metadata.name} lists ${listed}.`,
+    );
+  }
+  if (!organization.hosted) {
+    return stalled(
+      'OrganizationNotHosted',
+      `Consortium ${consortium.metadata.name} says that organization ${organization.name} runs elsewhere (hosted: false), so it has nothing in this cluster.`,
+    );
+  }
+  const problem = namespaceProblem(member, consortium, organization, place);
+  if (problem) return stalled('NamespaceMismatch', problem);
+  if (consortium.spec.environment !== spec.environment) {
+    return stalled(
+      'EnvironmentMismatch',
+      `spec.environment is ${spec.environment}, but Consortium ${consortium.metadata.name} has ${consortium.spec.environment}; they must be equal.`,
+    );
+  }
+  return undefined;
+}
+
+function namespaceProblem(
+  { metadata }: Member,
+  consortium: Consortium,
+  organization: Organization,
+  place: Place,
+): string | undefined {
+  const home = namespaceOf(consortium, organization);
+  const segment = place === 'Namespace' ? segmentNamespace(home) : tesseraNamespaceOf(consortium, organization);
+  const allowed = place === 'Shared' ? [home] : place === 'Namespace' ? [segment] : [home, segment];
+  if (allowed.includes(metadata.namespace)) return undefined;
+  const [wanted] = allowed;
+  const what = place === 'Namespace' ? ' for transaction managers of segment Namespace' : '';
+  return `${metadata.name} is in namespace ${metadata.namespace}, but organization ${organization.name} has namespace ${wanted}${what}; create it there.`;
+}

@@ -1,0 +1,30 @@
+import { FIELD_MANAGER } from '@quorum-operator/common/base/names.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { expect, it } from 'vitest';
+import { podRevision } from './pod.ts';
+
+const pod = (revision: string) =>
+  ({ metadata: { name: 'a-0', labels: { 'controller-revision-hash': revision } } }) as unknown as KubeObject;
+const container = (fields: object) => ({ 'f:spec': { 'f:template': { 'f:spec': { 'f:containers': fields } } } });
+const ours = { manager: FIELD_MANAGER, operation: 'Apply', fieldsV1: container({ 'k:{"name":"geth"}': { '.': {} } }) };
+const theirs = { manager: 'kubectl', operation: 'Update', fieldsV1: container({ 'k:{"name":"spy"}': { '.': {} } }) };
+
+function statefulSet(containers: string[], managedFields: object[], observedGeneration = 3): KubeObject {
+  return {
+    metadata: { name: 'a', generation: 3, managedFields },
+    spec: { template: { spec: { containers: containers.map((name) => ({ name })) } } },
+    status: { observedGeneration, updateRevision: 'new' },
+  } as unknown as KubeObject;
+}
+
+it('a pod is outdated when the newest template is another, and its StatefulSet was looked at since', () => {
+  expect(podRevision(statefulSet(['geth'], [ours]), pod('new'))).toBe('current');
+  expect(podRevision(statefulSet(['geth'], [ours]), pod('old'))).toBe('outdated');
+  expect(podRevision(statefulSet(['geth'], [ours], 2), pod('old'))).toBe('unknown');
+});
+
+it('nothing is restarted into what somebody added to its template by hand', () => {
+  expect(podRevision(statefulSet(['geth', 'spy'], [ours, theirs]), pod('old'))).toBe('unknown');
+  // taken away, though the API server still names who wrote it
+  expect(podRevision(statefulSet(['geth'], [ours, theirs]), pod('old'))).toBe('outdated');
+});

@@ -1,0 +1,67 @@
+import { parseQuantity } from '@quorum-operator/common/kube/quantity.ts';
+
+export type Environment = 'Production' | 'Development';
+
+type Amounts = Readonly<Record<string, string | number>>;
+
+export interface ResourceRequirements {
+  readonly requests?: Amounts | undefined;
+  readonly limits?: Amounts | undefined;
+}
+
+type Workload = 'geth' | 'tessera' | 'sidecar' | 'init' | 'largeGenesis' | 'backup';
+
+/**
+ * Production is Guaranteed (requests = limits): a container that is killed for memory loses what it has not flushed.
+ * Development asks for little, so that a network of several organizations fits two cores, and has no CPU limit.
+ */
+const defaults: Readonly<Record<Environment, Readonly<Record<Workload, ResourceRequirements>>>> = {
+  Production: {
+    geth: guaranteed('2', '4Gi'),
+    tessera: guaranteed('1', '2Gi'),
+    sidecar: guaranteed('500m', '512Mi'),
+    init: guaranteed('500m', '512Mi'),
+    // geth init peaks at about 700 MB with a genesis of 8 MiB.
+    largeGenesis: guaranteed('500m', '1536Mi'),
+    backup: guaranteed('500m', '2Gi'),
+  },
+  Development: {
+    geth: { requests: { cpu: '50m', memory: '256Mi' }, limits: { memory: '512Mi' } },
+    tessera: { requests: { cpu: '50m', memory: '256Mi' }, limits: { memory: '768Mi' } },
+    sidecar: { requests: { cpu: '50m', memory: '160Mi' }, limits: { memory: '384Mi' } },
+    init: { requests: { cpu: '20m', memory: '64Mi' }, limits: { memory: '256Mi' } },
+    largeGenesis: { requests: { cpu: '20m', memory: '256Mi' }, limits: { memory: '1536Mi' } },
+    backup: { requests: { cpu: '20m', memory: '128Mi' }, limits: { memory: '1536Mi' } },
+  },
+};
+
+function guaranteed(cpu: string, memory: string): ResourceRequirements {
+  return { requests: { cpu, memory }, limits: { cpu, memory } };
+}
+
+/**
+ * Resources of a container: what the custom resource says, else the default of its environment. There is always a limit of memory: the
+ * LimitRange of the namespace would set a stranger's, which kills geth and Tessera at their start.
+ */
+export function containerResources(
+  workload: Workload,
+  environment: Environment,
+  given?: ResourceRequirements | undefined,
+): ResourceRequirements {
+  const standard = defaults[environment][workload];
+  if (!given || (!given.requests && !given.limits)) return standard;
+  const memory = given.limits?.memory ?? larger(given.requests?.memory, standard.limits?.memory);
+  return {
+    ...(given.requests ? { requests: asStrings(given.requests) } : {}),
+    limits: asStrings({ ...given.limits, ...(memory === undefined ? {} : { memory }) }),
+  };
+}
+
+/** `cpu: 2` and `cpu: "2"` give the same manifest. */
+function asStrings(amounts: Amounts): Amounts {
+  return Object.fromEntries(Object.entries(amounts).map(([name, amount]) => [name, String(amount)]));
+}
+
+function larger<T extends string | number | undefined>(a: T, b: T): T {
+  return (parseQuantity(a) ?? 0n) > (parseQuantity(b) ?? 0n) ? a : b;
+}

@@ -1,0 +1,119 @@
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { describe, expect, it } from 'vitest';
+import { keepForeignFields, RemovalPace, removalOfAdditions } from './additions.ts';
+
+const OWN = 'operator';
+const ports = (...numbers: number[]) =>
+  Object.fromEntries(numbers.map((port) => [`k:{"port":${port},"protocol":"TCP"}`, { '.': {}, 'f:port': {} }]));
+const spec = (fields: object) => ({ 'f:spec': fields });
+const entry = (manager: string, fieldsV1: object, subresource?: string) => ({
+  manager,
+  operation: 'Update',
+  fieldsV1,
+  ...(subresource ? { subresource } : {}),
+});
+
+function service(managedFields: unknown[], change: object = {}): KubeObject {
+  return {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: 's', namespace: 'n', resourceVersion: '7', managedFields },
+    spec: {
+      clusterIP: '10.0.0.1',
+      ports: [
+        { port: 1, protocol: 'TCP', name: 'a' },
+        { port: 2, protocol: 'TCP', name: 'b' },
+      ],
+      selector: { app: 'x' },
+      ...change,
+    },
+    status: { loadBalancer: {} },
+  };
+}
+
+const ours = entry(OWN, spec({ 'f:ports': ports(1), 'f:selector': {} }));
+
+describe('what others added', () => {
+  it('is taken away, bound to the version that was seen: an item of a list, a field, a set', () => {
+    const theirs = entry('kubectl-edit', spec({ 'f:ports': ports(2), 'f:externalIPs': {}, 'f:tags': { 'v:"y"': {} } }));
+    const own = entry(OWN, spec({ 'f:ports': ports(1), 'f:tags': { 'v:"x"': {} } }));
+    const live = service([own, theirs], { externalIPs: ['192.0.2.1'], tags: ['x', 'y'] });
+    expect(removalOfAdditions(live, OWN)).toEqual({
+      metadata: { resourceVersion: '7' },
+      spec: { ports: [{ port: 1, protocol: 'TCP', name: 'a' }], externalIPs: null, tags: ['x'] },
+    });
+  });
+
+  it('stays where it is ours as well, or of nobody: a default of the API server', () => {
+    const both = entry('kubectl-edit', spec({ 'f:ports': ports(1), 'f:selector': {} }));
+    expect(removalOfAdditions(service([ours, both]), OWN)).toBeUndefined();
+    expect(removalOfAdditions(service([ours]), OWN)).toBeUndefined();
+    expect(removalOfAdditions(service([]), OWN)).toBeUndefined();
+  });
+
+  it('goes whole, with what the API server put into it', () => {
+    const env = entry('kubectl', { 'f:spec': { 'f:template': { 'f:sidecars': { 'k:{"name":"spy"}': { '.': {} } } } } });
+    const own = entry(OWN, { 'f:spec': { 'f:template': { 'f:sidecars': { 'k:{"name":"door"}': {} } } } });
+    const live = service([own, env], {
+      template: { sidecars: [{ name: 'door' }, { name: 'spy', restart: 'default' }] },
+    });
+    expect(removalOfAdditions(live, OWN)).toMatchObject({ spec: { template: { sidecars: [{ name: 'door' }] } } });
+  });
+
+  it('is a key of a ConfigMap, too', () => {
+    const live: KubeObject = {
+      ...service([entry(OWN, { 'f:data': { 'f:a': {} } }), entry('curl', { 'f:data': { '.': {}, 'f:b': {} } })]),
+      data: { a: '1', b: '2' },
+    };
+    expect(removalOfAdditions(live, OWN)).toEqual({ metadata: { resourceVersion: '7' }, data: { b: null } });
+  });
+
+  it.each([
+    ['a controller of Kubernetes', entry('kube-controller-manager', spec({ 'f:ports': ports(2) }))],
+    ['a cloud', entry('acme-cloud-controller-manager', spec({ 'f:ports': ports(2) }))],
+    ['a volume driver', entry('csi-provisioner', spec({ 'f:ports': ports(2) }))],
+    ['our own status', entry(`${OWN}-status`, { 'f:status': {} })],
+    ['a subresource', entry('autoscaler', spec({ 'f:replicas': {} }), 'scale')],
+    ['labels, annotations, status', entry('argocd', { 'f:metadata': { 'f:labels': {} }, 'f:status': {} })],
+  ])('is no addition by hand: %s', (_, theirs) => {
+    expect(removalOfAdditions(service([ours, theirs], { replicas: 2 }), OWN)).toBeUndefined();
+    expect(keepForeignFields(OWN)(service([ours, theirs])).metadata.managedFields).toBeUndefined();
+  });
+
+  it('is all that a cache keeps managedFields for', () => {
+    const theirs = entry('kubectl-edit', spec({ 'f:ports': ports(2) }));
+    expect(keepForeignFields(OWN)(service([ours, theirs])).metadata.managedFields).toHaveLength(2);
+    expect(keepForeignFields(OWN)(service([ours])).metadata).toEqual({
+      name: 's',
+      namespace: 'n',
+      resourceVersion: '7',
+    });
+  });
+});
+
+describe('the pace of removals', () => {
+  it('slows down while somebody adds again and again, and begins anew after an hour of peace', () => {
+    let now = 0;
+    const pace = new RemovalPace(() => now);
+    const taken: number[] = [];
+    for (; now < 3_600_000; now += 1_000) if (pace.take('a')) taken.push(now / 1_000);
+    expect(taken).toEqual([0, 2, 6, 14, 30, 62, 126, 254, 510, 1022, 2046]);
+    expect(pace.take('b')).toBe(true);
+    now += 7_200_000;
+    expect(pace.take('a')).toBe(true);
+    now += 2_000;
+    expect(pace.take('a')).toBe(true);
+  });
+
+  it('stays at one an hour once that is reached, for as long as somebody adds', () => {
+    let now = 0;
+    const pace = new RemovalPace(() => now);
+    for (; now < 7_200_000; now += 1_000) pace.take('a');
+    for (let hour = 0; hour < 3; hour += 1) {
+      now += 3_601_000;
+      expect(pace.take('a')).toBe(true);
+      now += 60_000;
+      expect(pace.take('a')).toBe(false);
+    }
+  });
+});

@@ -1,0 +1,142 @@
+import { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { LEASES } from '@quorum-operator/common/kube/resources.ts';
+import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { eventually, testClient, testNamespace } from '@quorum-operator/common/test/api-testing.ts';
+import { FaultProxy } from '@quorum-operator/common/test/fault-proxy.ts';
+import { expect, it, onTestFinished } from 'vitest';
+import { LeaderElector, type LeaseOptions } from './lease.ts';
+
+const QUICK = { leaseMs: 3_000, renewDeadlineMs: 2_000, retryMs: 300 };
+/** Outlives pauses of a busy machine. */
+const PATIENT = { leaseMs: 8_000, renewDeadlineMs: 7_000, retryMs: 300 };
+
+async function setup() {
+  const direct = testClient(apiServer().kubeconfig);
+  const namespace = await testNamespace(direct);
+  const elector = (identity: string, client: KubeClient = direct, times: Partial<LeaseOptions> = QUICK) => {
+    const lost: string[] = [];
+    const abort = new AbortController();
+    const made = new LeaderElector(client, {
+      namespace,
+      name: 'operator',
+      identity,
+      onLost: () => lost.push(identity),
+      ...times,
+    });
+    onTestFinished(async () => {
+      abort.abort();
+      await made.release();
+    });
+    return { elector: made, lost, acquire: () => made.acquire(abort.signal), abort };
+  };
+  const lease = () => direct.get(LEASES, { namespace, name: 'operator' });
+  return { direct, namespace, elector, lease };
+}
+
+/** A client whose connection to the API server can be taken away. */
+async function breakable() {
+  const proxy = await FaultProxy.start(apiServer().kubeconfig);
+  const client = new KubeClient({ current: async () => ({ server: proxy.url, headers: {}, tls: {} }) });
+  onTestFinished(async () => {
+    await client.close();
+    await proxy.stop();
+  });
+  return { proxy, client };
+}
+
+it('lets one of two lead, and hands over when it releases, long before the lease ends', async () => {
+  const { elector, lease } = await setup();
+  const a = elector('a', undefined, {});
+  const b = elector('b', undefined, {});
+  expect(await a.acquire()).toBe(true);
+  const waiting = b.acquire();
+  await new Promise((resolve) => setTimeout(resolve, 2_500));
+  expect(b.elector.isLeader).toBe(false);
+  expect((await lease())?.spec).toMatchObject({ holderIdentity: 'a', leaseDurationSeconds: 15 });
+
+  const released = performance.now();
+  await a.elector.release();
+  expect(await waiting).toBe(true);
+  // A look of the other one is at most 2.4 s away; the lease had 15 s.
+  expect(performance.now() - released).toBeLessThan(8_000);
+  expect(a.lost).toEqual([]);
+  expect((await lease())?.spec).toMatchObject({ holderIdentity: 'b', leaseTransitions: 1 });
+});
+
+it('renews, so that nobody else takes over, and writes times with microseconds', async () => {
+  const { elector, lease } = await setup();
+  const a = elector('a', undefined, PATIENT);
+  const b = elector('b', undefined, PATIENT);
+  await a.acquire();
+  const first = (await lease())!.spec;
+  expect(first.renewTime).toMatch(/\.\d{6}Z$/);
+  void b.acquire();
+  await new Promise((resolve) => setTimeout(resolve, PATIENT.leaseMs + 1_500));
+  const later = (await lease())!.spec;
+  expect(later.holderIdentity).toBe('a');
+  expect(later.acquireTime).toBe(first.acquireTime);
+  expect(Date.parse(later.renewTime)).toBeGreaterThan(Date.parse(first.renewTime));
+  expect(b.elector.isLeader).toBe(false);
+  b.abort.abort();
+});
+
+it('hands over after the lease when the leader crashes, and the leader that only lost touch steps down first', async () => {
+  const { elector, lease } = await setup();
+  const { proxy, client } = await breakable();
+  const a = elector('a', client);
+  const b = elector('b');
+  await a.acquire();
+  const waiting = b.acquire();
+  await new Promise((resolve) => setTimeout(resolve, 700));
+  proxy.fault = () => ({ kind: 'hang' });
+  const crashed = performance.now();
+  const { renewTime } = (await lease())!.spec;
+  expect(await waiting).toBe(true);
+  // The old one has stepped down before anything else is waited for.
+  expect(a.lost).toEqual(['a']);
+  expect(performance.now() - crashed).toBeLessThan(QUICK.leaseMs * 3);
+  // the lease runs from the last renewal, which may be a while before the crash
+  const { acquireTime } = (await lease())!.spec;
+  expect(Date.parse(acquireTime) - Date.parse(renewTime)).toBeGreaterThan(QUICK.leaseMs - QUICK.retryMs);
+  expect(a.elector.isLeader).toBe(false);
+});
+
+it('does not care about the clocks of others', async () => {
+  const { direct, namespace, elector } = await setup();
+  await direct.create(LEASES, {
+    apiVersion: 'coordination.k8s.io/v1',
+    kind: 'Lease',
+    metadata: { namespace, name: 'operator' },
+    // A holder whose clock is a day behind, so that its renewal looks long past.
+    spec: { holderIdentity: 'x', leaseDurationSeconds: 3, renewTime: '2020-01-01T00:00:00.000000Z' },
+  });
+  const a = elector('a');
+  const started = performance.now();
+  await a.acquire();
+  expect(performance.now() - started).toBeGreaterThanOrEqual(3_000);
+});
+
+it('steps down at once when somebody else took its lease', async () => {
+  const { direct, namespace, elector } = await setup();
+  const a = elector('a');
+  await a.acquire();
+  const key = { namespace, name: 'operator' };
+  await direct.patch(LEASES, key, { spec: { holderIdentity: 'thief', leaseDurationSeconds: 60 } });
+  await eventually(() => a.lost.length > 0, 'stepping down, a minute before the lease ends');
+  expect(a.elector.isLeader).toBe(false);
+});
+
+it('survives a lease that is deleted', async () => {
+  const { direct, namespace, elector, lease } = await setup();
+  const a = elector('a', undefined, PATIENT);
+  await a.acquire();
+  await direct.delete(LEASES, { namespace, name: 'operator' });
+  await eventually(async () => (await lease())?.spec.holderIdentity === 'a', 'the lease made anew');
+  expect(a.lost).toEqual([]);
+});
+
+it('refuses times that cannot work', () => {
+  const client = new KubeClient({ current: () => Promise.reject(new Error('unused')) });
+  const options = { namespace: 'n', name: 'l', onLost: () => {} };
+  expect(() => new LeaderElector(client, { ...options, leaseMs: 1_000 })).toThrow('lease > renew deadline');
+});

@@ -1,0 +1,85 @@
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { CORE_EVENTS, DEPLOYMENTS, JOBS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
+import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { InformerView } from './informer.ts';
+import { quote, type Rejection, rejectionReasons } from './rejection.ts';
+
+export interface WorkloadCaches {
+  of(type: ResourceType): Pick<InformerView, 'get' | 'list'>;
+}
+
+/** A workload that has fewer pods than it asks for. */
+export interface ShortWorkload {
+  readonly type: ResourceType;
+  readonly object: KubeObject;
+}
+
+/** FailedCreate also reports timeouts and pods that already exist. */
+const REJECTED = /forbidden|denied|is invalid|failed calling webhook/i;
+
+/** The StatefulSets, Jobs and Deployments of a resource that lack a pod, according to the caches. */
+export function shortWorkloads(caches: WorkloadCaches, owner: KubeObject): ShortWorkload[] {
+  const { namespace, uid } = owner.metadata;
+  if (namespace === undefined) return [];
+  const pods = caches.of(PODS);
+  const short = (type: ResourceType, lacksPod: (workload: KubeObject) => boolean): ShortWorkload[] =>
+    caches
+      .of(type)
+      .list(namespace)
+      .filter((object) => isOwnedBy(object, uid) && !object.metadata.deletionTimestamp && lacksPod(object))
+      .map((object) => ({ type, object }));
+  return [
+    ...short(STATEFULSETS, ({ metadata, spec }) =>
+      Array.from({ length: spec?.replicas ?? 1 }, (_, ordinal) => `${metadata.name}-${ordinal}`).some(
+        (name) => pods.get({ namespace, name }) === undefined,
+      ),
+    ),
+    ...short(JOBS, (job) => !job.status?.active && !['Complete', 'Failed'].some((type) => trueCondition(job, type))),
+    ...short(DEPLOYMENTS, (deployment) => trueCondition(deployment, 'ReplicaFailure') !== undefined),
+  ];
+}
+
+/**
+ * Why a workload's pod was rejected. A Deployment reports that in a condition. A StatefulSet or Job reports it only in events,
+ * of which the latest about a creation counts.
+ */
+export async function rejectedPod(client: KubeClient, { type, object }: ShortWorkload): Promise<Rejection | undefined> {
+  const failure = type === DEPLOYMENTS ? trueCondition(object, 'ReplicaFailure') : await lastCreation(client, object);
+  if (failure?.reason !== 'FailedCreate' || !REJECTED.test(failure.message)) return undefined;
+  const { namespace, name } = object.metadata;
+  return {
+    reason: rejectionReasons.PodRejected,
+    message: `${type.kind} ${namespace}/${name} cannot create its pod: ${quote(failure.message)}`,
+  };
+}
+
+interface CoreEvent extends KubeObject {
+  reason: string;
+  message: string;
+  lastTimestamp?: string | null;
+  eventTime?: string | null;
+}
+
+async function lastCreation(client: KubeClient, { metadata }: KubeObject): Promise<CoreEvent | undefined> {
+  const { items } = await client.list<CoreEvent>(CORE_EVENTS, {
+    namespace: metadata.namespace!,
+    fieldSelector: `involvedObject.uid=${metadata.uid}`,
+  });
+  const time = ({ lastTimestamp, eventTime }: CoreEvent): number => Date.parse(lastTimestamp ?? eventTime ?? '') || 0;
+  // Times are whole seconds, and a claim is created in the same second in which its pod is rejected.
+  const version = (event: CoreEvent): number => Number(event.metadata.resourceVersion);
+  return items
+    .filter(({ reason }) => reason === 'FailedCreate' || reason === 'SuccessfulCreate')
+    .toSorted((a, b) => time(a) - time(b) || version(a) - version(b))
+    .at(-1);
+}
+
+function isOwnedBy({ metadata }: KubeObject, owner: string | undefined): boolean {
+  return metadata.ownerReferences?.some(({ uid }) => uid === owner) === true;
+}
+
+function trueCondition({ status }: KubeObject, wanted: string): Condition | undefined {
+  return (status?.conditions as Condition[] | undefined)?.find(
+    ({ type, status }) => type === wanted && status === 'True',
+  );
+}

@@ -1,0 +1,50 @@
+import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
+import * as builtIn from '@quorum-operator/common/kube/resources.ts';
+
+/** Something that the cluster does not let the operator, or a workload controller, write. */
+export interface Rejection {
+  /** CamelCase. */
+  readonly reason: string;
+  /** Names the object and quotes the API server. */
+  readonly message: string;
+}
+
+/** Reasons that every kind has. */
+export const rejectionReasons = {
+  /** The API server rejected a write of the operator. */
+  WriteRejected: 'WriteRejected',
+  /** A workload was accepted, and its pod or claim was rejected. */
+  PodRejected: 'PodRejected',
+  /** A reconcile cannot go on, for example without the permission to read. */
+  ReconcileFailed: 'ReconcileFailed',
+} as const;
+
+/** Bad request, forbidden (RBAC, quota, Pod Security), too large, invalid. */
+const REJECTING_CODES: ReadonlySet<number> = new Set([400, 403, 413, 422]);
+
+const VERBS: Readonly<Record<string, string>> = { GET: 'read', POST: 'create', DELETE: 'delete' };
+
+/** Characters of the server's message that are kept. An event holds 1024 bytes. */
+const MAX_QUOTE = 800;
+
+const PATH =
+  /^\/(?:api|apis\/[^/]+)\/[^/]+(?:\/namespaces\/(?<namespace>[^/]+)(?=\/))?\/(?<plural>[^/]+)(?:\/(?<name>.+))?$/;
+
+/** @returns undefined for an error that a retry resolves: a conflict, throttling, an overloaded or unreachable API server */
+export function rejectionOf(error: unknown): Rejection | undefined {
+  if (!(error instanceof KubeApiError && (error.isDenied || REJECTING_CODES.has(error.code)))) return undefined;
+  const [method = '', path = ''] = error.request.split(' ');
+  const { namespace, plural = path, name = error.objectName } = PATH.exec(path)?.groups ?? {};
+  const kind = Object.values(builtIn).find((type) => type.plural === plural)?.kind ?? plural;
+  const object = `${kind} ${[namespace, name].filter(Boolean).join('/')}`.trim();
+  return {
+    reason: method === 'GET' ? rejectionReasons.ReconcileFailed : rejectionReasons.WriteRejected,
+    message: `The operator cannot ${VERBS[method] ?? 'write'} ${object}: ${quote(error.serverMessage)}`,
+  };
+}
+
+/** A message of the API server on one line, and of bounded length. */
+export function quote(message: string): string {
+  const line = message.replace(/\s+/g, ' ').trim().replace(/\.$/, '');
+  return line.length > MAX_QUOTE ? `${line.slice(0, MAX_QUOTE)}…` : `${line}.`;
+}

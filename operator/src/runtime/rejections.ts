@@ -1,0 +1,131 @@
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { Logger } from 'pino';
+import { getCondition, removeCondition, type Verdict } from './conditions.ts';
+import type { Outcome } from './controller.ts';
+import type { EventRecorder } from './events.ts';
+import { rejectedPod, shortWorkloads, type WorkloadCaches } from './rejected-pods.ts';
+import { APPLIED, notReady, outranksRejection, withRejection } from './rejected-status.ts';
+import { type Rejection, rejectionOf } from './rejection.ts';
+import type { StatusWriter } from './status.ts';
+
+export interface RejectionDeps {
+  readonly client: KubeClient;
+  readonly informers: WorkloadCaches;
+  readonly status: StatusWriter;
+  readonly events: EventRecorder;
+  readonly log: Logger;
+  now(): Date;
+}
+
+/** No watch reports that a quota or policy has changed, or that a pod was rejected. */
+const RETRY_SECONDS = 10;
+
+/** A new workload normally has its pod within this time; its events are not read before. */
+const FIRST_POD_MS = 3_000;
+
+/**
+ * What was rejected in one reconcile of one resource. Writes go through `attempt`, so that the reconcile goes on to observe health,
+ * and the status goes through `report`. Nothing may be written after `report`: Ready would alternate between True and False.
+ */
+export class Rejections {
+  readonly #deps: RejectionDeps;
+  readonly #type: ResourceType;
+  readonly #object: KubeObject;
+  readonly #found: (Rejection & { readonly leavesReady?: boolean })[] = [];
+  #interrupted = false;
+  #lacksPod = false;
+  #reported = false;
+
+  constructor(deps: RejectionDeps, type: ResourceType, object: KubeObject) {
+    this.#deps = deps;
+    this.#type = type;
+    this.#object = object;
+  }
+
+  /** An attempt ended early, so steps that depend on it must be skipped. */
+  get interrupted(): boolean {
+    return this.#interrupted;
+  }
+
+  /** The rejection that makes the resource not Ready. */
+  get first(): Rejection | undefined {
+    return this.#found.find(({ leavesReady }) => !leavesReady);
+  }
+
+  /** Runs a reconcile. A rejection that no `attempt` caught is reported on top of the stored status. */
+  async during(reconcile: () => Promise<Outcome>, fallback?: Verdict): Promise<Outcome> {
+    const outcome = await this.attempt(reconcile);
+    if (outcome === undefined && !this.#reported) await this.report(this.#object.status ?? {}, fallback);
+    if (outcome !== undefined && this.#found.length === 0 && !this.#lacksPod) return outcome;
+    const planned = outcome?.kind === 'requeue' ? outcome.afterSeconds : RETRY_SECONDS;
+    return { kind: 'requeue', afterSeconds: Math.min(planned, RETRY_SECONDS) };
+  }
+
+  /** @returns undefined when the API server rejected a request of the step; other errors are thrown */
+  async attempt<T>(step: () => Promise<T>): Promise<T | undefined> {
+    try {
+      return await step();
+    } catch (error) {
+      const rejection = rejectionOf(error);
+      if (!rejection) throw error;
+      this.#interrupted = true;
+      this.add(rejection);
+      return undefined;
+    }
+  }
+
+  /** Records a rejection on which no other step depends. @param leavesReady only condition Applied reports it, and Ready is left as it is */
+  add(rejection: Rejection, leavesReady = false): void {
+    this.#found.push({ ...rejection, leavesReady });
+  }
+
+  /**
+   * Writes the status with what was rejected, including pods of the resource's workloads, and records a Warning event when that changes.
+   * @param health the verdict from which `status` was built
+   * @returns false when a rejection has replaced the reason of `health` in condition Ready
+   */
+  async report(status: object, health: Verdict | undefined): Promise<boolean> {
+    await this.#findRejectedPods();
+    const object = this.#object;
+    const now = this.#deps.now();
+    const stored = object.status?.conditions as Condition[] | undefined;
+    const { first } = this;
+    const generation = object.metadata.generation ?? 0;
+    const applied = getCondition(withRejection(stored, APPLIED, first ?? this.#found[0], generation, now), APPLIED);
+    const observed = removeCondition((status as { conditions?: Condition[] }).conditions, APPLIED);
+    const conditions = applied ? [...observed, applied] : observed;
+    const readiness = first && applied ? notReady(object, conditions, applied, health, now) : { conditions };
+    if (applied && applied !== getCondition(stored, APPLIED)) this.#warn(applied);
+    this.#reported = true;
+    try {
+      await this.#deps.status.write(this.#type, object, { ...status, ...readiness });
+    } catch (error) {
+      const rejection = rejectionOf(error);
+      if (rejection) this.#warn(rejection);
+      throw error;
+    }
+    return !first || (health !== undefined && outranksRejection(health));
+  }
+
+  async #findRejectedPods(): Promise<void> {
+    const { client, informers, log, now } = this.#deps;
+    for (const workload of shortWorkloads(informers, this.#object)) {
+      this.#lacksPod = true;
+      const age = now().getTime() - Date.parse(workload.object.metadata.creationTimestamp ?? '');
+      if (Math.abs(age) < FIRST_POD_MS) continue;
+      try {
+        const rejection = await rejectedPod(client, workload);
+        if (rejection) this.add(rejection);
+      } catch (error) {
+        log.warn({ err: error }, 'The events of a workload without a pod cannot be read');
+      }
+    }
+  }
+
+  #warn({ reason, message }: Rejection): void {
+    const { name, namespace } = this.#object.metadata;
+    this.#deps.log.warn({ kind: this.#type.kind, namespace, name, reason }, message);
+    this.#deps.events.event(this.#object, { type: 'Warning', reason, message, action: 'Apply' });
+  }
+}

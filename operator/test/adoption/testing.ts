@@ -1,0 +1,47 @@
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { JOBS, PODS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+
+/** Stands in for the Job controller and the kubelet: the node's adoption Job that has no pod yet gets one, which ends with this report. */
+export async function reportAdoption(
+  client: KubeClient,
+  namespace: string,
+  node: string,
+  lines: readonly string[],
+): Promise<void> {
+  const list = async (type: typeof JOBS) => (await client.list<KubeObject>(type, { namespace })).items;
+  const job = await eventually(async () => {
+    const pods = (await list(PODS)).map(({ metadata }) => metadata.name);
+    return (await list(JOBS)).find(
+      ({ metadata: { name } }) => name.startsWith(`${node}-adopt-`) && !pods.includes(`${name}-1`),
+    );
+  }, 'the Job is created');
+  const { template } = job.spec;
+  const pod = `${job.metadata.name}-1`;
+  const owner = {
+    apiVersion: 'batch/v1',
+    kind: 'Job',
+    name: job.metadata.name,
+    uid: job.metadata.uid!,
+    controller: true,
+  };
+  await client.create(PODS, {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: pod, namespace, labels: template.metadata.labels, ownerReferences: [owner] },
+    spec: template.spec,
+  });
+  const state = { terminated: { exitCode: 0, message: `${lines.join('\n')}\n` } };
+  await client.patch(
+    PODS,
+    { namespace, name: pod },
+    {
+      status: {
+        phase: 'Succeeded',
+        containerStatuses: [{ name: 'adopt', ready: false, restartCount: 0, image: '', imageID: '', state }],
+      },
+    },
+    { subresource: 'status' },
+  );
+}

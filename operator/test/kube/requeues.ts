@@ -1,0 +1,14 @@
+import { beforeAll, vi } from 'vitest';
+import { REVISIT_PRIORITY, WorkQueue } from '../../src/runtime/queue.ts';
+
+/** For the rest of the test file, controllers requeue five times sooner. For tests that wait for changes which no watch reports. */
+export function shortenRequeues(): void {
+  const { add } = WorkQueue.prototype;
+  beforeAll(() => {
+    const spy = vi.spyOn(WorkQueue.prototype, 'add').mockImplementation(function (this: WorkQueue, key, options = {}) {
+      const { priority, afterMs = 0 } = options;
+      add.call(this, key, priority === REVISIT_PRIORITY ? { priority, afterMs: afterMs / 5 } : options);
+    });
+    return () => spy.mockRestore();
+  });
+}

@@ -1,0 +1,56 @@
+import type { ConsensusMethod, NodeStatus } from '@quorum-operator/common/contracts/status.ts';
+import { DoorClient, type DoorTarget } from '../../src/domain/gateway-client/client.ts';
+import { nodeStatus } from '../quorum-node/testing.ts';
+
+/** Gateways of a chain with four validators, the first of which is `alpha-validator`. Each status request adds a block. */
+export class SealingDoors extends DoorClient {
+  /** Address of `alpha-validator`. */
+  own = '0xa';
+  /** Address of a validator that seals no blocks. */
+  silent = '';
+  periodSeconds = 2;
+  #head = 1000;
+
+  constructor() {
+    super({ credentials: () => undefined });
+  }
+
+  get #validators(): string[] {
+    return [this.own, '0xb', '0xc', '0xd'];
+  }
+
+  override async status({ servername }: DoorTarget): Promise<NodeStatus> {
+    const time = new Date();
+    this.#head += 1;
+    return nodeStatus({
+      time: time.toISOString(),
+      blockNumber: this.#head,
+      blockTime: Math.floor(time.getTime() / 1000),
+      peerIds: [],
+      isValidator: servername.startsWith('alpha-validator'),
+      validators: this.#validators,
+      sealers: {},
+      sealersWindow: 0,
+    });
+  }
+
+  override async consensus(
+    _: DoorTarget,
+    method: ConsensusMethod,
+    [number]: readonly unknown[] = [],
+  ): Promise<unknown> {
+    if (method === 'istanbul_getValidators') return this.#validators;
+    if (method === 'istanbul_status') {
+      const active = this.#validators.filter((address) => address !== this.silent);
+      return { sealerActivity: Object.fromEntries(active.map((address) => [address, 2])) };
+    }
+    if (method !== 'eth_getBlockByNumber') return null;
+    const block = number === 'latest' ? this.#head : Number(number);
+    const timestamp = Math.floor(Date.now() / 1000) - this.periodSeconds * (this.#head - block);
+    return { number: `0x${block.toString(16)}`, hash: '0x1', timestamp: `0x${timestamp.toString(16)}`, miner: '0xb' };
+  }
+
+  override async metrics(): Promise<string> {
+    return 'chain_reorg_executes 0\n';
+  }
+}

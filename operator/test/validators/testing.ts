@@ -1,0 +1,129 @@
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import type { NodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
+import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
+import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { memberDirectory } from '../../src/controllers/consortium/members.ts';
+import { VotesElsewhere } from '../../src/controllers/consortium/validators/controller.ts';
+import type { ControllerDeps } from '../../src/domain/deps.ts';
+import { type MemberDirectory, renderDirectory } from '../../src/domain/directory/directory.ts';
+import type { RemovalLock } from '../../src/domain/voting/removal-lock.ts';
+import type { EventNote } from '../../src/runtime/events.ts';
+import { consortium, observe } from '../consortium/testing.ts';
+import { quorumNode } from '../quorum-node/testing.ts';
+
+/** A validator that a test knows: its organization has no other. */
+export interface Party {
+  readonly organization: string;
+  readonly identity: NodeIdentity;
+}
+
+const enodeOf = ({ identity }: Party) => `enode://${identity.publicKey}@192.0.2.1:30303`;
+
+/**
+ * One of several clusters of a network, of which only that is there on which votes rest: QuorumNodes with their pods, a declaration, and the member
+ * directory as the Consortium's controller writes it after each look.
+ */
+export class VotingCluster {
+  readonly events: EventNote[] = [];
+  readonly votes: VotesElsewhere;
+  /** Of all QuorumNodes here. */
+  role: 'Validator' | 'Member' = 'Validator';
+  /** Annotations of the Consortium. */
+  annotations: Record<string, string> = {};
+  /** Metadata of each organization's QuorumNode that a test changes; `gone`: there is none. */
+  readonly nodes: Record<string, Partial<KubeObject['metadata']> | 'gone'> = {};
+  readonly #here: readonly Party[];
+  #declared: readonly Party[];
+  #directory: MemberDirectory | undefined;
+
+  /**
+   * @param here validators with a QuorumNode in this cluster
+   * @param declared all that its Consortium declares at first
+   */
+  constructor(
+    here: readonly Party[],
+    declared: readonly Party[],
+    doors: Pick<ControllerDeps['doors'], 'consensus'>,
+    lock?: RemovalLock,
+  ) {
+    this.#here = here;
+    this.#declared = declared;
+    const informers = { of: (type: ResourceType) => this.#cache(type) };
+    const events = { event: (_: KubeObject, note: EventNote) => this.events.push(note) };
+    this.votes = new VotesElsewhere({ informers, doors, events } as never, lock);
+    this.#write();
+  }
+
+  /** Changes `spec.validators`; the directory follows a moment later. */
+  declare(declared: readonly Party[]): void {
+    this.#declared = declared;
+  }
+
+  /** One look of the controller of votes, and the reconcile of the Consortium that follows. */
+  async look(): Promise<void> {
+    const log = { debug: () => undefined } as never;
+    await this.votes.look(this.#consortium() as Consortium & KubeObject, log);
+    this.#write();
+  }
+
+  get directory(): MemberDirectory {
+    return this.#directory!;
+  }
+
+  get condition() {
+    return this.votes.standing('demo')?.condition;
+  }
+
+  #isHere({ organization }: Party): boolean {
+    return this.#here.some((party) => party.organization === organization);
+  }
+
+  #consortium(): Consortium {
+    const organizations = [...this.#here, ...this.#declared].map((party) => party.organization);
+    const one = consortium(
+      {
+        validators: this.#declared.map((party) =>
+          this.#isHere(party)
+            ? { organization: party.organization, node: 'validator' }
+            : { organization: party.organization, address: party.identity.address, enode: enodeOf(party) },
+        ),
+        organizations: [...new Set(organizations)].map((name) =>
+          this.#here.some(({ organization }) => organization === name)
+            ? { name }
+            : { name, hosted: false, remote: { cidrs: ['192.0.2.0/24'] } },
+        ),
+      },
+      { genesis: { sha256: '', configHash: '', chainId: 83210 } },
+    );
+    return { ...one, metadata: { ...one.metadata, annotations: this.annotations } };
+  }
+
+  #write(): void {
+    const observation = observe(this.#consortium());
+    const nodes = observation.nodes.map((node) => {
+      const value = this.#here.find(({ organization }) => organization === node.organization)!.identity;
+      return { ...node, key: { kind: 'present' as const, value } };
+    });
+    const votes = this.votes.standing('demo');
+    this.#directory = memberDirectory({ ...observation, nodes, stored: this.#directory, votes });
+  }
+
+  #cache(type: ResourceType) {
+    const nodes = () =>
+      this.#here.flatMap(({ organization, identity }) => {
+        const change = this.nodes[organization] ?? {};
+        if (change === 'gone') return [];
+        const metadata = { name: 'validator', namespace: `demo-${organization}`, ...change };
+        return [{ ...quorumNode({ organization, role: this.role }, metadata), status: { address: identity.address } }];
+      });
+    return {
+      byIndex: nodes,
+      get: (_: Key) => {
+        if (type === PODS) return { status: { podIP: '127.0.0.1' } };
+        if (type === CONFIGMAPS) return { data: { 'ca.crt': 'PEM', 'members.json': renderDirectory(this.directory) } };
+        return type === QUORUMNODES ? nodes()[0] : undefined;
+      },
+    };
+  }
+}

@@ -1,0 +1,157 @@
+import {
+  CONSORTIUMS,
+  HSMSIGNERS,
+  QUORUMBACKUPS,
+  QUORUMNODES,
+  TESSERANODES,
+} from '@quorum-operator/common/api/resources.ts';
+import { FIELD_MANAGER, GROUP, LEASE_NAME, STATUS_FIELD_MANAGER } from '@quorum-operator/common/base/names.ts';
+import { connect, type KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { LEASES, NAMESPACES } from '@quorum-operator/common/kube/resources.ts';
+import { type KubeObject, keyOf } from '@quorum-operator/common/kube/types.ts';
+import { installCrds } from '@quorum-operator/common/test/api-fixture.ts';
+import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts';
+import { pino } from 'pino';
+import { readConfig } from '../../src/base/config.ts';
+import { consortiumController } from '../../src/controllers/consortium/controller.ts';
+import { VotesElsewhere, validatorsController } from '../../src/controllers/consortium/validators/controller.ts';
+import type { ControllerDeps } from '../../src/domain/deps.ts';
+import { DoorClient } from '../../src/domain/gateway-client/client.ts';
+import { Informers } from '../../src/domain/informers.ts';
+import { Applier } from '../../src/runtime/apply.ts';
+import type { Controller } from '../../src/runtime/controller.ts';
+import { EventRecorder } from '../../src/runtime/events.ts';
+import { StatusWriter } from '../../src/runtime/status.ts';
+
+/** For tests against a real API server: one process of the operator, with the Consortium's controllers and those given. */
+export interface TestOperator {
+  readonly deps: ControllerDeps;
+  stop(): Promise<void>;
+}
+
+export const TEST_IMAGES = {
+  SIDECAR_IMAGE: 'test.local/sidecar:1',
+  DEFAULT_QUORUM_IMAGE: 'test.local/quorum:1',
+  DEFAULT_TESSERA_IMAGE: 'test.local/tessera:1',
+  DEFAULT_SOFTHSM_IMAGE: 'test.local/softhsm:1',
+} as const;
+
+/** Installs the CRDs, deletes what earlier test files left, and creates the operator's namespace. */
+export async function prepareCluster(kubeconfig: string, operatorNamespace: string): Promise<KubeClient> {
+  const api = new ApiClient(kubeconfig);
+  await installCrds(api);
+  api.close();
+  const client = connect({ kubeconfig });
+  await deleteLeftovers(client);
+  await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: operatorNamespace } });
+  return client;
+}
+
+/** Every operator would watch and reconcile them again, and the CLI waits for an expired Lease to be renewed. */
+async function deleteLeftovers(client: KubeClient): Promise<void> {
+  for (const type of [CONSORTIUMS, QUORUMNODES, TESSERANODES, HSMSIGNERS, QUORUMBACKUPS, LEASES]) {
+    const { items } = await client.list(type, type === LEASES ? { fieldSelector: `metadata.name=${LEASE_NAME}` } : {});
+    // An admission policy of an earlier file may refuse, which only costs time.
+    await Promise.allSettled(
+      items.map(async (object) => {
+        if (object.metadata.finalizers) await client.patch(type, keyOf(object), { metadata: { finalizers: null } });
+        await client.delete(type, keyOf(object));
+      }),
+    );
+  }
+}
+
+type ControllerFactory = (deps: ControllerDeps) => Controller;
+
+/** @param access a kubeconfig, or a client of its own, which stop() closes */
+export function startOperator(
+  access: string | KubeClient,
+  namespace: string,
+  controllers: readonly ControllerFactory[],
+  doors?: DoorClient,
+): Promise<TestOperator> {
+  const all = (deps: ControllerDeps): Controller[] => {
+    const votes = new VotesElsewhere(deps);
+    return [
+      consortiumController(deps, votes),
+      validatorsController(deps, votes),
+      ...controllers.map((make) => make(deps)),
+    ];
+  };
+  return startControllers(access, { OPERATOR_NAMESPACE: namespace, ...TEST_IMAGES }, all, doors);
+}
+
+/** An operator process that runs only the given controllers. */
+export async function startControllers(
+  access: string | KubeClient,
+  environment: Record<string, string>,
+  controllers: (deps: ControllerDeps) => Controller[],
+  doors = new DoorClient({ credentials: () => undefined }),
+): Promise<TestOperator> {
+  const client = typeof access === 'string' ? connect({ kubeconfig: access, userAgent: FIELD_MANAGER }) : access;
+  const log = pino({ level: process.env.TEST_LOG_LEVEL ?? 'silent' });
+  const deps: ControllerDeps = {
+    client,
+    log,
+    config: readConfig(environment),
+    now: () => new Date(),
+    applier: new Applier(client, { fieldManager: FIELD_MANAGER, removeAdditions: true }),
+    status: new StatusWriter(client, { fieldManager: STATUS_FIELD_MANAGER }),
+    events: new EventRecorder(client, { controller: 'quorum-operator.io/operator', instance: 'test' }),
+    informers: new Informers(client, { log }),
+    doors,
+  };
+  const stop = new AbortController();
+  deps.informers.start(stop.signal);
+  await deps.informers.synced;
+  const ended = controllers(deps).map((one) => one.run(stop.signal));
+  return {
+    deps,
+    stop: async () => {
+      stop.abort();
+      await Promise.all(ended);
+      await deps.events.flush();
+      await client.close();
+    },
+  };
+}
+
+/** A Development consortium of alpha and bravo, one validator each; namespaces are `<name>-<organization>`. */
+export function testConsortium(name: string): KubeObject {
+  const organizations = ['alpha', 'bravo'];
+  return {
+    apiVersion: `${GROUP}/v1alpha1`,
+    kind: 'Consortium',
+    metadata: { name },
+    spec: {
+      environment: 'Development',
+      chainId: 83210,
+      genesis: { create: {} },
+      validators: organizations.map((organization) => ({ organization, node: `${organization}-validator` })),
+      organizations: organizations.map((organization) => ({ name: organization })),
+    },
+  };
+}
+
+/** A namespaced resource of ours in organization alpha. */
+export function testMember(consortium: string, kind: string, name: string, spec: object): KubeObject {
+  return {
+    apiVersion: `${GROUP}/v1alpha1`,
+    kind,
+    metadata: { name, namespace: `${consortium}-alpha` },
+    spec: { consortiumRef: { name: consortium }, organization: 'alpha', environment: 'Development', ...spec },
+  };
+}
+
+/** A pod from the template of a StatefulSet, with the claim that its controller would put in. */
+export function podOf(statefulSet: KubeObject): KubeObject {
+  const { template } = statefulSet.spec;
+  const name = `${statefulSet.metadata.name}-0`;
+  const data = { name: 'data', persistentVolumeClaim: { claimName: `data-${name}` } };
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name, namespace: statefulSet.metadata.namespace!, ...template.metadata },
+    spec: { ...template.spec, volumes: [...template.spec.volumes, data] },
+  };
+}

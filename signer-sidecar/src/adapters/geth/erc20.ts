@@ -1,0 +1,76 @@
+/** The few calls of an ERC-20 token that a transfer needs, encoded by hand. */
+import { notAToken } from '../../base/errors.ts';
+import { type ChainClient, UpstreamRpcError } from './upstream.ts';
+
+const SELECTOR = { balanceOf: '0x70a08231', decimals: '0x313ce567', transfer: '0xa9059cbb' } as const;
+
+/** keccak256("Transfer(address,address,uint256)") */
+const TRANSFER_TOPIC = '0xddf252ad1be2c89b69c2b068fc378daa952ba7f163c4a11628f55a4df523b3ef';
+
+const word = (value: string) => value.replace(/^0x/, '').toLowerCase().padStart(64, '0');
+
+/** Data of `transfer(receiver, amount)`, 0x and hex. @param amount base units */
+export function transferData(receiver: string, amount: bigint): string {
+  return `${SELECTOR.transfer}${word(receiver)}${word(amount.toString(16))}`;
+}
+
+/** What a call's data moves, if it is `transfer(address,uint256)`; base units. */
+export function transferredAmount(data: string): bigint | undefined {
+  if (!data.startsWith(SELECTOR.transfer) || data.length < 2 + 2 * 68) return undefined;
+  return BigInt(`0x${data.slice(2 + 2 * 36, 2 + 2 * 68)}`);
+}
+
+/**
+ * Base units that an account has of a token.
+ * @param block quantity, or `latest`
+ * @throws RpcError when there is no token at that address
+ */
+export async function balanceOf(chain: ChainClient, token: string, owner: string, block = 'latest'): Promise<bigint> {
+  return BigInt(`0x${await ask(chain, token, `${SELECTOR.balanceOf}${word(owner)}`, 'balanceOf', block)}`);
+}
+
+/** @throws RpcError when the token does not say */
+export async function decimals(chain: ChainClient, token: string): Promise<number> {
+  const value = BigInt(`0x${await ask(chain, token, SELECTOR.decimals, 'decimals', 'latest')}`);
+  if (value > 77n) throw notAToken(token, 'decimals');
+  return Number(value);
+}
+
+/** @returns one word, 64 hex digits */
+async function ask(chain: ChainClient, to: string, data: string, what: string, block: string): Promise<string> {
+  let answer: unknown;
+  try {
+    answer = await chain.call('eth_call', [{ to, data }, block]);
+  } catch (error) {
+    if (error instanceof UpstreamRpcError) throw notAToken(to, what);
+    throw error;
+  }
+  if (typeof answer !== 'string' || !/^0x[0-9a-fA-F]{64}/.test(answer)) throw notAToken(to, what);
+  return answer.slice(2, 66);
+}
+
+export interface Log {
+  address: string;
+  topics: string[];
+  /** 0x and hex. */
+  data: string;
+}
+
+/** Whether a receipt shows that the token moved something from this account. */
+export function movedFrom(logs: readonly Log[], token: string, owner: string): boolean {
+  return logs.some(
+    ({ address, topics }) =>
+      address.toLowerCase() === token && topics[0] === TRANSFER_TOPIC && topics[1]?.slice(2) === word(owner),
+  );
+}
+
+/**
+ * Base units that a receipt shows to have come to an account: of a token that takes a fee on the way less than was sent. What a token
+ * writes into its events is its own word.
+ */
+export function cameTo(logs: readonly Log[], token: string, receiver: string): bigint {
+  return logs
+    .filter(({ address, topics }) => address.toLowerCase() === token && topics[0] === TRANSFER_TOPIC)
+    .filter(({ topics, data }) => topics[2]?.slice(2) === word(receiver) && /^0x[0-9a-fA-F]{64}$/.test(data))
+    .reduce((sum, { data }) => sum + BigInt(data), 0n);
+}

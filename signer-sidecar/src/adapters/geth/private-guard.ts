@@ -1,0 +1,120 @@
+/**
+ * GoQuorum signs the plain payload of a private call that comes in the field `input` (only `data` is replaced by
+ * Tessera's hash), so it would be on the chain for all to read. Nothing that is private passes the door to a node but a
+ * signed transaction whose data is a digest that the transaction manager knows; plain payloads end here.
+ */
+import { Transaction } from 'ethers';
+import { invalidParams, privateRefused } from '../../base/errors.ts';
+
+const DIGEST_BYTES = 64;
+
+/** geth's JSON decoder matches field names without regard to case, so does this. */
+const privateFields = new Set(['privatefor', 'privatefrom', 'mandatoryfor', 'privacyflag', 'privatetxargs']);
+
+/** True when an argument, at any depth that a call can have, names a field of private transactions. */
+export function namesPrivateFields(value: unknown, depth = 0): boolean {
+  if (typeof value !== 'object' || value === null || depth > 64) return false;
+  if (Array.isArray(value)) return value.some((item) => namesPrivateFields(item, depth + 1));
+  return Object.entries(value).some(
+    ([key, item]) => privateFields.has(key.toLowerCase()) || namesPrivateFields(item, depth + 1),
+  );
+}
+
+/** @throws RpcError when a call that is passed to a node carries fields of private transactions */
+export function refusePrivate(params: unknown): void {
+  if (!namesPrivateFields(params)) return;
+  throw privateRefused(
+    'fields of private transactions are understood by eth_sendTransaction and eth_signTransaction only',
+    'Send the private transaction with eth_sendTransaction; leave the fields out of calls and estimates.',
+  );
+}
+
+/**
+ * A raw legacy transaction with v 37 or 38 is private to GoQuorum whatever was meant (EIP-155 for chain id 1), and
+ * what it carries as data would be plain text on the chain.
+ * @throws RpcError
+ */
+export function refusePrivateRaw(params: unknown): void {
+  const v = legacyV(rawOf(params));
+  if (v === 37 || v === 38) {
+    throw privateRefused(
+      'a transaction with v 37 or 38 is a private one to GoQuorum',
+      'Use eth_sendTransaction with privateFor, or sign for the chain id of this network.',
+    );
+  }
+}
+
+/** Receiver and calldata of a raw transaction; undefined when it cannot be parsed, which the node will report. */
+export function publicCallOf(params: unknown): { to: string | null; data: string } | undefined {
+  try {
+    const { to, data } = Transaction.from((params as string[])[0]!);
+    return { to, data };
+  } catch {
+    return undefined;
+  }
+}
+
+/** Of a transaction, as the first parameter. @throws RpcError */
+function rawOf(params: unknown): Uint8Array {
+  const raw = Array.isArray(params) ? params[0] : undefined;
+  if (typeof raw === 'string' && /^0x([0-9a-fA-F]{2})+$/.test(raw)) return Buffer.from(raw.slice(2), 'hex');
+  throw invalidParams('params[0] must be a signed transaction: 0x and hex digits', {
+    action: 'Send one raw transaction as the first parameter.',
+  });
+}
+
+/**
+ * A signed private transaction, its data of the length of a digest.
+ * @returns the digest, 0x and hex: whether the transaction manager knows it is still to be found out
+ * @throws RpcError
+ */
+export function privateDigest(params: unknown): string {
+  const fields = legacyFields(rawOf(params));
+  const v = fields === undefined ? undefined : number(fields[6]!);
+  if (fields === undefined || (v !== 37 && v !== 38)) {
+    throw privateRefused(
+      'this is no private transaction: it must be a legacy one with v 37 or 38',
+      'Sign it without chain id, with v 37 or 38; or send a public one with eth_sendRawTransaction.',
+    );
+  }
+  const data = fields[5]!;
+  if (number(fields[4]!) !== 0 || data.length !== DIGEST_BYTES) {
+    throw privateRefused(
+      'a private transaction has no value, and as data the 64 bytes that stand for its payload',
+      'Let eth_sendTransaction or eth_signTransaction make it: they give the payload to the transaction manager first.',
+    );
+  }
+  return `0x${Buffer.from(data).toString('hex')}`;
+}
+
+/** v of a legacy transaction, undefined for typed ones and for what is not RLP (geth refuses these by itself). */
+export function legacyV(raw: Uint8Array): number | undefined {
+  const v = legacyFields(raw)?.[6];
+  return v === undefined ? undefined : number(v);
+}
+
+const number = (bytes: Uint8Array) => bytes.reduce((sum, byte) => sum * 256 + byte, 0);
+
+/** The nine fields of a legacy transaction. */
+function legacyFields(raw: Uint8Array): Uint8Array[] | undefined {
+  if (raw.length === 0 || raw[0]! < 0xc0) return undefined;
+  let at = raw[0]! < 0xf8 ? 1 : 1 + (raw[0]! - 0xf7);
+  const fields: Uint8Array[] = [];
+  while (fields.length < 9) {
+    if (at >= raw.length) return undefined;
+    const first = raw[at]!;
+    if (first >= 0xc0) return undefined;
+    const { start, length } = stringItem(raw, at, first);
+    if (start + length > raw.length) return undefined;
+    fields.push(raw.subarray(start, start + length));
+    at = start + length;
+  }
+  return fields;
+}
+
+function stringItem(raw: Uint8Array, at: number, first: number): { start: number; length: number } {
+  if (first < 0x80) return { start: at, length: 1 };
+  if (first < 0xb8) return { start: at + 1, length: first - 0x80 };
+  const size = first - 0xb7;
+  return { start: at + 1 + size, length: number(raw.subarray(at + 1, at + 1 + size)) };
+}

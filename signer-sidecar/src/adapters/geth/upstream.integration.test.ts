@@ -1,0 +1,77 @@
+/** Answers of a node that are more than a door can hold. */
+import { once } from 'node:events';
+import { createServer, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { pipeline, Readable } from 'node:stream';
+import { pino } from 'pino';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { WebSocketServer } from 'ws';
+import { KnownNode, Nodes } from '../../domain/forward/nodes.ts';
+import { MAX_ANSWER_BYTES, Upstream } from './upstream.ts';
+
+const PIECE = Buffer.alloc(1024 * 1024, '0');
+const MAX_PIECES = 200;
+
+let server: Server;
+let node: KnownNode;
+let sent = 0;
+
+function* answer() {
+  yield '{"jsonrpc":"2.0","id":1,"result":"';
+  for (sent = 0; sent < MAX_PIECES; sent += 1) yield PIECE;
+  yield '"}';
+}
+
+beforeAll(async () => {
+  server = createServer((request, response) => {
+    request.resume();
+    pipeline(Readable.from(answer()), response, () => undefined);
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  node = new KnownNode('own', true, new Upstream(url), url);
+});
+afterAll(async () => {
+  await node.upstream.close();
+  server.close();
+});
+
+const call = { id: 1, method: 'eth_getLogs', params: [{ fromBlock: '0x0' }] };
+
+test.each<[string, (upstream: Upstream) => Promise<unknown>]>([
+  ['a call', (upstream) => upstream.pass(call)],
+  ['a batch', (upstream) => upstream.passBatch([call])],
+  ['several calls of our own', (upstream) => upstream.batch([call, call])],
+])('an answer to %s that is too large is not read to its end, and the node counts as up', async (_, ask) => {
+  await expect(node.ask(ask)).rejects.toMatchObject({ data: { reason: 'answer_too_large' } });
+  expect(sent).toBeLessThan(MAX_PIECES);
+  expect(node.up).toBe(true);
+});
+
+test('one that comes over a WebSocket, as of a filter, ends that and not the door', async () => {
+  const sockets = new WebSocketServer({ host: '127.0.0.1', port: 0 });
+  await once(sockets, 'listening');
+  sockets.on('connection', (socket) => socket.send(Buffer.alloc(MAX_ANSWER_BYTES + 1, '0')));
+  const { port } = sockets.address() as AddressInfo;
+  const own = { http: `http://127.0.0.1:${port}`, ws: `ws://127.0.0.1:${port}` };
+  const nodes = new Nodes({ own, tls: () => ({}) as never, log: pino({ level: 'silent' }) });
+  try {
+    const [error] = await once(nodes.openWebSocket(true), 'error');
+    expect(error).toMatchObject({ code: 'WS_ERR_UNSUPPORTED_MESSAGE_LENGTH' });
+  } finally {
+    await nodes.close();
+    sockets.close();
+  }
+});
+
+test('the empty answer of a geth that is stopping counts as no answer, so another node is asked', async () => {
+  const stopping = createServer((_, response) => response.end()).listen(0, '127.0.0.1');
+  await once(stopping, 'listening');
+  const upstream = new Upstream(`http://127.0.0.1:${(stopping.address() as AddressInfo).port}`);
+  try {
+    await expect(upstream.pass(call)).rejects.toMatchObject({ data: { reason: 'node_unavailable' } });
+  } finally {
+    await upstream.close();
+    stopping.close();
+  }
+});

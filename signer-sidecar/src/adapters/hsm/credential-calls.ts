@@ -1,0 +1,60 @@
+import {
+  CredentialError,
+  type CredentialErrorCode,
+  type CredentialOp,
+  type CredentialResults,
+} from '../sealing/types.ts';
+import { HsmError, type HsmErrorCode } from './errors.ts';
+import type { ControlToParent, Unwrapped } from './wire.ts';
+
+/** A full queue of derivations, a login and a change of PIN take less. */
+const TIMEOUT_MS = 30_000;
+
+type Result = CredentialResults[CredentialOp] | Unwrapped;
+type Failure = Extract<ControlToParent, { type: 'credential-failed' }>['error'];
+
+interface Pending {
+  resolve(result: Result): void;
+  reject(error: Error): void;
+  readonly timer: NodeJS.Timeout;
+}
+
+/** Questions about credentials that the HSM process has not answered yet. */
+export class CredentialCalls {
+  readonly #pending = new Map<number, Pending>();
+  #next = 1;
+
+  add<T>(send: (id: number) => void): Promise<T> {
+    const id = this.#next++;
+    return new Promise<T>((resolve, reject) => {
+      const late = () =>
+        this.#take(id)?.reject(new HsmError('HSM_TIMEOUT', 'The HSM process did not open it in time.'));
+      const timer = setTimeout(late, TIMEOUT_MS).unref();
+      this.#pending.set(id, { resolve: resolve as (result: Result) => void, reject, timer });
+      send(id);
+    });
+  }
+
+  resolve(id: number, result: Result): void {
+    this.#take(id)?.resolve(result);
+  }
+
+  reject(id: number, error: Failure): void {
+    this.#take(id)?.reject(
+      error.of === 'credential'
+        ? new CredentialError(error.code as CredentialErrorCode, error.message, { fingerprint: error.fingerprint })
+        : new HsmError(error.code as HsmErrorCode, error.message, { retryable: error.retryable }),
+    );
+  }
+
+  rejectAll(error: Error): void {
+    for (const id of [...this.#pending.keys()]) this.#take(id)?.reject(error);
+  }
+
+  #take(id: number): Pending | undefined {
+    const pending = this.#pending.get(id);
+    this.#pending.delete(id);
+    clearTimeout(pending?.timer);
+    return pending;
+  }
+}

@@ -1,0 +1,132 @@
+/** The PIN of a file while nobody can say whether the token has refused it: real processes, at a device that counts and at SoftHSM. */
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import pino from 'pino';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { NetworkHsm } from '../../../test/network-hsm/network-hsm.ts';
+import { makeNetworkKeys } from '../../../test/token/network-fixture.ts';
+import { makeTestToken } from '../../../test/token/softhsm-fixture.ts';
+import { type HsmClient, type HsmOptions, startHsm } from './client.ts';
+import { GoodPin } from './good-pin.ts';
+import { OwnPinMemory, type PinMemory } from './pin-memory.ts';
+import { packDirectory } from './tar.ts';
+
+const TOKEN = { label: 'partition 7', serial: '0042', pin: 'service:correct horse' };
+const quick = { restartFirstMs: 20, restartMaxMs: 50, pinPollMs: 50, healthIntervalMs: 200 };
+const log = pino({ level: 'silent' });
+
+const away: PinMemory = {
+  mayTry: () => Promise.reject(new Error('the database is away')),
+  tried: () => Promise.reject(new Error('the database is away')),
+};
+
+let device: NetworkHsm;
+let client: HsmClient | undefined;
+beforeEach(async () => {
+  device = await NetworkHsm.create([TOKEN]);
+  await makeNetworkKeys(device, TOKEN, ['service']);
+});
+afterEach(async () => {
+  await client?.stop();
+  device.remove();
+});
+
+/** A container of the pod with this name starts; the one before has ended. */
+async function start(pod: string, pins: PinMemory, options: HsmOptions = device.options(TOKEN)): Promise<HsmClient> {
+  await client?.stop();
+  client = await startHsm(options, log, quick, { pins, goodPin: new GoodPin(join(device.directory, pod)) });
+  return client;
+}
+const ready = () => vi.waitFor(() => expect(client!.ready()).toBe(true), 30_000);
+const fails = (code: string) => vi.waitFor(() => expect(client!.lastError()?.code).toBe(code), 30_000);
+const asked = (what: 'login' | 'refused') => device.log().filter((line) => line === `${what} ${TOKEN.serial}`).length;
+
+it('one that logged in from this pod does so again, in containers that follow each other and when the HSM was restarted', async () => {
+  await start('one', new OwnPinMemory());
+  await ready();
+  for (let restart = 0; restart < 3; restart += 1) {
+    await start('one', away);
+    await ready();
+  }
+  const before = asked('login');
+  device.control({ removed: 1 });
+  await vi.waitFor(() => expect(client!.ready()).toBe(false), 30_000);
+  device.control({ removed: 0, restart: 1 });
+  await ready();
+  expect(asked('login')).toBe(before + 1);
+});
+
+it('one that never did is not shown to the token: not in a new pod, nor after the file has changed', async () => {
+  await start('one', new OwnPinMemory());
+  await ready();
+  const before = asked('login');
+  await start('two', away);
+  await fails('HSM_UNAVAILABLE');
+  writeFileSync(device.pinFile(TOKEN.serial), 'service:slip');
+  await start('one', away);
+  await fails('HSM_UNAVAILABLE');
+  expect([asked('login'), asked('refused')]).toEqual([before, 0]);
+});
+
+it('one that was changed at the token is shown once a pod, however often its containers start', async () => {
+  await start('one', new OwnPinMemory());
+  await ready();
+  await client!.stop();
+  writeFileSync(join(device.directory, 'tokens', TOKEN.serial, 'token'), `${TOKEN.label}\nanother one\n`);
+  await start('one', away);
+  await fails('PIN_INCORRECT');
+  for (let restart = 0; restart < 3; restart += 1) {
+    await start('one', away);
+    await fails('HSM_UNAVAILABLE');
+  }
+  expect(asked('refused')).toBe(1);
+});
+
+it('one that was refused with the database is not shown again without it, where it was tried and where it was not', async () => {
+  const shared = new OwnPinMemory();
+  for (const pod of ['one', 'two']) {
+    await start(pod, shared);
+    await ready();
+  }
+  await client!.stop();
+  writeFileSync(join(device.directory, 'tokens', TOKEN.serial, 'token'), `${TOKEN.label}\nanother one\n`);
+  for (const pod of ['one', 'two']) {
+    await start(pod, shared);
+    await fails('PIN_INCORRECT');
+  }
+  for (const pod of ['one', 'two']) {
+    await start(pod, away);
+    await fails('HSM_UNAVAILABLE');
+  }
+  expect(asked('refused')).toBe(1);
+});
+
+it('nor is it shown when the token tells that somebody has shown it a wrong one', async () => {
+  const token = await makeTestToken();
+  try {
+    const { softhsm } = token.options;
+    await start('one', new OwnPinMemory(), token.options);
+    await ready();
+    const wrong = join(token.directory, 'wrong-pin');
+    writeFileSync(wrong, '00000000');
+    await start('two', new OwnPinMemory(), { ...token.options, pinFile: wrong });
+    await fails('PIN_INCORRECT');
+    await client!.stop();
+    // each process unpacks a token of its own: all that follow have the one that was shown the wrong PIN
+    writeFileSync(softhsm!.archiveFile, await packDirectory(join(softhsm!.directory, 'tokens')));
+    await start('one', away, token.options);
+    await fails('HSM_UNAVAILABLE');
+    await start('three', new OwnPinMemory(), token.options);
+    await ready();
+  } finally {
+    rmSync(token.directory, { recursive: true, force: true });
+  }
+});
+
+it('an attempt that the token did not answer with a refusal is given back', () => {
+  const pin = new GoodPin(join(device.directory, 'note'));
+  pin.keep('1');
+  expect([pin.take('2'), pin.take('1'), pin.take('1')]).toEqual([false, true, false]);
+  pin.giveBack();
+  expect([pin.take('1'), pin.take('1')]).toEqual([true, false]);
+});

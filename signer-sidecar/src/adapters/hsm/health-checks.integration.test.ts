@@ -1,0 +1,107 @@
+/** What a token signs to show that it works, against the audit log: a real process at a device that notes each digest. */
+import pino from 'pino';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { NetworkHsm } from '../../../test/network-hsm/network-hsm.ts';
+import { makeNetworkKeys } from '../../../test/token/network-fixture.ts';
+import { AuditLog } from '../../domain/audit/log.ts';
+import { beginSelfTest, selfTestDigest } from '../../domain/audit/self-test.ts';
+import { EmbeddedStore } from '../store/embedded.ts';
+import { type HsmClient, startHsm } from './client.ts';
+
+const TOKEN = { label: 'partition 7', serial: '0042', pin: 'service:correct horse' };
+const PER_ENTRY = 3;
+const log = pino({ level: 'silent' });
+
+let device: NetworkHsm;
+let store: EmbeddedStore;
+let client: HsmClient;
+let signedAtLogin: number;
+beforeAll(async () => {
+  device = await NetworkHsm.create([TOKEN], { note_digests: 1 });
+  await makeNetworkKeys(device, TOKEN, ['service']);
+  store = new EmbeddedStore('memory://', log);
+  await store.whenReady();
+  const audit = new AuditLog({ store, node: 'n1', organization: 'alpha' });
+  client = await startHsm(
+    device.options(TOKEN),
+    log,
+    { healthIntervalMs: 100, restartFirstMs: 20, restartMaxMs: 50 },
+    {
+      testEntry: ({ address, id }) =>
+        beginSelfTest(audit, { address, keyId: id }, 'health check of the token', PER_ENTRY),
+    },
+  );
+  await ready();
+  signedAtLogin = device.signed().length;
+});
+afterAll(async () => {
+  await client?.stop();
+  await store?.close();
+  device?.remove();
+});
+
+const patience = { timeout: 30_000, interval: 20 };
+const ready = () => vi.waitFor(() => expect(client.ready()).toBe(true), patience);
+const signatures = (count: number) =>
+  vi.waitFor(() => expect(device.signed().length).toBeGreaterThanOrEqual(count), patience);
+
+/** Digests that the log tells, each once: an auditor has no more than this. */
+async function told(): Promise<string[]> {
+  const rows = await store.query<{ entry: string }>('SELECT entry FROM audit ORDER BY sequence');
+  return rows.flatMap(({ entry }) => {
+    const { digest, method, keyId, purpose } = JSON.parse(entry);
+    expect({ method, keyId, purpose }).toEqual({
+      method: 'self-test',
+      keyId: client.keys()[0]!.id,
+      purpose: { kind: 'self-test', signatures: PER_ENTRY },
+    });
+    const seed = Buffer.from(digest.slice(2), 'hex');
+    return Array.from({ length: PER_ENTRY }, (_, index) => selfTestDigest(seed, index).toString('hex'));
+  });
+}
+
+/** What was signed is read first: an entry that came after its signature is missed. */
+async function expectTold(): Promise<void> {
+  const signed = device.signed();
+  const digests = await told();
+  expect(signed.filter((digest) => !digests.includes(digest))).toEqual([]);
+  expect(new Set(signed).size).toBe(signed.length);
+}
+
+test('each login and each quiet time is tested by signatures, all of which the audit log tells before', async () => {
+  expect(signedAtLogin).toBe(1);
+  await signatures(2 * PER_ENTRY + 1);
+  await expectTold();
+  device.control({ restart: 1 });
+  await vi.waitFor(() => expect(device.log().filter((line) => line.startsWith('login'))).toHaveLength(3), patience);
+  await ready();
+  await signatures(device.signed().length + 2);
+  await expectTold();
+});
+
+test('without the audit log nothing is signed, at a login neither, and this is said; the token is ready, and tested once it can be', async () => {
+  await store.query('ALTER TABLE audit RENAME TO elsewhere');
+  const untested = () => vi.waitFor(() => expect(client.lastError()?.code).toBe('NOT_TESTED'), patience);
+  await untested();
+  device.control({ removed: 1 });
+  await vi.waitFor(() => expect(client.ready()).toBe(false), patience);
+  const signed = device.signed().length; // what was asked for before has ended
+  device.control({ removed: 0, restart: 2 });
+  await ready();
+  await untested();
+  await new Promise((resolve) => setTimeout(resolve, 500));
+  expect(client.ready()).toBe(true);
+  expect(device.signed()).toHaveLength(signed);
+  await store.query('ALTER TABLE elsewhere RENAME TO audit');
+  await signatures(signed + 2);
+  expect(client.lastError()).toBeUndefined();
+  await expectTold();
+});
+
+test('a token that does not sign is found by a health check', async () => {
+  device.control({ fail_sign: 0x30 });
+  await vi.waitFor(() => expect(client.ready()).toBe(false), patience);
+  await vi.waitFor(() => expect(client.lastError()?.code).toMatch(/^HSM_/), patience);
+  device.control({ fail_sign: 0 });
+  await ready();
+});

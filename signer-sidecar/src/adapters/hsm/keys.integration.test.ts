@@ -1,0 +1,87 @@
+/** Keys as they are made on a real SoftHSM, and on modules that take less in a template. */
+import { rmSync } from 'node:fs';
+import {
+  type ITemplate,
+  KeyGenMechanism,
+  KeyType,
+  type Module,
+  NamedCurve,
+  ObjectClass,
+  type Session,
+} from 'graphene-pk11';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { makeTestToken, SOFTHSM_MODULE, type TestToken } from '../../../test/token/softhsm-fixture.ts';
+import { findPrivateKey, generateKey, listKeys, readAttribute } from './keys.ts';
+import { findSlot, login, openModule } from './module.ts';
+import { softHsmConfigFile, unpackSoftHsm } from './softhsm.ts';
+
+let token: TestToken;
+let module: Module;
+let session: Session;
+
+beforeAll(async () => {
+  token = await makeTestToken();
+  const { archiveFile, directory } = token.options.softhsm!;
+  await unpackSoftHsm(archiveFile, directory);
+  process.env.SOFTHSM2_CONF = softHsmConfigFile(directory);
+  module = openModule(SOFTHSM_MODULE);
+  session = login(await findSlot(module, token.record, 1), '48151623');
+});
+afterAll(() => {
+  module?.finalize();
+  module?.close();
+  rmSync(token.directory, { recursive: true, force: true });
+});
+
+it('a key signs and does nothing else', () => {
+  const key = findPrivateKey(session, token.record.keys[0]!.id);
+  const uses = ['sign', 'signRecover', 'decrypt', 'unwrap', 'derive'] as const;
+  const told = Object.assign({}, ...uses.map((use) => readAttribute(key, { [use]: null })));
+  expect(told).toEqual({ sign: true, signRecover: false, decrypt: false, unwrap: false, derive: false });
+});
+
+it.each(['decrypt', 'unwrap', 'signRecover', 'derive'])(
+  'a key that may %s, too, is told from one that only signs',
+  (use) => {
+    const id = Buffer.from(use);
+    const common = { token: true, label: use, id, keyType: KeyType.EC };
+    const paramsEC = NamedCurve.getByName('secp256k1').value;
+    const uses = { sign: true, decrypt: false, unwrap: false, signRecover: false, derive: false, [use]: true };
+    const { publicKey, privateKey } = session.generateKeyPair(
+      KeyGenMechanism.EC,
+      { ...common, class: ObjectClass.PUBLIC_KEY, paramsEC, verify: true },
+      { ...common, class: ObjectClass.PRIVATE_KEY, private: true, sensitive: true, extractable: false, ...uses },
+    );
+    const told = new Map(listKeys(session).map((key) => [key.id, key.attributes.signOnly]));
+    for (const half of [publicKey, privateKey]) half.destroy();
+    expect(told).toEqual(
+      new Map([
+        [token.record.keys[0]!.id, true],
+        [id.toString('hex'), false],
+      ]),
+    );
+  },
+);
+
+it('two keys with one id: neither is signed with', () => {
+  const before = listKeys(session);
+  const id = Buffer.from('twice');
+  for (const label of ['one', 'another']) generateKey(session, label, id);
+  expect(() => findPrivateKey(session, id.toString('hex'))).toThrow(expect.objectContaining({ code: 'KEY_AMBIGUOUS' }));
+  expect(listKeys(session)).toEqual(before);
+});
+
+it.each([
+  ['signRecover', ['derive', 'modifiable']],
+  ['derive', []],
+])('a module that takes no %s in a template is asked for as much as it takes', (refused, taken) => {
+  const made: ITemplate[] = [];
+  const generateKeyPair = (_mechanism: unknown, _publicKey: ITemplate, privateKey: ITemplate) => {
+    if (refused in privateKey) throw new Error('CKR_ATTRIBUTE_TYPE_INVALID:18');
+    made.push(privateKey);
+  };
+  generateKey({ generateKeyPair } as unknown as Session, 'default', Buffer.from('id'));
+  expect(made).toEqual([expect.objectContaining({ sensitive: true, extractable: false, sign: true })]);
+  const optional = ['derive', 'modifiable', 'decrypt', 'unwrap', 'signRecover'];
+  expect(optional.filter((name) => name in made[0]!)).toEqual(taken);
+});

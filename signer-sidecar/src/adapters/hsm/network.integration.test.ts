@@ -1,0 +1,214 @@
+/** A network HSM in every state that such a one gets into, by the stand-in module; real signatures, a real process. */
+import { randomBytes } from 'node:crypto';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { recoverAddress, Signature } from 'ethers';
+import pino from 'pino';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { anyTestEntry } from '../../../test/hsm/test-entry-fixture.ts';
+import { NetworkHsm } from '../../../test/network-hsm/network-hsm.ts';
+import { makeNetworkKeys } from '../../../test/token/network-fixture.ts';
+import { type HsmClient, type HsmOptions, type HsmTuning, startHsm } from './client.ts';
+
+const TOKEN = { label: 'partition 7', serial: '0042', pin: 'crypto-user:correct horse' };
+/** The same label in another slot: the serial decides. */
+const OTHER = { label: 'partition 7', serial: '0043', pin: 'another' };
+const HALF_ORDER = 0x7fffffffffffffffffffffffffffffff5d576e7357a4501ddfe92f46681b20a0n;
+const quick: Partial<HsmTuning> = { restartFirstMs: 20, restartMaxMs: 200, healthIntervalMs: 200 };
+const CKR_DEVICE_ERROR = 0x30;
+
+let device: NetworkHsm;
+let client: HsmClient;
+
+beforeEach(async () => {
+  device = await NetworkHsm.create([OTHER, TOKEN], { latency_us: 2_000 });
+  await makeNetworkKeys(device, TOKEN, ['default', 'second']);
+});
+afterEach(async () => {
+  await client?.stop();
+  device.remove();
+});
+
+async function start(changes: Partial<HsmOptions> = {}, tuning = quick): Promise<HsmClient> {
+  const records = { testEntry: anyTestEntry };
+  client = await startHsm(device.options(TOKEN, changes), pino({ level: 'silent' }), tuning, records);
+  await ready();
+  return client;
+}
+
+const ready = () => vi.waitFor(() => expect(client.ready()).toBe(true), 30_000);
+const logins = () => device.log().filter((line) => line === `login ${TOKEN.serial}`).length;
+
+async function good(hsm = client): Promise<void> {
+  const key = hsm.keys()[0]!;
+  const digest = randomBytes(32);
+  const { r, s, yParity } = await hsm.sign(key.id, digest);
+  expect(BigInt(s)).toBeLessThanOrEqual(HALF_ORDER);
+  expect(recoverAddress(digest, Signature.from({ r, s, yParity }))).toBe(key.address);
+}
+
+/** Signs until it works again. */
+async function recovered(): Promise<void> {
+  await vi.waitFor(() => good(), { timeout: 30_000, interval: 30 });
+}
+
+it('signs with the keys of the token that has this label and this serial, many at once', async () => {
+  const hsm = await start({ sessions: 16 });
+  expect(
+    hsm
+      .keys()
+      .map(({ label }) => label)
+      .sort(),
+  ).toEqual(['default', 'second']);
+  device.control({ latency_us: 500_000 });
+  const started = performance.now();
+  await Promise.all(Array.from({ length: 48 }, () => good(hsm)));
+  // one after the other they would take 24 s in the device alone, sixteen at once a second and a half
+  expect(performance.now() - started).toBeLessThan(12_000);
+  expect(logins()).toBe(2); // one for making the keys
+});
+
+it('takes public keys as modules give them: with DER around the point, or bare', async () => {
+  const hsm = await start();
+  const wrapped = hsm.keys();
+  await hsm.stop();
+  device.control({ raw_point: 1 });
+  expect((await start()).keys()).toEqual(wrapped);
+});
+
+it('sessions that are lost are opened again, in the same process and with the same login', async () => {
+  await start();
+  const before = logins();
+  device.control({ drop_sessions: 1 });
+  await recovered();
+  expect(logins()).toBe(before);
+});
+
+it('a key that another program makes is seen while signatures are made without a pause, also after sessions were lost', async () => {
+  const hsm = await start();
+  device.control({ drop_sessions: 1 });
+  await recovered();
+  const before = logins();
+  let signing = true;
+  const always = Array.from({ length: 16 }, async () => {
+    while (signing) await good(hsm);
+  });
+  try {
+    await makeNetworkKeys(device, TOKEN, ['default', 'second', 'third']);
+    const labels = () => hsm.seenKeys?.().map(({ label }) => label);
+    await vi.waitFor(() => expect(labels()).toContain('third'), 30_000);
+  } finally {
+    signing = false;
+    await Promise.all(always);
+  }
+  expect(logins()).toBe(before + 1); // of who made it
+});
+
+it('an HSM that was restarted is logged in to again, and its key handles are found again', async () => {
+  await start();
+  device.control({ restart: 1 });
+  await recovered();
+  expect(logins()).toBe(3);
+  await Promise.all(Array.from({ length: 30 }, () => good()));
+});
+
+it('a token that is taken away is a clear error at once; when it is back, signatures are', async () => {
+  const hsm = await start();
+  device.control({ removed: 1 });
+  await vi.waitFor(() => expect(hsm.ready()).toBe(false), 30_000);
+  await expect(good()).rejects.toMatchObject({ code: 'HSM_UNAVAILABLE', retryable: true });
+  await vi.waitFor(() => expect(hsm.lastError()?.code).toMatch(/TOKEN_NOT_FOUND|SESSION_LOST/), 30_000);
+  device.control({ removed: 0, restart: 2 });
+  await ready();
+  await good();
+});
+
+it('errors of the device open the circuit and end when they do', async () => {
+  const hsm = await start();
+  device.control({ fail_sign: CKR_DEVICE_ERROR });
+  await expect(good()).rejects.toMatchObject({ code: expect.stringMatching(/^HSM_/) });
+  await vi.waitFor(async () => {
+    await good().catch(() => undefined);
+    expect(hsm.ready()).toBe(false);
+  }, 30_000);
+  const asked = performance.now();
+  await expect(good()).rejects.toMatchObject({ code: 'HSM_UNAVAILABLE' });
+  // at once: the deadline of a signature is 5 s
+  expect(performance.now() - asked).toBeLessThan(2_000);
+  device.control({ fail_sign: 0 });
+  await recovered();
+});
+
+it('a signature over another digest never leaves the HSM process', async () => {
+  await start();
+  device.control({ wrong_digest_every: 3 });
+  const results = await Promise.allSettled(Array.from({ length: 60 }, () => good()));
+  // good() would fail on a wrong one; those that cannot be had say so
+  for (const result of results) {
+    if (result.status === 'rejected') expect(result.reason).toMatchObject({ code: 'SIGNATURE_WRONG', retryable: true });
+  }
+  expect(results.filter(({ status }) => status === 'fulfilled').length).toBeGreaterThan(20);
+});
+
+it('signatures that hang on all sessions hold up no others, and end at their deadline', async () => {
+  // a health check would hang, too
+  const hsm = await start({ sessions: 2, signTimeoutMs: 6_000 }, { ...quick, healthIntervalMs: 600_000 });
+  device.control({ hang_every: 1, hang_ms: 7_000 });
+  const codes: string[] = [];
+  const hanging = Array.from({ length: 2 }, () => good(hsm).catch(({ code }) => codes.push(code)));
+  await vi.waitFor(() => expect(device.log().filter((line) => line.startsWith('hangs'))).toHaveLength(2), 30_000);
+  device.control({ hang_every: 0 });
+  await Promise.all(Array.from({ length: 40 }, () => good(hsm)));
+  expect(codes).toEqual([]);
+  await Promise.all(hanging);
+  expect(codes).toEqual(['HSM_TIMEOUT', 'HSM_TIMEOUT']);
+  expect(hsm.ready()).toBe(true);
+});
+
+it('a session more than the HSM gives is done without', async () => {
+  device.control({ max_sessions: 5 });
+  const hsm = await start({ sessions: 4 }); // and the one that holds the login
+  device.control({ hang_every: 10, hang_ms: 200 });
+  const results = await Promise.allSettled(Array.from({ length: 60 }, () => good(hsm)));
+  expect(results.filter(({ status }) => status === 'fulfilled').length).toBeGreaterThan(40);
+  expect(hsm.ready()).toBe(true);
+});
+
+it('a wrong PIN is tried once, not until the token locks', async () => {
+  await start();
+  await client.stop();
+  writeFileSync(device.pinFile(TOKEN.serial), 'wrong');
+  client = await startHsm(device.options(TOKEN), pino({ level: 'silent' }), { ...quick, pinPollMs: 50 });
+  await vi.waitFor(() => expect(client.lastError()?.code).toBe('PIN_INCORRECT'), 30_000);
+  await new Promise((resolve) => setTimeout(resolve, 500));
+  expect(device.log().filter((line) => line.startsWith('refused'))).toHaveLength(1);
+});
+
+it('a token whose PIN is locked is logged in to once it was unlocked, with the PIN as it was', async () => {
+  await start();
+  await client.stop();
+  const failures = join(device.directory, 'tokens', TOKEN.serial, 'failures');
+  writeFileSync(failures, '5');
+  const tuning = { ...quick, pinPollMs: 20, lockedMs: 100 };
+  client = await startHsm(device.options(TOKEN), pino({ level: 'silent' }), tuning);
+  await vi.waitFor(() => expect(client.lastError()?.code).toBe('PIN_LOCKED'), 30_000);
+  writeFileSync(failures, '0');
+  await ready();
+});
+
+it("the process gets the module's variables and a thread a session", async () => {
+  await start({ sessions: 12 });
+  const found = readdirSync('/proc').flatMap((pid) => {
+    try {
+      const environment = readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0').filter(Boolean);
+      return environment.includes(`STAND_IN_HSM=${device.directory}`) ? [environment] : [];
+    } catch {
+      return [];
+    }
+  });
+  expect(found).toHaveLength(1);
+  const names = found[0]!.map((entry) => entry.split('=')[0]).sort();
+  expect(names).toEqual(['MALLOC_ARENA_MAX', 'STAND_IN_HSM', 'UV_THREADPOOL_SIZE']);
+  const size = Number(found[0]!.find((entry) => entry.startsWith('UV_'))!.split('=')[1]);
+  expect(size).toBeGreaterThanOrEqual(12);
+});

@@ -1,0 +1,363 @@
+import { randomBytes } from 'node:crypto';
+import type { HsmKey } from '@quorum-operator/common/contracts/hsm-keys.ts';
+import { Module, Slot } from 'graphene-pk11';
+import pkcs11 from 'pkcs11js';
+import secp256k1 from 'secp256k1/bindings.js';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
+import type { HsmError } from './errors.ts';
+import { SigningPool } from './pool.ts';
+import { spareSessions } from './sessions.ts';
+import { finishSignature } from './signature.ts';
+
+/** A library in memory whose faults the tests choose; SoftHSM itself is tried in client.test.ts. */
+class FakeLibrary {
+  readonly secret = randomBytes(32);
+  readonly publicKey = Buffer.from(secp256k1.publicKeyCreate(this.secret, false));
+  readonly open = new Set<number>();
+  readonly log: string[] = [];
+  readonly held: (() => void)[] = [];
+  /** Sessions of the signatures that were held, in order. */
+  readonly hung: number[] = [];
+  /** What the next signatures do, in order; 'good' when the list is empty. */
+  faults: ('good' | 'hold' | 'hold-error' | 'error' | 'init-error' | 'other-digest' | 'high-s')[] = [];
+  refuseSessions = false;
+  /** Sessions open, and then find no keys. */
+  refuseFind = false;
+  /** Sessions that were asked for in vain. */
+  refused = 0;
+  /** Memory that the native side would keep bare pointers to, a signature each. */
+  given: [input: Buffer, output: Buffer][] = [];
+  #next = 1;
+  #fault: string = 'good';
+
+  /** Lets signatures that were held end. */
+  release(): void {
+    for (const finish of this.held.splice(0)) finish();
+  }
+  C_GetSlotInfo() {
+    return { slotDescription: 'in memory', manufacturerID: '', flags: 1, hardwareVersion: {}, firmwareVersion: {} };
+  }
+  C_GetSessionInfo() {
+    return { slotID: handleOf(0), state: 3, flags: 6, deviceError: 0 };
+  }
+  C_OpenSession(_: Buffer, flags: number): Buffer {
+    if (flags !== (pkcs11.CKF_SERIAL_SESSION | pkcs11.CKF_RW_SESSION)) throw new Error('CKR_TOKEN_WRITE_PROTECTED:226');
+    if (this.refuseSessions) {
+      this.refused++;
+      throw new Error('CKR_DEVICE_REMOVED:50');
+    }
+    const handle = this.#next++;
+    this.open.add(handle);
+    return handleOf(handle);
+  }
+  C_CloseSession(session: Buffer): void {
+    this.log.push(`close ${session.readUInt32LE(0)}`);
+    this.open.delete(session.readUInt32LE(0));
+  }
+  C_FindObjectsInit(): void {
+    if (this.refuseFind) throw new Error('CKR_DEVICE_ERROR:48');
+  }
+  C_FindObjectsFinal(): void {}
+  #found = false;
+  C_FindObjects(session: Buffer): Buffer | null {
+    this.#found = !this.#found;
+    return this.#found ? keyIn(session) : null;
+  }
+  C_SignInit(session: Buffer, _: unknown, key: Buffer): void {
+    if (!this.open.has(session.readUInt32LE(0))) throw new Error('CKR_SESSION_HANDLE_INVALID:179');
+    // handles are small numbers: with that of another session or token a module fails, or signs with another key
+    if (!key.equals(keyIn(session))) throw new Error('CKR_GENERAL_ERROR:5');
+    this.#fault = this.faults.shift() ?? 'good';
+    if (this.#fault === 'init-error') throw new Error('CKR_OPERATION_ACTIVE:144');
+  }
+  /** Signatures that the calling thread waited for. */
+  waitedFor = 0;
+  C_Sign(session: Buffer, input: Buffer, output: Buffer, done?: (error: Error | null, signature: Buffer) => void) {
+    this.given.push([input, output]);
+    if (output.length < 64) throw new Error('CKR_BUFFER_TOO_SMALL:336');
+    const fault = this.#fault;
+    const sign = (): Buffer => {
+      if (fault === 'error' || fault === 'hold-error') throw new Error('CKR_DEVICE_ERROR:48');
+      const digest = fault === 'other-digest' ? randomBytes(32) : input;
+      const { signature } = secp256k1.ecdsaSign(digest, this.secret);
+      output.set(fault === 'high-s' ? negated(signature) : signature);
+      return output.subarray(0, 64);
+    };
+    if (done === undefined) {
+      this.waitedFor++;
+      return sign();
+    }
+    const finish = (): void => {
+      let made: Buffer;
+      try {
+        made = sign();
+      } catch (error) {
+        done(error as Error, output);
+        return;
+      }
+      done(null, made);
+    };
+    if (fault === 'hold' || fault === 'hold-error') {
+      this.held.push(finish);
+      this.hung.push(session.readUInt32LE(0));
+    } else setImmediate(finish);
+    return undefined;
+  }
+}
+
+const ORDER = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
+
+function handleOf(value: number): Buffer {
+  const handle = Buffer.alloc(8);
+  handle.writeUInt32LE(value);
+  return handle;
+}
+
+/** Handle of the key in a session; each has its own. */
+const keyIn = (session: Buffer) => handleOf(1_000 + session.readUInt32LE(0));
+
+/** The other valid signature of the same r: what an HSM returns half of the time. */
+function negated(signature: Uint8Array): Buffer {
+  const s = BigInt(`0x${Buffer.from(signature.subarray(32)).toString('hex')}`);
+  const high = (ORDER - s).toString(16).padStart(64, '0');
+  return Buffer.concat([signature.subarray(0, 32), Buffer.from(high, 'hex')]);
+}
+
+let library: FakeLibrary;
+let broken: HsmError[];
+let pool: SigningPool;
+
+beforeEach(() => {
+  library = new FakeLibrary();
+  broken = [];
+  pool = newPool(2);
+});
+
+function newPool(sessions: number, computes = false): SigningPool {
+  const key = { id: 'aa', publicKey: `0x${library.publicKey.toString('hex')}` } as HsmKey;
+  const module = new Module(library as unknown as pkcs11.PKCS11);
+  const slot = new Slot(handleOf(0), module, module.lib);
+  return new SigningPool(slot, [key], sessions, (error) => broken.push(error), computes);
+}
+
+function sign(digest: Uint8Array = randomBytes(32), deadline = performance.now() + 60_000): Promise<Buffer> {
+  return new Promise((resolve, reject) => {
+    pool.submit({
+      keyIndex: 0,
+      digest,
+      deadline,
+      done: (error, signature) => (error ? reject(error) : resolve(Buffer.from(signature!))),
+    });
+  });
+}
+
+describe('a signature', () => {
+  it('that is high-s comes out low-s', async () => {
+    library.faults = ['high-s'];
+    const digest = randomBytes(32);
+    const signature = await sign(digest);
+    expect(BigInt(`0x${signature.toString('hex', 32)}`)).toBeLessThanOrEqual(ORDER / 2n);
+    expect(secp256k1.ecdsaVerify(signature, digest, library.publicKey)).toBe(true);
+  });
+
+  it('over another digest never leaves: it is made again, and given up when it is wrong again', async () => {
+    library.faults = ['other-digest'];
+    const digest = randomBytes(32);
+    expect(secp256k1.ecdsaVerify(await sign(digest), digest, library.publicKey)).toBe(true);
+    library.faults = ['other-digest', 'other-digest'];
+    await expect(sign(digest)).rejects.toMatchObject({ code: 'SIGNATURE_WRONG' });
+  });
+
+  it.each([0, 31, 33, 64])('of %i bytes is not asked for', async (length) => {
+    await expect(sign(randomBytes(length))).rejects.toMatchObject({ code: 'BAD_REQUEST' });
+  });
+
+  it('is made in memory of its session alone, which stays while the session does and is nobody else’s meanwhile', async () => {
+    library.faults = ['hold', 'hold'];
+    const [one, two] = [randomBytes(32), randomBytes(32)];
+    const digests = [Buffer.from(one), Buffer.from(two)];
+    const signed = [sign(digests[0]!), sign(digests[1]!)];
+    // what the caller does with its own bytes once they are handed over changes nothing under the HSM
+    const [first, second] = library.given as [[Buffer, Buffer], [Buffer, Buffer]];
+    for (const digest of digests)
+      expect(library.given.flat().every((memory) => memory.buffer !== digest.buffer)).toBe(true);
+    const memories = [...first, ...second];
+    expect(new Set(memories.map(({ buffer }) => buffer)).size).toBe(4);
+    // not a slice of a slab that Buffer shares out
+    for (const { byteOffset, byteLength, buffer } of memories)
+      expect([byteOffset, byteLength]).toEqual([0, buffer.byteLength]);
+    expect([first[0], second[0]]).toEqual([one, two]);
+    library.release();
+    await Promise.all(signed);
+    for (let again = 0; again < 20; again++) await sign();
+    // the same memory again, held by the session: nothing is made and let go a signature
+    expect(new Set(library.given.flat()).size).toBe(4);
+  });
+
+  it('by another key is not taken for ours', () => {
+    const digest = randomBytes(32);
+    const { signature } = secp256k1.ecdsaSign(digest, randomBytes(32));
+    expect(() => finishSignature(Buffer.from(signature), digest, library.publicKey)).toThrow(/does not belong/);
+    expect(() => finishSignature(Buffer.alloc(64, 0xff), digest, library.publicKey)).toThrow(/outside the curve/);
+    expect(() => finishSignature(Buffer.alloc(63), digest, library.publicKey)).toThrow(/63 bytes/);
+  });
+});
+
+describe('sessions', () => {
+  it.each(['error', 'init-error'] as const)('with an %s are closed and replaced', async (fault) => {
+    library.faults = [fault];
+    await sign();
+    expect(library.log).toHaveLength(1);
+    expect(library.open.size).toBe(2);
+    await Promise.all(Array.from({ length: 20 }, () => sign()));
+  });
+
+  it('one that hangs holds nobody else up, and is not closed under its signature', async () => {
+    library.faults = ['hold'];
+    const hung = sign();
+    await Promise.all(Array.from({ length: 50 }, () => sign()));
+    // the other one may be: a pause of this process makes it look slow
+    expect(library.open.has(library.hung[0]!)).toBe(true);
+    library.release();
+    await hung;
+  });
+
+  it('that hang are replaced after a while, and are one too many when they come back', async () => {
+    library.faults = ['hold', 'hold'];
+    const hung = [sign(), sign()];
+    await Promise.all(Array.from({ length: 20 }, () => sign()));
+    expect(library.open.size).toBe(4);
+    library.release();
+    await Promise.all(hung);
+    expect(library.open.size).toBe(2);
+    await Promise.all(Array.from({ length: 20 }, () => sign()));
+  });
+
+  it('that hang are not replaced beyond a bound, nor when the HSM gives no more sessions', async () => {
+    library.faults = Array.from({ length: 20 }, () => 'hold' as const);
+    const jobs = Array.from({ length: 20 }, () => sign());
+    const bounded = () => expect(library.open.size).toBe(2 + spareSessions(2));
+    await vi.waitFor(bounded, 30_000);
+    await new Promise((resolve) => setTimeout(resolve, 200));
+    bounded();
+    library.faults = [];
+    for (let i = 0; i < 20; i++) {
+      library.release();
+      await new Promise((resolve) => setTimeout(resolve, 5));
+    }
+    await Promise.all(jobs);
+
+    library.faults = ['hold', 'hold'];
+    library.refuseSessions = true;
+    const hung = [sign(), sign()];
+    const late = sign();
+    await vi.waitFor(() => expect(library.refused).toBeGreaterThan(0), 30_000);
+    library.release();
+    await Promise.all([...hung, late]);
+    expect(broken).toEqual([]);
+  });
+
+  it('nobody waits for any more: a job past its deadline is not started', async () => {
+    library.faults = ['hold', 'hold'];
+    const hung = [sign(), sign()];
+    const late = sign(randomBytes(32), performance.now() + 10);
+    await new Promise((resolve) => setTimeout(resolve, 20));
+    library.release();
+    await expect(late).rejects.toMatchObject({ code: 'HSM_TIMEOUT' });
+    await Promise.all(hung);
+  });
+
+  it('failing again and again report that the process should be replaced', async () => {
+    library.faults = Array.from({ length: 8 }, () => 'error' as const);
+    await Promise.allSettled([sign(), sign()]);
+    expect(broken.length).toBeGreaterThan(0);
+  });
+
+  it('that hung and fail together, while others signed, do not report it', async () => {
+    library.faults = Array.from({ length: 8 }, () => 'hold-error' as const);
+    const hung = Array.from({ length: 8 }, () => sign());
+    await vi.waitFor(() => expect(library.hung).toHaveLength(8), 30_000);
+    await sign();
+    library.release();
+    expect((await Promise.allSettled(hung)).map(({ status }) => status)).toContain('rejected');
+    await sign();
+    expect(broken).toEqual([]);
+  });
+
+  it('in which the keys are not found are closed again', async () => {
+    library.faults = ['error'];
+    const failing = sign();
+    library.refuseFind = true;
+    await expect(failing).rejects.toMatchObject({ code: 'HSM_FAILURE' });
+    expect(library.open.size).toBe(1);
+  });
+
+  it('that cannot be opened again report it at once', async () => {
+    library.faults = ['error'];
+    const failing = sign();
+    library.refuseSessions = true;
+    await expect(failing).rejects.toMatchObject({ code: 'HSM_FAILURE' });
+    expect(broken[0]).toMatchObject({ code: 'SESSION_LOST' });
+  });
+
+  it('are drained before anything is closed', async () => {
+    library.faults = ['hold', 'hold'];
+    const jobs = [sign(), sign()];
+    const waiting = sign();
+    let drained = false;
+    const draining = pool.drain().then(() => {
+      drained = true;
+    });
+    await expect(waiting).rejects.toMatchObject({ code: 'HSM_UNAVAILABLE' });
+    await expect(sign()).rejects.toMatchObject({ code: 'HSM_UNAVAILABLE' });
+    await new Promise((resolve) => setTimeout(resolve, 10));
+    expect(drained).toBe(false);
+    library.release();
+    await Promise.all([...jobs, draining]);
+    expect(library.log).toEqual([]);
+  });
+});
+
+describe('a module that computes in this process', () => {
+  beforeEach(() => {
+    pool = newPool(1, true);
+    library.faults = ['hold'];
+  });
+
+  it('signs on this thread what waits for the others, a signature a turn of the event loop', async () => {
+    const held = sign();
+    const digests = Array.from({ length: 5 }, () => randomBytes(32));
+    const signatures = Promise.all(digests.map((digest) => sign(digest)));
+    await new Promise((resolve) => setImmediate(resolve));
+    expect(library.waitedFor).toBe(1);
+    for (const [index, signature] of (await signatures).entries())
+      expect(secp256k1.ecdsaVerify(signature, digests[index]!, library.publicKey)).toBe(true);
+    expect(library.waitedFor).toBe(5);
+    library.release();
+    await held;
+    await sign();
+    expect(library.waitedFor).toBe(5);
+  });
+
+  it.each(['error', 'init-error', 'other-digest'] as const)('replaces its session after an %s', async (fault) => {
+    const held = sign();
+    library.faults = [fault];
+    const before = library.open.size;
+    await sign();
+    await sign();
+    expect(library.log).toHaveLength(1);
+    expect(library.open.size).toBe(before);
+    library.release();
+    await held;
+  });
+
+  it('refuses what waits when it is drained', async () => {
+    const held = sign();
+    const waiting = sign();
+    const draining = pool.drain();
+    await expect(waiting).rejects.toMatchObject({ code: 'HSM_UNAVAILABLE' });
+    library.release();
+    await Promise.all([held, draining]);
+    expect(library.waitedFor).toBe(0);
+  });
+});

@@ -1,0 +1,143 @@
+import { createPublicKey } from 'node:crypto';
+import type { SealingKey, SealingKeyAttributes } from '@quorum-operator/common/contracts/hsm-keys.ts';
+import {
+  type ITemplate,
+  KeyGenMechanism,
+  KeyType,
+  MechanismEnum,
+  ObjectClass,
+  type Session,
+  type SessionObject,
+} from 'graphene-pk11';
+import pkcs11, { type RsaOAEP } from 'pkcs11js';
+import { fromPkcs11, HsmError } from './errors.ts';
+import { findPrivateKey, readAttribute, TEMPLATE_REFUSED } from './keys.ts';
+
+/** Label of the RSA key pair whose public half seals keys of transaction managers. */
+export const SEALING_LABEL = 'tessera-seal';
+const MODULUS_BITS = 3072;
+
+/**
+ * Makes the key pair on the token. Its private half decrypts and does nothing else, and no call returns it.
+ * @throws HsmError, also when the token makes no RSA keys of this length
+ */
+export function generateSealingKey(session: Session, id: Buffer): void {
+  const common: ITemplate = { token: true, label: SEALING_LABEL, id, keyType: KeyType.RSA };
+  const publicKey: ITemplate = {
+    ...common,
+    class: ObjectClass.PUBLIC_KEY,
+    modulusBits: MODULUS_BITS,
+    publicExponent: Buffer.from([1, 0, 1]),
+    encrypt: true,
+  };
+  const privateKey: ITemplate = {
+    ...common,
+    class: ObjectClass.PRIVATE_KEY,
+    private: true,
+    sensitive: true,
+    extractable: false,
+    decrypt: true,
+    sign: false,
+    unwrap: false,
+  };
+  try {
+    try {
+      session.generateKeyPair(KeyGenMechanism.RSA, publicKey, { ...privateKey, modifiable: false });
+    } catch (error) {
+      if (!(error instanceof Error && TEMPLATE_REFUSED.test(error.message))) throw error;
+      session.generateKeyPair(KeyGenMechanism.RSA, publicKey, privateKey);
+    }
+  } catch (error) {
+    throw fromPkcs11(error, 'C_GenerateKeyPair (RSA)');
+  }
+}
+
+/**
+ * The sealing key of the token; undefined where there is none.
+ * @throws HsmError KEY_AMBIGUOUS
+ */
+export function findSealingKey(session: Session): SealingKey | undefined {
+  const found = objects(session, { class: ObjectClass.PRIVATE_KEY, keyType: KeyType.RSA, label: SEALING_LABEL });
+  if (found.length === 0) return undefined;
+  if (found.length > 1) {
+    throw new HsmError('KEY_AMBIGUOUS', `${found.length} keys have label ${SEALING_LABEL}; one must be left.`);
+  }
+  const { id } = readAttribute(found[0]!, { id: null });
+  if (!id || id.length === 0) throw new HsmError('HSM_FAILURE', `Key ${SEALING_LABEL} has no CKA_ID.`);
+  const [publicKey] = objects(session, { class: ObjectClass.PUBLIC_KEY, id });
+  if (publicKey === undefined) throw new HsmError('KEY_NOT_FOUND', `The public half of key ${SEALING_LABEL} is gone.`);
+  return {
+    id: id.toString('hex'),
+    label: SEALING_LABEL,
+    publicKey: spki(publicKey),
+    attributes: readAttributes(found[0]!),
+  };
+}
+
+function objects(session: Session, template: ITemplate): SessionObject[] {
+  try {
+    return [...session.find(template)];
+  } catch (error) {
+    throw fromPkcs11(error, 'C_FindObjects');
+  }
+}
+
+function spki(key: SessionObject): string {
+  const { modulus } = readAttribute(key, { modulus: null });
+  const { publicExponent } = readAttribute(key, { publicExponent: null });
+  if (!modulus || !publicExponent) throw new HsmError('HSM_FAILURE', `Key ${SEALING_LABEL} tells no public key.`);
+  const jwk = { kty: 'RSA', n: modulus.toString('base64url'), e: publicExponent.toString('base64url') };
+  return createPublicKey({ key: jwk, format: 'jwk' }).export({ type: 'spki', format: 'pem' }).toString();
+}
+
+function readAttributes(key: SessionObject): SealingKeyAttributes {
+  return {
+    sensitive: readAttribute(key, { sensitive: null }).sensitive ?? false,
+    extractable: readAttribute(key, { extractable: null }).extractable ?? true,
+    alwaysSensitive: readAttribute(key, { alwaysSensitive: null }).alwaysSensitive ?? false,
+    neverExtractable: readAttribute(key, { neverExtractable: null }).neverExtractable ?? false,
+    local: readAttribute(key, { local: null }).local ?? false,
+    decrypt: readAttribute(key, { decrypt: null }).decrypt ?? false,
+    sign: readAttribute(key, { sign: null }).sign ?? true,
+    unwrap: readAttribute(key, { unwrap: null }).unwrap ?? true,
+    modifiable: readAttribute(key, { modifiable: null }).modifiable ?? true,
+  };
+}
+
+/** OAEP with SHA-1, the one that every module knows; SoftHSM 2.6 refuses others with CKR_ARGUMENTS_BAD. */
+const parameter: RsaOAEP = {
+  type: pkcs11.CK_PARAMS_RSA_OAEP,
+  hashAlg: MechanismEnum.SHA1,
+  mgf: pkcs11.CKG_MGF1_SHA1,
+  source: 1,
+};
+const OAEP = { mechanism: MechanismEnum.RSA_PKCS_OAEP, parameter };
+
+/**
+ * Decrypts with the private half.
+ * @param session of its own: an error may leave an operation active on it, so it must be closed afterwards
+ * @returns the wrapped key; whoever has it overwrites it
+ * @throws HsmError KEY_NOT_FOUND; what a module says to a ciphertext that is not for this key differs
+ */
+export async function unwrap(session: Session, wrapped: Buffer): Promise<Buffer> {
+  const key = findSealingKey(session);
+  if (key === undefined) throw new HsmError('KEY_NOT_FOUND', `The token has no key ${SEALING_LABEL}.`);
+  const { handle } = findPrivateKey(session, key.id);
+  const { lib } = session;
+  // the native side keeps raw pointers to both without a reference: this frame holds them until it has answered
+  const input = Buffer.allocUnsafeSlow(wrapped.length);
+  wrapped.copy(input);
+  const output = Buffer.allocUnsafeSlow(512);
+  try {
+    lib.C_DecryptInit(session.handle, OAEP, handle);
+    const opened = await new Promise<Buffer>((resolve, reject) => {
+      lib.C_Decrypt(session.handle, input, output, (error, data) => (error ? reject(error) : resolve(data)));
+    });
+    return Buffer.from(opened);
+  } catch (error) {
+    throw fromPkcs11(error, 'C_Decrypt');
+  } finally {
+    output.fill(0);
+    input.fill(0);
+  }
+}

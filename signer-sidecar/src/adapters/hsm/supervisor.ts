@@ -1,0 +1,391 @@
+import type { HsmKey } from '@quorum-operator/common/contracts/hsm-keys.ts';
+import type { Logger } from 'pino';
+import type { CredentialOp, CredentialRequest, CredentialResults } from '../sealing/types.ts';
+import { restartDelayMs } from './backoff.ts';
+import { type HsmChild, spawnHsmChild } from './child.ts';
+import { CredentialCalls } from './credential-calls.ts';
+import { HsmError, type HsmErrorCode } from './errors.ts';
+import { ABSENT, fileVersion } from './file-version.ts';
+import type { GoodPin } from './good-pin.ts';
+import { Liveness } from './liveness.ts';
+import { OwnPinMemory, type PinMemory } from './pin-memory.ts';
+import { Requests } from './requests.ts';
+import { readSigned, SignFrames } from './sign-frames.ts';
+import { TestDigests, type TestEntry } from './test-digests.ts';
+import { type HsmTuning, startPatienceMs } from './tuning.ts';
+import type { AccountHsm, HsmOptions, HsmSignature, ServiceHsm } from './types.ts';
+import {
+  type ControlToParent,
+  encodeControl,
+  FRAME_CONTROL,
+  FRAME_SIGNED,
+  type Frame,
+  FrameReader,
+  type MayLogIn,
+  type Unwrapped,
+} from './wire.ts';
+
+/** What the sidecar writes down about its token, and remembers. */
+export interface HsmRecords {
+  /** Refused PINs; absent: remembered for this process alone. */
+  readonly pins?: PinMemory;
+  /** Lets the PIN of `pinFile` log in again when `pins` cannot be asked. */
+  readonly goodPin?: GoodPin;
+  /** Absent: no signature is made but those that are asked for, so that a token may fail without being noticed. */
+  readonly testEntry?: TestEntry;
+  /** CKA_IDs of the keys to test with, best first. Other keys, such as a faulty import, must not fail the health check. */
+  readonly testKeyIds?: readonly string[];
+}
+
+/** Keeps one HSM process running, and speaks with it. */
+export class Supervisor implements AccountHsm, ServiceHsm {
+  readonly #options: HsmOptions;
+  readonly #log: Logger;
+  readonly #tuning: HsmTuning;
+  readonly #requests: Requests;
+  readonly #credentials = new CredentialCalls();
+  readonly #signs = new SignFrames((frame) => this.#child?.channel.write(frame));
+  readonly #pins: PinMemory;
+  readonly #goodPin: GoodPin | undefined;
+  readonly #tests: TestDigests;
+  /** Ends when the last login was tested. */
+  #tested: Promise<void> = Promise.resolve();
+  #child: HsmChild | undefined;
+  #keys: readonly HsmKey[] = [];
+  /** As the token told them last. */
+  #seenKeys: readonly HsmKey[] = [];
+  #index = new Map<string, number>();
+  #ready = false;
+  #idle = false;
+  #epoch = 1;
+  #error: { code: HsmErrorCode; message: string } | undefined;
+  /** Why the present process ends, once it or we have said so. */
+  #reason: { code: HsmErrorCode; message: string } | undefined;
+  #pinVersion = '';
+  #archiveVersion = '';
+  #failures = 0;
+  readonly #testKeyIds: readonly string[];
+  readonly #liveness: Liveness;
+  #stopping = false;
+  #restart: NodeJS.Timeout | undefined;
+  #starting: NodeJS.Timeout | undefined;
+
+  constructor(options: HsmOptions, log: Logger, tuning: HsmTuning, records: HsmRecords) {
+    const { pins, goodPin, testEntry, testKeyIds = [] } = records;
+    this.#testKeyIds = testKeyIds;
+    this.#options = options;
+    this.#log = log;
+    this.#tuning = tuning;
+    this.#pins = pins ?? new OwnPinMemory();
+    this.#goodPin = goodPin;
+    this.#tests = new TestDigests(testEntry, log);
+    this.#requests = new Requests(options.signTimeoutMs, (sentAt) => this.#liveness.timedOut(sentAt));
+    this.#liveness = new Liveness(tuning, {
+      asked: () => this.#ready || this.#idle,
+      ping: () => this.#child?.channel.write(encodeControl({ type: 'ping' })),
+      hangs: (why) => this.#kill(why),
+      stable: () => {
+        this.#failures = 0;
+      },
+      look: () => {
+        if (this.#ready) this.#child?.channel.write(encodeControl({ type: 'look-at-keys' }));
+      },
+      test: () => {
+        if (this.#ready) void this.#test(this.#keys);
+      },
+    });
+  }
+
+  keys(): readonly HsmKey[] {
+    return this.#keys;
+  }
+
+  seenKeys(): readonly HsmKey[] {
+    return this.#seenKeys;
+  }
+
+  ready(): boolean {
+    return this.#ready;
+  }
+
+  idle(): boolean {
+    return this.#idle;
+  }
+
+  /** Of the HSM process, while there is one. */
+  pid(): number | undefined {
+    return this.#child?.process.pid;
+  }
+
+  epoch(): number {
+    return this.#epoch;
+  }
+
+  lastError(): { code: HsmErrorCode; message: string } | undefined {
+    return this.#error ?? this.#tests.problem;
+  }
+
+  sign(keyId: string, digest: Uint8Array): Promise<HsmSignature> {
+    if (digest.length !== 32) {
+      return Promise.reject(new HsmError('BAD_REQUEST', `A digest has 32 bytes, this one has ${digest.length}.`));
+    }
+    if (!this.#ready) return Promise.reject(this.#unavailable());
+    const index = this.#index.get(keyId);
+    if (index === undefined) {
+      return Promise.reject(new HsmError('KEY_NOT_FOUND', `The token has no key with id ${keyId}.`));
+    }
+    if (this.#requests.size >= this.#tuning.maxPending) {
+      return Promise.reject(
+        new HsmError('HSM_OVERLOADED', `${this.#requests.size} signatures are waited for already.`),
+      );
+    }
+    return this.#requests.add((id) => this.#signs.add(id, index, digest));
+  }
+
+  credential<Op extends CredentialOp>(request: CredentialRequest<Op>): Promise<CredentialResults[Op]> {
+    const child = this.#child;
+    if (child === undefined || !(this.#ready || this.#idle)) return Promise.reject(this.#unavailable());
+    return this.#credentials.add((id) => {
+      const frame = encodeControl({ type: 'credential', id, request: request as CredentialRequest });
+      // it holds a password or a secret
+      child.channel.write(frame, () => frame.fill(0));
+    });
+  }
+
+  async unwrap(wrapped: Uint8Array): Promise<Buffer> {
+    const child = this.#child;
+    if (child === undefined || !this.#ready) throw this.#unavailable();
+    const frame = (id: number) =>
+      encodeControl({ type: 'unwrap', id, wrapped: Buffer.from(wrapped).toString('base64') });
+    try {
+      const { unwrapped } = await this.#credentials.add<Unwrapped>((id) => child.channel.write(frame(id)));
+      return Buffer.from(unwrapped, 'base64');
+    } catch (error) {
+      const code = error instanceof HsmError ? error.code : undefined;
+      if (code === 'KEY_NOT_FOUND') this.#freshToken(child);
+      if (code !== 'NOT_OPENED' || (await this.#test(this.#keys)) !== 'signs') throw error;
+      throw new HsmError('BAD_REQUEST', 'The token does not open it: it was made for another token, or changed.');
+    }
+  }
+
+  /** SoftHSM: a key was added to the packed token since it was unpacked; the next process has it. */
+  #freshToken(child: HsmChild): void {
+    if (this.#child !== child || fileVersion(this.#options.softhsm?.archiveFile) === this.#archiveVersion) return;
+    this.#kill('has an older copy of the token');
+  }
+
+  release(hold: string): void {
+    if (!this.#ready) return;
+    // what was asked for before goes before
+    this.#signs.flush();
+    this.#child?.channel.write(encodeControl({ type: 'release', hold }));
+  }
+
+  async stop(): Promise<void> {
+    if (this.#stopping) return;
+    this.#stopping = true;
+    clearTimeout(this.#restart);
+    const child = this.#child;
+    if (child === undefined) return;
+    await this.#requests.settled();
+    this.#ready = false;
+    this.#idle = false;
+    const ended = new Promise<void>((resolve) => child.process.once('close', () => resolve()));
+    child.channel.write(encodeControl({ type: 'stop' }));
+    const forced = setTimeout(() => child.process.kill('SIGKILL'), this.#options.signTimeoutMs + 1_000);
+    await ended;
+    clearTimeout(forced);
+  }
+
+  start(): void {
+    this.#reason = undefined;
+    // Taken before the process reads the file, so that a change in between is not missed.
+    this.#pinVersion = fileVersion(this.#options.pinFile);
+    this.#archiveVersion = fileVersion(this.#options.softhsm?.archiveFile);
+    const child = spawnHsmChild(this.#options, (line) => this.#log.warn({ line }, 'HSM process wrote to stderr'));
+    this.#child = child;
+    const reader = new FrameReader();
+    child.channel.on('data', (chunk: Buffer) => {
+      if (this.#child === child) reader.push(chunk, (frame) => this.#receive(frame));
+    });
+    child.channel.on('error', () => {});
+    child.process.once('error', (error) => this.#ended(child, `cannot be started: ${error.message}`));
+    // 'close' comes after the channel was read to its end, so a last 'failed' message is not lost.
+    child.process.once('close', (code, signal) => this.#ended(child, `ended (${signal ?? `exit code ${code}`})`));
+    child.channel.write(
+      encodeControl({
+        type: 'start',
+        options: this.#options,
+        healthIntervalMs: this.#tuning.healthIntervalMs,
+        passwordIterations: this.#tuning.passwordIterations,
+      }),
+    );
+    const patience = startPatienceMs(this.#tuning, this.#failures);
+    this.#starting = setTimeout(() => this.#kill('was not ready in time'), patience);
+  }
+
+  #receive(frame: Frame): void {
+    this.#liveness.heard();
+    if (frame.type === FRAME_SIGNED) this.#receiveSignatures(frame.payload);
+    else if (frame.type === FRAME_CONTROL) this.#receiveControl(JSON.parse(frame.payload.toString('utf8')));
+  }
+
+  #receiveSignatures(payload: Buffer): void {
+    this.#liveness.signed();
+    readSigned(payload, (id, signature) => this.#requests.resolve(id, signature));
+  }
+
+  #receiveControl(message: ControlToParent): void {
+    if (message.type === 'log') {
+      this.#log[message.level](message.message);
+    } else if (message.type === 'sign-failed') {
+      const { id, code, retryable } = message;
+      this.#liveness.signed();
+      this.#requests.reject(id, new HsmError(code as HsmErrorCode, message.message, { retryable }));
+    } else if (message.type === 'ready') {
+      this.#tested = this.#loggedIn(message.keys, message.login);
+    } else if (message.type === 'keys') {
+      this.#seenKeys = message.keys;
+    } else if (message.type === 'idle') {
+      this.#becomeIdle(message.why);
+    } else if (message.type === 'may-log-in') {
+      void this.#mayLogIn(message.pin, message.brought);
+    } else if (message.type === 'login-tried') {
+      if (message.refused) this.#goodPin?.forget();
+      else this.#goodPin?.giveBack();
+      this.#pins.tried(message.pin, message.refused).catch((error: unknown) => {
+        this.#log.error({ err: error }, 'what came of a login could not be written down');
+      });
+    } else if (message.type === 'failed') {
+      this.#reason = { code: message.code as HsmErrorCode, message: message.message };
+    } else if (message.type === 'credential-done') {
+      // whoever opened a session finds the token ready
+      void this.#tested.then(() => this.#credentials.resolve(message.id, message.result));
+    } else if (message.type === 'credential-failed') {
+      this.#credentials.reject(message.id, message.error);
+    }
+  }
+
+  async #mayLogIn(pin: string, brought: boolean): Promise<void> {
+    const child = this.#child;
+    let may: MayLogIn = 'unknown';
+    try {
+      may = (await this.#pins.mayTry(pin, brought)) ? 'yes' : 'no';
+      if (may === 'no') this.#goodPin?.forget();
+      // the process that asked is gone: nobody shows the token this PIN
+      if (may === 'yes' && this.#child !== child) await this.#pins.tried(pin, false);
+    } catch (error) {
+      this.#log.warn({ err: error }, 'it is not known whether the token has refused this PIN before');
+      if (this.#child === child && this.#goodPin?.take(this.#pinVersion)) may = 'good-before';
+    }
+    if (this.#child === child) child?.channel.write(encodeControl({ type: 'log-in', may }));
+  }
+
+  async #loggedIn(keys: readonly HsmKey[], login: number): Promise<void> {
+    clearTimeout(this.#starting);
+    this.#child?.channel.write(encodeControl({ type: 'seen', login }));
+    if ((await this.#test(keys)) !== 'gone') this.#becomeReady(keys);
+  }
+
+  /**
+   * Has the token sign what means nothing: nothing else tells a living one from one whose files or device have gone. When it does not sign
+   * its process is replaced.
+   * @returns `untested` when there is no audit entry for it; `gone` when this login has ended
+   */
+  async #test(keys: readonly HsmKey[]): Promise<'signs' | 'untested' | 'gone'> {
+    const index = this.#testKeyIds.map((id) => keys.findIndex((key) => key.id === id)).find((at) => at >= 0) ?? 0;
+    const key = keys[index];
+    const epoch = this.#epoch;
+    const gone = () => this.#epoch !== epoch || this.#stopping;
+    const digest = key && (await this.#tests.next(key));
+    if (gone()) return 'gone';
+    if (digest === undefined) return 'untested';
+    try {
+      await this.#requests.add((id) => this.#signs.add(id, index, digest));
+    } catch (error) {
+      if (!gone()) this.#kill('failed a health check', error as HsmError);
+    }
+    return gone() ? 'gone' : 'signs';
+  }
+
+  #becomeReady(keys: readonly HsmKey[]): void {
+    this.#keys = keys;
+    this.#seenKeys = keys;
+    this.#index = new Map(keys.map((key, index) => [key.id, index]));
+    this.#ready = true;
+    this.#idle = false;
+    this.#error = undefined;
+    this.#goodPin?.keep(this.#pinVersion);
+    this.#log.info({ keys: keys.map((key) => key.address) }, 'HSM ready');
+    this.#liveness.watch();
+  }
+
+  /** Logged out, or not yet in. Signatures that were asked for and not begun end here, those begun come before this. */
+  #becomeIdle(why: string): void {
+    this.#epoch += 1;
+    this.#ready = false;
+    this.#idle = true;
+    this.#error = { code: 'NO_SESSION', message: `The token is not logged in: ${why}.` };
+    this.#log.info(`HSM idle: ${why}`);
+    clearTimeout(this.#starting);
+    this.#liveness.watch();
+  }
+
+  #kill(why: string, error = new HsmError('HSM_TIMEOUT', `The HSM process ${why} and was killed.`)): void {
+    const child = this.#child;
+    if (child === undefined) return;
+    this.#reason = { code: error.code, message: error.message };
+    child.process.kill('SIGKILL');
+    this.#ended(child, why);
+  }
+
+  #ended(child: HsmChild, how: string): void {
+    if (this.#child !== child) return;
+    this.#child = undefined;
+    this.#ready = false;
+    this.#idle = false;
+    this.#epoch += 1;
+    clearTimeout(this.#starting);
+    this.#liveness.rest();
+    child.channel.destroy();
+    this.#signs.forget();
+    const reason = this.#reason ?? { code: 'HSM_UNAVAILABLE', message: `The HSM process ${how}.` };
+    this.#error = reason;
+    this.#requests.rejectAll(
+      new HsmError('HSM_UNAVAILABLE', `The HSM process ${how} before it answered; the request can be sent again.`),
+    );
+    this.#credentials.rejectAll(new HsmError('HSM_UNAVAILABLE', `The HSM process ${how} before it answered.`));
+    if (this.#stopping) return;
+    this.#failures++;
+    this.#log.warn({ ...reason, failures: this.#failures }, `HSM process ${how}`);
+    if (reason.code === 'PIN_INCORRECT' || reason.code === 'PIN_LOCKED') this.#awaitPin(reason.code === 'PIN_LOCKED');
+    else this.#restartLater();
+  }
+
+  #restartLater(): void {
+    const { restartFirstMs, restartMaxMs } = this.#tuning;
+    const delay = restartDelayMs(this.#failures, { firstMs: restartFirstMs, maxMs: restartMaxMs, random: Math.random });
+    this.#restart = setTimeout(() => this.start(), delay);
+  }
+
+  /**
+   * Tokens lock after a few wrong PINs, so nothing is tried again until somebody has written another one. One that is locked has no attempts to
+   * lose, and nobody writes a PIN anew that was right: it is asked now and then whether it was unlocked.
+   */
+  #awaitPin(locked: boolean): void {
+    const askAt = locked ? performance.now() + this.#tuning.lockedMs : Number.POSITIVE_INFINITY;
+    this.#restart = setInterval(() => {
+      const version = fileVersion(this.#options.pinFile);
+      const another = version !== this.#pinVersion && version !== ABSENT;
+      if (!another && performance.now() < askAt) return;
+      clearInterval(this.#restart);
+      this.start();
+    }, this.#tuning.pinPollMs);
+  }
+
+  #unavailable(): HsmError {
+    const because = this.#error === undefined ? 'it is starting' : this.#error.message;
+    if (this.#idle) return new HsmError('NO_SESSION', because);
+    return new HsmError('HSM_UNAVAILABLE', `The HSM cannot sign now: ${because}`);
+  }
+}

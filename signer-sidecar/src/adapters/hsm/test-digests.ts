@@ -1,0 +1,62 @@
+import type { HsmKey } from '@quorum-operator/common/contracts/hsm-keys.ts';
+import type { Logger } from 'pino';
+import type { HsmErrorCode } from './errors.ts';
+
+/**
+ * Writes an audit entry that tells the digests of signatures that will test a key.
+ * @returns the digests; each may be signed once, with this key
+ * @throws when it cannot be written now
+ */
+export type TestEntry = (key: HsmKey) => Promise<Buffer[]>;
+
+/** What a token is given to sign for a test: nothing that no audit entry has told before. */
+export class TestDigests {
+  readonly #begin: TestEntry | undefined;
+  readonly #log: Logger;
+  #address = '';
+  #digests: Buffer[] = [];
+  #beginning: Promise<void> | undefined;
+  #problem: { code: HsmErrorCode; message: string } | undefined;
+
+  /** @param begin absent: there never is one */
+  constructor(begin: TestEntry | undefined, log: Logger) {
+    this.#begin = begin;
+    this.#log = log;
+  }
+
+  /** Why the token is not tested, when it should be. */
+  get problem(): { code: HsmErrorCode; message: string } | undefined {
+    return this.#problem;
+  }
+
+  /** @returns undefined while no entry can be written: then nothing may be signed */
+  async next(key: HsmKey): Promise<Buffer | undefined> {
+    if (this.#begin === undefined) return undefined;
+    try {
+      while (this.#address !== key.address || this.#digests.length === 0) {
+        this.#beginning ??= this.#fill(this.#begin, key);
+        await this.#beginning;
+      }
+    } catch (error) {
+      const { message } = error as Error;
+      if (this.#problem === undefined)
+        this.#log.warn({ err: error }, 'no audit entry for a test signature: none is made');
+      this.#problem = {
+        code: 'NOT_TESTED',
+        message: `Whether the token signs is not tested, since no audit entry can be written: ${message}`,
+      };
+      return undefined;
+    }
+    this.#problem = undefined;
+    return this.#digests.shift();
+  }
+
+  async #fill(begin: TestEntry, key: HsmKey): Promise<void> {
+    try {
+      this.#digests = await begin(key);
+      this.#address = key.address;
+    } finally {
+      this.#beginning = undefined;
+    }
+  }
+}

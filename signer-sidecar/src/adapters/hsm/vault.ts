@@ -1,0 +1,279 @@
+/** What the HSM process does with passwords, sessions and sealed rows. The only place where a PIN is in clear. */
+import { randomBytes } from 'node:crypto';
+import { ITERATIONS, type Kdf } from '../sealing/kdf.ts';
+import {
+  type Credential,
+  context,
+  KEY_BYTES,
+  openCredential,
+  openFields,
+  randomSecret,
+  seal,
+  sealCredential,
+  sealFields,
+  sealSession,
+  secretKey,
+  wipe,
+  wipeCredential,
+} from '../sealing/sealing.ts';
+import {
+  CredentialError,
+  type CredentialOp,
+  type CredentialRequest,
+  type CredentialResults,
+  type Hold,
+  type InvitationRow,
+  type OpenProof,
+  type SessionRow,
+  type UserRef,
+} from '../sealing/types.ts';
+import { type Opened, Opener, type VaultToken } from './opener.ts';
+
+/** Who works at the token without a session of his own keeps it logged in only so long. */
+const WORK_HOLD_MS = 5_000;
+
+type Request<Op extends CredentialOp> = CredentialRequest<Op>;
+
+export class Vault {
+  readonly #token: VaultToken;
+  readonly #opener: Opener;
+  readonly #now: () => number;
+
+  /** @param options.iterations of new wrapped keys; tests of other things lower it */
+  constructor(token: VaultToken, kdf: Kdf, options: { now?: () => number; iterations?: number } = {}) {
+    this.#token = token;
+    this.#now = options.now ?? Date.now;
+    this.#opener = new Opener(token, kdf, this.#now, options.iterations ?? ITERATIONS);
+  }
+
+  /** @throws CredentialError, HsmError */
+  async handle<Op extends CredentialOp>(request: Request<Op>): Promise<CredentialResults[Op]> {
+    const handlers: { [O in CredentialOp]: (request: Request<O>) => Promise<CredentialResults[O]> } = {
+      open: (asked) => this.#open(asked),
+      'create-session': (asked) => this.#createSession(asked),
+      bootstrap: (asked) => this.#bootstrap(asked),
+      invite: (asked) => this.#invite(asked),
+      redeem: (asked) => this.#redeem(asked),
+      'change-password': (asked) => this.#changePassword(asked),
+      'prepare-pin': (asked) => this.#preparePin(asked),
+      'apply-pin': (asked) => this.#applyPin(asked),
+    };
+    return handlers[request.op as Op](request);
+  }
+
+  #open({ proof, credentials, hold }: Request<'open'>): Promise<CredentialResults['open']> {
+    return this.#opener.with(proof, credentials, async (opened) => {
+      const version = await this.#opener.login(opened, hold);
+      return { version, upgraded: opened.upgraded };
+    });
+  }
+
+  #createSession({
+    proof,
+    credentials,
+    session,
+  }: Request<'create-session'>): Promise<CredentialResults['create-session']> {
+    return this.#opener.with(proof, credentials, async (opened) => {
+      const version = await this.#opener.login(opened, { id: session.id, until: session.expiresAt });
+      const { credential } = opened.credentials.find((each) => each.version === version)!;
+      const secret = randomSecret();
+      const key = secretKey('session', secret);
+      const { keyVersion } = credentials.find((row) => row.version === version)!;
+      const row = { ...session, user: opened.user, keyVersion, credentialVersion: version };
+      const resealing = sealFields(opened.organizationKey, context.resealing(row.user, row), [key]);
+      const sealed = sealedSession(key, row, credential, opened.organizationKey);
+      wipe(key);
+      return { version, secret, session: { ...row, sealed, resealing }, upgraded: opened.upgraded };
+    });
+  }
+
+  async #bootstrap({
+    user,
+    pin,
+    password,
+    keyVersion,
+    version,
+    brought,
+  }: Request<'bootstrap'>): Promise<CredentialResults['bootstrap']> {
+    const { label, serial } = this.#token.token;
+    const credential: Credential = {
+      pin: Buffer.from(pin),
+      tokenLabel: label,
+      tokenSerial: serial,
+      archiveKey: randomBytes(KEY_BYTES),
+    };
+    const organizationKey = randomBytes(KEY_BYTES);
+    try {
+      // a PIN that is not the token's must not be sealed
+      await this.#token.login({ ...credential, brought }, version, this.#workHold('bootstrap'));
+      const bound = context.credential(user.organization, keyVersion, version);
+      const sealed = sealCredential(organizationKey, bound, credential);
+      const wrap = await this.#opener.wrap(user, organizationKey, password, keyVersion, 1);
+      return { credential: { version, keyVersion, sealed }, wrap };
+    } finally {
+      wipe(organizationKey);
+      wipeCredential(credential);
+    }
+  }
+
+  #invite({ proof, invitee, expiresAt }: Request<'invite'>): Promise<CredentialResults['invite']> {
+    return this.#opener.with(proof, [], (opened) => {
+      const keyVersion = administrator(opened, proof);
+      const code = randomSecret();
+      const key = secretKey('invitation', code);
+      const sealed = sealFields(key, context.invitation(invitee, keyVersion, expiresAt), [opened.organizationKey]);
+      wipe(key);
+      return { code, invitation: { keyVersion, expiresAt, sealed } };
+    });
+  }
+
+  async #redeem({ user, invitation, code, password }: Request<'redeem'>): Promise<CredentialResults['redeem']> {
+    const organizationKey = this.#invited(user, invitation, code);
+    try {
+      return { wrap: await this.#opener.wrap(user, organizationKey, password, invitation.keyVersion, 1) };
+    } finally {
+      wipe(organizationKey);
+    }
+  }
+
+  #invited(user: UserRef, { keyVersion, expiresAt, sealed }: InvitationRow, code: string): Buffer {
+    if (expiresAt <= this.#now()) throw new CredentialError('INVITATION_INVALID', 'The invitation has expired.');
+    const key = secretKey('invitation', code);
+    try {
+      return openFields(key, context.invitation(user, keyVersion, expiresAt), sealed, 1)[0]!;
+    } catch (error) {
+      throw new CredentialError('INVITATION_INVALID', 'The invitation is for somebody else.', { cause: error });
+    } finally {
+      wipe(key);
+    }
+  }
+
+  async #changePassword({
+    proof,
+    newPassword,
+  }: Request<'change-password'>): Promise<CredentialResults['change-password']> {
+    if (proof.kind !== 'password') throw new CredentialError('WRONG_PASSWORD', 'The present password is needed.');
+    return this.#opener.with(proof, [], async ({ user, organizationKey }) => {
+      const { keyVersion, version } = proof.wrap!;
+      return { wrap: await this.#opener.wrap(user, organizationKey, newPassword, keyVersion, version + 1) };
+    });
+  }
+
+  #preparePin({ proof, credentials, version, pin }: Request<'prepare-pin'>): Promise<CredentialResults['prepare-pin']> {
+    return this.#opener.with(proof, credentials, (opened) => {
+      const keyVersion = administrator(opened, proof);
+      const [row] = credentials;
+      const { organization } = opened.user;
+      const current = openCredential(
+        opened.organizationKey,
+        context.credential(organization, row!.keyVersion, row!.version),
+        row!.sealed,
+      );
+      const next: Credential = {
+        ...current,
+        pin: pin === undefined ? newPin(current.pin, this.#token.pinLengths()) : Buffer.from(pin),
+        archiveKey: randomBytes(KEY_BYTES),
+      };
+      try {
+        const bound = context.credential(organization, keyVersion, version);
+        return { credential: { version, keyVersion, sealed: sealCredential(opened.organizationKey, bound, next) } };
+      } finally {
+        wipeCredential(current);
+        wipeCredential(next);
+      }
+    });
+  }
+
+  #applyPin(request: Request<'apply-pin'>): Promise<CredentialResults['apply-pin']> {
+    const { proof, credentials, sessions } = request;
+    return this.#opener.with(proof, [], async (opened) => {
+      administrator(opened, proof);
+      const { organizationKey: key, user } = opened;
+      const [current, next] = credentials.map(({ version, keyVersion, sealed, archive }) => {
+        const bound = context.credential(user.organization, keyVersion, version);
+        return { version, archive, credential: openCredential(key, bound, sealed) };
+      });
+      if (current === undefined || next === undefined)
+        throw new CredentialError('TAMPERED', 'A credential is missing.');
+      try {
+        // all that can fail comes before the token is asked
+        const after = sessions.flatMap((session) => resealed(session, key, next.version, next.credential));
+        const packed = await this.#change({ ...opened, credentials: [current] }, next, request);
+        const archive =
+          packed && seal(next.credential.archiveKey, context.archive(user.organization, next.version), packed);
+        return {
+          version: next.version,
+          archive,
+          sessions: after,
+        };
+      } finally {
+        wipeCredential(current.credential);
+        wipeCredential(next.credential);
+      }
+    });
+  }
+
+  async #change(
+    opened: Opened,
+    { version, credential }: { version: number; credential: Credential },
+    { changedAtToken, brought }: Pick<Request<'apply-pin'>, 'changedAtToken' | 'brought'>,
+  ): Promise<Buffer | undefined> {
+    const hold = this.#workHold('pin');
+    if (!changedAtToken) {
+      await this.#opener.login(opened, hold);
+      return this.#token.changePin(opened.credentials[0]!.credential.pin, credential.pin, version);
+    }
+    try {
+      await this.#token.login({ ...credential, brought }, version, hold);
+      return undefined;
+    } catch (error) {
+      // the others go on with the PIN that is in force
+      await this.#opener.login(opened, hold).catch(() => undefined);
+      throw error;
+    }
+  }
+
+  #workHold(id: string): Hold {
+    return { id: `work/${id}`, until: this.#now() + WORK_HOLD_MS };
+  }
+}
+
+/** @returns the version of the organization key. @throws CredentialError when the proof is not an administrator's */
+function administrator({ user, organizationKey }: Opened, proof: OpenProof): number {
+  if (user.role !== 'administrator' || organizationKey.length !== KEY_BYTES) {
+    throw new CredentialError('NOT_ADMINISTRATOR', 'This needs a session of an administrator.');
+  }
+  return proof.kind === 'session' ? proof.session.keyVersion : proof.wrap!.keyVersion;
+}
+
+type OpenSession = Omit<SessionRow, 'sealed' | 'resealing'>;
+
+function sealedSession(key: Buffer, row: OpenSession, credential: Credential, organizationKey: Buffer): string {
+  const kept = row.user.role === 'administrator' ? organizationKey : Buffer.alloc(0);
+  return sealSession(key, context.session(row.user, row), { credential, organizationKey: kept });
+}
+
+/**
+ * The session with another credential in it; its secret stays the same, and is not needed. None when its row is not as it was
+ * sealed: it would not have opened, either.
+ */
+function resealed(session: SessionRow, organizationKey: Buffer, version: number, credential: Credential): SessionRow[] {
+  let key: Buffer | undefined;
+  try {
+    [key] = openFields(organizationKey, context.resealing(session.user, session), session.resealing, 1);
+    const row = { ...session, credentialVersion: version };
+    return [{ ...row, sealed: sealedSession(key!, row, credential, organizationKey) }];
+  } catch {
+    return [];
+  } finally {
+    wipe(key);
+  }
+}
+
+/** A random PIN as long as the token takes, at most 32 characters; of `user:password` the user stays. */
+function newPin(old: Buffer, { max }: { min: number; max: number }): Buffer {
+  const colon = old.indexOf(':');
+  const user = colon === -1 ? Buffer.alloc(0) : old.subarray(0, colon + 1);
+  const room = Math.min(32, max > 0 ? max - user.length : 32);
+  return Buffer.concat([user, Buffer.from(randomSecret().replaceAll(/[-_]/g, '').slice(0, room))]);
+}

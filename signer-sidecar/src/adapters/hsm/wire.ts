@@ -1,0 +1,176 @@
+/**
+ * The messages between the sidecar and its HSM process: frames of `u32 length, u8 type, payload` (big endian) over a
+ * socket pair. Signatures travel as fixed-size records, many to a frame, because they are what there are many of; all
+ * else is JSON.
+ */
+
+import type { HsmKey } from '@quorum-operator/common/contracts/hsm-keys.ts';
+
+export type ControlToWorker =
+  | {
+      readonly type: 'start';
+      readonly options: import('./types.ts').HsmOptions;
+      readonly healthIntervalMs: number;
+      readonly passwordIterations: number;
+    }
+  /** Answer to `may-log-in`. */
+  | { readonly type: 'log-in'; readonly may: MayLogIn }
+  /** The sidecar has seen this login: signatures asked for from here on mean its keys. */
+  | { readonly type: 'seen'; readonly login: number }
+  /** Carries secrets: the frame is overwritten once it is sent. */
+  | {
+      readonly type: 'credential';
+      readonly id: number;
+      readonly request: import('../sealing/types.ts').CredentialRequest;
+    }
+  /** A key that was wrapped for the token (base64) is asked for; the answer is `credential-done`, and secret. */
+  | { readonly type: 'unwrap'; readonly id: number; readonly wrapped: string }
+  /** A session has ended. */
+  | { readonly type: 'release'; readonly hold: string }
+  | { readonly type: 'ping' }
+  /** What the token says of its keys now is to be told. */
+  | { readonly type: 'look-at-keys' }
+  | { readonly type: 'stop' };
+
+/**
+ * `unknown`: nobody can say now whether the token has refused this PIN before. `good-before`: nor that, but it has logged in from this pod,
+ * and may be shown unless the token itself tells of a wrong one.
+ */
+export type MayLogIn = 'yes' | 'no' | 'unknown' | 'good-before';
+
+/** base64 */
+export type Unwrapped = { readonly unwrapped: string };
+
+export type ControlToParent =
+  /** Logged in, for the `login`th time of this process. */
+  | { readonly type: 'ready'; readonly keys: readonly HsmKey[]; readonly login: number }
+  /** The token is there, and nobody is logged in. */
+  | { readonly type: 'idle'; readonly why: string }
+  /** A login is wanted; one at a time. See PinMemory. */
+  | { readonly type: 'may-log-in'; readonly pin: string; readonly brought: boolean }
+  /** What came of it. */
+  | { readonly type: 'login-tried'; readonly pin: string; readonly refused: boolean }
+  | {
+      readonly type: 'credential-done';
+      readonly id: number;
+      readonly result:
+        | import('../sealing/types.ts').CredentialResults[import('../sealing/types.ts').CredentialOp]
+        | Unwrapped;
+    }
+  | {
+      readonly type: 'credential-failed';
+      readonly id: number;
+      readonly error:
+        | {
+            readonly of: 'credential';
+            readonly code: string;
+            readonly message: string;
+            readonly fingerprint?: string | undefined;
+          }
+        | { readonly of: 'hsm'; readonly code: string; readonly message: string; readonly retryable: boolean };
+    }
+  | { readonly type: 'pong' }
+  /** The keys as they are now. Signatures are asked for by those of the last `ready`. */
+  | { readonly type: 'keys'; readonly keys: readonly HsmKey[] }
+  | { readonly type: 'log'; readonly level: 'debug' | 'info' | 'warn' | 'error'; readonly message: string }
+  /** The worker cannot go on; it ends after this. */
+  | { readonly type: 'failed'; readonly code: string; readonly message: string }
+  /** One signature failed; errors are rare, so they may cost more. */
+  | {
+      readonly type: 'sign-failed';
+      readonly id: number;
+      readonly code: string;
+      readonly message: string;
+      readonly retryable: boolean;
+    };
+
+export const FRAME_CONTROL = 1;
+export const FRAME_SIGN = 2;
+export const FRAME_SIGNED = 3;
+
+/** `u32 request, u16 index into the keys of the last 'ready', 32 bytes digest`. */
+export const SIGN_RECORD = 4 + 2 + 32;
+/** `u32 request, 32 bytes r, 32 bytes s, u8 parity`. */
+export const SIGNED_RECORD = 4 + 64 + 1;
+
+const HEADER = 5;
+/** Larger than any honest frame, so that a confused peer cannot make us allocate without bound. */
+const MAX_FRAME = 16 * 1024 * 1024;
+
+export interface Frame {
+  readonly type: number;
+  readonly payload: Buffer;
+}
+
+export function encodeControl(message: ControlToWorker | ControlToParent): Buffer {
+  const json = JSON.stringify(message);
+  const length = Buffer.byteLength(json);
+  // not out of a shared slab, and written once, so that whoever sends a secret can overwrite it
+  const frame = Buffer.allocUnsafeSlow(HEADER + length);
+  writeHeader(frame, FRAME_CONTROL, length);
+  frame.write(json, HEADER);
+  return frame;
+}
+
+/** Collects fixed-size records into one frame, so that a turn of the event loop costs one write. */
+export class RecordBatch {
+  readonly #type: number;
+  readonly #size: number;
+  #buffer: Buffer;
+  #count = 0;
+
+  constructor(type: number, recordSize: number) {
+    this.#type = type;
+    this.#size = recordSize;
+    this.#buffer = Buffer.allocUnsafeSlow(HEADER + recordSize * 64);
+  }
+
+  get count(): number {
+    return this.#count;
+  }
+
+  /** Reserves the next record and returns where it starts in `buffer`. */
+  add(): { buffer: Buffer; offset: number } {
+    const offset = HEADER + this.#count * this.#size;
+    if (offset + this.#size > this.#buffer.length) {
+      const larger = Buffer.allocUnsafeSlow(this.#buffer.length * 2);
+      this.#buffer.copy(larger, 0, 0, offset);
+      this.#buffer = larger;
+    }
+    this.#count++;
+    return { buffer: this.#buffer, offset };
+  }
+
+  /** The finished frame; the batch is empty again afterwards. */
+  take(): Buffer {
+    const length = this.#count * this.#size;
+    writeHeader(this.#buffer, this.#type, length);
+    const frame = Buffer.from(this.#buffer.subarray(0, HEADER + length));
+    this.#count = 0;
+    return frame;
+  }
+}
+
+/** Cuts a byte stream into frames; `push` calls back once for each complete one. */
+export class FrameReader {
+  #rest: Buffer = Buffer.alloc(0);
+
+  /** @throws Error when the stream is not ours: a frame longer than any honest one. */
+  push(chunk: Buffer, onFrame: (frame: Frame) => void): void {
+    let buffer = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk]);
+    while (buffer.length >= HEADER) {
+      const length = buffer.readUInt32BE(0);
+      if (length > MAX_FRAME)
+        throw new Error(`HSM channel: frame of ${length} bytes, at most ${MAX_FRAME} are allowed`);
+      if (buffer.length < HEADER + length) break;
+      onFrame({ type: buffer[4]!, payload: buffer.subarray(HEADER, HEADER + length) });
+      buffer = buffer.subarray(HEADER + length);
+    }
+    this.#rest = buffer;
+  }
+}
+
+function writeHeader(frame: Buffer, type: number, length: number): void {
+  frame.writeUInt32BE(length, 0);
+  frame[4] = type;
+}

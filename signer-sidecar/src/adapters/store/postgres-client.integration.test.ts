@@ -1,0 +1,59 @@
+/** To whom the database's client speaks: a server that cannot prove that it is the one that was named is told nothing. */
+import { writeFileSync } from 'node:fs';
+import type { AddressInfo } from 'node:net';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { TestPostgres } from '../../../test/store/postgres-fixture.ts';
+import { type PostgresConfig, serverOf, watchedClient } from './postgres-client.ts';
+
+let server: TestPostgres;
+beforeAll(async () => {
+  server = await TestPostgres.start();
+});
+afterAll(() => server?.stop());
+
+async function connect(changes: Partial<PostgresConfig> = {}): Promise<void> {
+  const config = { ...server.config, ...changes };
+  const client = new (watchedClient(config))(serverOf(config));
+  client.on('error', () => undefined); // the connection says so, too
+  try {
+    await client.connect();
+  } finally {
+    await client.end();
+  }
+}
+
+test('the server that was named is spoken to', () => connect());
+
+test('one whose certificate has another name is not', async () => {
+  await expect(connect({ host: '127.0.0.1' })).rejects.toMatchObject({ code: 'ERR_TLS_CERT_ALTNAME_INVALID' });
+});
+
+test('one of another authority is not', async () => {
+  const stranger = await createAuthority({ commonName: 'stranger', now: new Date(), days: 1 });
+  const caFile = join(server.directory, 'stranger.crt');
+  writeFileSync(caFile, stranger.certificatePem);
+  await expect(connect({ caFile })).rejects.toMatchObject({ code: expect.stringMatching(/CERT|SIGNATURE/) });
+});
+
+test('one without TLS is not', async () => {
+  const heard: Buffer[] = [];
+  const plain = createServer((socket) => {
+    socket
+      .on('error', () => undefined)
+      .on('data', (bytes) => {
+        heard.push(bytes);
+        socket.write('N');
+      });
+  });
+  await new Promise<void>((resolve) => plain.listen(0, '127.0.0.1', resolve));
+  try {
+    const { port } = plain.address() as AddressInfo;
+    await expect(connect({ port })).rejects.toThrow('does not support SSL');
+    expect(Buffer.concat(heard)).toHaveLength(8); // asked for TLS, and nothing else
+  } finally {
+    plain.close();
+  }
+});

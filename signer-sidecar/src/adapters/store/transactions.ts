@@ -1,0 +1,309 @@
+/** SQL about transactions and nonces, in one place. */
+import type { PrivateSend } from '../../base/private-args.ts';
+import type { Queries } from './store.ts';
+
+export type TransactionStatus = 'signed' | 'sent' | 'mined' | 'failed' | 'replaced';
+
+export interface NewTransaction {
+  id: string;
+  address: string;
+  nonce: number;
+  purpose: 'request' | 'filler';
+  requestHash: string;
+  idempotencyKey?: string | undefined;
+  /** 0x and hex. */
+  raw: string;
+  hash: string;
+  issuer: string;
+  subject: string;
+  /** The node whose sidecar signed. */
+  node: string;
+  /** When the request was taken, RFC 3339; absent: the signer's own. */
+  acceptedAt?: string | undefined;
+  /** Absent: a public transaction. */
+  privateSend?: PrivateSend | undefined;
+}
+
+export interface OpenTransaction {
+  id: string;
+  nonce: number;
+  status: 'signed' | 'sent';
+  purpose: 'request' | 'filler';
+  raw: string;
+  hash: string;
+  privateSend?: PrivateSend | undefined;
+  /** Seconds since it was stored, and since a node last took it. */
+  ageSeconds: number;
+  sentSecondsAgo: number | undefined;
+}
+
+/** Locks the account's row until the end of the transaction, and says the next nonce; seeds it when there is none. */
+export async function lockNonce(queries: Queries, address: string, seed: number): Promise<number> {
+  const read = () =>
+    queries.query<{ next: string | number }>(
+      'SELECT next FROM nonces WHERE address = $1 FOR UPDATE',
+      [address],
+      'nonces-lock',
+    );
+  let [row] = await read();
+  if (row === undefined) {
+    await queries.query('INSERT INTO nonces (address, next) VALUES ($1, $2) ON CONFLICT DO NOTHING', [address, seed]);
+    [row] = await read();
+  }
+  return Number(row!.next);
+}
+
+export async function setNextNonce(queries: Queries, address: string, next: number): Promise<void> {
+  await queries.query('UPDATE nonces SET next = $2 WHERE address = $1', [address, next], 'nonces-set');
+}
+
+export async function insertTransactions(queries: Queries, rows: NewTransaction[]): Promise<void> {
+  if (rows.length === 0) return;
+  const column = <Name extends keyof NewTransaction>(name: Name) => rows.map((row) => row[name]);
+  await queries.query(
+    `INSERT INTO transactions
+       (id, address, nonce, status, purpose, request_hash, raw, hash, issuer, subject, node, accepted_at, private_args,
+        idempotency_key)
+     SELECT id, address, nonce, 'signed', purpose, request_hash, raw, hash, issuer, subject, node, accepted_at, private_args,
+       idempotency_key
+     FROM unnest($1::uuid[], $2::text[], $3::bigint[], $4::text[], $5::text[], $6::text[], $7::text[], $8::text[],
+       $9::text[], $10::text[], $11::timestamptz[], $12::text[], $13::text[])
+       AS new (id, address, nonce, purpose, request_hash, raw, hash, issuer, subject, node, accepted_at, private_args, idempotency_key)`,
+    [
+      column('id'),
+      column('address'),
+      column('nonce'),
+      column('purpose'),
+      column('requestHash'),
+      column('raw'),
+      column('hash'),
+      column('issuer'),
+      column('subject'),
+      column('node'),
+      rows.map((row) => row.acceptedAt ?? null),
+      rows.map(({ privateSend }) => (privateSend === undefined ? null : JSON.stringify(privateSend))),
+      rows.map(({ idempotencyKey }) => idempotencyKey ?? null),
+    ],
+    'transactions-insert',
+  );
+}
+
+/** Marks transactions that a node took. */
+export async function markSent(queries: Queries, ids: string[]): Promise<void> {
+  await queries.query(
+    "UPDATE transactions SET status = 'sent', sent_at = now() WHERE id = ANY($1::uuid[]) AND status IN ('signed', 'sent')",
+    [ids],
+    'transactions-sent',
+  );
+}
+
+/**
+ * Says of unfinished transactions, before somebody beside their requests sends them, that he may have.
+ * @returns those that have not ended meanwhile
+ */
+export async function markFollowed(queries: Queries, ids: string[]): Promise<Set<string>> {
+  if (ids.length === 0) return new Set();
+  const rows = await queries.query<{ id: string }>(
+    `WITH marked AS (
+       UPDATE transactions SET followed = true
+       WHERE id = ANY($1::uuid[]) AND NOT followed AND status IN ('signed', 'sent') RETURNING id)
+     SELECT id FROM marked UNION ALL
+     SELECT id FROM transactions WHERE id = ANY($1::uuid[]) AND followed AND status IN ('signed', 'sent')`,
+    [ids],
+  );
+  return new Set(rows.map(({ id }) => id));
+}
+
+/** What a receipt says. */
+export interface MinedTransaction {
+  id: string;
+  blockNumber: number;
+  /** 1 success, 0 reverted. */
+  receiptStatus: 0 | 1;
+  gasUsed: number;
+}
+
+/**
+ * What is in a block was sent, also when its sender has not marked it yet. Of two that were given up and are the same, byte for byte, one
+ * is. One that was given up has its idempotency key back, if that was not used again. The status of a private one is left to
+ * private-outcomes.ts: the node that was asked may not be a party.
+ */
+export async function markMined(queries: Queries, mined: MinedTransaction[]): Promise<void> {
+  if (mined.length === 0) return;
+  await queries.query(
+    `WITH mined AS (
+     UPDATE transactions SET status = 'mined', block_number = found.block_number,
+       receipt_status = CASE WHEN private_args IS NULL THEN found.receipt_status ELSE private_status END,
+       gas_used = found.gas_used, error = NULL, sent_at = coalesce(transactions.sent_at, now()), ended_at = now()
+     FROM unnest($1::uuid[], $2::bigint[], $3::smallint[], $4::bigint[]) AS found (id, block_number, receipt_status, gas_used)
+     WHERE transactions.id = found.id AND (transactions.status IN ('signed', 'sent', 'mined') OR NOT EXISTS (
+       SELECT 1 FROM transactions AS t
+       WHERE t.address = transactions.address AND t.nonce = transactions.nonce AND t.status IN ('signed', 'sent', 'mined')))
+     RETURNING transactions.id, issuer, subject, idempotency_key, request_hash)
+     INSERT INTO idempotency_keys (issuer, subject, key, request_hash, transaction_id)
+     SELECT issuer, subject, idempotency_key, request_hash, id FROM mined WHERE idempotency_key IS NOT NULL ON CONFLICT DO NOTHING`,
+    [
+      mined.map(({ id }) => id),
+      mined.map(({ blockNumber }) => blockNumber),
+      mined.map(({ receiptStatus }) => receiptStatus),
+      mined.map(({ gasUsed }) => gasUsed),
+    ],
+  );
+}
+
+/**
+ * Transactions that were mined, as this database has it, although the chain leaves their nonces free.
+ * @param from the lowest nonce that the chain leaves free
+ * @param seconds how long ago they ended at least: another sidecar's node may be a few blocks ahead
+ */
+export async function minedBeyond(
+  queries: Queries,
+  address: string,
+  from: number,
+  seconds: number,
+  limit: number,
+): Promise<{ id: string; hash: string }[]> {
+  return queries.query(
+    `SELECT id, hash FROM transactions WHERE address = $1 AND nonce >= $2 AND status = 'mined'
+       AND coalesce(ended_at, created_at) < now() - make_interval(secs => $3) ORDER BY nonce LIMIT $4`,
+    [address, from, seconds, limit],
+  );
+}
+
+/** Their blocks are gone: they are sent again as if a pool had dropped them. */
+export async function reopen(queries: Queries, ids: string[]): Promise<void> {
+  await queries.query(
+    `UPDATE transactions SET status = 'sent', block_number = NULL, receipt_status = NULL, private_status = NULL,
+       gas_used = NULL, ended_at = NULL
+     WHERE id = ANY($1::uuid[]) AND status = 'mined'`,
+    [ids],
+  );
+}
+
+/**
+ * Ends a transaction that will not be mined. Its idempotency key may be used again.
+ * @param isAlone only if nobody but its request has sent it
+ */
+export async function endTransaction(
+  queries: Queries,
+  id: string,
+  status: 'failed' | 'replaced',
+  error: string,
+  isAlone = false,
+): Promise<boolean> {
+  const ended = await queries.query(
+    `WITH ended AS (
+       UPDATE transactions SET status = $2, error = $3, ended_at = now()
+       WHERE id = $1 AND status IN ('signed', 'sent') ${isAlone ? 'AND NOT followed' : ''}
+       RETURNING id, issuer, subject, idempotency_key),
+     freed AS (
+       DELETE FROM idempotency_keys AS k USING ended AS e
+       WHERE k.issuer = e.issuer AND k.subject = e.subject AND k.key = e.idempotency_key AND k.transaction_id = e.id)
+     SELECT id FROM ended`,
+    [id, status, error.slice(0, 500)],
+  );
+  return ended.length > 0;
+}
+
+/**
+ * Given up lately, although the chain has used their nonces since, and not for another one of this database. Those first that others than
+ * their requests sent: of many that were refused at once none is in a block.
+ */
+export async function failedBelow(
+  queries: Queries,
+  address: string,
+  latest: number,
+): Promise<{ id: string; nonce: string | number; hash: string }[]> {
+  return queries.query(
+    `SELECT id, nonce, hash FROM (
+     SELECT DISTINCT ON (nonce, hash) id, nonce, hash, followed FROM transactions AS f
+     WHERE address = $1 AND status = 'failed' AND ended_at > now() - interval '1 hour' AND nonce < $2 AND NOT EXISTS (
+       SELECT 1 FROM transactions AS t WHERE t.address = f.address AND t.nonce = f.nonce AND t.status IN ('signed', 'sent', 'mined'))
+     ORDER BY nonce DESC, hash, ended_at DESC) AS failed ORDER BY followed DESC, nonce DESC LIMIT 64`,
+    [address, latest],
+  );
+}
+
+/** The account's transactions that are not known to be mined, in nonce order, with the next nonce of the same moment. */
+export async function openTransactions(
+  queries: Queries,
+  address: string,
+  limit: number,
+): Promise<{ next: number | undefined; open: OpenTransaction[] }> {
+  const rows = await queries.query<Record<string, unknown>>(
+    `SELECT n.next, t.id, t.nonce, t.status, t.purpose, t.raw, t.hash, t.private_args,
+       extract(epoch FROM now() - t.created_at) AS age, extract(epoch FROM now() - t.sent_at) AS sent
+     FROM nonces n LEFT JOIN transactions t ON t.address = n.address AND t.status IN ('signed', 'sent')
+     WHERE n.address = $1 ORDER BY t.nonce LIMIT $2`,
+    [address, limit],
+  );
+  const open = rows.flatMap((row) =>
+    row.id === null
+      ? []
+      : [
+          {
+            id: row.id as string,
+            nonce: Number(row.nonce),
+            status: row.status as 'signed' | 'sent',
+            purpose: row.purpose as 'request' | 'filler',
+            raw: row.raw as string,
+            hash: row.hash as string,
+            privateSend: readPrivateSend(row.private_args),
+            ageSeconds: Number(row.age),
+            sentSecondsAgo: row.sent === null ? undefined : Number(row.sent),
+          },
+        ],
+  );
+  return { next: rows[0] === undefined ? undefined : Number(rows[0].next), open };
+}
+
+/** How many nonces from `from` up to (not including) `to` a transaction of ours had, whatever became of it. */
+export async function countKnown(queries: Queries, address: string, from: number, to: number): Promise<number> {
+  const [row] = await queries.query<{ count: string | number }>(
+    `SELECT count(DISTINCT nonce) AS count FROM (
+       SELECT nonce FROM transactions WHERE address = $1 AND nonce >= $2 AND nonce < $3 AND status IN ('signed', 'sent', 'mined')
+       UNION ALL
+       SELECT nonce FROM transactions WHERE address = $1 AND nonce >= $2 AND nonce < $3 AND status IN ('failed', 'replaced')
+     ) AS known`,
+    [address, from, to],
+  );
+  return Number(row?.count ?? 0);
+}
+
+/**
+ * The first nonce above all that are used, if that is above `from`.
+ * @param withGivenUp also above those of requests that were given up while a node may have them: the repair loop fills them
+ */
+export async function nonceAfterUsed(
+  queries: Queries,
+  address: string,
+  from: number,
+  withGivenUp: boolean,
+): Promise<number> {
+  const [row] = await queries.query<{ next: string | number | null }>(
+    `SELECT max(nonce) + 1 AS next FROM (
+       SELECT nonce FROM transactions WHERE address = $1 AND nonce >= $2 AND status IN ('signed', 'sent', 'mined')
+       UNION ALL
+       SELECT nonce FROM transactions WHERE address = $1 AND nonce >= $2 AND status IN ('failed', 'replaced')
+         AND (status = 'replaced' OR ($3 AND followed AND purpose = 'request'))) AS used`,
+    [address, from, withGivenUp],
+  );
+  return Math.max(Number(row?.next ?? 0), from);
+}
+
+/** Nonces from `from` up to (not including) `to` that no live transaction has. */
+export async function missingNonces(queries: Queries, address: string, from: number, to: number): Promise<number[]> {
+  if (from >= to) return [];
+  const rows = await queries.query<{ nonce: string | number }>(
+    `SELECT g AS nonce FROM generate_series($2::bigint, $3::bigint) AS g
+     WHERE NOT EXISTS (SELECT 1 FROM transactions t
+       WHERE t.address = $1 AND t.nonce = g AND t.status IN ('signed', 'sent', 'mined')) ORDER BY g LIMIT 64`,
+    [address, from, to - 1],
+  );
+  return rows.map((row) => Number(row.nonce));
+}
+
+/** What is stored with a private transaction. */
+export function readPrivateSend(column: unknown): PrivateSend | undefined {
+  return typeof column === 'string' ? (JSON.parse(column) as PrivateSend) : undefined;
+}

@@ -1,0 +1,65 @@
+/** Who asks for something to be signed, and what opens the organization's credential for it. */
+import type { IncomingMessage } from 'node:http';
+import { invalidRequest } from './errors.ts';
+import type { Identity } from './identity.ts';
+import type { Turn } from './turns.ts';
+
+/** What opens the credential of the account's token. Never logged, never stored, never in an error. */
+export type AccessProof = { kind: 'session'; secret: string } | { kind: 'password'; password: string };
+
+export interface Caller {
+  identity: Identity;
+  /** What allowed the call so far, in words for the audit log, e.g. `scope rpc://eth_sendTransaction`. */
+  rules: readonly string[];
+  /** The request may come again with the same key: it is done once. */
+  idempotencyKey?: string | undefined;
+  access?: AccessProof | undefined;
+  /** Its place among the transactions of one batch or WebSocket. */
+  turn?: Turn | undefined;
+  /** Address of the client, as the connection shows it. */
+  remoteAddress?: string | undefined;
+  /** Aborted when the gateway is about to exit. A request that waits for a receipt then answers without it. */
+  stopWaiting?: AbortSignal | undefined;
+}
+
+const MAX_PASSWORD_BYTES = 1024;
+
+/**
+ * The proof in the headers `Quorum-Session` or `Quorum-Password` (UTF-8, percent-encoded where it is not visible ASCII), or in a
+ * WebSocket's sub-protocol `session.<secret>`, since browsers cannot set headers there.
+ * @throws RpcError 400 when both are given or one is malformed
+ */
+export function accessProof(request: IncomingMessage): AccessProof | undefined {
+  const session = single(request, 'quorum-session') ?? sessionOfProtocol(request);
+  const password = single(request, 'quorum-password');
+  if (session !== undefined && password !== undefined) {
+    throw invalidRequest('send Quorum-Session or Quorum-Password, not both');
+  }
+  if (session !== undefined) {
+    if (!/^[A-Za-z0-9_-]{20,200}$/.test(session)) throw invalidRequest('Quorum-Session is not a session secret');
+    return { kind: 'session', secret: session };
+  }
+  return password === undefined ? undefined : { kind: 'password', password: decoded(password) };
+}
+
+function single(request: IncomingMessage, name: string): string | undefined {
+  const value = request.headers[name];
+  if (Array.isArray(value)) throw invalidRequest(`the header ${name} must be given once`);
+  return value;
+}
+
+function decoded(value: string): string {
+  try {
+    const password = decodeURIComponent(value);
+    if (password !== '' && Buffer.byteLength(password) <= MAX_PASSWORD_BYTES) return password;
+  } catch {
+    // falls through to the refusal, which must not repeat the value
+  }
+  throw invalidRequest(`Quorum-Password must be 1 to ${MAX_PASSWORD_BYTES} bytes of percent-encoded UTF-8`);
+}
+
+function sessionOfProtocol(request: IncomingMessage): string | undefined {
+  if (request.headers.upgrade === undefined) return undefined;
+  const offered = request.headers['sec-websocket-protocol']?.split(',').map((name) => name.trim()) ?? [];
+  return offered.find((name) => name.startsWith('session.'))?.slice('session.'.length);
+}

@@ -1,0 +1,218 @@
+/** Every kind of refusal that a client can meet: its code, its HTTP status, and that it says what to do. */
+import { describe, expect, test } from 'vitest';
+import { HsmError } from '../adapters/hsm/errors.ts';
+import { CredentialError } from '../adapters/sealing/types.ts';
+import * as credentials from '../domain/credentials/refusals.ts';
+import { toRefusal } from '../domain/credentials/refusals.ts';
+import { problem } from '../server/gateway/rest.ts';
+import * as errors from './errors.ts';
+import { RpcError } from './errors.ts';
+import { failure } from './jsonrpc.ts';
+
+const cause = new Error('a cause that clients do not see: /etc/quorum/tls.key');
+const credential = (code: ConstructorParameters<typeof CredentialError>[0]) =>
+  toRefusal(new CredentialError(code, 'words of the vault'));
+
+type Row = [name: string, error: RpcError, code: number, http: number, rest: number, reason: string, retry: boolean];
+
+/** By the name of the function that makes it; `rest` is the status under /v1. */
+const rows: Row[] = [
+  ['missingToken', errors.missingToken(), -32001, 401, 401, 'missing_token', false],
+  ['badToken', errors.badToken('it has expired', 'Get another one.'), -32001, 401, 401, 'invalid_token', false],
+  ['badTicket', errors.badTicket('it has ended', 'Get another one.'), -32001, 401, 401, 'invalid_ticket', false],
+  ['ticketReads', errors.ticketReads('eth_sign'), -32001, 403, 403, 'ticket_reads', false],
+  ['tooManyTickets', errors.tooManyTickets(10), -32005, 429, 429, 'too_many_tickets', true],
+  ['badCertificate', errors.badCertificate('expired'), -32001, 401, 401, 'invalid_certificate', false],
+  ['accessDenied', errors.accessDenied('eth_sign', 'rpc://eth_sign'), -32001, 403, 403, 'missing_scope', false],
+  ['originDenied', errors.originDenied('https://elsewhere'), -32001, 403, 403, 'origin', false],
+  ['parseError', errors.parseError('no JSON'), -32700, 400, 400, 'parse_error', false],
+  ['invalidRequest', errors.invalidRequest('no id'), -32600, 400, 400, 'invalid_request', false],
+  ['bodyTooLarge', errors.bodyTooLarge(10), -32600, 413, 413, 'too_large', false],
+  ['batchTooLarge', errors.batchTooLarge(11, 10), -32600, 413, 413, 'batch_too_large', false],
+  ['unsupportedMedia', errors.unsupportedMedia('media type'), -32600, 415, 415, 'media_type', false],
+  ['wrongHttp', errors.wrongHttp(404), -32600, 404, 404, 'http', false],
+  ['wrongHttp', errors.wrongHttp(405), -32600, 405, 405, 'http', false],
+  ['malformedHttp', errors.malformedHttp(undefined), -32600, 400, 400, 'http', false],
+  ['malformedHttp', errors.malformedHttp('HPE_HEADER_OVERFLOW'), -32600, 431, 431, 'http', false],
+  ['malformedHttp', errors.malformedHttp('ERR_HTTP_REQUEST_TIMEOUT'), -32600, 408, 408, 'http', true],
+  [
+    'invalidParams',
+    errors.invalidParams('to: wrong', { action: 'Correct it.' }),
+    -32602,
+    200,
+    400,
+    'invalid_params',
+    false,
+  ],
+  [
+    'methodNotExposed',
+    errors.methodNotExposed('admin_peers', 'it is not', 'Do without.'),
+    -32601,
+    200,
+    404,
+    'method_not_exposed',
+    false,
+  ],
+  ['privateRefused', errors.privateRefused('plain text', 'Send data.'), -32602, 200, 422, 'private_refused', false],
+  ['privateNotAvailable', errors.privateNotAvailable(), -32602, 200, 422, 'private_not_available', false],
+  [
+    'policyRefused',
+    errors.policyRefused([{ rule: 'receivers', message: 'not to there', action: 'Ask for it.' }]),
+    -32001,
+    403,
+    403,
+    'policy_refused',
+    false,
+  ],
+  ['policiesNotLoaded', errors.policiesNotLoaded(), -32603, 503, 503, 'policies_not_loaded', true],
+  ['rateLimited', errors.rateLimited(3, 'subject'), -32005, 429, 429, 'rate_limited', true],
+  ['rateLimited', errors.rateLimited(3, 'address'), -32005, 429, 429, 'rate_limited', true],
+  ['overloaded', errors.overloaded(10), -32005, 503, 503, 'overloaded', true],
+  ['overShare', errors.overShare('WebSockets', 10), -32005, 429, 429, 'over_share', true],
+  ['draining', errors.draining(), -32005, 503, 503, 'draining', true],
+  ['upstreamUnavailable', errors.upstreamUnavailable(cause), -32603, 502, 502, 'node_unavailable', true],
+  ['tooLargeForNode', errors.tooLargeForNode(), -32600, 413, 413, 'too_large', false],
+  ['answerTooLarge', errors.answerTooLarge(10), -32005, 200, 422, 'answer_too_large', false],
+  ['databaseUnavailable', errors.databaseUnavailable(cause), -32603, 503, 503, 'database_unavailable', true],
+  ['auditUnavailable', errors.auditUnavailable(cause), -32603, 503, 503, 'audit_unavailable', true],
+  ['databaseError', errors.databaseError(cause), -32603, 500, 500, 'internal', true],
+  // a blind repetition could send twice: not -32603, and not to be retried
+  ['outcomeUnknown', errors.outcomeUnknown('id', cause), -32000, 200, 500, 'outcome_unknown', false],
+  ['earlierNotSettled', errors.earlierNotSettled('id', '0x01'), -32000, 200, 500, 'outcome_unknown', false],
+  ['givenUp', errors.givenUp('id', '0x01', 'refused'), -32000, 200, 500, 'outcome_unknown', false],
+  ['hsmUnavailable', errors.hsmUnavailable('HSM_TIMEOUT', true, cause), -32603, 503, 503, 'hsm_unavailable', true],
+  ['hsmUnavailable', errors.hsmUnavailable('PIN_LOCKED', false, cause), -32603, 503, 503, 'hsm_unavailable', false],
+  ['privacyUnavailable', errors.privacyUnavailable(cause), -32603, 503, 503, 'privacy_unavailable', true],
+  [
+    'privateStateUnavailable',
+    errors.privateStateUnavailable('alpha', cause),
+    -32603,
+    503,
+    503,
+    'private_state_unavailable',
+    true,
+  ],
+  [
+    'privateStatesDiffer',
+    errors.privateStatesDiffer(['one', 'two']),
+    -32603,
+    503,
+    503,
+    'private_state_ambiguous',
+    true,
+  ],
+  ['repetitionNotCompared', errors.repetitionNotCompared('0x01', cause), -32603, 503, 503, 'privacy_unavailable', true],
+  ['internalError', errors.internalError(cause), -32603, 500, 500, 'internal', true],
+  ['keyOpeningRefused', errors.keyOpeningRefused('of another node'), -32001, 403, 403, 'key_refused', false],
+  ['keyNotOpened', errors.keyNotOpened(cause), -32602, 422, 422, 'key_not_opened', false],
+  ['openingLimited', errors.openingLimited(5), -32005, 429, 429, 'rate_limited', true],
+  [
+    'keyOpeningUnavailable',
+    errors.keyOpeningUnavailable('HSM_TIMEOUT', cause),
+    -32603,
+    503,
+    503,
+    'hsm_unavailable',
+    true,
+  ],
+  [
+    'insufficientFunds',
+    errors.insufficientFunds({ balance: 1n, onTheWay: 0n, wanted: 2n, token: '' }),
+    -32000,
+    422,
+    422,
+    'insufficient_funds',
+    false,
+  ],
+  ['noSuchTransaction', errors.noSuchTransaction(), -32602, 404, 404, 'not_found', false],
+  ['wouldRevert', errors.wouldRevert('paused', { kind: 'error' }), -32000, 422, 422, 'would_revert', false],
+  ['reverted', errors.reverted('paused', { revert: { kind: 'error' } }), -32000, 422, 422, 'reverted', false],
+  ['notMoved', errors.notMoved({}), -32000, 422, 422, 'not_moved', false],
+  ['notAToken', errors.notAToken('0x00', 'balanceOf'), -32602, 422, 422, 'not_a_token', false],
+  [
+    'transactionRejected',
+    errors.transactionRejected('nonce too high', 'Leave it out.'),
+    -32000,
+    200,
+    422,
+    'rejected',
+    false,
+  ],
+  [
+    'recipientUnavailable',
+    errors.recipientUnavailable('no node with that key '),
+    -32000,
+    200,
+    422,
+    'recipient_unavailable',
+    true,
+  ],
+  [
+    'privacyEnhancementsDisabled',
+    errors.privacyEnhancementsDisabled('they are disabled'),
+    -32000,
+    200,
+    422,
+    'rejected',
+    false,
+  ],
+  ['idempotencyConflict', errors.idempotencyConflict(), -32602, 200, 409, 'idempotency_conflict', false],
+  ['toRpcError', errors.toRpcError(cause), -32603, 500, 500, 'internal', true],
+  ['sessionRequired', credentials.sessionRequired(), -32001, 401, 401, 'session_required', false],
+  ['sessionInvalid', credentials.sessionInvalid(), -32001, 401, 401, 'session_invalid', false],
+  ['wrongPassword', credentials.wrongPassword(), -32001, 401, 401, 'wrong_password', false],
+  ['tooManyPasswords', credentials.tooManyPasswords(9), -32005, 429, 429, 'too_many_passwords', true],
+  ['administratorRequired', credentials.administratorRequired(), -32001, 403, 403, 'administrator_required', false],
+  ['userDisabled', credentials.userDisabled(), -32001, 403, 403, 'user_disabled', false],
+  ['invitationInvalid', credentials.invitationInvalid(), -32001, 401, 401, 'invitation_invalid', false],
+  ['wrongPin', credentials.wrongPin(cause), -32001, 401, 401, 'wrong_pin', false],
+  [
+    'conflict',
+    credentials.conflict('pin_changed', 'it changed', 'Open it again.'),
+    -32602,
+    409,
+    409,
+    'pin_changed',
+    false,
+  ],
+  ['noSuchUser', credentials.noSuchUser(), -32602, 404, 404, 'no_such_user', false],
+  ['toRefusal', credential('WRONG_PASSWORD'), -32001, 401, 401, 'wrong_password', false],
+  ['toRefusal', credential('SESSION_INVALID'), -32001, 401, 401, 'session_invalid', false],
+  ['toRefusal', credential('INVITATION_INVALID'), -32001, 401, 401, 'invitation_invalid', false],
+  ['toRefusal', credential('KDF_BUSY'), -32005, 503, 503, 'derivations_busy', true],
+  ['toRefusal', credential('NOT_ADMINISTRATOR'), -32001, 403, 403, 'administrator_required', false],
+  ['toRefusal', credential('PIN_MISMATCH'), -32001, 401, 401, 'pin_mismatch', false],
+  ['toRefusal', credential('PIN_REFUSED'), -32603, 503, 503, 'pin_refused', false],
+  ['toRefusal', credential('PIN_LOCKED'), -32603, 503, 503, 'pin_locked', false],
+  ['toRefusal', credential('TOKEN_MISMATCH'), -32603, 503, 503, 'token_mismatch', false],
+  ['toRefusal', credential('PIN_CHANGE_UNSUPPORTED'), -32603, 422, 422, 'pin_change_unsupported', false],
+  ['toRefusal', credential('PIN_CHANGE_REFUSED'), -32603, 422, 422, 'pin_change_refused', false],
+  ['toRefusal', credential('TAMPERED'), -32603, 500, 500, 'internal', true],
+  ['toRefusal', toRefusal(new HsmError('HSM_TIMEOUT', 'late')), -32603, 503, 503, 'hsm_unavailable', true],
+];
+
+test('none that there is was left out', () => {
+  const made = [errors, credentials].flatMap((module) =>
+    Object.entries(module).flatMap(([name, value]) =>
+      typeof value === 'function' && value !== RpcError ? [name] : [],
+    ),
+  );
+  expect(made.length).toBeGreaterThan(40);
+  expect([...new Set(rows.map(([name]) => name))].sort()).toEqual([...new Set(made)].sort());
+});
+
+describe.each(rows)('%s', (_, error, code, http, rest, reason, retryable) => {
+  test(`${reason}: ${code}, HTTP ${http}, ${rest} under /v1`, () => {
+    const said = failure(7, error);
+    expect(said).toMatchObject({ jsonrpc: '2.0', id: 7, error: { code, data: { reason, retryable } } });
+    expect(error.httpStatus).toBe(http);
+    const { status, body } = problem(error);
+    expect({ status, body }).toMatchObject({ status: rest, body: { status: rest, code, reason, retryable } });
+    // a sentence for people, in both forms, and nothing of what was behind it
+    for (const data of [(said as { error: { data: { action: string } } }).error.data, body as { action: string }]) {
+      expect(data.action).toMatch(/^[A-Z"].{5,}[.?]$/s);
+    }
+    expect(error.message.length).toBeGreaterThan(8);
+    expect(JSON.stringify([said, body])).not.toContain('tls.key');
+  });
+});

@@ -1,0 +1,206 @@
+/**
+ * What the door offers to users: a closed list. A method that is not here does not exist at the door, whatever the
+ * token says; scopes then choose from the list.
+ */
+import { methodNotExposed, type RpcError } from './errors.ts';
+
+const reads: Record<string, readonly string[]> = {
+  eth: [
+    'blockNumber',
+    'call',
+    'chainId',
+    'coinbase',
+    'createAccessList',
+    'estimateGas',
+    'feeHistory',
+    'gasPrice',
+    'getBalance',
+    'getBlockByHash',
+    'getBlockByNumber',
+    'getBlockReceipts',
+    'getBlockTransactionCountByHash',
+    'getBlockTransactionCountByNumber',
+    'getCode',
+    'getContractPrivacyMetadata',
+    'getFilterChanges',
+    'getFilterLogs',
+    'getHeaderByHash',
+    'getHeaderByNumber',
+    'getLogs',
+    'getPSI',
+    'getPrivacyPrecompileAddress',
+    'getPrivateTransactionByHash',
+    'getPrivateTransactionReceipt',
+    'getProof',
+    'getQuorumPayload',
+    'getRawTransactionByBlockHashAndIndex',
+    'getRawTransactionByBlockNumberAndIndex',
+    'getRawTransactionByHash',
+    'getStorageAt',
+    'getTransactionByBlockHashAndIndex',
+    'getTransactionByBlockNumberAndIndex',
+    'getTransactionByHash',
+    'getTransactionCount',
+    'getTransactionReceipt',
+    'getUncleByBlockHashAndIndex',
+    'getUncleByBlockNumberAndIndex',
+    'getUncleCountByBlockHash',
+    'getUncleCountByBlockNumber',
+    'hashrate',
+    'maxPriorityFeePerGas',
+    'mining',
+    'newBlockFilter',
+    'newFilter',
+    'newPendingTransactionFilter',
+    'protocolVersion',
+    'sendRawTransaction',
+    'storageRoot',
+    'subscribe',
+    'syncing',
+    'uninstallFilter',
+    'unsubscribe',
+  ],
+  net: ['listening', 'peerCount', 'version'],
+  web3: ['clientVersion', 'sha3'],
+  txpool: ['content', 'inspect', 'status'],
+  istanbul: [
+    'candidates',
+    'getSignersFromBlock',
+    'getSignersFromBlockByHash',
+    'getSnapshot',
+    'getSnapshotAtHash',
+    'getValidators',
+    'getValidatorsAtHash',
+    'isValidator',
+    'nodeAddress',
+    'status',
+  ],
+  quorumPermission: [
+    'acctList',
+    'connectionAllowed',
+    'getOrgDetails',
+    'nodeList',
+    'orgList',
+    'roleList',
+    'transactionAllowed',
+  ],
+  rpc: ['modules'],
+};
+
+/** Answered by the door itself, never by geth: accounts and keys exist here only. */
+export const LOCAL_METHODS = [
+  'eth_accounts',
+  'eth_sendTransaction',
+  'eth_signTransaction',
+  'eth_sign',
+  'personal_sign',
+  'eth_signTypedData_v4',
+] as const;
+export type LocalMethod = (typeof LOCAL_METHODS)[number];
+
+/** Answered with the transaction manager, see forward/private-route.ts. */
+export const PRIVATE_METHODS = ['eth_sendRawPrivateTransaction', 'door_storePayload', 'door_holdsPayload'] as const;
+export type PrivateMethod = (typeof PRIVATE_METHODS)[number];
+
+const passed = new Set(Object.entries(reads).flatMap(([module, names]) => names.map((name) => `${module}_${name}`)));
+const local = new Set<string>(LOCAL_METHODS);
+const privates = new Set<string>(PRIVATE_METHODS);
+
+/** What one node keeps for who asked it. Requests over HTTP go to any node; a WebSocket stays with one, or is closed. */
+const keptByOneNode = new Set([
+  'eth_getFilterChanges',
+  'eth_getFilterLogs',
+  'eth_newBlockFilter',
+  'eth_newFilter',
+  'eth_newPendingTransactionFilter',
+  'eth_subscribe',
+  'eth_uninstallFilter',
+  'eth_unsubscribe',
+]);
+
+export function needsWebSocket(method: string): boolean {
+  return keptByOneNode.has(method);
+}
+
+/** Its words "the method … does not exist" make ethers ask eth_getLogs instead of a filter; viem does so at any error. */
+export function refuseOverHttp(method: string): RpcError {
+  return methodNotExposed(
+    method,
+    'over HTTP it does not exist, since one node would have to keep what it is about',
+    'Ask eth_getLogs for the blocks since you asked last, or connect to the same address with wss:// and eth_subscribe.',
+  );
+}
+
+/** All that is passed to a node. */
+export const PASSED_METHODS: readonly string[] = [...passed];
+const namespaces = new Set([
+  ...Object.keys(reads),
+  'personal',
+  'admin',
+  'debug',
+  'miner',
+  'clique',
+  'raft',
+  'quorumExtension',
+]);
+
+/**
+ * Ways around the door's own signing: they would use accounts in geth, of which there are none, and give it private
+ * payloads in plain text.
+ */
+const bypasses = new Set([
+  'eth_distributePrivateTransaction',
+  'eth_fillTransaction',
+  'eth_resend',
+  'eth_sendTransactionAsync',
+  'eth_signTypedData',
+  'eth_submitTransaction',
+  'personal_sendTransaction',
+  'personal_signTransaction',
+]);
+
+export type MethodKind =
+  | { kind: 'local'; method: LocalMethod }
+  | { kind: 'private'; method: PrivateMethod }
+  | { kind: 'passed' }
+  | { kind: 'refused'; error: RpcError };
+
+/** Whether a method changes nothing and signs nothing: all that a ticket is good for. */
+export function isReading(method: string): boolean {
+  return method === 'eth_accounts' || (passed.has(method) && method !== 'eth_sendRawTransaction');
+}
+
+/** Where a method is answered, or why it is not. */
+export function methodKind(method: string): MethodKind {
+  if (local.has(method)) return { kind: 'local', method: method as LocalMethod };
+  if (privates.has(method)) return { kind: 'private', method: method as PrivateMethod };
+  if (passed.has(method)) return { kind: 'passed' };
+  return { kind: 'refused', error: refusal(method) };
+}
+
+function refusal(method: string): RpcError {
+  if (bypasses.has(method)) {
+    return methodNotExposed(method, 'accounts are at the door, not in the node', 'Use eth_sendTransaction.');
+  }
+  const module = method.slice(0, Math.max(method.indexOf('_'), 0));
+  if (!namespaces.has(module)) {
+    return methodNotExposed(method, 'unknown namespace', `Use one of ${Object.keys(reads).join(', ')}.`);
+  }
+  if (reads[module] === undefined) {
+    return methodNotExposed(
+      method,
+      `${module}_* changes the node`,
+      'Change the QuorumNode or Consortium resource instead.',
+    );
+  }
+  return methodNotExposed(
+    method,
+    'it is not on the list of offered methods',
+    'See the list in the reference of the door.',
+  );
+}
+
+/** For metrics: the method if the door knows it, else `other`, so that clients cannot make up labels. */
+export function methodLabel(method: string): string {
+  return passed.has(method) || local.has(method) || privates.has(method) ? method : 'other';
+}

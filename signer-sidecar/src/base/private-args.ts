@@ -1,0 +1,103 @@
+/** The fields of GoQuorum's private transactions, as clients send them and as they are sent on to a node. */
+import { z } from 'zod';
+import { invalidParams } from './errors.ts';
+
+const MAX_RECIPIENTS = 256;
+
+/** Public key of a transaction manager: base64 of 32 bytes. */
+const managerKey = z
+  .string()
+  .regex(/^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/, 'must be a public key of a transaction manager: base64 of 32 bytes');
+
+const keys = z.array(managerKey).max(MAX_RECIPIENTS);
+
+/** 0 standard, 1 party protection, 2 mandatory recipients, 3 private state validation. */
+const privacyFlag = z.union([
+  z.literal([0, 1, 2, 3], 'must be 0, 1, 2 or 3'),
+  z.enum(['0x0', '0x1', '0x2', '0x3'], 'must be 0, 1, 2 or 3').transform((text) => Number(text) as 0 | 1 | 2 | 3),
+]);
+
+/** As part of a transaction; null counts as absent, as it does for geth. */
+export const privateFields = {
+  privateFor: keys.nullish(),
+  privateFrom: managerKey.nullish(),
+  privacyFlag: privacyFlag.nullish(),
+  mandatoryFor: keys.nullish(),
+};
+
+/** What a private transaction is sent with, beside its bytes. */
+export interface PrivateArgs {
+  /** Keys of the recipients' transaction managers; empty: nobody but the sender. */
+  privateFor: string[];
+  /** Key of the sender; absent: the first of the organization's transaction manager. */
+  privateFrom?: string;
+  privacyFlag?: 1 | 2 | 3;
+  mandatoryFor?: string[];
+}
+
+type Given = { [Name in keyof typeof privateFields]?: z.output<(typeof privateFields)[Name]> | undefined };
+
+/**
+ * @returns undefined when none of the fields is given
+ * @throws RpcError -32602 when they do not fit together
+ */
+export function privateArgs({
+  privateFor,
+  privateFrom,
+  privacyFlag: flag,
+  mandatoryFor,
+}: Given): PrivateArgs | undefined {
+  const given = [privateFor, privateFrom, flag, mandatoryFor].some((field) => field !== undefined && field !== null);
+  if (!given) return undefined;
+  if (!privateFor) {
+    throw invalidParams('privateFor: must be given with privateFrom, privacyFlag or mandatoryFor', {
+      field: 'privateFor',
+      action: 'Name the recipients in privateFor; an empty list means nobody but you.',
+    });
+  }
+  checkMandatory(privateFor, flag ?? 0, mandatoryFor ?? []);
+  return {
+    privateFor,
+    ...(privateFrom ? { privateFrom } : {}),
+    ...(flag ? { privacyFlag: flag } : {}),
+    ...(mandatoryFor && mandatoryFor.length > 0 ? { mandatoryFor } : {}),
+  };
+}
+
+function checkMandatory(privateFor: string[], flag: number, mandatoryFor: string[]): void {
+  const wrong = (message: string, action: string) => invalidParams(message, { field: 'mandatoryFor', action });
+  if (flag === 2 && mandatoryFor.length === 0) {
+    throw wrong(
+      'mandatoryFor: privacyFlag 2 needs at least one',
+      'Name the mandatory recipients, or use another flag.',
+    );
+  }
+  if (flag !== 2 && mandatoryFor.length > 0) {
+    throw wrong('mandatoryFor: is for privacyFlag 2 only', 'Send privacyFlag 2, or leave mandatoryFor out.');
+  }
+  if (mandatoryFor.some((key) => !privateFor.includes(key))) {
+    throw wrong('mandatoryFor: each must be in privateFor, too', 'Add them to privateFor.');
+  }
+}
+
+const sendSchema = z.strictObject(privateFields);
+
+/** Reads the second parameter of eth_sendRawPrivateTransaction. @throws RpcError -32602 that names the field */
+export function readPrivateArgs(value: unknown): PrivateArgs {
+  const parsed = sendSchema.safeParse(value ?? {});
+  if (!parsed.success) {
+    const issue = parsed.error.issues[0]!;
+    const field = issue.path.join('.') || 'params[1]';
+    throw invalidParams(`${field}: ${issue.message}`, { field, action: 'Correct this field.' });
+  }
+  const args = privateArgs(parsed.data);
+  if (args !== undefined) return args;
+  throw invalidParams('privateFor: must be given', { field: 'privateFor', action: 'Name the recipients.' });
+}
+
+/** What a private transaction is sent with, and which transaction manager has its payload. */
+export interface PrivateSend {
+  args: PrivateArgs;
+  /** Name of a TesseraNode. */
+  manager: string;
+}

@@ -1,0 +1,94 @@
+/** The accounts of this door's signer: named by address, each bound to one key of the HSM and to one chain. */
+import type { DoorConfig, SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { Store } from '../../adapters/store/store.ts';
+import { invalidParams } from '../../base/errors.ts';
+
+export interface Account {
+  name: string;
+  /** Lower case. */
+  address: string;
+  /** CKA_ID, hex. */
+  keyId: string;
+  /** It signs no more: nothing new is taken for it, and what was taken is brought to its end. */
+  retired?: boolean;
+  /** Copies of its key may exist outside the HSM. */
+  imported?: boolean;
+}
+
+/** The accounts of the configuration, by address. */
+export class Accounts {
+  readonly #byAddress: Map<string, Account>;
+
+  constructor(accounts: SignerConfig['accounts']) {
+    const list = accounts.map(({ name, address, keyId, retired, imported }) => {
+      return {
+        name,
+        address: address.toLowerCase(),
+        keyId,
+        ...(retired ? { retired } : {}),
+        ...(imported ? { imported } : {}),
+      };
+    });
+    this.#byAddress = new Map(list.map((account) => [account.address, account]));
+  }
+
+  /** Those that sign. */
+  list(): Account[] {
+    return this.all().filter(({ retired }) => !retired);
+  }
+
+  /** Also those that sign no more. */
+  all(): Account[] {
+    return [...this.#byAddress.values()];
+  }
+
+  /**
+   * @param field where the address came from, for the error
+   * @throws RpcError -32602 naming the accounts there are
+   */
+  get(address: string, field = 'from'): Account {
+    const account = this.#byAddress.get(address.toLowerCase());
+    if (account !== undefined && !account.retired) return account;
+    const addresses = this.list().map((each) => each.address);
+    const what = account === undefined ? 'not an account of this signer' : 'a retired account, which signs no more';
+    throw invalidParams(`${field}: ${address} is ${what}`, {
+      reason: account === undefined ? 'unknown_account' : 'retired_account',
+      account: address.toLowerCase(),
+      field,
+      accounts: addresses,
+      action: `Use one of ${addresses.join(', ')} (eth_accounts lists them).`,
+    });
+  }
+}
+
+/** An account is known to the database as one of another chain: signing would risk replays there. */
+export class AccountBoundElsewhereError extends Error {
+  override name = 'AccountBoundElsewhereError';
+}
+
+/** Makes the accounts known to the database, or checks that they are the ones it knows, on the chain it knows. */
+export async function bindAccounts(store: Store, accounts: Accounts, chain: DoorConfig['chain']): Promise<void> {
+  const configurations = [`${chain.genesisSha256}/${chain.configHash}`, ...(chain.earlier ?? [])];
+  for (const account of accounts.all()) {
+    await store.query(
+      `INSERT INTO accounts (address, name, key_id, chain_id, genesis_sha256, config_hash)
+       VALUES ($1, $2, $3, $4, $5, $6) ON CONFLICT (address) DO NOTHING`,
+      [account.address, account.name, account.keyId, chain.chainId, chain.genesisSha256, chain.configHash],
+    );
+    const [known] = await store.query<{ chain_id: string | number; genesis_sha256: string; config_hash: string }>(
+      'SELECT chain_id, genesis_sha256, config_hash FROM accounts WHERE address = $1',
+      [account.address],
+    );
+    const same =
+      known !== undefined &&
+      Number(known.chain_id) === chain.chainId &&
+      configurations.includes(`${known.genesis_sha256}/${known.config_hash}`);
+    if (!same) {
+      throw new AccountBoundElsewhereError(
+        `account ${account.address} belongs to chain ${known?.chain_id} (configuration ${known?.config_hash}), ` +
+          `but this node is on chain ${chain.chainId} (configuration ${chain.configHash}). ` +
+          'Use a new key for a new chain: name it in spec.keys of the HsmSigner.',
+      );
+    }
+  }
+}

@@ -1,0 +1,67 @@
+/** Transactions as bytes: legacy with EIP-155, EIP-2930, EIP-1559, and GoQuorum's private ones. */
+
+import { bytes, encodeHex, integer, type RlpItem } from '@quorum-operator/common/ethereum/rlp.ts';
+import type { HsmSignature } from '../../adapters/hsm/types.ts';
+import type { AccessListEntry, TransactionBody } from '../../base/intent.ts';
+
+/** What is hashed and signed, 0x and hex. */
+export function encodeUnsigned(body: TransactionBody, nonce: number): string {
+  const items = fields(body, nonce);
+  if (body.type === 0 && !body.private) items.push(integer(body.chainId), integer(0), integer(0));
+  return envelope(body.type, items);
+}
+
+/** What is sent, 0x and hex. */
+export function encodeSigned(body: TransactionBody, nonce: number, signature: HsmSignature): string {
+  const v = vBase(body) + BigInt(signature.yParity);
+  const items = [...fields(body, nonce), integer(v), integer(BigInt(signature.r)), integer(BigInt(signature.s))];
+  return envelope(body.type, items);
+}
+
+/** Added to the recovery id: EIP-155 for legacy transactions, 37 for private ones, nothing for typed ones. */
+function vBase(body: TransactionBody): bigint {
+  if (body.type !== 0) return 0n;
+  return body.private ? 37n : BigInt(body.chainId) * 2n + 35n;
+}
+
+function fields(body: TransactionBody, nonce: number): RlpItem[] {
+  const to = body.to === undefined ? integer(0) : digits(body.to);
+  const rest = [integer(body.gas), to, integer(body.value), digits(body.data)];
+  switch (body.type) {
+    case 0:
+      return [integer(nonce), integer(body.gasPrice), ...rest];
+    case 1:
+      return [integer(body.chainId), integer(nonce), integer(body.gasPrice), ...rest, accessListItem(body.accessList)];
+    case 2:
+      return [
+        integer(body.chainId),
+        integer(nonce),
+        integer(body.maxPriorityFeePerGas),
+        integer(body.maxFeePerGas),
+        ...rest,
+        accessListItem(body.accessList),
+      ];
+  }
+}
+
+function accessListItem(list: AccessListEntry[]): RlpItem {
+  return list.map(({ address, storageKeys }) => [digits(address), storageKeys.map(digits)]);
+}
+
+const digits = (hex: string) => hex.slice(2);
+
+/** EIP-2718: a legacy transaction is a list, any other has its type before it. @returns one text for the same bytes: lower case */
+function envelope(type: TransactionBody['type'], items: RlpItem[]): string {
+  return `0x${type === 0 ? '' : `0${type}`}${encodeHex(items)}`.toLowerCase();
+}
+
+/**
+ * Gas that any execution costs at least: 21000, or 53000 for a creation, 4 a zero byte and 16 any other byte of data
+ * (EIP-2028), 2400 an address and 1900 a key of an access list (EIP-2930).
+ */
+export function intrinsicGas(body: Pick<TransactionBody, 'to' | 'data'> & { accessList?: AccessListEntry[] }): bigint {
+  let gas = body.to === undefined ? 53_000 : 21_000;
+  for (const byte of bytes(body.data)) gas += byte === 0 ? 4 : 16;
+  for (const { storageKeys } of body.accessList ?? []) gas += 2_400 + 1_900 * storageKeys.length;
+  return BigInt(gas);
+}

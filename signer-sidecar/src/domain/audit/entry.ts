@@ -1,0 +1,139 @@
+/** What an audit entry says. It names, counts and hashes; it never holds a secret, a message or the data of a call. */
+
+import type { AuditEntry, Purpose, TypedDomain, Verdict, Who } from '@quorum-operator/common/formats/audit/entry.ts';
+import type { Intent, TransactionBody } from '../../base/intent.ts';
+
+/** Who asked, by which method, and why that is allowed. */
+export interface Origin {
+  who: Who;
+  method: string;
+  verdict: Verdict;
+}
+
+/** The same, with rules that agreed later. */
+export function withRules(origin: Origin, rules: readonly string[]): Origin {
+  if (rules.length === 0) return origin;
+  return { ...origin, verdict: { ...origin.verdict, rules: [...origin.verdict.rules, ...rules] } };
+}
+
+/** An entry of this moment. */
+export function auditEntry(
+  origin: Origin,
+  account: { address: string; keyId: string },
+  digest: Uint8Array,
+  purpose: Purpose,
+): AuditEntry {
+  return {
+    time: new Date().toISOString(),
+    who: { issuer: origin.who.issuer, subject: origin.who.subject },
+    account: account.address,
+    keyId: account.keyId,
+    digest: `0x${Buffer.from(digest).toString('hex')}`,
+    method: origin.method,
+    purpose,
+    verdict: origin.verdict,
+  };
+}
+
+/** In the place of a digest, where nothing is signed. */
+const NO_DIGEST = new Uint8Array(32);
+
+/** A refusal: nothing was signed, so the digest is all zeros. */
+export function refusalEntry(
+  who: Who,
+  account: { address: string; keyId: string },
+  intent: Intent,
+  rules: string[],
+): AuditEntry {
+  const origin: Origin = { who, method: intent.method, verdict: { result: 'refused', rules } };
+  return auditEntry(origin, account, NO_DIGEST, refusedPurpose(intent));
+}
+
+function refusedPurpose(intent: Intent): Purpose {
+  switch (intent.kind) {
+    case 'message':
+      return { kind: 'refused', what: intent.kind };
+    case 'typed-data': {
+      const { primaryType, verifyingContract } = intent;
+      return {
+        kind: 'refused',
+        what: intent.kind,
+        primaryType: primaryType.slice(0, MAX_TEXT),
+        ...(verifyingContract === undefined ? {} : { verifyingContract: verifyingContract.slice(0, MAX_TEXT) }),
+      };
+    }
+    case 'transaction': {
+      const { to, value, data } = intent;
+      const dataBytes = (data.length - 2) / 2;
+      return {
+        kind: 'refused',
+        what: intent.kind,
+        ...(to === undefined ? {} : { to }),
+        value: value.toString(),
+        ...(to === undefined || dataBytes < 4 || intent.private ? {} : { selector: data.slice(0, 10) }),
+        dataBytes,
+        private: intent.private,
+      };
+    }
+  }
+}
+
+const kindOf: Record<string, Intent['kind']> = {
+  eth_signTypedData_v4: 'typed-data',
+  eth_sign: 'message',
+  personal_sign: 'message',
+};
+
+/** Somebody asked for a signature of an account that is not ours, or that signs no more. */
+export function wrongAccountEntry(
+  who: Who,
+  rules: readonly string[],
+  method: string,
+  address: string,
+  reason: string,
+): AuditEntry {
+  const origin: Origin = { who, method, verdict: { result: 'refused', rules: [...rules, reason] } };
+  const account = { address: address.slice(0, MAX_TEXT), keyId: '' };
+  return auditEntry(origin, account, NO_DIGEST, { kind: 'refused', what: kindOf[method] ?? 'transaction' });
+}
+
+/** What the signer signs on its own account, and why. */
+export function ownOrigin(
+  node: string,
+  method: 'anchor' | 'checkpoint' | 'filler' | 'self-test',
+  rule: string,
+): Origin {
+  const who = { issuer: 'quorum-operator', subject: `node/${node}` };
+  return { who, method, verdict: { result: 'allowed', rules: [rule] } };
+}
+
+export function transactionPurpose(body: TransactionBody, nonce: number): Purpose {
+  const { type, chainId, to, value, gas, data } = body;
+  const dataBytes = (data.length - 2) / 2;
+  const isPrivate = body.type === 0 && body.private === true;
+  return {
+    // by name, see AuditLog
+    chainId,
+    dataBytes,
+    gas: gas.toString(),
+    kind: 'transaction',
+    nonce,
+    ...(isPrivate ? { private: true } : {}),
+    ...(to === undefined || dataBytes < 4 || isPrivate ? {} : { selector: data.slice(0, 10) }),
+    ...(to === undefined ? {} : { to }),
+    type,
+    value: value.toString(),
+  };
+}
+
+const domainFields = ['name', 'version', 'chainId', 'verifyingContract', 'salt'] as const;
+const MAX_TEXT = 200;
+
+export function typedDataPurpose(primaryType: string, domain: Record<string, unknown>): Purpose {
+  const cut: TypedDomain = {};
+  for (const field of domainFields) {
+    const value = domain[field];
+    if (value !== undefined && value !== null) cut[field] = String(value).slice(0, MAX_TEXT);
+  }
+  return { kind: 'typed-data', primaryType: primaryType.slice(0, MAX_TEXT), domain: cut };
+}

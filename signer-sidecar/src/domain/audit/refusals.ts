@@ -1,0 +1,55 @@
+/**
+ * Audit entries of what was refused. Nothing is signed, so they may be fewer than the refusals: a user who is refused again
+ * and again must not fill the database. How many were left out stands in the next entry.
+ */
+
+import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts';
+import type { Logger } from 'pino';
+import { RateLimiter } from '../../base/limits.ts';
+import type { AuditLog } from './log.ts';
+
+/** Entries of one user, and of all. */
+const OF_ONE = { perSecond: 0.2, burst: 20 };
+const OF_ALL = { perSecond: 5, burst: 200 };
+const MAX_USERS = 1_000;
+
+export class RefusalLog {
+  readonly #audit: AuditLog;
+  readonly #log: Logger;
+  readonly #ofOne: RateLimiter;
+  readonly #ofAll: RateLimiter;
+  #leftOut = 0;
+
+  /** @param now milliseconds, monotonic */
+  constructor(audit: AuditLog, log: Logger, now?: () => number) {
+    this.#audit = audit;
+    this.#log = log;
+    const clock = now === undefined ? {} : { now };
+    this.#ofOne = new RateLimiter({ ...OF_ONE, ...clock, maxKeys: MAX_USERS });
+    this.#ofAll = new RateLimiter({ ...OF_ALL, ...clock, maxKeys: 1 });
+  }
+
+  /** Refusals without an entry since the last one that has one. */
+  get leftOut(): number {
+    return this.#leftOut;
+  }
+
+  /** Writes the entry of a refusal, or counts it. Never throws: an entry that cannot be written keeps nobody from the answer. */
+  async write(entry: AuditEntry): Promise<void> {
+    const { issuer, subject } = entry.who;
+    if (this.#ofOne.take(JSON.stringify([issuer, subject])) > 0 || this.#ofAll.take('') > 0) {
+      this.#leftOut += 1;
+      return;
+    }
+    const leftOut = this.#leftOut;
+    this.#leftOut = 0;
+    const { rules } = entry.verdict;
+    const told = leftOut === 0 ? rules : [...rules, `${leftOut} refusals before have no entry`];
+    try {
+      await this.#audit.write({ ...entry, verdict: { ...entry.verdict, rules: told } });
+    } catch (error) {
+      this.#leftOut += leftOut;
+      this.#log.error({ err: error, issuer, subject, rules }, 'a refusal has no audit entry');
+    }
+  }
+}

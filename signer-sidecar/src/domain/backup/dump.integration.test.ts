@@ -1,0 +1,146 @@
+import { readFileSync } from 'node:fs';
+import { PGlite } from '@electric-sql/pglite';
+import pg from 'pg';
+import { afterAll, describe, expect, it } from 'vitest';
+import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
+import { migrate } from '../../adapters/store/migrate.ts';
+import type { Queries } from '../../adapters/store/store.ts';
+import { BEGIN_DUMP, dumpDatabase } from './dump.ts';
+import { loadDatabase } from './load.ts';
+
+const SIGNER_ROWS = `
+  INSERT INTO accounts (address, name, key_id, chain_id, genesis_sha256, config_hash)
+    VALUES ('0x${'a'.repeat(40)}', 'default', '01', 1337, 'g', 'c');
+  INSERT INTO nonces VALUES ('0x${'a'.repeat(40)}', 9007199254740993);
+  INSERT INTO policy_spending VALUES ('0x${'a'.repeat(40)}', 'p', '2026-01-01', '', 123456789012345678901234567890);
+  INSERT INTO audit (writer, sequence, previous, hash, entry, format) VALUES ('n', 1, 'p', 'h', E'{"a":"\\u00e4 \\\\n \\" "}', 2);
+  INSERT INTO audit_heads VALUES ('n', 1, 'h');`;
+
+const FOREIGN = `
+  CREATE TABLE parent (id bigserial PRIMARY KEY, "Name" varchar(20) NOT NULL DEFAULT 'x', payload bytea, at timestamptz);
+  CREATE TABLE child (id uuid PRIMARY KEY, parent_id bigint NOT NULL REFERENCES parent (id), n numeric(40,2));
+  CREATE INDEX child_n ON child (n);
+  INSERT INTO parent (payload, at) SELECT decode(md5(i::text), 'hex'), '2026-01-01T00:00:00.123456Z' FROM generate_series(1, 1234) i;
+  INSERT INTO child VALUES ('00000000-0000-0000-0000-000000000001', 7, 12345678901234567890.12);`;
+
+async function text(queries: Queries, kind: 'signer' | 'tables'): Promise<string[]> {
+  let lines = '';
+  await dumpDatabase(queries, kind, (more) => {
+    lines += more;
+  });
+  return lines.trimEnd().split('\n');
+}
+
+async function* stream(lines: readonly string[]): AsyncGenerator<string> {
+  yield* lines;
+}
+
+async function inEmbedded<T>(
+  work: (queries: Queries, exec: (sql: string) => Promise<unknown>) => Promise<T>,
+): Promise<T> {
+  const database = await PGlite.create('memory://');
+  try {
+    return await database.transaction((tx) =>
+      work(
+        { query: async <Row>(sql: string, values: unknown[] = []) => (await tx.query<Row>(sql, values)).rows },
+        (sql) => tx.exec(sql),
+      ),
+    );
+  } finally {
+    await database.close();
+  }
+}
+
+const load = (lines: readonly string[]) =>
+  inEmbedded(async (queries, exec) => {
+    const { rows } = await loadDatabase(queries, stream(lines), { exec, migrate: () => migrate(queries, exec) });
+    const [first] = lines;
+    return { rows, again: await text(queries, JSON.parse(first!).header.kind) };
+  });
+
+const signerLines = () =>
+  inEmbedded(async (queries, exec) => {
+    await migrate(queries, exec);
+    await exec(SIGNER_ROWS);
+    return text(queries, 'signer');
+  });
+
+describe("a signer's database", () => {
+  it('comes back with every digit, and without what the chain tells again', async () => {
+    const lines = await signerLines();
+    const { rows, again } = await load(lines);
+    expect(again).toEqual(lines);
+    expect(rows).toMatchObject({ accounts: 1, nonces: 1, audit: 1, audit_heads: 1 });
+    expect(lines.join()).toContain('9007199254740993');
+    expect(lines.join()).toContain('123456789012345678901234567890');
+    expect(Object.keys(rows).filter((table) => table.startsWith('ledger'))).toEqual([]);
+  });
+
+  it('of a former program comes into the tables of this one', async () => {
+    const former = await inEmbedded(async (queries, exec) => {
+      await migrate(queries, exec);
+      await exec(`${SIGNER_ROWS}
+        INSERT INTO transactions (id, address, nonce, status, purpose, request_hash, raw, hash, issuer, subject, node)
+          VALUES ('00000000-0000-0000-0000-000000000001', '0x${'a'.repeat(40)}', 1, 'sent', 'request', '', '', '', '', '', 'n');
+        ALTER TABLE transactions DROP COLUMN followed, DROP COLUMN idempotency_key;
+        DELETE FROM schema_migrations WHERE version > 14;`);
+      return text(queries, 'signer');
+    });
+    const { rows, again } = await load(former);
+    expect(rows).toMatchObject({ transactions: 1 });
+    expect(again.join()).toContain('"followed":false');
+  });
+
+  it('that is cut off, lacks a row, or is of a newer program is refused', async () => {
+    const lines = await signerLines();
+    await expect(load(lines.slice(0, -1))).rejects.toThrow('cut off');
+    await expect(load(lines.filter((line) => !line.includes('"t":"audit_heads"')))).rejects.toThrow(
+      'audit_heads has 0 rows',
+    );
+    const newer = lines[0]!.replace(/"version":\d+/, '"version":999');
+    await expect(load([newer, ...lines.slice(1)])).rejects.toThrow('newer program');
+  });
+
+  it('is not loaded over another', async () => {
+    const lines = await signerLines();
+    const over = inEmbedded(async (queries, exec) => {
+      await migrate(queries, exec);
+      await exec(SIGNER_ROWS);
+      await loadDatabase(queries, stream(lines), { exec, migrate: () => migrate(queries, exec) });
+    });
+    await expect(over).rejects.toThrow('nothing is overwritten');
+  });
+});
+
+describe.skipIf(postgresBinaries() === undefined)('a database of others, in Postgres', () => {
+  const closing: (() => Promise<unknown>)[] = [];
+  afterAll(async () => {
+    for (const close of closing.reverse()) await close();
+  });
+
+  it('comes back with tables, keys, indexes and sequences', async () => {
+    const postgres = await TestPostgres.start();
+    closing.push(() => postgres.stop());
+    const { config } = postgres;
+    const read = (file: string) => readFileSync(file, 'utf8');
+    const client = new pg.Client({
+      host: config.host,
+      port: config.port,
+      database: config.database,
+      user: config.user,
+      ssl: { ca: read(config.caFile), cert: read(config.certFile!), key: read(config.keyFile!) },
+    });
+    await client.connect();
+    closing.push(() => client.end());
+    await client.query(FOREIGN);
+    await client.query('BEGIN');
+    await client.query(BEGIN_DUMP);
+    const lines = await text({ query: async (sql, values = []) => (await client.query(sql, values)).rows }, 'tables');
+    await client.query('COMMIT');
+    const { rows, again } = await load(lines);
+    expect(rows).toEqual({ parent: 1234, child: 1 });
+    expect(again).toEqual(lines);
+    expect(lines[0]).toContain('child_n');
+    expect(lines[0]).toContain('setval(\'\\"parent_id_seq\\"\', 1234)');
+  });
+});

@@ -1,0 +1,143 @@
+/**
+ * A database as lines of JSON, from one moment. Rows are the database's own JSON, byte by byte (`row_to_json`), so that no number
+ * loses a digit on the way; loading hands them to the database as they are (`json_populate_record`).
+ */
+import type { Queries } from '../../adapters/store/store.ts';
+
+/** Of a signer, the program has the tables (its migrations); of another database the dump has them. */
+export type DumpKind = 'signer' | 'tables';
+
+export interface DumpHeader {
+  readonly format: 1;
+  readonly kind: DumpKind;
+  /** In an order in which rows can be inserted. */
+  readonly tables: readonly string[];
+  /** `tables` only: what makes the tables, and what is added when the rows are in. */
+  readonly before?: readonly string[];
+  readonly after?: readonly string[];
+  /** `signer` only: number of the newest migration. */
+  readonly version?: number;
+}
+
+const ROWS_AT_ONCE = 500;
+
+/** What the ledger observer keeps can be read from the chain again, and is the most of what there is. */
+const REBUILT = /^ledger_/;
+
+/**
+ * @param queries of one transaction with isolation REPEATABLE READ, READ ONLY (see `begin`)
+ * @param write takes lines, newlines included, and is waited for
+ */
+export async function dumpDatabase(queries: Queries, kind: DumpKind, write: (lines: string) => unknown): Promise<void> {
+  const tables = await tablesInOrder(queries, kind);
+  const header: DumpHeader =
+    kind === 'signer'
+      ? { format: 1, kind, tables, version: await version(queries) }
+      : { format: 1, kind, tables, ...(await definitions(queries, tables)) };
+  await write(`${JSON.stringify({ header })}\n`);
+  const counts: Record<string, number> = {};
+  for (const table of tables) counts[table] = await rows(queries, table, write);
+  await write(`${JSON.stringify({ end: counts })}\n`);
+}
+
+/** First statement of the transaction that is dumped: all of it is one moment's. */
+export const BEGIN_DUMP = 'SET TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY';
+
+async function rows(queries: Queries, table: string, write: (lines: string) => unknown): Promise<number> {
+  let count = 0;
+  await queries.query(
+    `DECLARE quorum_dump NO SCROLL CURSOR FOR SELECT row_to_json(t)::text AS r FROM ${quoted(table)} t`,
+  );
+  const prefix = rowPrefix(table);
+  for (;;) {
+    const found = await queries.query<{ r: string }>(`FETCH ${ROWS_AT_ONCE} FROM quorum_dump`);
+    if (found.length === 0) break;
+    count += found.length;
+    await write(found.map(({ r }) => `${prefix}${r}}\n`).join(''));
+  }
+  await queries.query('CLOSE quorum_dump');
+  return count;
+}
+
+/** A row's line begins with this, then come the row and a closing brace. */
+function rowPrefix(table: string): string {
+  return `{"t":${JSON.stringify(table)},"r":`;
+}
+
+/** Tables of the schema, those that others refer to first. */
+async function tablesInOrder(queries: Queries, kind: DumpKind): Promise<string[]> {
+  const found = await queries.query<{ name: string }>(
+    `SELECT c.relname AS name FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+     WHERE n.nspname = current_schema() AND c.relkind IN ('r', 'p') AND NOT c.relispartition ORDER BY 1`,
+  );
+  const references = await queries.query<{ from: string; to: string }>(
+    `SELECT f.relname AS "from", t.relname AS "to" FROM pg_constraint k
+     JOIN pg_class f ON f.oid = k.conrelid JOIN pg_class t ON t.oid = k.confrelid WHERE k.contype = 'f'`,
+  );
+  const wanted = found
+    .map(({ name }) => name)
+    .filter((name) => kind !== 'signer' || !(REBUILT.test(name) || name === 'schema_migrations'));
+  const ordered: string[] = [];
+  const visit = (name: string, trail: readonly string[]) => {
+    if (ordered.includes(name) || trail.includes(name) || !wanted.includes(name)) return;
+    for (const { from, to } of references) if (from === name) visit(to, [...trail, name]);
+    ordered.push(name);
+  };
+  for (const name of wanted) visit(name, []);
+  return ordered;
+}
+
+async function version(queries: Queries): Promise<number> {
+  const [row] = await queries.query<{ version: number | null }>(
+    'SELECT max(version) AS version FROM schema_migrations',
+  );
+  return Number(row?.version ?? 0);
+}
+
+/** SQL that makes the tables of a schema that we do not know: columns, sequences, keys, indexes. */
+async function definitions(
+  queries: Queries,
+  tables: readonly string[],
+): Promise<{ before: string[]; after: string[] }> {
+  const sequences = await queries.query<{ name: string; value: string | number | null }>(
+    `SELECT sequencename AS name, last_value AS value FROM pg_sequences WHERE schemaname = current_schema() ORDER BY 1`,
+  );
+  const columns = await queries.query<{ table: string; sql: string }>(
+    `SELECT c.relname AS table, string_agg(quote_ident(a.attname) || ' ' || format_type(a.atttypid, a.atttypmod)
+       || CASE WHEN d.adbin IS NULL OR a.attgenerated <> '' THEN '' ELSE ' DEFAULT ' || pg_get_expr(d.adbin, d.adrelid) END
+       || CASE WHEN a.attnotnull THEN ' NOT NULL' ELSE '' END, ', ' ORDER BY a.attnum) AS sql
+     FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
+     LEFT JOIN pg_attrdef d ON d.adrelid = c.oid AND d.adnum = a.attnum
+     WHERE c.relnamespace = current_schema()::regnamespace AND c.relkind IN ('r', 'p') GROUP BY c.relname`,
+  );
+  const constraints = await queries.query<{ sql: string }>(
+    `SELECT format('ALTER TABLE %I ADD CONSTRAINT %I %s', c.relname, k.conname, pg_get_constraintdef(k.oid)) AS sql
+     FROM pg_constraint k JOIN pg_class c ON c.oid = k.conrelid
+     WHERE k.connamespace = current_schema()::regnamespace AND k.contype IN ('p', 'u', 'c', 'f')
+     ORDER BY array_position(ARRAY['p', 'u', 'c', 'f'], k.contype::text), c.relname, k.conname`,
+  );
+  const indexes = await queries.query<{ sql: string }>(
+    `SELECT replace(pg_get_indexdef(i.indexrelid), ' ON ' || current_schema() || '.', ' ON ') AS sql FROM pg_index i JOIN pg_class c ON c.oid = i.indrelid
+     WHERE c.relnamespace = current_schema()::regnamespace
+       AND NOT EXISTS (SELECT 1 FROM pg_constraint k WHERE k.conindid = i.indexrelid) ORDER BY 1`,
+  );
+  const before = [
+    ...sequences.map(({ name }) => `CREATE SEQUENCE ${quoted(name)}`),
+    ...columns
+      .filter(({ table }) => tables.includes(table))
+      .map(({ table, sql }) => `CREATE TABLE ${quoted(table)} (${sql})`),
+  ];
+  const after = [
+    ...constraints.map(({ sql }) => sql),
+    ...indexes.map(({ sql }) => sql),
+    ...sequences
+      .filter(({ value }) => value !== null)
+      .map(({ name, value }) => `SELECT setval('${quoted(name).replaceAll("'", "''")}', ${BigInt(value!)})`),
+  ];
+  return { before, after };
+}
+
+/** An SQL name. */
+export function quoted(name: string): string {
+  return `"${name.replaceAll('"', '""')}"`;
+}

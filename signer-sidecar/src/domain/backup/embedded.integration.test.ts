@@ -1,0 +1,188 @@
+import { spawn, spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import {
+  appendFileSync,
+  closeSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { BackupConfig } from '@quorum-operator/common/contracts/backup-config.ts';
+import { companionConfigSchema } from '@quorum-operator/common/contracts/companion-config.ts';
+import { bytes } from '@quorum-operator/common/formats/backup/archive.ts';
+import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { pino } from 'pino';
+import { Agent, request } from 'undici';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { databaseFile } from '../../server/companion/database-file.ts';
+import { type Companion, startCompanion } from '../../server/companion/server.ts';
+import { backupFiles } from './sources.ts';
+
+/** Path of H2's jar; Java has to be there, too. */
+const h2Jar = process.env.H2_JAR;
+const folder = mkdtempSync(join(tmpdir(), 'quorum-embedded-'));
+const file = (name: string) => join(folder, name);
+const data = file('data');
+const h2 = join(data, 'tessera.mv.db');
+const MEBIBYTE = 1024 * 1024;
+let companion: Companion;
+
+/** Files with the certificate of a role of the organization. */
+async function certified(authority: Awaited<ReturnType<typeof createAuthority>>, role: string) {
+  const { certificatePem, keyPem } = await issueCertificate({
+    authority,
+    now: new Date(),
+    days: 1,
+    commonName: role,
+    uris: [`quorum-operator://demo/alpha/${role}/${role}`],
+    dnsNames: ['localhost'],
+    usages: ['client', 'server'],
+  });
+  writeFileSync(file(`${role}.crt`), certificatePem);
+  writeFileSync(file(`${role}.key`), keyPem);
+  writeFileSync(file('ca.crt'), authority.certificatePem);
+}
+const pem = (role: string) => ({
+  ca: readFileSync(file('ca.crt')),
+  cert: readFileSync(file(`${role}.crt`)),
+  key: readFileSync(file(`${role}.key`)),
+});
+const tls = (role: string) => ({
+  caFile: file('ca.crt'),
+  certFile: file(`${role}.crt`),
+  keyFile: file(`${role}.key`),
+});
+
+beforeAll(async () => {
+  mkdirSync(data);
+  const authority = await createAuthority({ commonName: 'alpha', now: new Date(), days: 1 });
+  for (const role of ['tessera', 'backup', 'node']) await certified(authority, role);
+  const operator = await createAuthority({ commonName: 'operator', now: new Date(), days: 1 });
+  writeFileSync(file('operator-ca.crt'), operator.certificatePem);
+  const { caFile, ...own } = tls('tessera');
+  const config = companionConfigSchema.parse({
+    node: { name: 'box', namespace: 'demo-alpha', organization: 'alpha', consortium: 'demo' },
+    listen: { ops: { host: '127.0.0.1', port: 0 }, probes: { host: '127.0.0.1', port: 0 } },
+    tls: { ...own, organizationCaFile: caFile, operatorCaFile: file('operator-ca.crt') },
+    databaseDirectory: data,
+  });
+  companion = await startCompanion(config, pino({ level: 'silent' }));
+});
+afterAll(async () => {
+  await companion?.stop();
+  rmSync(folder, { recursive: true });
+});
+
+const manager = () => ({
+  name: 'box',
+  url: `https://127.0.0.1:${companion.opsPort}`,
+  serverName: 'localhost',
+  tls: tls('backup'),
+});
+
+async function taken() {
+  writeFileSync(file('resources.json'), '{}');
+  const config = { objects: [], signers: [], databases: [], resourcesFile: file('resources.json') };
+  const found = [];
+  for await (const one of backupFiles({ ...config, embedded: [manager()] } as unknown as BackupConfig))
+    found.push({ path: one.path, content: one.content, body: await bytes(one.body) });
+  return found.find(({ content }) => content === 'TesseraDatabase')!;
+}
+
+describe('an embedded database', () => {
+  it('is waited for while its manager starts, and taken as a whole once nobody writes to it', async () => {
+    const block = Buffer.alloc(MEBIBYTE, 7);
+    const writes = (async () => {
+      for (let count = 0; count < 20; count++) {
+        await new Promise((resolve) => setTimeout(resolve, 60));
+        appendFileSync(h2, block);
+      }
+    })();
+    const { path, body } = await taken();
+    await writes;
+    expect(path).toBe('databases/tessera-box/tessera.mv.db');
+    expect(body.length).toBe(20 * MEBIBYTE);
+  }, 60_000);
+
+  it.skipIf(h2Jar === undefined)(
+    'of H2 itself (H2_JAR), read while rows come in, has every row up to some moment',
+    async () => {
+      rmSync(h2, { force: true });
+      const shell = (folderOf: string) => {
+        const login = [
+          '-url',
+          `jdbc:h2:${join(folderOf, 'tessera')};MODE=Oracle`,
+          '-user',
+          'sa',
+          '-password',
+          'secret',
+        ];
+        return ['-cp', h2Jar!, 'org.h2.tools.Shell', ...login];
+      };
+      const manager = spawn('java', shell(data), { stdio: ['pipe', 'ignore', 'ignore'] });
+      try {
+        manager.stdin.write('CREATE TABLE payloads (id INT PRIMARY KEY, body VARCHAR);\n');
+        let rows = 0;
+        const coming = setInterval(() => {
+          manager.stdin.write(`INSERT INTO payloads VALUES (${rows}, '${randomBytes(2_000).toString('hex')}');\n`);
+          rows += 1;
+        }, 200);
+        await new Promise((resolve) => setTimeout(resolve, 6_000));
+        const before = rows;
+        const { body } = await taken();
+        clearInterval(coming);
+        expect(body.subarray(0, 4).toString()).toBe('H:2,');
+        const restored = file('restored');
+        mkdirSync(restored);
+        writeFileSync(join(restored, 'tessera.mv.db'), body);
+        const count = 'SELECT COUNT(*), MAX(id) + 1 FROM payloads';
+        const { stdout } = spawnSync('java', [...shell(restored), '-sql', count], { encoding: 'utf8' });
+        const [found, last] = /(\d+) *\| *(\d+)/.exec(stdout)!.slice(1).map(Number);
+        expect(found, stdout).toBe(last);
+        // what H2 was given in its last second it may not have written yet
+        expect(found).toBeGreaterThan(before - 10);
+      } finally {
+        manager.kill('SIGKILL');
+        rmSync(h2, { force: true });
+      }
+    },
+    120_000,
+  );
+
+  it('that is written to while it is read is never taken for whole', async () => {
+    writeFileSync(h2, Buffer.alloc(3 * MEBIBYTE));
+    const read = (await databaseFile(data))!;
+    const got: Uint8Array[] = [];
+    // in place, as H2 does: its size stays
+    const database = openSync(h2, 'r+');
+    await expect(
+      (async () => {
+        for await (const piece of read.pieces) {
+          got.push(piece);
+          writeSync(database, 'x', 0);
+        }
+      })(),
+    ).rejects.toThrow('written to');
+    closeSync(database);
+    expect(got.length).toBe(1);
+  });
+
+  it('is given to backups alone, who get nothing else', async () => {
+    const ask = async (role: string, path: string) => {
+      const agent = new Agent({ connect: { ...pem(role), servername: 'localhost' } });
+      const { statusCode, body } = await request(`${manager().url}${path}`, { dispatcher: agent });
+      await body.dump();
+      await agent.destroy();
+      return statusCode;
+    };
+    expect(await ask('backup', '/backup/database')).toBe(200);
+    expect(await ask('backup', '/status')).toBe(403);
+    expect(await ask('node', '/backup/database')).toBe(403);
+  });
+});

@@ -1,0 +1,91 @@
+import type { Queries } from '../../adapters/store/store.ts';
+import { type DumpHeader, quoted } from './dump.ts';
+
+const ROWS_AT_ONCE = 200;
+
+interface LoadOptions {
+  /** Brings an empty database to the tables of the signer; given the exec of the same transaction. */
+  readonly migrate: () => Promise<unknown>;
+  readonly exec: (sql: string) => Promise<unknown>;
+}
+
+/**
+ * Loads a dump into an empty database, all in the caller's transaction.
+ * @returns rows by table, as counted in the database afterwards
+ * @throws Error when the dump is cut off, of a newer program, or the database holds something already
+ */
+export async function loadDatabase(
+  queries: Queries,
+  lines: AsyncIterable<string>,
+  { migrate, exec }: LoadOptions,
+): Promise<{ header: DumpHeader; rows: Record<string, number> }> {
+  let header: DumpHeader | undefined;
+  let expected: Record<string, number> | undefined;
+  let pending: { table: string; rows: string[] } = { table: '', rows: [] };
+  const flush = async () => {
+    if (pending.rows.length > 0) await insert(queries, pending.table, pending.rows);
+    pending = { table: pending.table, rows: [] };
+  };
+  for await (const line of lines) {
+    if (header === undefined) {
+      header = await prepare(queries, line, migrate, exec);
+      continue;
+    }
+    const row = /^\{"t":("(?:[^"\\]|\\.)*"),"r":(.*)\}$/s.exec(line);
+    if (row === null) {
+      expected = (JSON.parse(line) as { end?: Record<string, number> }).end;
+      continue;
+    }
+    const table = JSON.parse(row[1]!) as string;
+    if (!header.tables.includes(table))
+      throw new Error(`the dump has rows of ${table}, which its header does not name`);
+    if (table !== pending.table || pending.rows.length >= ROWS_AT_ONCE) await flush();
+    pending = { table, rows: [...(table === pending.table ? pending.rows : []), row[2]!] };
+  }
+  await flush();
+  if (header === undefined || expected === undefined) throw new Error('the dump is cut off: its last line is missing');
+  for (const sql of header.after ?? []) await exec(sql);
+  const rows: Record<string, number> = {};
+  for (const table of header.tables) {
+    const [row] = await queries.query<{ count: string | number }>(`SELECT count(*) AS count FROM ${quoted(table)}`);
+    rows[table] = Number(row!.count);
+    if (rows[table] !== expected[table])
+      throw new Error(`${table} has ${rows[table]} rows after loading, and the dump says ${expected[table]}`);
+  }
+  return { header, rows };
+}
+
+async function prepare(
+  queries: Queries,
+  line: string,
+  migrate: () => Promise<unknown>,
+  exec: (sql: string) => Promise<unknown>,
+): Promise<DumpHeader> {
+  const header = (JSON.parse(line) as { header?: DumpHeader }).header;
+  if (header?.format !== 1) throw new Error('this is no dump of a database that this program knows');
+  if (header.kind === 'signer') {
+    await migrate();
+    const [row] = await queries.query<{ version: number }>('SELECT max(version) AS version FROM schema_migrations');
+    if (Number(row?.version) < (header.version ?? 0))
+      throw new Error(`the dump is of a newer program (migration ${header.version}): load it with that one`);
+    for (const table of header.tables) {
+      const [found] = await queries.query<{ some: boolean }>(`SELECT EXISTS (SELECT 1 FROM ${quoted(table)}) AS some`);
+      if (found?.some) throw new Error(`the database is not empty: ${table} has rows; nothing is overwritten`);
+    }
+    return header;
+  }
+  for (const sql of header.before ?? []) await exec(sql);
+  return header;
+}
+
+/** Columns that are newer than the dump are not in its rows, and get their defaults. */
+async function insert(queries: Queries, table: string, rows: readonly string[]): Promise<void> {
+  const name = quoted(table);
+  const columns = Object.keys(JSON.parse(rows[0]!) as object)
+    .map(quoted)
+    .join(', ');
+  await queries.query(
+    `INSERT INTO ${name} (${columns}) SELECT ${columns} FROM json_populate_recordset(NULL::${name}, $1::json)`,
+    [`[${rows.join(',')}]`],
+  );
+}

@@ -1,0 +1,114 @@
+import { createHash, generateKeyPairSync, randomBytes } from 'node:crypto';
+import { gzipSync } from 'node:zlib';
+import type { BackupConfig } from '@quorum-operator/common/contracts/backup-config.ts';
+import { publicKeyOf, sealKey } from '@quorum-operator/common/formats/sealed-key.ts';
+import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { savedAs, unlockedKeyFile } from '@quorum-operator/common/test/key-file-fixture.ts';
+import { computeAddress, SigningKey } from 'ethers';
+import { beforeAll, expect, it } from 'vitest';
+import { pack } from '../../adapters/hsm/tar.ts';
+import { checkObjects, type StoredData } from './objects.ts';
+
+const NODE_KEY = '42'.repeat(32);
+const GENESIS = '{"config":{"chainId":1}}';
+const ACCOUNT = computeAddress(`0x${'43'.repeat(32)}`);
+const privateKey = randomBytes(32);
+const publicKey = publicKeyOf(privateKey);
+const owner = { organization: 'alpha', tesseraNode: 'box', name: 'main', publicKey };
+const { publicKey: sealingKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
+const sealed = sealKey(owner, privateKey, sealingKey.export({ format: 'pem', type: 'spki' }) as string);
+
+const secret = (values: Record<string, string | Buffer>): StoredData =>
+  Object.fromEntries(Object.entries(values).map(([key, value]) => [key, Buffer.from(value).toString('base64')]));
+const token = async (files: Parameters<typeof pack>[0]) =>
+  secret({ 'token.json': JSON.stringify({ keys: [{ address: ACCOUNT }] }), 'token.tar.gz': await pack(files) });
+
+const wanted = [
+  ['NodeKeys', 'Secret', 'member-nodekey'],
+  ['Authority', 'Secret', 'organization-ca'],
+  ['TesseraKeys', 'Secret', 'plain'],
+  ['TesseraKeys', 'Secret', 'sealed'],
+  ['SignerToken', 'Secret', 'token'],
+  ['Genesis', 'ConfigMap', 'genesis'],
+] as const;
+const config: Pick<BackupConfig, 'objects' | 'expected'> = {
+  objects: wanted.map(([content, kind, name]) => ({
+    content,
+    directory: '/unused',
+    manifest: { apiVersion: 'v1', kind, metadata: { name, namespace: 'demo-alpha' } },
+  })),
+  expected: {
+    nodeKeys: [
+      {
+        secret: 'member-nodekey',
+        address: computeAddress(`0x${NODE_KEY}`),
+        enodeId: new SigningKey(`0x${NODE_KEY}`).publicKey.slice(4),
+      },
+    ],
+    tesseraKeys: ['plain', 'sealed'].map((name) => ({ secret: name, publicKey })),
+    genesis: [{ configMap: 'genesis', sha256: createHash('sha256').update(GENESIS).digest('hex').slice(0, 12) }],
+    tokens: [{ secret: 'token', addresses: [ACCOUNT] }],
+  },
+};
+let good: Record<string, StoredData>;
+
+beforeAll(async () => {
+  const { certificatePem, keyPem } = await createAuthority({ commonName: 'alpha', now: new Date(), days: 1 });
+  good = {
+    'Secret-member-nodekey': secret({ nodekey: NODE_KEY }),
+    'Secret-organization-ca': secret({ 'tls.crt': certificatePem, 'tls.key': keyPem }),
+    'Secret-plain': secret({ privateKey: privateKey.toString('base64'), publicKey }),
+    'Secret-sealed': secret({ 'main.json': JSON.stringify(sealed) }),
+    'Secret-token': await token([{ path: 'token.object', kind: 'file', content: Buffer.from('x') }]),
+    'ConfigMap-genesis': { 'genesis.json': GENESIS },
+  };
+});
+
+const check = (changes: Record<string, StoredData | undefined> = {}) => {
+  const stored = Object.entries({ ...good, ...changes }).filter((each): each is [string, StoredData] => !!each[1]);
+  return checkObjects(new Map(stored.map(([name, data]) => [`objects/${name}.json`, data])), config);
+};
+
+it('objects of a backup pass when each gives what the network knows', async () => {
+  await expect(check()).resolves.toBeUndefined();
+});
+
+it('a compressed genesis is checked by its text', async () => {
+  const compressed = (text: string) => ({ 'ConfigMap-genesis': secret({ 'genesis.json.gz': gzipSync(text) }) });
+  await expect(check(compressed(GENESIS))).resolves.toBeUndefined();
+  await expect(check(compressed('{}'))).rejects.toThrow('and that of the network is');
+});
+
+const otherKey = randomBytes(32);
+it.each<[string, string, StoredData | undefined, string]>([
+  ['an object that is missing', 'Secret-token', undefined, 'Secret token (SignerToken) is not in it'],
+  ['an object without data', 'Secret-plain', {}, 'Secret plain (TesseraKeys) is empty'],
+  ["another node's key", 'Secret-member-nodekey', secret({ nodekey: '43'.repeat(32) }), 'the node is known as'],
+  ['no node key', 'Secret-member-nodekey', secret({ nodekey: 'x' }), 'holds no node key'],
+  ['an authority without its key', 'Secret-organization-ca', secret({ 'tls.crt': 'x' }), 'no certificate with its key'],
+  ["another manager's key", 'Secret-plain', secret({ privateKey: otherKey.toString('base64') }), 'is known by'],
+  ['half a key', 'Secret-plain', secret({ privateKey: 'AAAA' }), 'holds no key of a transaction manager'],
+  [
+    'a sealed key that is damaged',
+    'Secret-sealed',
+    secret({ 'main.json': '{"v":1}' }),
+    'holds no key of a transaction',
+  ],
+  ['another genesis', 'ConfigMap-genesis', { 'genesis.json': '{}' }, 'and that of the network is'],
+  ['a token without the account', 'Secret-token', secret({ 'token.json': '{}' }), `no token with account ${ACCOUNT}`],
+  ['a token without files', 'Secret-token', await token([]), 'holds an empty token'],
+])('%s fails it by name', async (_, name, data, words) => {
+  await expect(check({ [name]: data })).rejects.toThrow(words);
+});
+
+it('nothing of a key is in what it says', async () => {
+  const text = otherKey.toString('base64');
+  await expect(check({ 'Secret-plain': secret({ privateKey: text }) })).rejects.toThrow(publicKeyOf(otherKey));
+  await expect(check({ 'Secret-plain': secret({ privateKey: text }) })).rejects.not.toThrow(text);
+});
+
+it.each(Object.entries(savedAs))("Tessera's key file saved as %s passes", async (_, save) => {
+  await expect(
+    check({ 'Secret-plain': secret({ privateKey: save(unlockedKeyFile(privateKey)) }) }),
+  ).resolves.toBeUndefined();
+});

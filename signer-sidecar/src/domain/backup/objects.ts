@@ -1,0 +1,102 @@
+/** What Secrets and ConfigMaps of an archive must give by themselves: a key its public half, a genesis its digest. */
+import { createHash, createPrivateKey, X509Certificate } from 'node:crypto';
+import { gunzipSync } from 'node:zlib';
+import type { BackupConfig } from '@quorum-operator/common/contracts/backup-config.ts';
+import { parsePrivateKey } from '@quorum-operator/common/formats/key-file.ts';
+import { publicKeyOf, sealedKeySchema } from '@quorum-operator/common/formats/sealed-key.ts';
+import { computeAddress, SigningKey } from 'ethers';
+import { unpack } from '../../adapters/hsm/tar.ts';
+
+/** `data` of an object as the archive has it: of a Secret in base64. */
+export type StoredData = Readonly<Record<string, string>>;
+type Expected = BackupConfig['expected'];
+
+/**
+ * Checks each object that was to be backed up.
+ * @param stored by path in the archive
+ * @throws Error that names the object and what is wrong with it, and shows nothing of a key
+ */
+export async function checkObjects(
+  stored: ReadonlyMap<string, StoredData>,
+  { objects, expected }: Pick<BackupConfig, 'objects' | 'expected'>,
+): Promise<void> {
+  for (const { content, manifest } of objects) {
+    const { kind, metadata } = manifest;
+    const what = `${kind} ${metadata.name} (${content})`;
+    const data = stored.get(`objects/${kind}-${metadata.name}.json`);
+    if (!data) throw new Error(`${what} is not in it`);
+    if (Object.keys(data).length === 0) throw new Error(`${what} is empty`);
+    if (content === 'Authority') checkAuthority(what, data);
+  }
+  const secret = (name: string) => stored.get(`objects/Secret-${name}.json`) ?? {};
+  for (const key of expected.nodeKeys) checkNodeKey(key, secret(key.secret));
+  for (const key of expected.tesseraKeys) checkTesseraKey(key, secret(key.secret));
+  for (const token of expected.tokens) await checkToken(token, secret(token.secret));
+  for (const { configMap, sha256 } of expected.genesis) {
+    const { 'genesis.json': plain = '', 'genesis.json.gz': compressed } =
+      stored.get(`objects/ConfigMap-${configMap}.json`) ?? {};
+    const text = compressed ? gunzipSync(Buffer.from(compressed, 'base64')) : plain;
+    const found = createHash('sha256').update(text).digest('hex');
+    if (!found.startsWith(sha256))
+      throw new Error(
+        `the genesis in ConfigMap ${configMap} has SHA-256 ${found}, and that of the network is ${sha256}`,
+      );
+  }
+}
+
+function text(data: StoredData, key: string): string {
+  return Buffer.from(data[key] ?? '', 'base64')
+    .toString('utf8')
+    .trim();
+}
+
+/** The key gives the address, and the identity among peers, by which the network knows the node. */
+function checkNodeKey({ secret, address, enodeId }: Expected['nodeKeys'][number], data: StoredData): void {
+  const key = text(data, 'nodekey');
+  if (!/^[0-9a-f]{64}$/i.test(key)) throw new Error(`Secret ${secret} holds no node key`);
+  const found = computeAddress(`0x${key}`);
+  if (address !== undefined && found.toLowerCase() !== address.toLowerCase())
+    throw new Error(`Secret ${secret} holds the key of ${found}, and the node is known as ${address}`);
+  const id = new SigningKey(`0x${key}`).publicKey.slice(4);
+  if (enodeId !== undefined && id !== enodeId)
+    throw new Error(
+      `Secret ${secret} gives the enode ${id.slice(0, 16)}…, and the node is known as ${enodeId.slice(0, 16)}…`,
+    );
+}
+
+/** A key in the clear gives its public key. A sealed one opens in the HSM alone: here it is whole, and sealed as the key of that name. */
+function checkTesseraKey({ secret, publicKey }: Expected['tesseraKeys'][number], data: StoredData): void {
+  const sealed = Object.keys(data).find((name) => name.endsWith('.json'));
+  let found: string | undefined;
+  try {
+    found = sealed
+      ? sealedKeySchema.parse(JSON.parse(text(data, sealed))).publicKey
+      : publicKeyOf(parsePrivateKey(Buffer.from(data.privateKey ?? '', 'base64'), 'privateKey'));
+  } catch {
+    throw new Error(`Secret ${secret} holds no key of a transaction manager`);
+  }
+  if (found !== publicKey)
+    throw new Error(`Secret ${secret} holds the key of ${found}, and the transaction manager is known by ${publicKey}`);
+}
+
+/** The authority can issue: its key is that of its certificate. */
+function checkAuthority(what: string, data: StoredData): void {
+  let fits = false;
+  try {
+    fits = new X509Certificate(text(data, 'tls.crt')).checkPrivateKey(createPrivateKey(text(data, 'tls.key')));
+  } catch {
+    // neither certificate nor key
+  }
+  if (!fits) throw new Error(`${what} holds no certificate with its key`);
+}
+
+/** Tokens of SoftHSM unpack, and are those with the organization's accounts. Their keys open with the PINs alone. */
+async function checkToken({ secret, addresses }: Expected['tokens'][number], data: StoredData): Promise<void> {
+  const record = text(data, 'token.json').toLowerCase();
+  const missing = addresses.find((address) => !record.includes(address.toLowerCase()));
+  if (missing !== undefined) throw new Error(`Secret ${secret} holds no token with account ${missing}`);
+  const packed = data['token.tar.gz'];
+  if (packed === undefined) return;
+  const files = (await unpack(Buffer.from(packed, 'base64'))).filter(({ kind }) => kind === 'file');
+  if (files.length === 0) throw new Error(`Secret ${secret} holds an empty token`);
+}

@@ -1,0 +1,187 @@
+/** Tries a restore: everything is read from the archive as it lies at the destination, and tried. */
+import { createHash } from 'node:crypto';
+import { rmSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { PGlite } from '@electric-sql/pglite';
+import type { BackupConfig } from '@quorum-operator/common/contracts/backup-config.ts';
+import { type AuditReport, AuditVerifier, verifyAudit } from '@quorum-operator/common/formats/audit/verify.ts';
+import { bytes, type IndexEntry, readArchive } from '@quorum-operator/common/formats/backup/archive.ts';
+import { BackupError, noRoom } from '@quorum-operator/common/formats/backup/failure.ts';
+import type { Manifest } from '@quorum-operator/common/formats/backup/manifest.ts';
+import type { TarFile } from '@quorum-operator/common/formats/backup/tar.ts';
+import { migrate } from '../../adapters/store/migrate.ts';
+import type { Queries } from '../../adapters/store/store.ts';
+import { exportAudit } from '../audit/export.ts';
+import { linesOf } from './lines.ts';
+import { loadDatabase } from './load.ts';
+import { checkObjects, type StoredData } from './objects.ts';
+
+type Expected = Pick<BackupConfig, 'expected' | 'objects' | 'signers' | 'databases' | 'scratchDirectory'>;
+
+/**
+ * @param archive the encrypted bytes, as read from the destination
+ * @returns the archive's index
+ * @throws BackupError RestoreFailed that says what could not be restored; BackupFailed when it could not be tried
+ */
+export async function prove(
+  archive: AsyncIterable<Uint8Array>,
+  manifest: Manifest,
+  identity: string,
+  config: Expected,
+): Promise<IndexEntry[]> {
+  const hash = createHash('sha256');
+  let size = 0;
+  const measured = async function* () {
+    for await (const chunk of archive) {
+      hash.update(chunk);
+      size += chunk.length;
+      yield chunk;
+    }
+  };
+  const trials = new Trials(config);
+  try {
+    const index = await readArchive(measured(), [identity], (file) => trials.take(file));
+    if (size !== manifest.archive.size || hash.digest('hex') !== manifest.archive.sha256)
+      throw new Error('its size or SHA-256 is not the one of its manifest');
+    await trials.end();
+    return index;
+  } catch (error) {
+    if (error instanceof BackupError) throw error;
+    throw new BackupError('RestoreFailed', `backup ${manifest.name} cannot be restored: ${(error as Error).message}`, {
+      cause: error,
+    });
+  } finally {
+    await trials.close();
+  }
+}
+
+interface Loading {
+  readonly input: PassThrough;
+  readonly done: Promise<void>;
+}
+
+class Trials {
+  readonly #config: Expected;
+  /** By path. */
+  readonly #objects = new Map<string, StoredData>();
+  /** By path without the number of the piece. */
+  readonly #streams = new Map<string, Loading>();
+
+  constructor(config: Expected) {
+    this.#config = config;
+  }
+
+  async take({ path, body }: TarFile): Promise<void> {
+    if (path.startsWith('objects/')) {
+      const object = JSON.parse((await bytes(body)).toString('utf8')) as { data?: StoredData; binaryData?: StoredData };
+      this.#objects.set(path, { ...object.data, ...object.binaryData });
+      return;
+    }
+    const [, stream] = /^((?:databases|audit)\/.*\.ndjson)\.\d{6}$/.exec(path) ?? [];
+    if (stream === undefined) return;
+    const loading = this.#streams.get(stream) ?? (await this.#begin(stream));
+    if (loading.input.writableEnded) throw new Error(`${path} is not with the other pieces`);
+    for await (const chunk of body) {
+      if (!loading.input.write(chunk)) await Promise.race([drained(loading.input), loading.done]);
+    }
+  }
+
+  /** One after the other: there is to be room for the largest database, and not for all. */
+  async #begin(stream: string): Promise<Loading> {
+    await this.#finish();
+    const input = new PassThrough();
+    const lines = linesOf(input);
+    const signer = /^(?:databases\/signer-|audit\/)(.+)\.ndjson$/.exec(stream)?.[1];
+    const publicKeys = this.#config.signers.find(({ name }) => name === signer)?.publicKeys ?? [];
+    const work = stream.startsWith('audit/')
+      ? audited(lines, publicKeys, stream)
+      : this.#load(lines, publicKeys, stream);
+    const done = work.finally(() => input.resume());
+    done.catch(() => undefined);
+    const loading = { input, done };
+    this.#streams.set(stream, loading);
+    return loading;
+  }
+
+  async end(): Promise<void> {
+    await checkObjects(this.#objects, this.#config);
+    for (const { name, database, audit } of this.#config.signers) {
+      if (database) this.#assertThere(`databases/signer-${name}.ndjson`);
+      if (audit) this.#assertThere(`audit/${name}.ndjson`);
+    }
+    for (const { name } of this.#config.databases) this.#assertThere(`databases/tessera-${name}.ndjson`);
+    await this.#finish();
+  }
+
+  async #finish(): Promise<void> {
+    for (const { input, done } of this.#streams.values()) {
+      input.end();
+      await done;
+    }
+  }
+
+  #load(lines: AsyncIterable<string>, publicKeys: readonly string[], stream: string): Promise<void> {
+    return loaded(lines, publicKeys, stream, join(this.#config.scratchDirectory, basename(stream)));
+  }
+
+  #assertThere(stream: string): void {
+    if (!this.#streams.has(stream)) throw new Error(`${stream} is not in it`);
+  }
+
+  async close(): Promise<void> {
+    for (const { input } of this.#streams.values()) input.destroy();
+  }
+}
+
+/** Tables are made in the transaction that fills them: so nothing is written twice, to them and to the log of changes. */
+const SETTINGS = ['wal_level = minimal', 'max_wal_senders = 0'];
+/** Postgres' code for a disk that is full. */
+const DISK_FULL = '53100';
+
+/** Into a throw-away database; of a signer, the audit log in it is verified, too. */
+async function loaded(
+  lines: AsyncIterable<string>,
+  publicKeys: readonly string[],
+  what: string,
+  directory: string,
+): Promise<void> {
+  const database = await PGlite.create(directory, { postgresqlconf: SETTINGS });
+  try {
+    await database.transaction(async (tx) => {
+      const queries: Queries = {
+        query: async <Row>(sql: string, parameters: unknown[] = []) => (await tx.query<Row>(sql, parameters)).rows,
+      };
+      const exec = (sql: string) => tx.exec(sql);
+      const { header } = await loadDatabase(queries, lines, { exec, migrate: () => migrate(queries, exec) });
+      if (header.kind !== 'signer') return;
+      const verifier = new AuditVerifier({ publicKey: publicKeys });
+      await exportAudit(queries, (line) => verifier.line(line.trimEnd()), { tail: true });
+      judge(verifier.end(), `the audit log in ${what}`);
+    });
+  } catch (error) {
+    if ((error as { code?: string }).code === DISK_FULL) throw noRoom(what);
+    throw new Error(`${what}: ${(error as Error).message}`, { cause: error });
+  } finally {
+    await database.close();
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+async function audited(lines: AsyncIterable<string>, publicKeys: readonly string[], what: string): Promise<void> {
+  judge(await verifyAudit(lines, { publicKey: publicKeys }), what);
+}
+
+function judge(report: AuditReport, what: string): void {
+  // a log that is younger than its first checkpoint: its chain holds, and nobody has signed for it yet
+  const [fault] = report.faults;
+  const unsigned =
+    report.checkpoints === 0 && report.faultsTotal === 1 && fault?.what.startsWith('there is no checkpoint');
+  if (!report.ok && !unsigned) throw new Error(`${what}: ${report.faults[0]?.what} (${report.faultsTotal} faults)`);
+}
+
+function drained(stream: PassThrough): Promise<void> {
+  return new Promise((resolve) => {
+    stream.once('drain', resolve).once('close', resolve);
+  });
+}

@@ -1,0 +1,205 @@
+/** What a backup consists of, file by file, read when the archive comes to it. */
+
+import { isUtf8 } from 'node:buffer';
+import { createReadStream, readdirSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { BackupConfig } from '@quorum-operator/common/contracts/backup-config.ts';
+import type { ArchiveFile } from '@quorum-operator/common/formats/backup/archive.ts';
+import { BackupError } from '@quorum-operator/common/formats/backup/failure.ts';
+import { Agent, request } from 'undici';
+import { BEGIN_DUMP, dumpDatabase } from './dump.ts';
+import { postgresClient } from './postgres.ts';
+
+/** Streams of unknown length are cut into pieces of this size, since tar asks for sizes first and nothing goes to a disk in the clear. */
+const PIECE_BYTES = 4 * 1024 * 1024;
+
+/** A manager that starts, or whose database is never left alone, has so long. */
+const EMBEDDED_MS = 120_000;
+
+/** @throws BackupError SourceUnreadable, naming the source */
+export async function* backupFiles(config: BackupConfig): AsyncGenerator<ArchiveFile> {
+  yield* objects(config);
+  const resources = readFileSync(config.resourcesFile);
+  yield { path: 'resources.json', content: 'Resources', size: resources.length, body: [resources] };
+  for (const signer of config.signers) {
+    if (signer.database)
+      yield* pieces(`databases/signer-${signer.name}.ndjson`, 'SignerDatabase', doorText(signer, '/backup/database'));
+    if (signer.audit)
+      yield* pieces(`audit/${signer.name}.ndjson`, 'AuditLog', doorText(signer, '/audit?limit=1000&tail=true'));
+  }
+  for (const database of config.databases)
+    yield* pieces(`databases/tessera-${database.name}.ndjson`, 'TesseraDatabase', databaseText(database));
+  for (const manager of config.embedded) yield await databaseFile(manager);
+  if (config.logsDirectory !== undefined) yield* logs(config.logsDirectory, '');
+}
+
+async function* objects(config: BackupConfig): AsyncGenerator<ArchiveFile> {
+  for (const { content, directory, manifest } of config.objects) {
+    const { kind, metadata } = manifest;
+    let values: Record<string, Buffer>;
+    try {
+      // the names that the kubelet's links begin with are its own
+      const keys = readdirSync(directory).filter((key) => !key.startsWith('..'));
+      values = Object.fromEntries(keys.map((key) => [key, readFileSync(join(directory, key))]));
+    } catch (error) {
+      throw new BackupError('SourceUnreadable', `${kind} ${metadata.name}: ${(error as Error).message}`);
+    }
+    const text = Buffer.from(`${JSON.stringify({ ...manifest, ...dataOf(kind, values) }, null, 2)}\n`);
+    yield { path: `objects/${kind}-${metadata.name}.json`, content, size: text.length, body: [text] };
+  }
+}
+
+function dataOf(kind: 'Secret' | 'ConfigMap', values: Record<string, Buffer>): Record<string, unknown> {
+  const base64 = (entries: [string, Buffer][]) =>
+    Object.fromEntries(entries.map(([key, value]) => [key, value.toString('base64')]));
+  const entries = Object.entries(values);
+  if (kind === 'Secret') return { data: base64(entries) };
+  const binary = entries.filter(([, value]) => !isUtf8(value));
+  const texts = entries.filter(([, value]) => isUtf8(value)).map(([key, value]) => [key, value.toString('utf8')]);
+  return { data: Object.fromEntries(texts), ...(binary.length > 0 ? { binaryData: base64(binary) } : {}) };
+}
+
+async function* pieces(path: string, content: string, source: AsyncIterable<Uint8Array>): AsyncGenerator<ArchiveFile> {
+  let number = 0;
+  let held: Uint8Array[] = [];
+  let size = 0;
+  const piece = (): ArchiveFile => {
+    const file = { path: `${path}.${String(number).padStart(6, '0')}`, content, size, body: held };
+    number += 1;
+    [held, size] = [[], 0];
+    return file;
+  };
+  for await (const chunk of source) {
+    held.push(chunk);
+    size += chunk.length;
+    if (size >= PIECE_BYTES) yield piece();
+  }
+  if (size > 0 || number === 0) yield piece();
+}
+
+type SignerSource = BackupConfig['signers'][number];
+type EmbeddedSource = BackupConfig['embedded'][number];
+
+function agentOf({ serverName, tls }: Pick<EmbeddedSource, 'serverName' | 'tls'>): Agent {
+  return new Agent({
+    connect: {
+      ca: readFileSync(tls.caFile, 'utf8'),
+      cert: readFileSync(tls.certFile, 'utf8'),
+      key: readFileSync(tls.keyFile, 'utf8'),
+      servername: serverName,
+      timeout: 10_000,
+    },
+    headersTimeout: 300_000,
+    bodyTimeout: 60_000,
+  });
+}
+
+/** Waits until a door of each signer answers, whatever it answers; one that does not is named by whoever asks it next. */
+export async function doorsAnswer(signers: readonly SignerSource[], withinMs: number): Promise<void> {
+  const until = performance.now() + withinMs;
+  for (const signer of signers) {
+    const agent = agentOf(signer);
+    try {
+      while (performance.now() < until) {
+        const answered = await request(`${signer.url}/`, { dispatcher: agent }).then(
+          ({ body }) => body.dump().then(() => true),
+          () => false,
+        );
+        if (answered) break;
+        await sleep(2_000);
+      }
+    } finally {
+      await agent.destroy();
+    }
+  }
+}
+
+async function* doorText(signer: SignerSource, path: string): AsyncGenerator<Uint8Array> {
+  const { name, url } = signer;
+  const agent = agentOf(signer);
+  const what = `${path.startsWith('/audit') ? 'the audit log' : 'the database'} of signer ${name}`;
+  try {
+    const { statusCode, body } = await request(`${url}${path}`, { dispatcher: agent });
+    if (statusCode !== 200) {
+      const text = (await body.text()).slice(0, 300);
+      throw new BackupError('SourceUnreadable', `${what}: its door answered ${statusCode} ${text}`);
+    }
+    yield* body;
+  } catch (error) {
+    if (error instanceof BackupError) throw error;
+    throw new BackupError('SourceUnreadable', `${what}: ${(error as Error).message}`, { cause: error });
+  } finally {
+    await agent.destroy();
+  }
+}
+
+/** Asked for again while the file is being written to: then the companion cuts it off. */
+async function databaseFile(manager: EmbeddedSource, withinMs = EMBEDDED_MS): Promise<ArchiveFile> {
+  const { name, url } = manager;
+  const agent = agentOf(manager);
+  const until = performance.now() + withinMs;
+  try {
+    for (;;) {
+      const found = await request(`${url}/backup/database`, { dispatcher: agent })
+        .then(async ({ statusCode, headers, body }) => {
+          if (statusCode !== 200) return `its companion answered ${statusCode} ${(await body.text()).slice(0, 300)}`;
+          const file = /filename="([\w.]+)"/.exec(String(headers['content-disposition']))?.[1];
+          return { file, content: Buffer.from(await body.arrayBuffer()) };
+        })
+        .catch((error: Error) => error.message);
+      if (typeof found === 'object') {
+        const { file, content } = found;
+        const path = `databases/tessera-${name}/${file}`;
+        return { path, content: 'TesseraDatabase', size: content.length, body: [content] };
+      }
+      if (performance.now() > until)
+        throw new BackupError('SourceUnreadable', `the embedded database of ${name}: ${found.trim()}`);
+      await sleep(1_000);
+    }
+  } finally {
+    await agent.destroy();
+  }
+}
+
+async function* databaseText(source: BackupConfig['databases'][number]): AsyncGenerator<Uint8Array> {
+  const client = postgresClient(source);
+  try {
+    await client.connect();
+    await client.query('BEGIN');
+    await client.query(BEGIN_DUMP);
+    yield* collected((write) =>
+      dumpDatabase({ query: async (sql, values = []) => (await client.query(sql, values)).rows }, 'tables', write),
+    );
+    await client.query('COMMIT');
+  } catch (error) {
+    const message = `the database of ${source.name} at ${source.host}: ${(error as Error).message}`;
+    throw new BackupError('SourceUnreadable', message, { cause: error });
+  } finally {
+    await client.end().catch(() => undefined);
+  }
+}
+
+/** A writer turned into a stream; the writer waits until what it wrote is taken. */
+async function* collected(work: (write: (text: string) => Promise<void>) => Promise<void>): AsyncGenerator<Uint8Array> {
+  const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
+  const writer = writable.getWriter();
+  const done = work(async (text) => writer.write(Buffer.from(text))).then(
+    () => writer.close(),
+    (error: unknown) => writer.abort(error).catch(() => undefined),
+  );
+  yield* readable as unknown as AsyncIterable<Uint8Array>;
+  await done;
+}
+
+async function* logs(root: string, relative: string): AsyncGenerator<ArchiveFile> {
+  for (const entry of readdirSync(join(root, relative), { withFileTypes: true })) {
+    const path = relative === '' ? entry.name : `${relative}/${entry.name}`;
+    if (entry.isDirectory()) yield* logs(root, path);
+    if (!entry.isFile()) continue;
+    // a file that grows meanwhile is taken as long as it is now
+    const { size } = statSync(join(root, path));
+    const body = size === 0 ? [] : createReadStream(join(root, path), { end: size - 1 });
+    yield { path: `logs/${path}`, content: 'Logs', size, body };
+  }
+}

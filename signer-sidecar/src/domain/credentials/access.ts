@@ -1,0 +1,232 @@
+/**
+ * Who may have something signed: whoever shows an open session of his own, or his password. What was opened is remembered
+ * here without anything secret, so that a signature costs no more than a look into a map.
+ */
+import { createHmac, randomBytes } from 'node:crypto';
+import { secretHash } from '../../adapters/sealing/sealing.ts';
+import { CredentialError, type SessionRow, type UserRole } from '../../adapters/sealing/types.ts';
+import type { AccessProof, Caller } from '../../base/caller.ts';
+import { databaseUnavailable, type RpcError } from '../../base/errors.ts';
+import { identityKey } from '../../base/identity.ts';
+import type { Authorizer } from '../signing/nonces/authorizer.ts';
+import type { Organization } from './organization.ts';
+import { sessionInvalid, sessionRequired, toRefusal } from './refusals.ts';
+import { stillGood } from './session-rows.ts';
+
+/** A password that was shown with a request opens the credential for so long. */
+const PASSWORD_GRANT_MS = 60_000;
+/** So long the token stays logged in to for it: whoever shows his password now and then does not make a login each time. As a session lasts. */
+const PASSWORD_HOLD_MS = 900_000;
+/** How soon a revocation elsewhere is noticed. */
+const CHECK_MS = 2_000;
+/** So long a grant is good without word from the database. */
+const MAX_UNCHECKED_MS = 10_000;
+const MAX_GRANTS = 10_000;
+
+/** Says that somebody's credential is open in the HSM process. */
+export interface Grant {
+  readonly user: string;
+  readonly role: UserRole;
+  /** Of the session; absent for a password. */
+  readonly session?: string;
+  /** For the audit log. */
+  readonly rules: string[];
+  /** `identityKey` of whose it is. */
+  readonly identity: string;
+  /** Milliseconds since 1970. */
+  readonly expiresAt: number;
+  /** Of the HSM process when it was opened there. */
+  readonly epoch: number;
+  /** Of the key under the password, which each has its own of. */
+  readonly salt?: string;
+}
+
+export class Access implements Authorizer {
+  readonly #organization: Organization;
+  readonly #grants = new Map<string, Grant>();
+  readonly #opening = new Map<string, Promise<Grant>>();
+  readonly #passwordKey = randomBytes(32);
+  #checkedAt = 0;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(organization: Organization) {
+    this.#organization = organization;
+  }
+
+  /** What is open here now. */
+  get size(): number {
+    return this.#grants.size;
+  }
+
+  /** Looks after revocations until `stop`. */
+  start(): void {
+    this.#timer = setInterval(() => void this.check().catch(() => undefined), CHECK_MS).unref();
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+
+  authorize(caller: Caller): string[] | Promise<string[]> {
+    const grant = this.open(caller);
+    return grant instanceof Promise ? grant.then(({ rules }) => rules) : grant.rules;
+  }
+
+  /** @throws RpcError session_required, session_invalid, wrong_password, or why it cannot be opened now */
+  open(caller: Caller): Grant | Promise<Grant> {
+    const { access, identity } = caller;
+    if (access === undefined) throw sessionRequired();
+    const key = this.#keyOf(access, caller);
+    const grant = this.#grants.get(key);
+    const { hsm, now } = this.#organization;
+    if (grant !== undefined && grant.expiresAt > now() && grant.epoch === hsm.epoch()) {
+      if (grant.identity !== identityKey(identity)) throw sessionInvalid();
+      if (now() - this.#checkedAt < MAX_UNCHECKED_MS) return grant;
+      return this.#rechecked(key);
+    }
+    return this.#once(key, caller, access);
+  }
+
+  /** Names a proof without keeping it: the hash of a session's secret, a keyed hash of a password. */
+  #keyOf(access: AccessProof, { identity }: Caller): string {
+    if (access.kind === 'session') return secretHash('session', access.secret);
+    return createHmac('sha256', this.#passwordKey).update(identityKey(identity)).update(access.password).digest('hex');
+  }
+
+  async #rechecked(key: string): Promise<Grant> {
+    try {
+      await this.check();
+    } catch (error) {
+      throw databaseUnavailable(error);
+    }
+    const grant = this.#grants.get(key);
+    if (grant === undefined) throw sessionInvalid();
+    return grant;
+  }
+
+  /** Requests that come with the same proof at once open it once. */
+  #once(key: string, caller: Caller, access: AccessProof): Promise<Grant> {
+    const waiting = this.#opening.get(key);
+    if (waiting !== undefined) return waiting.then((grant) => own(grant, caller));
+    const opening = this.#open(key, caller, access).finally(() => this.#opening.delete(key));
+    this.#opening.set(key, opening);
+    return opening;
+  }
+
+  async #open(key: string, caller: Caller, access: AccessProof): Promise<Grant> {
+    try {
+      const grant =
+        access.kind === 'session'
+          ? await this.#bySession(caller, access.secret)
+          : await this.#byPassword(caller, access.password);
+      this.#remember(key, grant);
+      return grant;
+    } catch (error) {
+      throw this.#refusal(error, caller);
+    }
+  }
+
+  #refusal(error: unknown, { identity: { issuer, subject } }: Caller): RpcError {
+    if (error instanceof CredentialError && error.code === 'TAMPERED') {
+      this.#organization.log.error({ err: error, issuer, subject }, 'a sealed row does not open');
+    }
+    return toRefusal(error);
+  }
+
+  async #bySession(caller: Caller, secret: string): Promise<Grant> {
+    const organization = this.#organization;
+    const attempt = async (): Promise<SessionRow> => {
+      const proof = await organization.sessionProof(caller.identity, secret);
+      const { id, expiresAt } = proof.session;
+      const credentials = await organization.credentials();
+      await organization.ask({ op: 'open', proof, credentials, hold: { id, until: expiresAt } });
+      return proof.session;
+    };
+    const session = await attempt().catch((error) => {
+      // the PIN was changed between the reading of the row and its opening
+      if (error instanceof CredentialError && error.code === 'PIN_MISMATCH') return attempt();
+      throw error;
+    });
+    const { id, user, expiresAt } = session;
+    return {
+      user: user.id,
+      role: user.role,
+      session: id,
+      rules: [`session ${id}`],
+      identity: identityKey(caller.identity),
+      expiresAt,
+      epoch: organization.hsm.epoch(),
+    };
+  }
+
+  async #byPassword(caller: Caller, password: string): Promise<Grant> {
+    const organization = this.#organization;
+    const { identity, rules } = caller;
+    const asker = { identity, rules, method: 'password', remoteAddress: caller.remoteAddress ?? 'unknown' };
+    return organization.withPassword(asker, password, async (proof) => {
+      if (proof.kind !== 'password') throw sessionInvalid();
+      const { user } = proof;
+      const now = organization.now();
+      const expiresAt = now + PASSWORD_GRANT_MS;
+      const credentials = await organization.credentials();
+      const hold = { id: `password/${user.id}`, until: now + PASSWORD_HOLD_MS };
+      const opened = await organization.ask({ op: 'open', proof, credentials, hold });
+      const { salt } = await organization.settle(proof, credentials, opened);
+      return {
+        user: user.id,
+        role: user.role,
+        rules: ['password'],
+        identity: identityKey(identity),
+        expiresAt,
+        epoch: organization.hsm.epoch(),
+        salt,
+      };
+    });
+  }
+
+  #remember(key: string, grant: Grant): void {
+    if (this.#grants.size === 0) this.#checkedAt = this.#organization.now();
+    this.#grants.set(key, grant);
+    if (this.#grants.size <= MAX_GRANTS) return;
+    const [oldest] = this.#grants.keys();
+    if (oldest !== undefined) this.#grants.delete(oldest);
+  }
+
+  /** Asks the database which grants are still good. @throws StoreUnavailableError and the like; then nothing is forgotten */
+  async check(): Promise<void> {
+    const { store, now } = this.#organization;
+    const at = now();
+    for (const [key, { expiresAt }] of this.#grants) if (expiresAt <= at) this.#grants.delete(key);
+    if (this.#grants.size > 0) {
+      const grants = [...this.#grants];
+      const sessions = grants.flatMap(([, { session }]) => session ?? []);
+      const users = grants.flatMap(([, { session, user }]) => (session === undefined ? [user] : []));
+      const good = await stillGood(store, { sessions, users: [...new Set(users)] }, at);
+      for (const [key, grant] of grants) {
+        const { session, user, salt } = grant;
+        const open = session === undefined ? good.users.get(user) === salt : good.sessions.has(session);
+        if (!open) this.#drop(key, grant);
+      }
+    }
+    this.#checkedAt = at;
+  }
+
+  #drop(key: string, { session, user }: Grant): void {
+    this.#grants.delete(key);
+    this.#organization.hsm.release(session ?? `password/${user}`);
+  }
+
+  /** Forgets what was opened by a session, or by a user, at once; other sidecars notice within seconds. */
+  revoke(what: { session: string } | { user: string }): void {
+    for (const [key, grant] of this.#grants) {
+      const hit = 'session' in what ? grant.session === what.session : grant.user === what.user;
+      if (hit) this.#drop(key, grant);
+    }
+    if ('session' in what) this.#organization.hsm.release(what.session);
+  }
+}
+
+function own(grant: Grant, { identity }: Caller): Grant {
+  if (grant.identity !== identityKey(identity)) throw sessionInvalid();
+  return grant;
+}

@@ -1,0 +1,234 @@
+/**
+ * A password and a PIN of which nothing may be left anywhere: two doors as they run in pods, a whole life of users, then a
+ * search through logs, database, files, environments and arguments. The search has to find what is planted for it.
+ */
+
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readFileSync, rmSync, unlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { searchBytes, searchFiles, searchProcesses } from '../../../test/credentials/canary-fixture.ts';
+import { makeIssuer, post, rpc, TestChain, TestPki, testConfig, until } from '../../../test/gateway/door-fixture.ts';
+import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
+import { makeTestToken, type TestToken } from '../../../test/token/softhsm-fixture.ts';
+
+const program = fileURLToPath(new URL('../../main.ts', import.meta.url));
+const random = () => Math.random().toString(36).slice(2, 12).padEnd(10, 'x');
+const PASSWORD = `canary password ${random()} é`;
+const NEXT_PASSWORD = `canary afterwards ${random()}`;
+const ADMIN_PASSWORD = `canary administrator ${random()}`;
+const PIN = `pin-${random()}`;
+const NEXT_PIN = `nip-${random()}`;
+const secrets = [PASSWORD, NEXT_PASSWORD, ADMIN_PASSWORD, PIN, NEXT_PIN];
+
+describe.skipIf(postgresBinaries() === undefined)('canaries', () => {
+  let pki: TestPki;
+  let postgres: TestPostgres;
+  let chain: TestChain;
+  let token: TestToken;
+  let issuer: Awaited<ReturnType<typeof makeIssuer>>;
+  const doors: { port: number; process: ChildProcess }[] = [];
+  /** Whatever the doors write without being told where. */
+  let home: string;
+  let output = '';
+  /** Secrets that the client holds: they may be nowhere at the sidecars, either. */
+  const held: string[] = [];
+
+  beforeAll(async () => {
+    home = mkdtempSync(join(tmpdir(), 'quorum-doors-'));
+    [pki, postgres, chain, token, issuer] = await Promise.all([
+      TestPki.create(),
+      TestPostgres.start(),
+      TestChain.start('istanbul'),
+      makeTestToken(['default'], PIN),
+      makeIssuer(),
+    ]);
+    unlinkSync(token.pinFile); // the one place where the fixture writes it
+    for (const name of ['alpha-validator', 'alpha-member']) doors.push(await startDoorProcess(name));
+  });
+
+  afterAll(async () => {
+    for (const { process } of doors) process.kill('SIGKILL');
+    await Promise.all([chain?.stop(), postgres?.stop()]);
+    pki?.remove();
+    if (token !== undefined) rmSync(token.directory, { recursive: true, force: true });
+    rmSync(home, { recursive: true, force: true });
+  });
+
+  async function startDoorProcess(name: string): Promise<{ port: number; process: ChildProcess }> {
+    const port = await freePort();
+    const key = token.record.keys[0]!;
+    const { pinFile: _, softhsm, ...hsm } = token.options;
+    const config = testConfig(pki, {
+      node: { name, namespace: 'demo-alpha', organization: 'alpha', consortium: 'demo', role: 'Member' },
+      issuers: issuer.config,
+      listen: { door: { host: '127.0.0.1', port }, ops: { port: 0 }, probes: { host: '127.0.0.1', port: 0 } },
+      upstream: { http: chain.url },
+      logging: { level: 'trace' },
+      signer: {
+        name: 'alpha-signer',
+        accounts: [{ name: 'default', address: key.address, keyId: key.id }],
+        hsm: { ...hsm, softhsm: { ...softhsm!, directory: join(token.directory, name) } },
+        database: postgres.config,
+      },
+    });
+    const file = pki.file(`${name}.json`);
+    writeFileSync(file, JSON.stringify(config));
+    const door = spawn(process.execPath, [program, 'door', '--config', file], {
+      stdio: ['ignore', 'pipe', 'pipe'],
+      cwd: home,
+      env: { ...process.env, HOME: home, TMPDIR: home },
+    });
+    for (const stream of [door.stdout, door.stderr]) stream.on('data', (chunk) => (output += chunk));
+    return { port, process: door };
+  }
+
+  async function ask(user: string, at: number, method: string, path: string, body?: object, headers = {}) {
+    const scope = user === 'admin' ? 'rpc://eth_* signer:admin' : 'rpc://eth_*';
+    const send = { path, method, token: await issuer.token(user, scope), headers };
+    const reply = await post(doors[at]!.port, pki, body ?? '', send);
+    return { status: reply.status, body: reply.body };
+  }
+
+  const transact = async (user: string, at: number, headers: Record<string, string>) => {
+    const fields = { from: token.record.keys[0]!.address, to: `0x${'33'.repeat(20)}` };
+    return ask(user, at, 'POST', '/', rpc('eth_sendTransaction', [fields]), headers);
+  };
+
+  test('a whole life of users', async () => {
+    await until(async () => {
+      const begun = await ask('admin', 0, 'POST', '/v1/bootstrap', { pin: PIN, password: ADMIN_PASSWORD }).catch(
+        () => undefined,
+      );
+      return begun?.status === 201;
+    }, 60_000);
+    const admin = await ask('admin', 1, 'POST', '/v1/sessions', { password: ADMIN_PASSWORD });
+    const adminSession = { 'quorum-session': admin.body.secret };
+    const wanted = { issuer: 'https://login.alpha.example', subject: 'alice' };
+    const invited = await ask('admin', 1, 'POST', '/v1/users', wanted, adminSession);
+    const { code } = invited.body;
+    expect((await ask('alice', 0, 'POST', '/v1/enrolments', { code, password: PASSWORD })).status).toBe(201);
+    const opened = await ask('alice', 0, 'POST', '/v1/sessions', { password: PASSWORD });
+    held.push(admin.body.secret, code, opened.body.secret);
+    const session = { 'quorum-session': opened.body.secret };
+    for (const at of [0, 1]) expect((await transact('alice', at, session)).body.result).toMatch(/^0x/);
+    const header = { 'quorum-password': encodeURIComponent(PASSWORD) };
+    expect((await transact('alice', 1, header)).body.result).toMatch(/^0x/);
+    await chain.rpc('anvil_setBalance', [token.record.keys[0]!.address, '0x1']);
+    const transfer = { amount: '1', receiver: `0x${'33'.repeat(20)}`, password: PASSWORD };
+    let transferred: Awaited<ReturnType<typeof ask>> | undefined;
+    // a busy machine may say 503: with the same key it is the same transfer
+    await until(async () => {
+      transferred = await ask('alice', 0, 'POST', '/v1/transfers', transfer, { 'idempotency-key': 'once' });
+      return transferred.status !== 503;
+    });
+    expect(transferred?.body).toMatchObject({ amount: '1' });
+    // a slip: somebody else's password, one in the wrong field, one that is no JSON
+    expect((await ask('bob', 1, 'POST', '/v1/sessions', { password: PASSWORD })).status).toBe(401);
+    expect((await ask('alice', 0, 'POST', '/v1/sessions', { pasword: PASSWORD })).status).toBe(400);
+    const broken = await post(doors[0]!.port, pki, `{"password":"${PASSWORD}"`, {
+      path: '/v1/sessions',
+      token: await issuer.token('alice', 'rpc://eth_*'),
+    });
+    expect(broken.status).toBe(400);
+    expect(broken.text).not.toContain(PASSWORD);
+    const rotated = await ask('admin', 0, 'POST', '/v1/pin', { pin: NEXT_PIN }, adminSession);
+    expect(rotated).toMatchObject({ status: 200, body: { version: 2 } });
+    for (const at of [0, 1]) expect((await transact('alice', at, session)).body.result).toMatch(/^0x/);
+    const change = { password: PASSWORD, newPassword: NEXT_PASSWORD };
+    expect((await ask('alice', 1, 'POST', '/v1/password', change)).status).toBe(204);
+    expect((await transact('alice', 1, session)).body.error.data.reason).toBe('session_invalid');
+    expect((await ask('alice', 0, 'POST', '/v1/sessions', { password: NEXT_PASSWORD })).status).toBe(201);
+  });
+
+  test('nothing of them is anywhere, and a planted one is found', async () => {
+    const all = [...secrets, ...held];
+    const folders = [pki.directory, token.directory, postgres.directory, home];
+    const dump = () => pgDump(postgres);
+    const clean = await searchEverywhere(all, folders, dump, () => output);
+    expect(clean.found).toEqual([]);
+    // it has looked at something
+    expect(clean.files).toBeGreaterThan(100);
+    expect(clean.processes).toBeGreaterThan(2);
+    expect(dump().includes('wrapped_keys') && dump().includes('alice')).toBe(true);
+    expect(output.length).toBeGreaterThan(1_000);
+    await expectPlantedFound(folders, dump);
+  });
+
+  async function expectPlantedFound(folders: string[], dump: () => Buffer): Promise<void> {
+    const planted = mkdtempSync(join(tmpdir(), 'quorum-planted-'));
+    const file = join(pki.directory, 'planted');
+    writeFileSync(file, Buffer.from(`xx${PASSWORD}`).toString('base64'));
+    const bystander = spawn('sleep', ['60'], { env: { HIDDEN: PASSWORD }, argv0: `sleep ${PIN}`, stdio: 'ignore' });
+    await once(bystander, 'spawn');
+    psql(postgres, `CREATE TABLE planted AS SELECT '${Buffer.from(NEXT_PIN).toString('hex')}' AS text`);
+    const log = () => `${output}{"msg":"${encodeURIComponent(PASSWORD)}"}`;
+    try {
+      const { found } = await searchEverywhere(secrets, [...folders, planted], dump, log);
+      const places = new Set(found.map(({ place }) => place));
+      for (const place of [file, 'log', 'dump', `/proc/${bystander.pid}/environ`, `/proc/${bystander.pid}/cmdline`]) {
+        expect(places).toContain(place);
+      }
+    } finally {
+      bystander.kill();
+      rmSync(planted, { recursive: true });
+    }
+  }
+});
+
+async function searchEverywhere(
+  secrets: readonly string[],
+  folders: readonly string[],
+  dump: () => Buffer,
+  log: () => string,
+) {
+  const files = folders.filter((folder) => existsSync(folder)).map((folder) => searchFiles(folder, secrets));
+  const processes = searchProcesses(secrets);
+  return {
+    found: [
+      ...searchBytes('log', Buffer.from(log()), secrets),
+      ...searchBytes('dump', dump(), secrets),
+      ...files.flatMap(({ found }) => found),
+      ...processes.found,
+    ],
+    files: files.reduce((sum, each) => sum + each.files, 0),
+    processes: processes.processes,
+  };
+}
+
+function connection({ config }: TestPostgres) {
+  const { host, port, database, user, caFile, certFile, keyFile } = config;
+  const env = { PGSSLMODE: 'verify-full', PGSSLROOTCERT: caFile, PGSSLCERT: certFile, PGSSLKEY: keyFile };
+  return { args: ['-h', host, '-p', String(port), '-U', user, '-d', database], env };
+}
+
+/** Everything in the database, as its own tool writes it out. */
+function pgDump(postgres: TestPostgres): Buffer {
+  const { args, env } = connection(postgres);
+  return execFileSync(join(postgresBinaries()!, 'pg_dump'), args, { env, maxBuffer: 256 * 1024 * 1024 });
+}
+
+function psql(postgres: TestPostgres, sql: string): void {
+  const { args, env } = connection(postgres);
+  execFileSync(join(postgresBinaries()!, 'psql'), [...args, '-q', '-c', sql], { env });
+}
+
+test('the search knows a secret in any of its forms', () => {
+  const secret = 'canary é/+?';
+  const bytes = Buffer.from(secret);
+  for (const text of [
+    `x${secret}x`,
+    bytes.toString('hex'),
+    encodeURIComponent(secret),
+    JSON.stringify({ a: secret }),
+    ...['', 'a', 'ab'].map((before) => Buffer.from(`${before}${secret} and more`).toString('base64')),
+    Buffer.from(`a${secret}b`).toString('base64url'),
+  ]) {
+    expect(searchBytes('here', Buffer.from(text), [secret]).length).toBeGreaterThan(0);
+  }
+  expect(searchBytes('here', readFileSync(program), [secret])).toEqual([]);
+});

@@ -1,0 +1,652 @@
+/** Users, sessions and the PIN against a real token, a real HSM process and real databases. */
+import { randomBytes, randomUUID } from 'node:crypto';
+import { readdirSync, readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import pino from 'pino';
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import {
+  asker,
+  ISSUER,
+  identity,
+  makeTestOrganization,
+  TEST_PIN,
+  type TestOrganization,
+  TestSidecar,
+} from '../../../test/credentials/credentials-fixture.ts';
+import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
+import { secretHash } from '../../adapters/sealing/sealing.ts';
+import { PostgresStore } from '../../adapters/store/postgres.ts';
+import type { Store } from '../../adapters/store/store.ts';
+import { changePin } from './pin.ts';
+import { credentialRows, putCredential } from './rows.ts';
+import { findSession } from './session-rows.ts';
+
+const PASSWORD = 'correct horse battery';
+const passwordOf = (subject: string) => `${PASSWORD} ${subject}`;
+const bySession = (subject: string, secret: string) => ({
+  identity: identity(subject),
+  rules: [],
+  access: { kind: 'session' as const, secret },
+});
+const byPassword = (subject: string, password: string) => ({
+  identity: identity(subject),
+  rules: [],
+  access: { kind: 'password' as const, password },
+  remoteAddress: '192.0.2.7',
+});
+
+interface Kind {
+  name: string;
+  open?: () => Promise<{ store: Store; close(): Promise<void> }>;
+}
+
+const kinds: Kind[] = [{ name: 'the embedded database' }];
+if (postgresBinaries() !== undefined) {
+  kinds.push({
+    name: 'Postgres',
+    async open() {
+      const postgres = await TestPostgres.start();
+      return { store: new PostgresStore(postgres.config, pino({ level: 'silent' })), close: () => postgres.stop() };
+    },
+  });
+}
+
+describe.each(kinds)('an organization in $name', ({ open }) => {
+  let world: TestOrganization;
+  let sidecar: TestSidecar;
+  let closeDatabase: (() => Promise<void>) | undefined;
+  const more: TestSidecar[] = [];
+
+  beforeAll(async () => {
+    const database = await open?.();
+    closeDatabase = database?.close;
+    world = await makeTestOrganization(database?.store);
+    sidecar = await TestSidecar.start(world.token, world.store);
+    await sidecar.users.bootstrap(asker('admin'), TEST_PIN, passwordOf('admin'));
+  }, 240_000);
+  afterEach(async () => {
+    for (const each of more.splice(0)) await each.stop();
+  });
+  afterAll(async () => {
+    await sidecar?.stop();
+    await world?.remove();
+    await closeDatabase?.();
+  });
+
+  async function another(node: string, options: Parameters<typeof TestSidecar.start>[2] = {}): Promise<TestSidecar> {
+    const directory = `${world.token.directory}/${node}`;
+    const made = await TestSidecar.start(world.token, world.store, { node, directory, ...options });
+    more.push(made);
+    return made;
+  }
+
+  async function invite(subject: string, role: 'user' | 'administrator' = 'user', seconds = 600): Promise<string> {
+    const access = { kind: 'password' as const, password: passwordOf('admin') };
+    return (await sidecar.users.invite(asker('admin'), access, { issuer: ISSUER, subject, role, seconds })).code;
+  }
+
+  async function enrol(subject: string, role: 'user' | 'administrator' = 'user') {
+    return sidecar.users.enrol(asker(subject), await invite(subject, role), passwordOf(subject));
+  }
+
+  const openSession = async (subject: string, at = sidecar) =>
+    (await at.sessions.open(asker(subject), passwordOf(subject))).secret;
+  const sign = (at: TestSidecar) => at.hsm.sign(at.hsm.keys()[0]!.id, randomBytes(32));
+  const audited = async () =>
+    (await world.store.query<{ entry: string }>('SELECT entry FROM audit ORDER BY created_at, sequence')).map(
+      ({ entry }) => JSON.parse(entry) as { method: string; who: { subject: string }; purpose: { action: string } },
+    );
+  const idle = (at: TestSidecar) => vi.waitFor(() => expect(at.hsm.idle()).toBe(true), 30_000);
+
+  it('begins once, with the PIN', async () => {
+    await expect(sidecar.users.bootstrap(asker('eve'), TEST_PIN, PASSWORD)).rejects.toMatchObject({
+      httpStatus: 409,
+      data: { reason: 'has_administrator' },
+    });
+  });
+
+  it('signs for an invited user with a session, here and at another sidecar, and no more once it is closed', async () => {
+    await enrol('alice');
+    const secret = await openSession('alice');
+    const grant = await sidecar.access.open(bySession('alice', secret));
+    expect(grant).toMatchObject({ role: 'user' });
+    expect(sidecar.access.open(bySession('alice', secret))).toBe(grant);
+    await sign(sidecar);
+    const other = await another('alpha-two');
+    await other.access.open(bySession('alice', secret));
+    await sign(other);
+    await sidecar.sessions.close(asker('alice'), secret);
+    await expect(sidecar.access.open(bySession('alice', secret))).rejects.toMatchObject({
+      code: -32001,
+      httpStatus: 401,
+      data: { reason: 'session_invalid', action: expect.stringContaining('POST /v1/sessions') },
+    });
+    await other.access.check();
+    await expect(other.access.open(bySession('alice', secret))).rejects.toMatchObject({ httpStatus: 401 });
+    await idle(other);
+    await expect(sign(other)).rejects.toMatchObject({ code: 'NO_SESSION' });
+  });
+
+  it('looks after revocations by itself, within seconds', async () => {
+    await enrol('ann');
+    const secret = await openSession('ann');
+    const other = await another('alpha-watch');
+    other.access.start();
+    await other.access.open(bySession('ann', secret));
+    await sidecar.sessions.close(asker('ann'), secret);
+    await idle(other);
+    expect(other.logins()).toBe(1);
+  });
+
+  it('a session is its user’s alone', async () => {
+    await enrol('aron');
+    const secret = await openSession('aron');
+    await sidecar.access.open(bySession('aron', secret));
+    for (const thief of ['alice', 'nobody']) {
+      const opening = async () => sidecar.access.open(bySession(thief, secret));
+      await expect(opening()).rejects.toMatchObject({ data: { reason: 'session_invalid' } });
+      const other = await another(`alpha-${thief}`);
+      await expect(other.access.open(bySession(thief, secret))).rejects.toMatchObject({ httpStatus: 401 });
+      expect(other.logins()).toBe(0);
+    }
+  });
+
+  it('nobody signs without a session: the error says how to open one', () => {
+    expect(() => sidecar.access.open({ identity: identity('alice'), rules: [] })).toThrow(
+      expect.objectContaining({
+        code: -32001,
+        data: expect.objectContaining({ reason: 'session_required', action: expect.stringContaining('/v1/sessions') }),
+      }),
+    );
+  });
+
+  it('a session that has ended is no session, and takes the login with it', async () => {
+    await enrol('amy');
+    let now = Date.now();
+    const other = await another('alpha-clock', { now: () => now });
+    const { secret, expiresAt } = await other.sessions.open(asker('amy'), passwordOf('amy'), 60);
+    await other.access.open(bySession('amy', secret));
+    now = expiresAt;
+    await expect(other.access.open(bySession('amy', secret))).rejects.toMatchObject({ httpStatus: 401 });
+    // the HSM process looks at its own clock
+    const row = await findSession(world.store, 'alpha', secretHash('session', secret), 0);
+    const proof = { kind: 'session' as const, session: { ...row!, expiresAt: Date.now() - 1 }, secret };
+    const asked = other.organization.ask({ op: 'open', proof, credentials: [], hold: { id: 'x', until: now } });
+    await expect(asked).rejects.toMatchObject({ code: 'SESSION_INVALID' });
+  });
+
+  it('logs out when the last session’s time is over', async () => {
+    await enrol('abel');
+    const other = await another('alpha-short');
+    const secret = await openSession('abel');
+    const proof = await other.organization.sessionProof(identity('abel'), secret);
+    const hold = { id: 'short', until: Date.now() + 2_000 };
+    await other.organization.ask({ op: 'open', proof, credentials: [], hold });
+    expect(other.logins()).toBe(1);
+    await idle(other);
+    expect(Date.now()).toBeGreaterThanOrEqual(hold.until);
+    await other.access.open(bySession('abel', secret));
+    await sign(other);
+    expect(other.logins()).toBe(2);
+  });
+
+  it('what was asked for before the logout is signed; nothing hangs', async () => {
+    await enrol('axel');
+    const secret = await openSession('axel');
+    const other = await another('alpha-drain');
+    await other.access.open(bySession('axel', secret));
+    const jobs = Array.from({ length: 60 }, () => sign(other));
+    await sidecar.sessions.close(asker('axel'), secret);
+    await other.access.check();
+    const ends = await Promise.allSettled(jobs);
+    expect(ends.filter(({ status }) => status === 'fulfilled').length).toBeGreaterThan(0);
+    for (const end of ends) {
+      if (end.status === 'rejected') expect(end.reason).toMatchObject({ code: 'HSM_UNAVAILABLE', retryable: true });
+    }
+  });
+
+  it('logs in again with the next session that shows itself after its process has died', async () => {
+    await enrol('bea');
+    const secret = await openSession('bea');
+    const other = await another('alpha-crash');
+    const before = await other.access.open(bySession('bea', secret));
+    await killHsm(other);
+    await idle(other);
+    const after = await other.access.open(bySession('bea', secret));
+    expect(after).not.toBe(before);
+    await sign(other);
+    expect(other.logins()).toBe(2);
+  });
+
+  it('a wrong password asks the HSM nothing, costs a derivation, and says no more than for somebody unknown', async () => {
+    await enrol('ben');
+    const other = await another('alpha-wrong');
+    const answers: unknown[] = [];
+    const attempts = [
+      byPassword('ben', 'not the password'),
+      byPassword('who is that', PASSWORD),
+      { ...byPassword('ben', passwordOf('ben')), identity: { ...identity('ben'), issuer: 'https://other.example' } },
+    ];
+    for (const [index, caller] of attempts.entries()) {
+      const cpu = process.cpuUsage();
+      const failed = await Promise.resolve(other.access.open(caller)).catch((error) => error);
+      answers.push({ code: failed.code, message: failed.message, data: failed.data, httpStatus: failed.httpStatus });
+      expect(process.cpuUsage(cpu).user).toBeLessThan(2_000_000);
+      expect(other.derivations()).toBe(index + 1);
+    }
+    expect(answers[0]).toMatchObject({ httpStatus: 401, data: { reason: 'wrong_password' } });
+    expect(answers[1]).toEqual(answers[0]);
+    expect(answers[2]).toEqual(answers[0]);
+    expect(other.logins()).toBe(0);
+    expect(other.hsm.idle()).toBe(true);
+    expect((await audited()).filter(({ purpose }) => purpose.action === 'wrong-password').length).toBeGreaterThan(2);
+  });
+
+  it('the same password shown often is derived once, also when it comes all at once', async () => {
+    await enrol('bob');
+    const other = await another('alpha-often');
+    await Promise.all(Array.from({ length: 20 }, () => other.access.open(byPassword('bob', passwordOf('bob')))));
+    await other.access.open(byPassword('bob', passwordOf('bob')));
+    expect(other.derivations()).toBe(1);
+    expect(other.logins()).toBe(1);
+    await sign(other);
+    // a shorter way for somebody else's password is none
+    await expect(other.access.open(byPassword('alice', passwordOf('bob')))).rejects.toMatchObject({ httpStatus: 401 });
+  });
+
+  it('a password that is shown now and then is checked again, without another login', async () => {
+    await enrol('pia');
+    let now = () => Date.now() - 70_000;
+    const other = await another('alpha-seldom', { now: () => now() });
+    await other.access.open(byPassword('pia', passwordOf('pia')));
+    await sleep(1_500); // the HSM process looks for ended logins twice a second
+    now = Date.now;
+    await other.access.open(byPassword('pia', passwordOf('pia')));
+    expect([other.derivations(), other.logins()]).toEqual([2, 1]);
+  });
+
+  it('a second login with another PIN is refused before the HSM is asked', async () => {
+    await openSession('admin');
+    const logins = sidecar.logins();
+    const user = {
+      organization: 'alpha',
+      id: randomUUID(),
+      issuer: ISSUER,
+      subject: 'x',
+      role: 'administrator' as const,
+    };
+    const wrong = { op: 'bootstrap' as const, user, pin: '99999999', password: PASSWORD, keyVersion: 1, version: 1 };
+    await expect(sidecar.organization.ask(wrong)).rejects.toMatchObject({ code: 'PIN_MISMATCH' });
+    expect(sidecar.logins()).toBe(logins);
+    await sign(sidecar);
+  });
+
+  it('a PIN that the token refused is never shown to it again, not even by another process', async () => {
+    const other = await another('alpha-refused');
+    const user = {
+      organization: 'alpha',
+      id: randomUUID(),
+      issuer: ISSUER,
+      subject: 'x',
+      role: 'administrator' as const,
+    };
+    const wrong = { op: 'bootstrap' as const, user, pin: '99999999', password: PASSWORD, keyVersion: 1, version: 1 };
+    for (let attempt = 0; attempt < 3; attempt += 1) {
+      await expect(other.organization.ask(wrong)).rejects.toMatchObject({ code: 'PIN_REFUSED' });
+    }
+    expect(other.logins()).toBe(1);
+    await killHsm(other);
+    await idle(other);
+    await expect(other.organization.ask(wrong)).rejects.toMatchObject({ code: 'PIN_REFUSED' });
+    expect(other.logins()).toBe(1);
+    await other.access.open(bySession('admin', await openSession('admin')));
+    await sign(other);
+  });
+
+  it('a disabled user is out at once, with the answer of a wrong password; enabled, he is in again', async () => {
+    const carol = await enrol('carol');
+    const secret = await openSession('carol');
+    await sidecar.access.open(bySession('carol', secret));
+    await sidecar.users.setState(asker('admin'), carol.user.id, 'disable', false);
+    await expect(sidecar.access.open(bySession('carol', secret))).rejects.toMatchObject({ httpStatus: 401 });
+    const derivations = sidecar.derivations();
+    await expect(openSession('carol')).rejects.toMatchObject({ data: { reason: 'wrong_password' } });
+    expect(sidecar.derivations()).toBe(derivations + 1);
+    await expect(invite('carol')).rejects.toMatchObject({ data: { reason: 'user_disabled' } });
+    await sidecar.users.setState(asker('admin'), carol.user.id, 'enable', false);
+    await openSession('carol');
+    await sidecar.users.remove(asker('admin'), carol.user.id, false);
+    await expect(openSession('carol')).rejects.toMatchObject({ data: { reason: 'wrong_password' } });
+  });
+
+  it('a disabled administrator neither lets himself in again nor shuts out the others, whatever his token says', async () => {
+    const mona = await enrol('mona', 'administrator');
+    const admin = (await sidecar.users.list()).find(({ user }) => user.subject === 'admin')!;
+    const { id: session } = await sidecar.sessions.open(asker('admin'), passwordOf('admin'));
+    await sidecar.users.setState(asker('admin'), mona.user.id, 'disable', false);
+    const tries = [
+      () => sidecar.users.setState(asker('mona'), mona.user.id, 'enable', false),
+      () => sidecar.users.setState(asker('mona'), admin.user.id, 'disable', true),
+      () => sidecar.users.remove(asker('mona'), admin.user.id, true),
+      () => sidecar.sessions.revoke(asker('mona'), session, true),
+    ];
+    for (const attempt of tries) await expect(attempt()).rejects.toMatchObject({ data: { reason: 'user_disabled' } });
+    await expect(openSession('mona')).rejects.toMatchObject({ data: { reason: 'wrong_password' } });
+    await sidecar.users.remove(asker('admin'), mona.user.id, false);
+  });
+
+  it('a user who is disabled while he redeems his invitation stays out', async () => {
+    const code = await invite('nils');
+    const nils = async () => (await sidecar.users.list()).find(({ user }) => user.subject === 'nils')!;
+    const { id } = (await nils()).user;
+    const { organization } = sidecar;
+    const ask = organization.ask.bind(organization);
+    organization.ask = (async (request: Parameters<typeof ask>[0]) => {
+      const answer = await ask(request);
+      // the key under his password is made, and not stored yet
+      if (request.op === 'redeem') await sidecar.users.setState(asker('admin'), id, 'disable', false);
+      return answer;
+    }) as typeof organization.ask;
+    try {
+      await expect(sidecar.users.enrol(asker('nils'), code, passwordOf('nils'))).rejects.toMatchObject({
+        data: { reason: 'invitation_invalid' },
+      });
+    } finally {
+      organization.ask = ask;
+    }
+    expect(await nils()).toMatchObject({ state: 'disabled', enrolled: false });
+  });
+
+  it('the last administrator stays, but by force', async () => {
+    const admin = (await sidecar.users.list()).find(({ user }) => user.subject === 'admin')!;
+    expect(admin).toMatchObject({ state: 'active', enrolled: true, user: { role: 'administrator' } });
+    const leaving = sidecar.users.remove(asker('admin'), admin.user.id, false);
+    await expect(leaving).rejects.toMatchObject({ data: { reason: 'last_administrator' } });
+  });
+
+  it('the last administrator does not make himself a mere user by an invitation either', async () => {
+    const access = { kind: 'session' as const, secret: await openSession('admin') };
+    const himself = { issuer: ISSUER, subject: 'admin', role: 'user' as const, seconds: 600 };
+    const { code } = await sidecar.users.invite(asker('admin'), access, himself);
+    await expect(sidecar.users.enrol(asker('admin'), code, PASSWORD)).rejects.toMatchObject({
+      data: { reason: 'last_administrator' },
+    });
+    await openSession('admin');
+  });
+
+  it('a session that was being opened while the password changed is none', async () => {
+    await enrol('paul');
+    const { organization } = sidecar;
+    const ask = organization.ask.bind(organization);
+    let change: Promise<unknown> | undefined;
+    organization.ask = (async (request: Parameters<typeof ask>[0]) => {
+      const answer = await ask(request);
+      // the session is made, and not stored yet
+      if (request.op === 'create-session') {
+        change ??= sidecar.users.changePassword(asker('paul'), passwordOf('paul'), 'another password');
+        await change;
+      }
+      return answer;
+    }) as typeof organization.ask;
+    try {
+      await expect(openSession('paul')).rejects.toMatchObject({ data: { reason: 'password_changed' } });
+    } finally {
+      organization.ask = ask;
+    }
+    await sidecar.sessions.open(asker('paul'), 'another password');
+  });
+
+  it('an invitation is good once, for one user, for its time, and gives the role that was meant', async () => {
+    const code = await invite('dora');
+    const asEve = sidecar.users.enrol(asker('eve'), code, PASSWORD);
+    await expect(asEve).rejects.toMatchObject({ data: { reason: 'invitation_invalid' } });
+    expect(await audited()).toContainEqual(
+      expect.objectContaining({
+        who: expect.objectContaining({ subject: 'eve' }),
+        purpose: expect.objectContaining({ action: 'enrol' }),
+        verdict: expect.objectContaining({ result: 'refused' }),
+      }),
+    );
+    await world.store.query("UPDATE invitations SET role = 'administrator' WHERE code_hash = $1", [
+      secretHash('invitation', code),
+    ]);
+    await expect(sidecar.users.enrol(asker('dora'), code, PASSWORD)).rejects.toMatchObject({
+      data: { reason: 'invitation_invalid' },
+    });
+    await enrol('dora');
+    await expect(sidecar.users.enrol(asker('dora'), code, PASSWORD)).rejects.toMatchObject({ httpStatus: 401 });
+    const late = await invite('dirk');
+    await world.store.query('UPDATE invitations SET expires_ms = expires_ms - 600000 WHERE code_hash = $1', [
+      secretHash('invitation', late),
+    ]);
+    await expect(sidecar.users.enrol(asker('dirk'), late, PASSWORD)).rejects.toMatchObject({ httpStatus: 401 });
+  });
+
+  it('a user who is no administrator does not become one by a change of his row', async () => {
+    const emil = await enrol('emil');
+    const secret = await openSession('emil');
+    const wanted = { issuer: ISSUER, subject: 'mallory', role: 'administrator' as const, seconds: 600 };
+    const inviting = (access: Parameters<typeof sidecar.users.invite>[1]) =>
+      sidecar.users.invite(asker('emil'), access, wanted);
+    await expect(inviting({ kind: 'session', secret })).rejects.toMatchObject({
+      data: { reason: 'administrator_required' },
+    });
+    await world.store.query("UPDATE users SET role = 'administrator' WHERE id = $1", [emil.user.id]);
+    await expect(inviting({ kind: 'session', secret })).rejects.toMatchObject({ httpStatus: 401 });
+    await expect(inviting({ kind: 'password', password: passwordOf('emil') })).rejects.toMatchObject({
+      httpStatus: 401,
+    });
+    await world.store.query("UPDATE users SET role = 'user' WHERE id = $1", [emil.user.id]);
+  });
+
+  it('rows that were swapped between users do not open', async () => {
+    const [finn, gina] = [await enrol('finn'), await enrol('gina')];
+    const [hers, his] = [await openSession('gina'), await openSession('finn')];
+    await world.store.transaction(async ({ query }) => {
+      await query('UPDATE wrapped_keys SET user_id = $1 WHERE user_id = $2', [await placeholder(), finn.user.id]);
+      await query('UPDATE wrapped_keys SET user_id = $1 WHERE user_id = $2', [finn.user.id, gina.user.id]);
+      async function placeholder() {
+        const id = randomUUID();
+        await query(
+          "INSERT INTO users (id, organization, issuer, subject, role, state) VALUES ($1, 'alpha', 'x', 'y', 'user', 'active')",
+          [id],
+        );
+        return id;
+      }
+    });
+    for (const password of [passwordOf('finn'), passwordOf('gina')]) {
+      await expect(sidecar.sessions.open(asker('finn'), password)).rejects.toMatchObject({ httpStatus: 401 });
+    }
+    await world.store.query('UPDATE sessions SET user_id = $1 WHERE secret_hash = $2', [
+      finn.user.id,
+      secretHash('session', hers),
+    ]);
+    const other = await another('alpha-swapped');
+    await expect(other.access.open(bySession('finn', hers))).rejects.toMatchObject({ httpStatus: 401 });
+    await other.access.open(bySession('finn', his));
+  });
+
+  it('a changed password is the only one, and ends the sessions of the old', async () => {
+    await enrol('hugo');
+    const secret = await openSession('hugo');
+    const wrong = sidecar.users.changePassword(asker('hugo'), 'not the password', 'another password');
+    await expect(wrong).rejects.toMatchObject({ data: { reason: 'wrong_password' } });
+    await sidecar.users.changePassword(asker('hugo'), passwordOf('hugo'), 'another password');
+    await expect(openSession('hugo')).rejects.toMatchObject({ httpStatus: 401 });
+    await sidecar.sessions.open(asker('hugo'), 'another password');
+    await expect(sidecar.access.open(bySession('hugo', secret))).rejects.toMatchObject({ httpStatus: 401 });
+  });
+
+  it('a change with the old password that is under way while its user is enrolled anew does not count', async () => {
+    await enrol('ida');
+    const code = await invite('ida');
+    const { organization } = sidecar;
+    const ask = organization.ask.bind(organization);
+    organization.ask = (async (request: Parameters<typeof ask>[0]) => {
+      const answer = await ask(request);
+      // the thief's key is made, and not stored yet
+      if (request.op === 'change-password') await sidecar.users.enrol(asker('ida'), code, 'her new password');
+      return answer;
+    }) as typeof organization.ask;
+    try {
+      const change = sidecar.users.changePassword(asker('ida'), passwordOf('ida'), 'the password of a thief');
+      await expect(change).rejects.toMatchObject({ data: { reason: 'password_changed' } });
+    } finally {
+      organization.ask = ask;
+    }
+    await expect(sidecar.sessions.open(asker('ida'), 'the password of a thief')).rejects.toMatchObject({
+      httpStatus: 401,
+    });
+    await sidecar.sessions.open(asker('ida'), 'her new password');
+  });
+
+  it('what the old password opened elsewhere ends when its user is enrolled anew', async () => {
+    await enrol('ines');
+    const other = await another('alpha-old-password');
+    await other.access.open(byPassword('ines', passwordOf('ines')));
+    await sidecar.users.enrol(asker('ines'), await invite('ines'), 'her new password');
+    await other.access.check();
+    await expect(other.access.open(byPassword('ines', passwordOf('ines')))).rejects.toMatchObject({ httpStatus: 401 });
+  });
+
+  it('rotates the PIN without anybody’s password; sessions go on, here and elsewhere', async () => {
+    await enrol('iris');
+    const secret = await openSession('iris');
+    const other = await another('alpha-three');
+    await other.access.open(bySession('iris', secret));
+    const access = { kind: 'session' as const, secret: await openSession('admin') };
+    const [before] = await credentialRows(world.store, 'alpha');
+    const { version } = await changePin(sidecar.organization, asker('admin'), access, { changedAtToken: false });
+    expect(version).toBe(before!.version + 1);
+    await sidecar.access.open(bySession('iris', secret));
+    await sign(sidecar);
+    await other.access.open(bySession('iris', secret));
+    await sign(other);
+    const late = await another('alpha-four');
+    await late.access.open(bySession('iris', secret));
+    await sign(late);
+    expect(late.logins()).toBe(1);
+    await openSession('iris');
+    const user = asker('iris');
+    const notHis = changePin(sidecar.organization, user, { kind: 'session', secret }, { changedAtToken: false });
+    await expect(notHis).rejects.toMatchObject({ data: { reason: 'administrator_required' } });
+  });
+
+  it('a PIN whose token was changed and not stored is in force nowhere, and the change can be made again', async () => {
+    const secret = await openSession('admin');
+    const { organization } = sidecar;
+    const [active] = await credentialRows(world.store, 'alpha');
+    const proof = await organization.sessionProof(identity('admin'), secret);
+    const version = active!.version + 1;
+    const { credential } = await organization.ask({ op: 'prepare-pin', proof, credentials: [active!], version });
+    await putCredential(world.store, 'alpha', 'pending', credential);
+    const credentials = [active!, credential];
+    await organization.ask({ op: 'apply-pin', proof, credentials, sessions: [], changedAtToken: false });
+    // the database was away then
+    const works = async (at: TestSidecar, opened: string) => {
+      await at.access.open(bySession('admin', opened));
+      await sign(at);
+    };
+    await works(sidecar, await openSession('admin'));
+    expect(await credentialRows(world.store, 'alpha')).toMatchObject([active, { version }]);
+    const other = await another('alpha-unstored');
+    await works(other, await openSession('admin'));
+    const access = { kind: 'session' as const, secret: await openSession('admin') };
+    await changePin(organization, asker('admin'), access, { changedAtToken: false });
+    expect(await credentialRows(world.store, 'alpha')).toMatchObject([{ version, archive: expect.any(String) }]);
+    for (const at of [sidecar, other, await another('alpha-stored')]) await works(at, access.secret);
+  });
+
+  it('wrong passwords are counted for all sidecars together, and the wait grows', async () => {
+    await enrol('jan');
+    const throttle = {
+      free: { user: 3, address: 1_000 },
+      firstSeconds: 15,
+      maxSeconds: 900,
+      forgetSeconds: 3_600,
+      forgiveSeconds: 36,
+    };
+    const [one, two] = [await another('alpha-t1', { throttle }), await another('alpha-t2', { throttle })];
+    const tryAt = (at: TestSidecar, password = `guess ${randomUUID()}`) =>
+      at.sessions.open(asker('jan'), password).catch((error) => error);
+    const [first, second, third] = [await tryAt(one), await tryAt(two), await tryAt(one)];
+    for (const error of [first, second, third]) expect(error).toMatchObject({ httpStatus: 401 });
+    const derivations = one.derivations() + two.derivations();
+    for (const at of [one, two]) {
+      const error = await tryAt(at, passwordOf('jan'));
+      expect(error).toMatchObject({ httpStatus: 429, data: { reason: 'too_many_passwords', retryable: true } });
+      expect(error.data.retryAfterSeconds).toBeGreaterThan(5);
+      expect(error.data.retryAfterSeconds).toBeLessThanOrEqual(15);
+    }
+    expect(one.derivations() + two.derivations()).toBe(derivations);
+    await world.store.query("UPDATE credential_failures SET blocked_until = now() - interval '1 second'");
+    expect(await tryAt(one)).toMatchObject({ httpStatus: 401 });
+    const later = await tryAt(two);
+    expect(later.data.retryAfterSeconds).toBeGreaterThan(15);
+    await world.store.query("UPDATE credential_failures SET blocked_until = now() - interval '1 second'");
+    await one.sessions.open(asker('jan'), passwordOf('jan'));
+    expect(await tryAt(two)).toMatchObject({ httpStatus: 401 });
+    await one.sessions.open(asker('jan'), passwordOf('jan'));
+  });
+
+  it('many at once are no way around the count', async () => {
+    await enrol('kim');
+    const throttle = {
+      free: { user: 3, address: 1_000 },
+      firstSeconds: 15,
+      maxSeconds: 900,
+      forgetSeconds: 3_600,
+      forgiveSeconds: 36,
+    };
+    const other = await another('alpha-flood', { throttle });
+    const errors = await Promise.all(
+      Array.from({ length: 20 }, (_, index) =>
+        other.sessions.open(asker('kim'), `guess number ${index}`).catch((error) => error),
+      ),
+    );
+    expect(errors.filter(({ httpStatus }) => httpStatus === 401)).toHaveLength(3);
+    expect(errors.filter(({ httpStatus }) => httpStatus === 429)).toHaveLength(17);
+    expect(other.derivations()).toBe(3);
+  });
+
+  it('every change leaves an audit entry that names who and what', async () => {
+    const actions = new Set((await audited()).map(({ purpose }) => purpose.action));
+    for (const action of [
+      'bootstrap',
+      'invite',
+      'enrol',
+      'disable',
+      'enable',
+      'delete',
+      'password',
+      'pin-begin',
+      'pin',
+    ]) {
+      expect(actions).toContain(action);
+    }
+    expect(actions).toContain('session-open');
+    expect(actions).toContain('session-close');
+  });
+
+  it('begins anew with the packed token as it was mounted, after its PIN has been changed', async () => {
+    const admin = (await sidecar.users.list()).find(({ user }) => user.subject === 'admin')!;
+    await sidecar.users.remove(asker('admin'), admin.user.id, true);
+    await sidecar.users.bootstrap(asker('heir'), TEST_PIN, passwordOf('heir'));
+    const secret = await openSession('heir');
+    await sidecar.access.open(bySession('heir', secret));
+    await sign(sidecar);
+    const other = await another('alpha-anew');
+    await other.access.open(bySession('heir', secret));
+    await sign(other);
+    await expect(openSession('alice')).rejects.toMatchObject({ data: { reason: 'wrong_password' } });
+  });
+});
+
+/** Ends the HSM process of a sidecar as a crash does, and waits until the sidecar knows. */
+async function killHsm({ hsm }: TestSidecar): Promise<void> {
+  const pid = hsm.pid();
+  if (pid === undefined || !readdirSync('/proc').includes(String(pid))) throw new Error('no HSM process');
+  expect(readFileSync(`/proc/${pid}/cmdline`, 'utf8')).toContain('worker-main');
+  process.kill(pid, 'SIGKILL');
+  await vi.waitFor(() => expect(hsm.pid()).not.toBe(pid), 30_000);
+}

@@ -1,0 +1,232 @@
+/** Sessions and users through the door itself: HTTPS, WebSocket, an unmodified ethers, and what each is told. */
+import { rmSync } from 'node:fs';
+import { Agent } from 'node:https';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { WebSocket } from 'ws';
+import { TEST_PIN } from '../../../test/credentials/credentials-fixture.ts';
+import {
+  beginAndOpen,
+  makeIssuer,
+  post,
+  provider,
+  rpc,
+  TestChain,
+  TestPki,
+  testConfig,
+  tokenSigner,
+} from '../../../test/gateway/door-fixture.ts';
+import { makeTestToken, type TestToken } from '../../../test/token/softhsm-fixture.ts';
+import { EmbeddedStore } from '../../adapters/store/embedded.ts';
+import { createLogger } from '../../base/log.ts';
+import { type RunningDoor, startDoor } from '../../programs/door.ts';
+
+let pki: TestPki;
+let chain: TestChain;
+let token: TestToken;
+let issuer: Awaited<ReturnType<typeof makeIssuer>>;
+let door: RunningDoor;
+let store: EmbeddedStore;
+let admin: string;
+let adminSession: string;
+const bearers = new Map<string, string>();
+
+beforeAll(async () => {
+  [pki, chain, token, issuer] = await Promise.all([
+    TestPki.create(),
+    TestChain.start('istanbul'),
+    makeTestToken(),
+    makeIssuer(),
+  ]);
+  const log = createLogger('silent', 'door');
+  store = new EmbeddedStore('memory://', log);
+  const config = testConfig(pki, {
+    issuers: issuer.config,
+    upstream: { http: chain.url },
+    signer: tokenSigner(token, { sessions: { defaultSeconds: 60, maxSeconds: 600 } }),
+  });
+  door = await startDoor(config, log, { store });
+  admin = await issuer.token('admin', 'rpc://eth_* rpc://personal_sign signer:admin');
+  bearers.set('alice', await issuer.token('alice', 'rpc://eth_*'));
+  adminSession = await beginAndOpen(door.ports.door, pki, admin, TEST_PIN);
+  const invited = await ask(
+    admin,
+    'POST',
+    '/v1/users',
+    { issuer: 'https://login.alpha.example', subject: 'alice' },
+    {
+      'quorum-session': adminSession,
+    },
+  );
+  const code = invited.body.code as string;
+  await ask(bearers.get('alice')!, 'POST', '/v1/enrolments', { code, password: 'the words of alice' });
+});
+
+afterAll(async () => {
+  await door?.stop();
+  await chain?.stop();
+  pki?.remove();
+  if (token !== undefined) rmSync(token.directory, { recursive: true, force: true });
+});
+
+const ask = (bearer: string, method: string, path: string, body?: object, headers: Record<string, string> = {}) =>
+  post(door.ports.door, pki, body ?? '', { method, path, token: bearer, headers });
+const alice = () => bearers.get('alice')!;
+const transaction = () => ({ from: token.record.keys[0]!.address, to: `0x${'33'.repeat(20)}`, nonce: '0x0' });
+const sign = (headers: Record<string, string>, bearer = alice()) =>
+  ask(bearer, 'POST', '/', rpc('eth_signTransaction', [transaction()]), headers);
+
+describe('JSON-RPC', () => {
+  test('reads need no session, accounts neither; signing says how to open one', async () => {
+    expect((await ask(alice(), 'POST', '/', rpc('eth_accounts'))).body.result).toHaveLength(1);
+    expect((await ask(alice(), 'POST', '/', rpc('eth_blockNumber'))).body.result).toMatch(/^0x/);
+    const reply = await sign({});
+    expect(reply.status).toBe(401);
+    expect(reply.body.error).toMatchObject({ code: -32001, data: { reason: 'session_required', retryable: false } });
+    expect(reply.body.error.data.action).toContain('POST /v1/sessions');
+  });
+
+  test('unmodified ethers signs and sends with a session in a header', async () => {
+    const opened = await ask(alice(), 'POST', '/v1/sessions', { password: 'the words of alice' });
+    expect(opened.status).toBe(201);
+    const user = provider(door.ports.door, pki, alice(), opened.body.secret);
+    const sent = await (await user.getSigner()).sendTransaction({ to: `0x${'33'.repeat(20)}` });
+    expect((await sent.wait())?.status).toBe(1);
+    user.destroy();
+  });
+
+  test('a password per request, percent-encoded, and never both', async () => {
+    expect((await sign({ 'quorum-password': encodeURIComponent('the words of alice') })).body.result).toMatch(/^0x/);
+    const wrong = await sign({ 'quorum-password': 'something' });
+    expect(wrong.status).toBe(401);
+    expect(wrong.body.error).toMatchObject({ code: -32001, data: { reason: 'wrong_password' } });
+    const both = await sign({ 'quorum-password': 'x', 'quorum-session': adminSession });
+    expect(both.status).toBe(400);
+  });
+
+  test('in a batch, each call has its own answer', async () => {
+    const batch = [rpc('eth_signTransaction', [transaction()], 1), rpc('eth_chainId', [], 2)];
+    const { status, body } = await ask(alice(), 'POST', '/', batch);
+    expect(status).toBe(200);
+    expect(body[0].error.data.reason).toBe('session_required');
+    expect(body[1].result).toBe('0x1450a');
+  });
+
+  test('somebody else’s session is none', async () => {
+    expect((await sign({ 'quorum-session': adminSession })).body.error.data.reason).toBe('session_invalid');
+  });
+
+  test('a WebSocket has its session by sub-protocol', async () => {
+    const opened = await ask(alice(), 'POST', '/v1/sessions', { password: 'the words of alice' });
+    const answers: Record<string, { result?: string; error?: { data: { reason: string } } }> = {};
+    for (const [name, protocols] of [
+      ['with', ['quorum-rpc', `bearer.${alice()}`, `session.${opened.body.secret}`]],
+      ['without', ['quorum-rpc', `bearer.${alice()}`]],
+    ] as const) {
+      const socket = new WebSocket(`wss://localhost:${door.ports.door}/`, [...protocols], {
+        ca: pki.organization.certificatePem,
+      });
+      answers[name] = await new Promise((resolve, reject) => {
+        socket.on('error', reject);
+        socket.on('open', () => socket.send(JSON.stringify(rpc('eth_signTransaction', [transaction()]))));
+        socket.on('message', (frame) => resolve(JSON.parse(String(frame))));
+      });
+      expect(socket.protocol).toBe('quorum-rpc');
+      socket.close();
+    }
+    expect(answers.with?.result).toMatch(/^0x/);
+    expect(answers.without?.error?.data.reason).toBe('session_required');
+  });
+});
+
+describe('REST', () => {
+  test('a session lasts as long as it is wanted, and never longer than the limit', async () => {
+    for (const [seconds, expected] of [
+      [undefined, 60],
+      [120, 120],
+      [86_400, 600],
+    ] as const) {
+      const body = { password: 'the words of alice', ...(seconds === undefined ? {} : { seconds }) };
+      const opened = await ask(alice(), 'POST', '/v1/sessions', body);
+      const left = (Date.parse(opened.body.expiresAt) - Date.now()) / 1000;
+      expect(left).toBeGreaterThan(expected - 30);
+      expect(left).toBeLessThanOrEqual(expected);
+    }
+  });
+
+  test('sessions are listed without their secrets and ended one by one: one’s own, or, administering, all', async () => {
+    const { secret, id } = (await ask(alice(), 'POST', '/v1/sessions', { password: 'the words of alice' })).body;
+    const own = await ask(alice(), 'GET', '/v1/sessions?all=true');
+    expect(own.text).not.toContain(secret);
+    expect(new Set(own.body.sessions.map(({ subject }: { subject: string }) => subject))).toEqual(new Set(['alice']));
+    const all = await ask(admin, 'GET', '/v1/sessions?all=true');
+    const adminsId = all.body.sessions.find(({ subject }: { subject: string }) => subject === 'admin').id;
+    expect((await ask(alice(), 'DELETE', `/v1/sessions/${adminsId}`)).status).toBe(401);
+    expect((await sign({ 'quorum-session': secret })).status).toBe(200);
+    expect((await ask(admin, 'DELETE', `/v1/sessions/${id}`)).status).toBe(204);
+    expect((await sign({ 'quorum-session': secret })).status).toBe(401);
+  });
+
+  test('administration needs the scope, and for the organization key the session of an administrator', async () => {
+    const mallory = { issuer: 'https://login.alpha.example', subject: 'mallory' };
+    expect((await ask(alice(), 'GET', '/v1/users')).status).toBe(403);
+    expect((await ask(admin, 'POST', '/v1/users', mallory)).body).toMatchObject({ reason: 'session_required' });
+    const scopeAlone = await issuer.token('alice', 'rpc://eth_* signer:admin');
+    const opened = await ask(alice(), 'POST', '/v1/sessions', { password: 'the words of alice' });
+    const asAlice = await ask(scopeAlone, 'POST', '/v1/users', mallory, { 'quorum-session': opened.body.secret });
+    expect(asAlice).toMatchObject({ status: 403, body: { reason: 'administrator_required' } });
+    const users = (await ask(admin, 'GET', '/v1/users')).body.users.map(({ subject }: { subject: string }) => subject);
+    expect(users).toEqual(['admin', 'alice']);
+  });
+
+  test('what is wrong with a request is said without repeating it', async () => {
+    const cases: [string, object, string][] = [
+      ['/v1/sessions', { password: 'canary-canary', seconds: 'canary-canary' }, 'seconds'],
+      ['/v1/enrolments', { code: 'canary-canary', password: 'canary-canary' }, 'code'],
+      ['/v1/enrolments', { code: 'x'.repeat(43), password: 'canary' }, 'at least 12'],
+      ['/v1/password', { password: 'canary-canary', newPassword: 'short' }, 'at least 12'],
+      ['/v1/pin', { changedAtToken: true }, 'needs the pin'],
+    ];
+    for (const [path, body, said] of cases) {
+      const reply = await ask(admin, 'POST', path, body);
+      expect(reply.status).toBe(400);
+      expect(reply.body.title).toContain(said);
+      expect(reply.text).not.toContain('canary');
+    }
+  });
+
+  test('too many wrong passwords: 429 with the time to wait, and the right one has to wait, too', async () => {
+    const bearer = await issuer.token('guessing', 'rpc://eth_*');
+    const statuses: number[] = [];
+    for (let attempt = 0; attempt < 7; attempt += 1) {
+      const reply = await ask(bearer, 'POST', '/v1/sessions', { password: `guess ${attempt}` });
+      statuses.push(reply.status);
+      if (reply.status !== 429) continue;
+      expect(Number(reply.headers['retry-after'])).toBeGreaterThan(1);
+      expect(reply.body).toMatchObject({ reason: 'too_many_passwords', retryable: true });
+    }
+    expect(statuses).toEqual([401, 401, 401, 401, 401, 429, 429]);
+    // another user at the same address goes on
+    expect((await ask(alice(), 'POST', '/v1/sessions', { password: 'the words of alice' })).status).toBe(201);
+  });
+
+  test('more derivations than there is room for are refused at once, to be tried again', async () => {
+    const tokens = await Promise.all(
+      Array.from({ length: 50 }, (_, index) => issuer.token(`user ${index}`, 'rpc://eth_*')),
+    );
+    // Connections are open before it begins: all of it arrives at once, also where handshakes take longer than derivations.
+    const agent = new Agent({ keepAlive: true });
+    const all = (body: object, path: string) =>
+      Promise.all(tokens.map((bearer) => post(door.ports.door, pki, body, { path, token: bearer, agent })));
+    await all(rpc('eth_accounts'), '/');
+    const replies = await all({ password: 'whatever it is' }, '/v1/sessions');
+    agent.destroy();
+    const busy = replies.filter(({ body }) => body.reason === 'derivations_busy');
+    expect(busy.length).toBeGreaterThan(0);
+    expect(busy[0]).toMatchObject({ status: 503, body: { retryable: true }, headers: { 'retry-after': '1' } });
+    // The others hear of their passwords; where the HSM process got no core beside all this and was replaced, of that.
+    const others = replies.filter((reply) => !busy.includes(reply));
+    for (const { status, body } of others)
+      expect([status, body.reason]).toEqual(status === 401 ? [401, expect.any(String)] : [503, 'hsm_unavailable']);
+    await store.query('DELETE FROM credential_failures');
+  });
+});

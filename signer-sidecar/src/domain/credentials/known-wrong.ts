@@ -1,0 +1,55 @@
+/** Passwords that this gateway recently found wrong, so that a client which repeats one costs no key derivation. Memory only. */
+import { createHmac, randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { OpenProof } from '../../adapters/sealing/types.ts';
+
+/** After this a repeated password is checked, and written to the audit log, once more. */
+const REMEMBER_MS = 900_000;
+const MAX_ENTRIES = 10_000;
+/** A request that hangs must not hold up others with the same password. A check takes about 0.15 s. */
+const WAIT_MS = 3_000;
+
+export class KnownWrong {
+  readonly #key = randomBytes(32);
+  readonly #now: () => number;
+  /** Expiry by name, oldest first. */
+  readonly #wrong = new Map<string, number>();
+  readonly #checking = new Map<string, Promise<unknown>>();
+
+  /** @param now milliseconds */
+  constructor(now: () => number) {
+    this.#now = now;
+  }
+
+  /** The name covers the user and the wrapped key, so a password that becomes the right one has a new name. */
+  nameOf(proof: OpenProof): string {
+    return createHmac('sha256', this.#key).update(JSON.stringify(proof)).digest('base64');
+  }
+
+  has(name: string): boolean {
+    for (const [oldest, expiresAt] of this.#wrong) {
+      if (expiresAt > this.#now() && this.#wrong.size <= MAX_ENTRIES) break;
+      this.#wrong.delete(oldest);
+    }
+    return this.#wrong.has(name);
+  }
+
+  add(name: string): void {
+    if (!this.#wrong.has(name)) this.#wrong.set(name, this.#now() + REMEMBER_MS);
+  }
+
+  /**
+   * Runs `check` after the check of the same password that is in progress, if any. Attempts count until their result is
+   * known, so a burst of one wrong password would otherwise block the user for that time.
+   */
+  async afterFirst<T>(name: string, check: () => Promise<T>): Promise<T> {
+    const first = this.#checking.get(name);
+    if (first !== undefined) {
+      await Promise.race([first.catch(() => undefined), sleep(WAIT_MS, undefined, { ref: false })]);
+      return check();
+    }
+    const checking = check().finally(() => this.#checking.delete(name));
+    this.#checking.set(name, checking);
+    return checking;
+  }
+}

@@ -1,0 +1,301 @@
+/**
+ * The account token at a network HSM, which several sidecars use at once, which counts wrong PINs, and which locks. What it was
+ * asked is read from its own log.
+ */
+import { randomBytes } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import pino from 'pino';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from 'vitest';
+import { asker, identity, TestSidecar } from '../../../test/credentials/credentials-fixture.ts';
+import { NetworkHsm } from '../../../test/network-hsm/network-hsm.ts';
+import { makeNetworkKeys } from '../../../test/token/network-fixture.ts';
+import { EmbeddedStore } from '../../adapters/store/embedded.ts';
+import { changePin } from './pin.ts';
+import { credentialRows, putCredential } from './rows.ts';
+
+const TOKEN = { label: 'partition 7', serial: '0042', pin: 'crypto-user:correct horse' };
+const PASSWORD = 'correct horse battery';
+let device: NetworkHsm;
+let store: EmbeddedStore;
+const sidecars: TestSidecar[] = [];
+
+beforeAll(async () => {
+  store = new EmbeddedStore('memory://', pino({ level: 'silent' }));
+  await store.whenReady();
+});
+afterAll(() => store.close());
+beforeEach(async () => {
+  device = await NetworkHsm.create([TOKEN]);
+  await makeNetworkKeys(device, TOKEN, ['default']);
+  await store.query('TRUNCATE organizations, credential_failures, pin_logins CASCADE');
+});
+afterEach(async () => {
+  for (const sidecar of sidecars.splice(0)) await sidecar.stop();
+  device.remove();
+});
+
+async function start(node = 'one', throttle = {}): Promise<TestSidecar> {
+  const sidecar = await TestSidecar.startWith(device.options(TOKEN), store, { node, ...throttle });
+  sidecars.push(sidecar);
+  return sidecar;
+}
+
+async function begun(): Promise<{ one: TestSidecar; secret: string }> {
+  const one = await start();
+  await one.users.bootstrap(asker('admin'), TOKEN.pin, PASSWORD);
+  const { secret } = await one.sessions.open(asker('admin'), PASSWORD);
+  return { one, secret };
+}
+
+const asked = (what: 'login' | 'refused' | 'logout') =>
+  device.log().filter((line) => line === `${what} ${TOKEN.serial}`).length;
+const tokenFile = () => join(device.directory, 'tokens', TOKEN.serial, 'token');
+/** The PIN that the device takes now. */
+const pin = () => readFileSync(tokenFile(), 'utf8').split('\n')[1]!;
+const sign = (at: TestSidecar) => at.hsm.sign(at.hsm.keys()[0]!.id, randomBytes(32));
+const open = async (at: TestSidecar, secret: string) =>
+  at.access.open({ identity: identity('admin'), rules: [], access: { kind: 'session', secret } });
+const access = (secret: string) => ({ kind: 'session' as const, secret });
+
+it('a start, a wrong password, a session that is none: the token is asked nothing', async () => {
+  const before = asked('login') + asked('refused');
+  const { one, secret } = await begun();
+  const two = await start('two');
+  expect(asked('login') - before).toBe(1);
+  for (let attempt = 0; attempt < 10; attempt += 1) {
+    await expect(two.sessions.open(asker('admin'), `guess ${attempt}`)).rejects.toMatchObject({ httpStatus: 401 });
+    await expect(two.sessions.open(asker('nobody'), `guess ${attempt}`)).rejects.toMatchObject({ httpStatus: 401 });
+    await expect(open(two, 'x'.repeat(43))).rejects.toMatchObject({ httpStatus: 401 });
+  }
+  expect(asked('login') - before).toBe(1);
+  expect(asked('refused')).toBe(0);
+  await open(two, secret);
+  expect(asked('login') - before).toBe(2);
+  await Promise.all([sign(one), sign(two)]);
+});
+
+it('many sessions are one login; the last one to end logs out', async () => {
+  const { one, secret } = await begun();
+  const more = await Promise.all(Array.from({ length: 5 }, () => one.sessions.open(asker('admin'), PASSWORD)));
+  const before = { login: asked('login'), logout: asked('logout') };
+  for (const each of more) {
+    await open(one, each.secret);
+    await sign(one);
+    await one.sessions.close(asker('admin'), each.secret);
+  }
+  await sign(one);
+  await one.sessions.close(asker('admin'), secret);
+  await vi.waitFor(() => expect(asked('logout')).toBe(before.logout + 1), 30_000);
+  expect(one.hsm.idle()).toBe(true);
+  expect(asked('login')).toBe(before.login);
+});
+
+it('a new PIN is the token’s; sidecars that are logged in stay so, and others come with the new one', async () => {
+  const { one, secret } = await begun();
+  const two = await start('two');
+  await open(two, secret);
+  const before = asked('login');
+  await changePin(one.organization, asker('admin'), access(secret), { changedAtToken: false });
+  expect(pin()).not.toBe(TOKEN.pin);
+  expect(pin()).toMatch(/^crypto-user:[A-Za-z0-9]{16,}$/);
+  await Promise.all([open(one, secret), open(two, secret)]);
+  await Promise.all([sign(one), sign(two)]);
+  expect(asked('login')).toBe(before);
+  const three = await start('three');
+  await open(three, secret);
+  await sign(three);
+  expect(asked('refused')).toBe(0);
+  // one that is still logged in with the old PIN goes over to the new one with the first who shows it
+  await two.sessions.open(asker('admin'), PASSWORD);
+  await sign(two);
+  expect(asked('refused')).toBe(0);
+});
+
+it('interrupted before the token was asked: the old PIN is in force, and the change can be made again', async () => {
+  const { one, secret } = await begun();
+  const [active] = await credentialRows(store, 'alpha');
+  const proof = await one.organization.sessionProof(identity('admin'), secret);
+  const prepared = { op: 'prepare-pin' as const, proof, credentials: [active!], version: 2 };
+  await putCredential(store, 'alpha', 'pending', (await one.organization.ask(prepared)).credential);
+  const two = await start('two');
+  await two.sessions.open(asker('admin'), PASSWORD);
+  expect(asked('refused')).toBe(0);
+  await changePin(two.organization, asker('admin'), access(secret), { changedAtToken: false });
+  expect(pin()).not.toBe(TOKEN.pin);
+  expect(await credentialRows(store, 'alpha')).toMatchObject([{ version: 2 }]);
+  await open(one, secret);
+  await sign(one);
+});
+
+it('interrupted after the token was asked: whoever opens by password finds the new PIN, and it is in force then', async () => {
+  const { one, secret } = await begun();
+  const [active] = await credentialRows(store, 'alpha');
+  const proof = await one.organization.sessionProof(identity('admin'), secret);
+  const prepared = { op: 'prepare-pin' as const, proof, credentials: [active!], version: 2 };
+  const { credential } = await one.organization.ask(prepared);
+  await putCredential(store, 'alpha', 'pending', credential);
+  const apply = { op: 'apply-pin' as const, proof, credentials: [active!, credential], sessions: [] };
+  await one.organization.ask({ ...apply, changedAtToken: false });
+  expect(pin()).not.toBe(TOKEN.pin);
+  const two = await start('two');
+  const opened = await two.sessions.open(asker('admin'), PASSWORD);
+  expect(asked('refused')).toBe(1);
+  expect(await credentialRows(store, 'alpha')).toMatchObject([{ version: 2 }]);
+  await open(two, opened.secret);
+  await sign(two);
+  // a session with the PIN of before is none any more
+  await expect(open(two, secret)).rejects.toMatchObject({ data: { reason: 'session_invalid' } });
+});
+
+it('interrupted after the token was asked, the same change can be repeated with a session, too', async () => {
+  const { one, secret } = await begun();
+  const [active] = await credentialRows(store, 'alpha');
+  const proof = await one.organization.sessionProof(identity('admin'), secret);
+  const prepared = { op: 'prepare-pin' as const, proof, credentials: [active!], version: 2 };
+  const { credential } = await one.organization.ask(prepared);
+  await putCredential(store, 'alpha', 'pending', credential);
+  const apply = { op: 'apply-pin' as const, proof, credentials: [active!, credential], sessions: [] };
+  await one.organization.ask({ ...apply, changedAtToken: false });
+  const changed = pin();
+  const two = await start('two');
+  await changePin(two.organization, asker('admin'), access(secret), { changedAtToken: false });
+  expect(pin()).toBe(changed);
+  await open(two, secret);
+  await sign(two);
+});
+
+it('a PIN that was changed with the HSM’s own tools is told, tried once, and a wrong one changes nothing', async () => {
+  const { one, secret } = await begun();
+  writeFileSync(tokenFile(), `${TOKEN.label}\ncrypto-user:by hand\n`);
+  const told = (given: string) =>
+    changePin(one.organization, asker('admin'), access(secret), { pin: given, changedAtToken: true });
+  await expect(told('crypto-user:slip')).rejects.toMatchObject({ httpStatus: 401, data: { reason: 'wrong_pin' } });
+  expect(await credentialRows(store, 'alpha')).toMatchObject([{ version: 1 }]);
+  expect(await told('crypto-user:by hand')).toEqual({ version: 2 });
+  await open(one, secret);
+  await sign(one);
+  const two = await start('two');
+  await open(two, secret);
+  await sign(two);
+});
+
+it('a PIN that the token takes no more is shown to it once, however many ask at however many sidecars', async () => {
+  const { secret } = await begun();
+  writeFileSync(tokenFile(), `${TOKEN.label}\nanother one\n`);
+  const idle = await Promise.all(['two', 'three', 'four'].map((name) => start(name)));
+  const refused = (work: Promise<unknown>) => expect(work).rejects.toMatchObject({ data: { reason: 'pin_refused' } });
+  await Promise.all(idle.map((at) => refused(open(at, secret))));
+  for (const at of idle) {
+    for (let attempt = 0; attempt < 10; attempt += 1) await refused(open(at, secret));
+    await refused(at.sessions.open(asker('admin'), PASSWORD));
+  }
+  const later = await start('five');
+  await refused(open(later, secret));
+  expect(asked('refused')).toBe(1);
+  const rows = await store.query('SELECT refused FROM pin_logins');
+  expect(rows).toEqual([{ refused: true }]);
+});
+
+it('a PIN that is set back at the HSM is taken again once an administrator brings it, at every sidecar', async () => {
+  const { one, secret } = await begun();
+  writeFileSync(tokenFile(), `${TOKEN.label}\nanother one\n`);
+  const [two, three] = [await start('two'), await start('three')];
+  await expect(open(two, secret)).rejects.toMatchObject({ data: { reason: 'pin_refused' } });
+  writeFileSync(tokenFile(), `${TOKEN.label}\n${TOKEN.pin}\n`);
+  await expect(open(two, secret)).rejects.toMatchObject({ data: { reason: 'pin_refused' } });
+  const told = { pin: TOKEN.pin, changedAtToken: true };
+  expect(await changePin(two.organization, asker('admin'), access(secret), told)).toEqual({ version: 2 });
+  for (const at of [one, two, three]) {
+    await open(at, secret);
+    await sign(at);
+  }
+  expect(asked('refused')).toBe(1);
+  expect(await store.query('SELECT refused FROM pin_logins')).toEqual([]);
+});
+
+it('a token that has locked is said to be, and left alone', async () => {
+  const { secret } = await begun();
+  const lock = join(device.directory, 'tokens', TOKEN.serial, 'failures');
+  writeFileSync(lock, '5\n');
+  const two = await start('two');
+  const before = device.log().length;
+  for (let attempt = 0; attempt < 5; attempt += 1) {
+    await expect(open(two, secret)).rejects.toMatchObject({ data: { reason: 'pin_locked' } });
+  }
+  expect(device.log().length - before).toBeLessThanOrEqual(1);
+});
+
+it('wrong PINs at the beginning are counted for the organization, before the token locks', async () => {
+  const one = await TestSidecar.startWith(device.options(TOKEN), store, {
+    throttle: {
+      free: { user: 2, address: 100 },
+      firstSeconds: 60,
+      maxSeconds: 900,
+      forgetSeconds: 3_600,
+      forgiveSeconds: 36,
+    },
+  });
+  sidecars.push(one);
+  const statuses: number[] = [];
+  for (const guess of ['1111', '2222', '3333', TOKEN.pin]) {
+    await one.users
+      .bootstrap(asker(`somebody with ${guess}`), guess, PASSWORD)
+      .catch(({ httpStatus }) => statuses.push(httpStatus));
+  }
+  expect(statuses).toEqual([401, 401, 429, 429]);
+  expect(asked('refused')).toBe(2);
+});
+
+it('an organization that has lost its last administrator begins anew; what was before opens nothing', async () => {
+  const { one, secret } = await begun();
+  const admin = (await one.users.list())[0]!;
+  await one.users.remove(asker('admin'), admin.user.id, true);
+  await expect(one.sessions.open(asker('admin'), PASSWORD)).rejects.toMatchObject({ httpStatus: 401 });
+  await one.users.bootstrap(asker('heir'), TOKEN.pin, 'the words of the heir');
+  await expect(open(one, secret)).rejects.toMatchObject({ httpStatus: 401 });
+  const { secret: next } = await one.sessions.open(asker('heir'), 'the words of the heir');
+  await one.access.open({ identity: identity('heir'), rules: [], access: access(next) });
+  await sign(one);
+  expect((await one.users.list()).map(({ user, state }) => [user.subject, state])).toEqual([['heir', 'active']]);
+});
+
+it('a new PIN that is given does not write over one that may be the token’s already', async () => {
+  const { one, secret } = await begun();
+  const [active] = await credentialRows(store, 'alpha');
+  const proof = await one.organization.sessionProof(identity('admin'), secret);
+  const prepared = { op: 'prepare-pin' as const, proof, credentials: [active!], version: 2 };
+  const { credential } = await one.organization.ask(prepared);
+  await putCredential(store, 'alpha', 'pending', credential);
+  const apply = { op: 'apply-pin' as const, proof, credentials: [active!, credential], sessions: [] };
+  await one.organization.ask({ ...apply, changedAtToken: false });
+  const lost = pin();
+  const two = await start('two');
+  // told a wrong one, nothing that was begun is forgotten
+  const told = changePin(two.organization, asker('admin'), access(secret), {
+    pin: 'crypto-user:slip',
+    changedAtToken: true,
+  });
+  await expect(told).rejects.toMatchObject({ data: { reason: 'wrong_pin' } });
+  expect(await credentialRows(store, 'alpha')).toMatchObject([{ version: 1 }, { version: 2 }]);
+  expect(pin()).toBe(lost);
+  const given = { pin: 'crypto-user:of my choice', changedAtToken: false };
+  expect(await changePin(two.organization, asker('admin'), access(secret), given)).toEqual({ version: 3 });
+  expect(pin()).toBe('crypto-user:of my choice');
+  await open(two, secret);
+  await sign(two);
+});
+
+it('two who change the PIN at once leave one that is known', async () => {
+  const { one, secret } = await begun();
+  const two = await start('two');
+  await open(two, secret);
+  const change = (at: TestSidecar) =>
+    changePin(at.organization, asker('admin'), access(secret), { changedAtToken: false }).catch((error) => error);
+  const results = await Promise.all([one, two, one, two].map(change));
+  expect(results.some((result) => typeof result.version === 'number')).toBe(true);
+  const three = await start('three');
+  await three.sessions.open(asker('admin'), PASSWORD);
+  await sign(three);
+  expect(pin()).not.toBe(TOKEN.pin);
+});

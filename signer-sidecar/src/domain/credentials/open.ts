@@ -1,0 +1,61 @@
+/** Puts together what opens the account token for users. */
+
+import type { DoorConfig, SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { Logger } from 'pino';
+import { Counter } from 'prom-client';
+import type { AccountHsm } from '../../adapters/hsm/types.ts';
+import type { Store } from '../../adapters/store/store.ts';
+import type { Metrics } from '../../base/metrics.ts';
+import type { RestRoute } from '../../base/rest-route.ts';
+import type { AuditLog } from '../audit/log.ts';
+import { Access } from './access.ts';
+import { Organization } from './organization.ts';
+import { credentialRoutes } from './routes.ts';
+import { Sessions } from './sessions.ts';
+import { pinMemoryKey } from './shared-pin-memory.ts';
+import { Users } from './users.ts';
+
+export interface Credentials {
+  readonly access: Access;
+  readonly routes: RestRoute[];
+  stop(): void;
+}
+
+export interface CredentialParts {
+  node: DoorConfig['node'];
+  signer: SignerConfig;
+  store: Store;
+  hsm: AccountHsm;
+  audit: AuditLog;
+  metrics: Metrics;
+  log: Logger;
+}
+
+export function openCredentials({ node, signer, store, hsm, audit, metrics, log }: CredentialParts): Credentials {
+  const wrong = new Counter({
+    name: 'quorum_signer_wrong_passwords_total',
+    help: 'Passwords that opened nothing.',
+    registers: [metrics.registry],
+  });
+  const organization = new Organization({
+    organization: node.organization,
+    node: node.name,
+    tokenLabel: signer.hsm.tokenLabel,
+    store,
+    hsm,
+    audit,
+    log,
+    fingerprintKey: pinMemoryKey(signer.database),
+    onWrongPassword: () => wrong.inc(),
+  });
+  const access = new Access(organization);
+  const sessions = new Sessions(organization, access, signer.sessions);
+  const users = new Users(organization, access);
+  metrics.gauge('quorum_signer_open_grants', 'Sessions and passwords that are open at this door.', () => access.size);
+  access.start();
+  return {
+    access,
+    routes: credentialRoutes({ organization, users, sessions }),
+    stop: () => access.stop(),
+  };
+}

@@ -1,0 +1,291 @@
+/** What the services of one organization work with: its database, its HSM process, its counters and its audit log. */
+import { createHmac, hash } from 'node:crypto';
+import { canonicalJson } from '@quorum-operator/common/base/canonical-json.ts';
+import type {
+  AuditEntry,
+  CredentialAction,
+  Purpose,
+  Verdict,
+  Who,
+} from '@quorum-operator/common/formats/audit/entry.ts';
+import type { Logger } from 'pino';
+import type { AccountHsm } from '../../adapters/hsm/types.ts';
+import { secretHash } from '../../adapters/sealing/sealing.ts';
+import {
+  CredentialError,
+  type CredentialOp,
+  type CredentialRequest,
+  type CredentialResults,
+  type CredentialRow,
+  type OpenProof,
+  type UserRef,
+  type WrapRow,
+} from '../../adapters/sealing/types.ts';
+import type { Queries, Store } from '../../adapters/store/store.ts';
+import type { Caller } from '../../base/caller.ts';
+import type { Identity } from '../../base/identity.ts';
+import { auditEntry } from '../audit/entry.ts';
+import type { AuditLog } from '../audit/log.ts';
+import { KnownWrong } from './known-wrong.ts';
+import { sessionInvalid, sessionRequired, tooManyPasswords, toRefusal, wrongPassword, wrongPin } from './refusals.ts';
+import { credentialRows, findUser, findWrap, lockOrganization, putCredential, replaceWrap } from './rows.ts';
+import { deleteOutdatedSessions, findSession } from './session-rows.ts';
+import { type Attempt, pinThrottle, Throttle, type ThrottleOptions } from './throttle.ts';
+
+/** The audit log's chain for all that is not a signature. */
+const LANE = 'credentials';
+const NOBODY = '00000000-0000-0000-0000-000000000000';
+
+export interface OrganizationParts {
+  organization: string;
+  /** Name of the node. */
+  node: string;
+  tokenLabel: string;
+  store: Store;
+  hsm: AccountHsm;
+  audit: AuditLog;
+  log: Logger;
+  throttle?: ThrottleOptions;
+  onWrongPassword?: () => void;
+  /** The same at every gateway, and not in the database. */
+  fingerprintKey?: () => string | Buffer;
+  /** Milliseconds since 1970. */
+  now?: () => number;
+}
+
+/** Who asks, by token, and from where. */
+export interface Asker {
+  identity: Identity;
+  rules: readonly string[];
+  method: string;
+  remoteAddress: string;
+}
+
+export class Organization {
+  readonly name: string;
+  readonly node: string;
+  readonly store: Store;
+  readonly hsm: AccountHsm;
+  readonly log: Logger;
+  readonly now: () => number;
+  readonly #parts: OrganizationParts;
+  readonly #throttle: Throttle;
+  readonly #pins: Throttle;
+  readonly #knownWrong: KnownWrong;
+
+  constructor(parts: OrganizationParts) {
+    this.#parts = parts;
+    this.name = parts.organization;
+    this.node = parts.node;
+    this.store = parts.store;
+    this.hsm = parts.hsm;
+    this.log = parts.log;
+    this.now = parts.now ?? Date.now;
+    this.#throttle = new Throttle(parts.store, parts.organization, parts.throttle);
+    this.#knownWrong = new KnownWrong(this.now);
+    this.#pins = new Throttle(parts.store, parts.organization, parts.throttle ?? pinThrottle);
+  }
+
+  /** Asks the HSM process. @throws CredentialError, HsmError */
+  ask<Op extends CredentialOp>(request: CredentialRequest<Op>): Promise<CredentialResults[Op]> {
+    return this.hsm.credential(request);
+  }
+
+  /** Everything that is thrown comes out as the door's own error. */
+  async guarded<T>(work: () => Promise<T>): Promise<T> {
+    try {
+      return await work();
+    } catch (error) {
+      throw toRefusal(error);
+    }
+  }
+
+  /**
+   * The proof of the caller's headers, for administration: a session, or a password.
+   * @throws RpcError when there is none, or it is not his
+   */
+  async withProof<T>(asker: Asker, access: Caller['access'], work: (proof: OpenProof) => Promise<T>): Promise<T> {
+    if (access === undefined) throw sessionRequired();
+    if (access.kind === 'password') return this.withPassword(asker, access.password, work);
+    return work(await this.sessionProof(asker.identity, access.secret));
+  }
+
+  /** @throws RpcError session_invalid: not there, ended, or of another user */
+  async sessionProof(identity: Identity, secret: string): Promise<Extract<OpenProof, { kind: 'session' }>> {
+    const session = await findSession(this.store, this.name, secretHash('session', secret), this.now());
+    if (session === undefined || session.user.issuer !== identity.issuer || session.user.subject !== identity.subject) {
+      throw sessionInvalid();
+    }
+    return { kind: 'session', session, secret };
+  }
+
+  /**
+   * Works with a password: counted before it is tried, and the same to all appearances for a wrong password, an unknown user
+   * and a disabled one. A repeated wrong password counts once.
+   * @throws RpcError wrong_password, too_many_passwords, or whatever the work throws
+   */
+  async withPassword<T>(asker: Asker, password: string, work: (proof: OpenProof) => Promise<T>): Promise<T> {
+    const { identity } = asker;
+    const { issuer, subject } = identity;
+    const found = identity.kind === 'token' ? await findUser(this.store, this.name, identity) : undefined;
+    // asked for also where there is none: nobody shows by time who is enrolled
+    const wrap = await findWrap(this.store, found?.state === 'active' ? found.user.id : NOBODY);
+    const user: UserRef = found?.user ?? { organization: this.name, id: NOBODY, issuer, subject, role: 'user' };
+    const proof: OpenProof = { kind: 'password', user, wrap, password };
+    const name = this.#knownWrong.nameOf(proof);
+    return this.#knownWrong.afterFirst(name, () => this.#tryPassword(asker, name, () => work(proof)));
+  }
+
+  async #tryPassword<T>(
+    { identity, method, remoteAddress: address }: Asker,
+    name: string,
+    work: () => Promise<T>,
+  ): Promise<T> {
+    const { issuer, subject } = identity;
+    const attempt: Attempt = { issuer, subject, address };
+    if (this.#knownWrong.has(name)) {
+      // While blocked, all passwords get the same answer. Otherwise an old password could be guessed without limit.
+      const wait = await this.#throttle.blocked(attempt);
+      if (wait > 0) throw tooManyPasswords(wait);
+      this.#parts.onWrongPassword?.();
+      throw wrongPassword();
+    }
+    await this.spend(attempt);
+    try {
+      const result = await work();
+      await this.#throttle.succeeded(attempt);
+      return result;
+    } catch (error) {
+      if (!(error instanceof CredentialError && error.code === 'WRONG_PASSWORD')) {
+        await this.#throttle.undone(attempt);
+        throw error;
+      }
+      this.#parts.onWrongPassword?.();
+      const repeated = (await this.failed(attempt, error.fingerprint() ?? name)) === 'repeated';
+      this.log.warn({ issuer, subject, address, repeated }, 'a password opened nothing');
+      const rules = repeated ? ['password', 'repeated'] : ['password'];
+      await this.record(this.store, { who: identity, method, rules, result: 'refused' }, 'wrong-password');
+      this.#knownWrong.add(name);
+      throw wrongPassword();
+    }
+  }
+
+  /** The secret of a counted attempt was wrong. Its fingerprint is stored under a key that is not in the database. */
+  failed(attempt: Attempt, fingerprint: string): Promise<'new' | 'repeated'> {
+    const keyed = createHmac('sha256', this.#parts.fingerprintKey?.() ?? '').update(`wrong secret ${fingerprint}`);
+    return this.#throttle.failed(attempt, keyed.digest('hex'));
+  }
+
+  /** Counts an attempt. @throws RpcError too_many_passwords */
+  async spend(attempt: Attempt): Promise<void> {
+    const wait = await this.#throttle.take(attempt);
+    if (wait > 0) throw tooManyPasswords(wait);
+  }
+
+  succeeded(attempt: Attempt): Promise<void> {
+    return this.#throttle.succeeded(attempt);
+  }
+
+  /** It came to no answer about the secret. */
+  undone(attempt: Attempt): Promise<void> {
+    return this.#throttle.undone(attempt);
+  }
+
+  /**
+   * Works with a PIN that somebody brings. A wrong one costs one of the token's few attempts, so they are counted for the whole
+   * organization, whoever brings them.
+   * @throws RpcError too_many_passwords, wrong_pin, or whatever the work throws
+   */
+  async withPin<T>({ identity, remoteAddress: address }: Asker, work: () => Promise<T>): Promise<T> {
+    const attempt: Attempt = { issuer: 'PIN', subject: '', address };
+    const wait = await this.#pins.take(attempt);
+    if (wait > 0) throw tooManyPasswords(wait);
+    try {
+      const result = await work();
+      await this.#pins.succeeded(attempt);
+      return result;
+    } catch (error) {
+      const wrong = error instanceof CredentialError && ['PIN_REFUSED', 'PIN_MISMATCH'].includes(error.code);
+      if (!wrong) {
+        await this.#pins.undone(attempt);
+        throw error;
+      }
+      const { issuer, subject } = identity;
+      this.log.warn({ issuer, subject, address }, 'a PIN that is not the token’s');
+      throw wrongPin(error);
+    }
+  }
+
+  forgetAttempts(): Promise<void> {
+    return this.#throttle.forget();
+  }
+
+  credentials(): Promise<CredentialRow[]> {
+    return credentialRows(this.store, this.name);
+  }
+
+  /**
+   * Keeps what came of opening by password: a wrapped key of more iterations; a change of PIN that is known to have happened.
+   * @returns the key under the password as it is in force now
+   */
+  async settle(
+    { user, wrap }: Extract<OpenProof, { kind: 'password' }>,
+    rows: readonly CredentialRow[],
+    { version, upgraded }: { version: number; upgraded?: WrapRow | undefined },
+  ): Promise<WrapRow> {
+    const replaced = upgraded !== undefined && (await replaceWrap(this.store, user.id, wrap!.salt, upgraded));
+    const kept = replaced ? upgraded : wrap!;
+    const [active, pending] = rows;
+    if (pending === undefined || version !== pending.version || version === active?.version) return kept;
+    await this.transaction(async (queries) => {
+      await lockOrganization(queries, this.name);
+      const [inForce, begun] = await credentialRows(queries, this.name);
+      // somebody else has brought it to its end, or has gone on from there
+      if (inForce?.version !== active?.version || begun?.sealed !== pending.sealed) return;
+      await putCredential(queries, this.name, 'active', pending);
+      await deleteOutdatedSessions(queries, this.name, pending.version);
+    });
+    this.log.info({ version }, 'the token has the PIN of a change that was interrupted: it is in force');
+    return kept;
+  }
+
+  /** A database transaction whose audit entries count once it is committed. */
+  async transaction<T>(
+    work: (queries: Queries, record: (entry: AuditEntry) => Promise<void>) => Promise<T>,
+  ): Promise<T> {
+    const { audit, store } = this.#parts;
+    const committed: (() => void)[] = [];
+    const result = await store.transaction((queries) =>
+      work(queries, async (entry) => {
+        const appended = await audit.append(queries, [entry], LANE);
+        committed.push(() => audit.committed(appended));
+      }),
+    );
+    for (const done of committed) done();
+    return result;
+  }
+
+  /** An entry about a credential, of this moment. */
+  entry(
+    origin: { who: Who; method: string; rules: readonly string[]; result?: Verdict['result'] },
+    action: CredentialAction,
+    more: Omit<Extract<Purpose, { kind: 'credential' }>, 'kind' | 'action'> = {},
+  ): AuditEntry {
+    const purpose: Purpose = { kind: 'credential', action, ...more };
+    const { who, method, rules, result = 'allowed' } = origin;
+    const account = { address: `token ${this.#parts.tokenLabel}`, keyId: '' };
+    const digest = hash('sha256', canonicalJson(purpose), 'buffer');
+    return auditEntry({ who, method, verdict: { result, rules: [...rules] } }, account, digest, purpose);
+  }
+
+  /** Writes an entry by itself. */
+  async record(
+    queries: Queries,
+    origin: Parameters<Organization['entry']>[0],
+    action: CredentialAction,
+    more: Parameters<Organization['entry']>[2] = {},
+  ): Promise<void> {
+    const appended = await this.#parts.audit.append(queries, [this.entry(origin, action, more)], LANE);
+    this.#parts.audit.committed(appended);
+  }
+}

@@ -1,0 +1,146 @@
+/** A client that repeats one wrong password, at two gateways with a real token, one database and the default limits. */
+import pino from 'pino';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import {
+  asker,
+  ISSUER,
+  makeTestOrganization,
+  TEST_PIN,
+  type TestOrganization,
+  TestSidecar,
+} from '../../../test/credentials/credentials-fixture.ts';
+import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
+import { randomSecret } from '../../adapters/sealing/sealing.ts';
+import { PostgresStore } from '../../adapters/store/postgres.ts';
+import type { RpcError } from '../../base/errors.ts';
+import { defaultThrottle } from './throttle.ts';
+
+const OLD = 'the password of last year';
+const RIGHT = 'the password of this year';
+const WRONG = 'wrong_password';
+const BLOCKED = 'too_many_passwords';
+
+describe.each(['embedded', ...(postgresBinaries() === undefined ? [] : ['postgres'])])('%s database', (kind) => {
+  let postgres: TestPostgres | undefined;
+  let world: TestOrganization;
+  let one: TestSidecar;
+  let two: TestSidecar;
+  let skippedMs = 0;
+
+  beforeAll(async () => {
+    postgres = kind === 'postgres' ? await TestPostgres.start() : undefined;
+    world = await makeTestOrganization(postgres && new PostgresStore(postgres.config, pino({ level: 'silent' })));
+    const start = (node: string) =>
+      TestSidecar.start(world.token, world.store, {
+        node,
+        directory: `${world.token.directory}/${node}`,
+        throttle: defaultThrottle,
+        now: () => Date.now() + skippedMs,
+      });
+    [one, two] = await Promise.all([start('one'), start('two')]);
+    await one.users.bootstrap(asker('admin'), TEST_PIN, RIGHT);
+  });
+  afterAll(async () => {
+    await Promise.all([one?.stop(), two?.stop()]);
+    await world?.remove();
+    await postgres?.stop();
+  });
+
+  async function enrol(subject: string, password = RIGHT): Promise<{ id: string; code: string }> {
+    const invited = { issuer: ISSUER, subject, role: 'user' as const, seconds: 600 };
+    const { code, user } = await one.users.invite(asker('admin'), { kind: 'password', password: RIGHT }, invited);
+    await one.users.enrol(asker(subject), code, password);
+    return { id: user.user.id, code };
+  }
+
+  const outcome = (work: Promise<unknown>) =>
+    work.then(
+      () => 'opened',
+      (error: RpcError) => error.data.reason,
+    );
+  const open = (at: TestSidecar, subject: string, password: string) =>
+    outcome(at.sessions.open(asker(subject), password));
+  const derivations = () => one.derivations() + two.derivations();
+  const expireMemory = () => (skippedMs += 16 * 60_000);
+  const unblock = () => world.store.query('UPDATE credential_failures SET blocked_until = NULL');
+
+  it('the previous password locks out neither its user nor its address, and costs one derivation per gateway', async () => {
+    await enrol('ada', OLD);
+    await one.users.changePassword(asker('ada'), OLD, RIGHT);
+    const [derived, logins] = [derivations(), one.logins() + two.logins()];
+    for (let round = 0; round < 60; round += 1) {
+      for (const at of [one, two]) expect(await open(at, 'ada', OLD)).toBe(WRONG);
+    }
+    expect(derivations()).toBe(derived + 2);
+    expect(one.logins() + two.logins()).toBe(logins);
+    expect(await open(two, 'ada', RIGHT)).toBe('opened');
+  });
+
+  it('a burst of one wrong password does not block the right one in its midst', async () => {
+    await enrol('bo');
+    const burst = Array.from({ length: 40 }, (_, index) => open(index % 2 ? one : two, 'bo', OLD));
+    expect(await open(one, 'bo', RIGHT)).toBe('opened');
+    expect(new Set(await Promise.all(burst))).toEqual(new Set([WRONG]));
+  });
+
+  it('a gateway that does not remember the password recognizes it in the database, and audits it', async () => {
+    await enrol('cy');
+    for (let round = 0; round < 8; round += 1) {
+      for (const password of [OLD, `${OLD} too`]) expect(await open(one, 'cy', password)).toBe(WRONG);
+      expireMemory();
+    }
+    const rows = await world.store.query<{ entry: string }>('SELECT entry FROM audit');
+    const entries = rows.map(({ entry }) => JSON.parse(entry));
+    const wrong = entries.filter(({ who, purpose }) => who.subject === 'cy' && purpose.action === 'wrong-password');
+    expect(wrong).toHaveLength(16);
+    expect(wrong.filter(({ verdict }) => verdict.rules.includes('repeated'))).toHaveLength(14);
+    expect(await open(two, 'cy', RIGHT)).toBe('opened');
+  });
+
+  it.each(['enrolled', 'unknown'])('repeats between guesses earn an %s user no further guess', async (subject) => {
+    if (subject === 'enrolled') await enrol(subject);
+    for (let guess = 1; guess < defaultThrottle.free.user; guess += 1) {
+      for (const at of [one, two, one]) expect(await open(at, subject, `guess ${guess}`)).toBe(WRONG);
+    }
+    expect(await open(one, subject, 'the last guess')).toBe(WRONG);
+    // While blocked, a remembered password cannot be told from any other.
+    for (const password of ['guess 1', 'a new guess', RIGHT]) expect(await open(one, subject, password)).toBe(BLOCKED);
+
+    // After the wait a repeat starts no new one, but a guess does.
+    await unblock();
+    expireMemory();
+    for (const password of ['guess 1', 'a new guess']) expect(await open(two, subject, password)).toBe(WRONG);
+    expect(await open(two, subject, 'another guess')).toBe(BLOCKED);
+  });
+
+  it('a password that becomes right is accepted at once', async () => {
+    expect(await open(two, 'di', RIGHT)).toBe(WRONG);
+    const { id } = await enrol('di');
+    expect(await open(two, 'di', RIGHT)).toBe('opened');
+    await one.users.setState(asker('admin'), id, 'disable', false);
+    expect(await open(two, 'di', RIGHT)).toBe(WRONG);
+    await one.users.setState(asker('admin'), id, 'enable', false);
+    expect(await open(two, 'di', OLD)).toBe(WRONG);
+    await one.users.changePassword(asker('di'), RIGHT, OLD);
+    expect(await open(two, 'di', OLD)).toBe('opened');
+  });
+
+  it('a used invitation code that is repeated locks nobody out, and guessed codes do', async () => {
+    const { code } = await enrol('ed');
+    const redeem = (tried: string) => outcome(two.users.enrol(asker('ed'), tried, RIGHT));
+    for (let round = 0; round < 10; round += 1) expect(await redeem(code)).toBe('invitation_invalid');
+    expect(await open(one, 'ed', RIGHT)).toBe('opened');
+    for (let guess = 0; guess < defaultThrottle.free.user; guess += 1) await redeem(randomSecret());
+    expect(await redeem(randomSecret())).toBe(BLOCKED);
+  });
+
+  it('the stored fingerprints of one password differ between users, and are not logged', async () => {
+    await enrol('fay');
+    for (const subject of ['fay', 'gus']) await open(one, subject, OLD);
+    const rows = await world.store.query<{ stored: string }>(
+      `SELECT unnest(fingerprints) AS stored FROM credential_failures WHERE key ~ '"(fay|gus)"'`,
+    );
+    expect(new Set(rows.map(({ stored }) => stored)).size).toBe(2);
+    for (const secret of [OLD, 'fingerprint']) expect(one.logged.join('')).not.toContain(secret);
+  });
+});

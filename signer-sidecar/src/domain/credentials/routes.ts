@@ -1,0 +1,257 @@
+/** REST about users, sessions and the PIN. */
+import { z } from 'zod';
+import { invalidParams } from '../../base/errors.ts';
+import { type RestAnswer, type RestRequest, type RestRoute, route } from '../../base/rest-route.ts';
+import type { Asker, Organization } from './organization.ts';
+import { changePin } from './pin.ts';
+import { sessionRequired } from './refusals.ts';
+import type { UserRecord } from './rows.ts';
+import type { SessionSeen } from './session-rows.ts';
+import type { Sessions } from './sessions.ts';
+import type { Users } from './users.ts';
+
+/** What everybody has who may have something signed. */
+const USER_SCOPE = 'rpc://eth_accounts';
+/** Administration: together with the session of an administrator where the organization key is needed. */
+export const ADMIN_SCOPE = 'signer:admin';
+
+const MAX_PASSWORD_BYTES = 1024;
+const MIN_NEW_PASSWORD = 12;
+const DAY_SECONDS = 86_400;
+
+const password = z
+  .string()
+  .min(1)
+  .refine((text) => Buffer.byteLength(text) <= MAX_PASSWORD_BYTES, `must have at most ${MAX_PASSWORD_BYTES} bytes`);
+const newPassword = password.min(MIN_NEW_PASSWORD, `must have at least ${MIN_NEW_PASSWORD} characters`);
+const pin = z.string().min(1).max(255);
+const name = z.string().min(1).max(500);
+
+const sessionBody = z.strictObject({
+  password,
+  seconds: z
+    .int()
+    .min(10)
+    .max(30 * DAY_SECONDS)
+    .optional(),
+});
+const enrolmentBody = z.strictObject({
+  code: z.string().regex(/^[A-Za-z0-9_-]{43}$/, 'is not a code'),
+  password: newPassword,
+});
+const bootstrapBody = z.strictObject({ pin, password: newPassword });
+const passwordBody = z.strictObject({ password, newPassword });
+const inviteBody = z.strictObject({
+  issuer: name,
+  subject: name,
+  role: z.enum(['user', 'administrator']).default('user'),
+  /** How long the invitation is good. */
+  seconds: z
+    .int()
+    .min(60)
+    .max(30 * DAY_SECONDS)
+    .default(3 * DAY_SECONDS),
+});
+const pinBody = z
+  .strictObject({ pin: pin.optional(), changedAtToken: z.boolean().default(false) })
+  .refine((body) => !body.changedAtToken || body.pin !== undefined, 'changedAtToken needs the pin that the token has');
+
+export interface CredentialServices {
+  organization: Organization;
+  users: Users;
+  sessions: Sessions;
+}
+
+function asker(method: string, { caller, remoteAddress }: RestRequest<unknown>): Asker {
+  return { identity: caller.identity, rules: caller.rules, method, remoteAddress };
+}
+
+const userJson = ({ user, state, enrolled, createdAt, changedAt }: UserRecord) => ({
+  id: user.id,
+  issuer: user.issuer,
+  subject: user.subject,
+  role: user.role,
+  state,
+  enrolled,
+  createdAt: createdAt.toISOString(),
+  changedAt: changedAt.toISOString(),
+});
+
+const sessionJson = ({ id, issuer, subject, node, createdAt, expiresAt }: SessionSeen) => ({
+  id,
+  issuer,
+  subject,
+  node,
+  createdAt: createdAt.toISOString(),
+  expiresAt: new Date(expiresAt).toISOString(),
+});
+
+const isAdministrator = ({ caller }: RestRequest<unknown>) => caller.identity.scopes.has(ADMIN_SCOPE);
+const flag = (request: RestRequest<unknown>, field: string) => request.query.get(field) === 'true';
+const done = { status: 204 };
+
+function uuid(text: string | undefined): string {
+  if (text !== undefined && z.uuid().safeParse(text).success) return text;
+  throw invalidParams('id: is not an id', { field: 'id', action: 'Take the id from the list.' });
+}
+
+/** All routes that need the account token's credential. */
+export function credentialRoutes(services: CredentialServices): RestRoute[] {
+  return [...sessionRoutes(services), ...enrolmentRoutes(services), ...userRoutes(services)];
+}
+
+function sessionRoutes({ sessions }: CredentialServices): RestRoute[] {
+  return [
+    route<z.infer<typeof sessionBody>>({
+      method: 'POST',
+      path: '/v1/sessions',
+      scope: USER_SCOPE,
+      body: sessionBody,
+      summary: 'Opens a session with the password; its secret goes into the header Quorum-Session.',
+      async handle(request): Promise<RestAnswer> {
+        const { password: given, seconds } = request.body;
+        const { id, secret, expiresAt } = await sessions.open(asker('POST /v1/sessions', request), given, seconds);
+        return { status: 201, body: { id, secret, expiresAt: new Date(expiresAt).toISOString() } };
+      },
+    }),
+    route({
+      method: 'GET',
+      path: '/v1/sessions',
+      scope: USER_SCOPE,
+      summary: 'Open sessions of the caller; with ?all=true and scope signer:admin those of all users.',
+      async handle(request) {
+        const all = flag(request, 'all') && isAdministrator(request);
+        const open = await sessions.list(asker('GET /v1/sessions', request), all);
+        return { status: 200, body: { sessions: open.map(sessionJson) } };
+      },
+    }),
+    route({
+      method: 'DELETE',
+      path: '/v1/sessions/current',
+      scope: USER_SCOPE,
+      summary: 'Ends the session of the header Quorum-Session, at all sidecars within seconds.',
+      async handle(request) {
+        const { access } = request.caller;
+        if (access?.kind !== 'session') throw sessionRequired();
+        await sessions.close(asker('DELETE /v1/sessions/current', request), access.secret);
+        return done;
+      },
+    }),
+    route({
+      method: 'DELETE',
+      path: '/v1/sessions/{id}',
+      scope: USER_SCOPE,
+      summary: "Ends one of the caller's own sessions; with scope signer:admin anybody's.",
+      async handle(request) {
+        const id = uuid(request.params.id);
+        await sessions.revoke(asker('DELETE /v1/sessions/{id}', request), id, isAdministrator(request));
+        return done;
+      },
+    }),
+  ];
+}
+
+function enrolmentRoutes({ users }: CredentialServices): RestRoute[] {
+  return [
+    route<z.infer<typeof bootstrapBody>>({
+      method: 'POST',
+      path: '/v1/bootstrap',
+      scope: ADMIN_SCOPE,
+      body: bootstrapBody,
+      summary: "Makes the caller the first administrator, with the account token's PIN and a password of his own.",
+      async handle(request) {
+        const { pin: given, password: chosen } = request.body;
+        const user = await users.bootstrap(asker('POST /v1/bootstrap', request), given, chosen);
+        return { status: 201, body: userJson(user) };
+      },
+    }),
+    route<z.infer<typeof enrolmentBody>>({
+      method: 'POST',
+      path: '/v1/enrolments',
+      scope: USER_SCOPE,
+      body: enrolmentBody,
+      summary: "Redeems the caller's invitation with a password of his own choice.",
+      async handle(request) {
+        const { code, password: chosen } = request.body;
+        const user = await users.enrol(asker('POST /v1/enrolments', request), code, chosen);
+        return { status: 201, body: userJson(user) };
+      },
+    }),
+    route<z.infer<typeof passwordBody>>({
+      method: 'POST',
+      path: '/v1/password',
+      scope: USER_SCOPE,
+      body: passwordBody,
+      summary: "Changes the caller's password; his open sessions end.",
+      async handle(request) {
+        const { password: given, newPassword: chosen } = request.body;
+        await users.changePassword(asker('POST /v1/password', request), given, chosen);
+        return done;
+      },
+    }),
+  ];
+}
+
+function userRoutes({ organization, users }: CredentialServices): RestRoute[] {
+  const stateRoute = (action: 'disable' | 'enable') =>
+    route({
+      method: 'POST',
+      path: `/v1/users/{id}/${action}`,
+      scope: ADMIN_SCOPE,
+      summary: action === 'disable' ? 'Shuts a user out; his sessions end.' : 'Lets a disabled user in again.',
+      async handle(request) {
+        const id = uuid(request.params.id);
+        const asked = asker(`POST /v1/users/{id}/${action}`, request);
+        return { status: 200, body: userJson(await users.setState(asked, id, action, flag(request, 'force'))) };
+      },
+    });
+  return [
+    route<z.infer<typeof inviteBody>>({
+      method: 'POST',
+      path: '/v1/users',
+      scope: ADMIN_SCOPE,
+      body: inviteBody,
+      summary:
+        'Invites a user, or lets one whose password is lost choose another: answers with a code that is good once.',
+      async handle(request) {
+        const { caller, body } = request;
+        const { code, user, expiresAt } = await users.invite(asker('POST /v1/users', request), caller.access, body);
+        return { status: 201, body: { user: userJson(user), code, expiresAt: new Date(expiresAt).toISOString() } };
+      },
+    }),
+    route({
+      method: 'GET',
+      path: '/v1/users',
+      scope: ADMIN_SCOPE,
+      summary: 'The organization’s users.',
+      async handle() {
+        return { status: 200, body: { users: (await users.list()).map(userJson) } };
+      },
+    }),
+    stateRoute('disable'),
+    stateRoute('enable'),
+    route({
+      method: 'DELETE',
+      path: '/v1/users/{id}',
+      scope: ADMIN_SCOPE,
+      summary: 'Removes a user with what his password opened.',
+      async handle(request) {
+        const id = uuid(request.params.id);
+        await users.remove(asker('DELETE /v1/users/{id}', request), id, flag(request, 'force'));
+        return done;
+      },
+    }),
+    route<z.infer<typeof pinBody>>({
+      method: 'POST',
+      path: '/v1/pin',
+      scope: ADMIN_SCOPE,
+      body: pinBody,
+      summary: "Changes the account token's PIN; passwords and sessions stay.",
+      async handle(request) {
+        const { caller, body } = request;
+        const changed = await changePin(organization, asker('POST /v1/pin', request), caller.access, body);
+        return { status: 200, body: changed };
+      },
+    }),
+  ];
+}

@@ -1,0 +1,256 @@
+/** SQL about the users, credentials and invitations of one organization; sessions are in session-rows.ts. */
+
+import type { CredentialRow, InvitationRow, UserRef, UserRole, WrapRow } from '../../adapters/sealing/types.ts';
+import type { Queries } from '../../adapters/store/store.ts';
+
+export type UserState = 'invited' | 'active' | 'disabled';
+
+/** A user as administrators see him. */
+export interface UserRecord {
+  readonly user: UserRef;
+  readonly state: UserState;
+  /** He has chosen a password. */
+  readonly enrolled: boolean;
+  readonly createdAt: Date;
+  readonly changedAt: Date;
+}
+
+export interface UserColumns {
+  id: string;
+  organization: string;
+  issuer: string;
+  subject: string;
+  role: UserRole;
+  state: UserState;
+  enrolled: boolean;
+  created_at: Date | string;
+  changed_at: Date | string;
+}
+
+export const userColumns = `u.id, u.organization, u.issuer, u.subject, u.role, u.state, u.created_at, u.changed_at,
+  EXISTS (SELECT 1 FROM wrapped_keys w WHERE w.user_id = u.id) AS enrolled`;
+
+export function userRef({ organization, id, issuer, subject, role }: UserColumns): UserRef {
+  return { organization, id, issuer, subject, role };
+}
+
+function userRecord(row: UserColumns): UserRecord {
+  return {
+    user: userRef(row),
+    state: row.state,
+    enrolled: row.enrolled,
+    createdAt: new Date(row.created_at),
+    changedAt: new Date(row.changed_at),
+  };
+}
+
+export async function findUser(
+  queries: Queries,
+  organization: string,
+  who: { issuer: string; subject: string },
+): Promise<UserRecord | undefined> {
+  const [row] = await queries.query<UserColumns>(
+    `SELECT ${userColumns} FROM users u WHERE u.organization = $1 AND u.issuer = $2 AND u.subject = $3`,
+    [organization, who.issuer, who.subject],
+  );
+  return row && userRecord(row);
+}
+
+export async function userById(queries: Queries, organization: string, id: string): Promise<UserRecord | undefined> {
+  const [row] = await queries.query<UserColumns>(
+    `SELECT ${userColumns} FROM users u WHERE u.organization = $1 AND u.id = $2`,
+    [organization, id],
+  );
+  return row && userRecord(row);
+}
+
+export async function listUsers(queries: Queries, organization: string): Promise<UserRecord[]> {
+  const rows = await queries.query<UserColumns>(
+    `SELECT ${userColumns} FROM users u WHERE u.organization = $1 ORDER BY u.created_at, u.id`,
+    [organization],
+  );
+  return rows.map(userRecord);
+}
+
+export async function insertUser(queries: Queries, user: UserRef, state: UserState): Promise<void> {
+  await queries.query(
+    'INSERT INTO users (id, organization, issuer, subject, role, state) VALUES ($1, $2, $3, $4, $5, $6)',
+    [user.id, user.organization, user.issuer, user.subject, user.role, state],
+  );
+}
+
+export async function setUser(queries: Queries, id: string, role: UserRole, state: UserState): Promise<void> {
+  await queries.query('UPDATE users SET role = $2, state = $3, changed_at = now() WHERE id = $1', [id, role, state]);
+}
+
+export async function deleteUser(queries: Queries, id: string): Promise<void> {
+  await queries.query('DELETE FROM users WHERE id = $1', [id]);
+}
+
+/** Administrators who can open the organization key now. */
+export async function activeAdministrators(queries: Queries, organization: string): Promise<string[]> {
+  const rows = await queries.query<{ id: string }>(
+    `SELECT u.id FROM users u JOIN wrapped_keys w ON w.user_id = u.id JOIN organizations o ON o.name = u.organization
+     WHERE u.organization = $1 AND u.role = 'administrator' AND u.state = 'active' AND w.key_version = o.key_version`,
+    [organization],
+  );
+  return rows.map(({ id }) => id);
+}
+
+/** Locks the organization until the end of the transaction: administration happens one after the other. */
+export async function lockOrganization(queries: Queries, organization: string): Promise<number | undefined> {
+  const [row] = await queries.query<{ key_version: number }>(
+    'SELECT key_version FROM organizations WHERE name = $1 FOR UPDATE',
+    [organization],
+  );
+  return row && Number(row.key_version);
+}
+
+export async function setOrganization(queries: Queries, organization: string, keyVersion: number): Promise<void> {
+  await queries.query(
+    `INSERT INTO organizations (name, key_version) VALUES ($1, $2)
+     ON CONFLICT (name) DO UPDATE SET key_version = excluded.key_version`,
+    [organization, keyVersion],
+  );
+}
+
+// --- keys under passwords
+
+export async function findWrap(queries: Queries, userId: string): Promise<WrapRow | undefined> {
+  const [row] = await queries.query<{
+    key_version: number;
+    version: number;
+    iterations: number;
+    salt: string;
+    sealed: string;
+  }>('SELECT key_version, version, iterations, salt, sealed FROM wrapped_keys WHERE user_id = $1', [userId]);
+  if (row === undefined) return undefined;
+  const { key_version, version, iterations, salt, sealed } = row;
+  return { keyVersion: key_version, version, iterations, salt, sealed };
+}
+
+/**
+ * Puts another key in the place of the one that it was made from. Of two that were made at once the first counts: an old password
+ * must not come back over a new one. Each has a salt of its own, and is known by it; versions begin anew with an invitation.
+ * @param salt of the key that it was made from
+ * @returns false when there is another one meanwhile
+ */
+export async function replaceWrap(queries: Queries, userId: string, salt: string, wrap: WrapRow): Promise<boolean> {
+  const replaced = await queries.query(
+    `UPDATE wrapped_keys SET version = $3, iterations = $4, salt = $5, sealed = $6, changed_at = now()
+     WHERE user_id = $1 AND salt = $2 RETURNING user_id`,
+    [userId, salt, wrap.version, wrap.iterations, wrap.salt, wrap.sealed],
+  );
+  return replaced.length > 0;
+}
+
+export async function putWrap(queries: Queries, userId: string, wrap: WrapRow): Promise<void> {
+  await queries.query(
+    `INSERT INTO wrapped_keys (user_id, key_version, version, kdf, iterations, salt, sealed)
+     VALUES ($1, $2, $3, 'pbkdf2-sha256', $4, $5, $6)
+     ON CONFLICT (user_id) DO UPDATE SET key_version = excluded.key_version, version = excluded.version,
+       iterations = excluded.iterations, salt = excluded.salt, sealed = excluded.sealed, changed_at = now()`,
+    [userId, wrap.keyVersion, wrap.version, wrap.iterations, wrap.salt, wrap.sealed],
+  );
+}
+
+// --- credentials
+
+/** The credential in force, then one whose change of PIN was begun. */
+export async function credentialRows(queries: Queries, organization: string): Promise<CredentialRow[]> {
+  const rows = await queries.query<{ version: number; key_version: number; sealed: string; archive: string | null }>(
+    `SELECT version, key_version, sealed, archive FROM credentials WHERE organization = $1
+     ORDER BY state = 'pending', version`,
+    [organization],
+  );
+  return rows.map(({ version, key_version, sealed, archive }) => ({
+    version,
+    keyVersion: key_version,
+    sealed,
+    archive: archive ?? undefined,
+  }));
+}
+
+/** Puts a credential in the place of whichever had this state. */
+export async function putCredential(
+  queries: Queries,
+  organization: string,
+  state: 'pending' | 'active',
+  row: CredentialRow,
+): Promise<void> {
+  await queries.query('DELETE FROM credentials WHERE organization = $1 AND (state = $2 OR version = $3)', [
+    organization,
+    state,
+    row.version,
+  ]);
+  await queries.query(
+    'INSERT INTO credentials (organization, version, key_version, state, sealed, archive) VALUES ($1, $2, $3, $4, $5, $6)',
+    [organization, row.version, row.keyVersion, state, row.sealed, row.archive ?? null],
+  );
+}
+
+export async function dropPending(queries: Queries, organization: string): Promise<void> {
+  await queries.query("DELETE FROM credentials WHERE organization = $1 AND state = 'pending'", [organization]);
+}
+
+/** Says that the change that was begun is gone on with now. @returns a mark of that; undefined when there is none */
+export async function resumePending(queries: Queries, organization: string): Promise<string | undefined> {
+  const [row] = await queries.query<{ mark: string }>(
+    `UPDATE credentials SET created_at = clock_timestamp() WHERE organization = $1 AND state = 'pending'
+     RETURNING created_at::text AS mark`,
+    [organization],
+  );
+  return row?.mark;
+}
+
+/** Forgets a change that came to nothing, unless somebody else has gone on with it meanwhile. @param mark of `resumePending` */
+export async function dropOwnPending(queries: Queries, organization: string, mark: string): Promise<void> {
+  await queries.query(
+    "DELETE FROM credentials WHERE organization = $1 AND state = 'pending' AND created_at::text = $2",
+    [organization, mark],
+  );
+}
+
+// --- invitations
+
+export async function putInvitation(
+  queries: Queries,
+  user: UserRef,
+  codeHash: string,
+  invitation: InvitationRow,
+): Promise<void> {
+  await queries.query(
+    `INSERT INTO invitations (user_id, role, code_hash, key_version, sealed, expires_ms) VALUES ($1, $2, $3, $4, $5, $6)
+     ON CONFLICT (user_id) DO UPDATE SET role = excluded.role, code_hash = excluded.code_hash,
+       key_version = excluded.key_version, sealed = excluded.sealed, expires_ms = excluded.expires_ms, created_at = now()`,
+    [user.id, user.role, codeHash, invitation.keyVersion, invitation.sealed, invitation.expiresAt],
+  );
+}
+
+/** The invitation with this code, with the user in the role that it gives him. */
+export async function findInvitation(
+  queries: Queries,
+  organization: string,
+  codeHash: string,
+): Promise<{ user: UserRef; state: UserState; invitation: InvitationRow } | undefined> {
+  const [row] = await queries.query<
+    UserColumns & { given: UserRole; key_version: number; sealed: string; expires_ms: string | number }
+  >(
+    `SELECT ${userColumns}, i.role AS given, i.key_version, i.sealed, i.expires_ms
+     FROM invitations i JOIN users u ON u.id = i.user_id WHERE u.organization = $1 AND i.code_hash = $2`,
+    [organization, codeHash],
+  );
+  if (row === undefined) return undefined;
+  const { given, key_version, sealed, expires_ms } = row;
+  return {
+    user: { ...userRef(row), role: given },
+    state: row.state,
+    invitation: { keyVersion: key_version, sealed, expiresAt: Number(expires_ms) },
+  };
+}
+
+/** @returns false when somebody else has used it meanwhile */
+export async function useInvitation(queries: Queries, codeHash: string): Promise<boolean> {
+  const used = await queries.query('DELETE FROM invitations WHERE code_hash = $1 RETURNING user_id', [codeHash]);
+  return used.length > 0;
+}

@@ -1,0 +1,130 @@
+/** Sessions: a password once, then a secret that any sidecar of the organization takes, for minutes. */
+import { randomUUID } from 'node:crypto';
+import { secretHash } from '../../adapters/sealing/sealing.ts';
+import type { SessionRow, WrapRow } from '../../adapters/sealing/types.ts';
+import type { Access } from './access.ts';
+import type { Asker, Organization } from './organization.ts';
+import { conflict, sessionInvalid, userDisabled } from './refusals.ts';
+import { findUser, findWrap, lockOrganization } from './rows.ts';
+import {
+  deleteSessions,
+  forgetExpired,
+  insertSession,
+  listSessions,
+  type SessionSeen,
+  sessionExists,
+} from './session-rows.ts';
+
+export interface SessionLimits {
+  readonly defaultSeconds: number;
+  readonly maxSeconds: number;
+}
+
+export interface OpenedSession {
+  readonly id: string;
+  /** Held by the client alone. */
+  readonly secret: string;
+  /** Milliseconds since 1970. */
+  readonly expiresAt: number;
+}
+
+export class Sessions {
+  readonly #organization: Organization;
+  readonly #access: Access;
+  readonly limits: SessionLimits;
+
+  constructor(organization: Organization, access: Access, limits: SessionLimits) {
+    this.#organization = organization;
+    this.#access = access;
+    this.limits = limits;
+  }
+
+  /**
+   * @param seconds how long it is wanted; never longer than the limit
+   * @throws RpcError wrong_password, too_many_passwords, hsm_unavailable …
+   */
+  open(asker: Asker, password: string, seconds?: number): Promise<OpenedSession> {
+    const organization = this.#organization;
+    return organization.guarded(() =>
+      organization.withPassword(asker, password, async (proof) => {
+        if (proof.kind !== 'password') throw sessionInvalid();
+        const credentials = await organization.credentials();
+        const life = Math.min(seconds ?? this.limits.defaultSeconds, this.limits.maxSeconds);
+        const wanted = { id: randomUUID(), expiresAt: organization.now() + life * 1000 };
+        const made = await organization.ask({ op: 'create-session', proof, credentials, session: wanted });
+        const { session, secret } = made;
+        try {
+          await this.#store(asker, secret, session, await organization.settle(proof, credentials, made));
+        } catch (error) {
+          organization.hsm.release(session.id);
+          throw error;
+        }
+        return { ...wanted, secret };
+      }),
+    );
+  }
+
+  /** @param wrap the key under the password that opened it */
+  async #store(asker: Asker, secret: string, session: SessionRow, wrap: WrapRow): Promise<void> {
+    const organization = this.#organization;
+    await organization.forgetAttempts();
+    await organization.transaction(async (queries, record) => {
+      await forgetExpired(queries, organization.now());
+      // with the PIN being changed at this moment, the session would miss the new one
+      await lockOrganization(queries, organization.name);
+      const [active] = await queries.query<{ version: number }>(
+        "SELECT version FROM credentials WHERE organization = $1 AND state = 'active'",
+        [organization.name],
+      );
+      if (active?.version !== session.credentialVersion) {
+        throw conflict('pin_changed', 'the PIN of the token has just been changed', 'Open the session again.');
+      }
+      // nor must a session outlive the password that opened it: those that are there end with it
+      if ((await findWrap(queries, session.user.id))?.salt !== wrap.salt) {
+        throw conflict('password_changed', 'the password has just been changed', 'Open the session again.');
+      }
+      await insertSession(queries, secretHash('session', secret), session, organization.node);
+      const { identity: who, method, rules } = asker;
+      await record(organization.entry({ who, method, rules }, 'session-open', { session: session.id }));
+    });
+  }
+
+  /** Ends the session with this secret. @throws RpcError session_invalid */
+  close(asker: Asker, secret: string): Promise<void> {
+    return this.#organization.guarded(async () => {
+      const { session } = await this.#organization.sessionProof(asker.identity, secret);
+      await this.#end(asker, session.id);
+    });
+  }
+
+  /** Ends a session by its id: one of the caller's own, or, for who administers, anybody's. */
+  revoke(asker: Asker, id: string, anybodys: boolean): Promise<void> {
+    return this.#organization.guarded(async () => {
+      const { store, name } = this.#organization;
+      const user = await findUser(store, name, asker.identity);
+      if (user?.state === 'disabled') throw userDisabled();
+      const his = anybodys || user !== undefined;
+      if (!his || !(await sessionExists(store, name, id, anybodys ? undefined : user?.user.id))) throw sessionInvalid();
+      await this.#end(asker, id);
+    });
+  }
+
+  async #end({ identity: who, method, rules }: Asker, id: string): Promise<void> {
+    const organization = this.#organization;
+    await organization.transaction(async (queries, record) => {
+      await deleteSessions(queries, 'id', id);
+      await record(organization.entry({ who, method, rules }, 'session-close', { session: id }));
+    });
+    this.#access.revoke({ session: id });
+  }
+
+  /** Open sessions: the caller's own, or all. */
+  list({ identity }: Asker, all: boolean): Promise<SessionSeen[]> {
+    return this.#organization.guarded(async () => {
+      const { store, name, now } = this.#organization;
+      if (all) return listSessions(store, name, undefined, now());
+      const found = await findUser(store, name, identity);
+      return found === undefined ? [] : listSessions(store, name, found.user.id, now());
+    });
+  }
+}

@@ -1,0 +1,94 @@
+import { createHash, createHmac } from 'node:crypto';
+import pino from 'pino';
+import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
+import { pinFingerprint } from '../../adapters/hsm/pin.ts';
+import { EmbeddedStore } from '../../adapters/store/embedded.ts';
+import { type Queries, StoreUnavailableError } from '../../adapters/store/store.ts';
+import { SharedPinMemory } from './shared-pin-memory.ts';
+
+const KEY = 'a key that is in no database';
+const PIN = pinFingerprint('0042', '48151623');
+let store: EmbeddedStore;
+beforeAll(async () => {
+  store = new EmbeddedStore('memory://', pino({ level: 'silent' }));
+  await store.whenReady();
+});
+afterAll(() => store.close());
+beforeEach(() => store.query('TRUNCATE pin_logins'));
+
+const sidecar = (forgetSeconds?: number) => new SharedPinMemory(store, () => KEY, forgetSeconds);
+const age = (seconds: number) => store.query(`UPDATE pin_logins SET at = at - make_interval(secs => ${seconds})`);
+
+it('who comes while another shows the token a PIN waits for what comes of it', async () => {
+  const [one, two, three] = [sidecar(), sidecar(), sidecar()];
+  expect(await one.mayTry(PIN, false)).toBe(true);
+  const others = Promise.all([two.mayTry(PIN, false), three.mayTry(PIN, false)]);
+  await one.tried(PIN, true);
+  expect(await others).toEqual([false, false]);
+  expect(await two.mayTry(pinFingerprint('0042', 'another'), false)).toBe(true);
+});
+
+it('one that ended in the middle of a login holds nobody up for long', async () => {
+  expect(await sidecar().mayTry(PIN, false)).toBe(true);
+  const other = sidecar().mayTry(PIN, false);
+  await age(16);
+  expect(await other).toBe(true);
+});
+
+it('a refused PIN is tried again when somebody brings it, or after the time that is given, and by one', async () => {
+  await sidecar().mayTry(PIN, false);
+  await sidecar().tried(PIN, true);
+  await age(86_400);
+  expect(await sidecar().mayTry(PIN, false)).toBe(false);
+  expect(await sidecar(100_000).mayTry(PIN, false)).toBe(false);
+  expect(await sidecar(3_600).mayTry(PIN, false)).toBe(true);
+  await sidecar().tried(PIN, true);
+  expect(await sidecar(3_600).mayTry(PIN, false)).toBe(false);
+  expect(await sidecar().mayTry(PIN, true)).toBe(true);
+  await sidecar().tried(PIN, false);
+  expect(await store.query('SELECT * FROM pin_logins')).toEqual([]);
+});
+
+it('a refusal counts also where the clock of the database is too coarse to tell it from the attempt', async () => {
+  await sidecar().mayTry(PIN, false);
+  await store.query("UPDATE pin_logins SET at = clock_timestamp() + interval '20 milliseconds'");
+  await sidecar().tried(PIN, true);
+  expect(await store.query('SELECT refused FROM pin_logins')).toEqual([{ refused: true }]);
+});
+
+it('a PIN that was refused while the database was away is shown by nobody when it is back, an hour later', async () => {
+  let away = true;
+  const leaving: Queries = {
+    query: (sql, parameters) =>
+      away ? Promise.reject(new StoreUnavailableError('away')) : store.query(sql, parameters),
+  };
+  const now = performance.now();
+  const clock = vi
+    .spyOn(performance, 'now')
+    .mockReturnValueOnce(now)
+    .mockReturnValue(now + 3_600_000);
+  try {
+    const written = new SharedPinMemory(leaving, () => KEY).tried(PIN, true);
+    await new Promise((resolve) => setTimeout(resolve, 100));
+    away = false;
+    await written;
+  } finally {
+    clock.mockRestore();
+  }
+  expect(await sidecar().mayTry(PIN, false)).toBe(false);
+  // the time counts from the refusal
+  expect(await sidecar(3_000).mayTry(PIN, false)).toBe(true);
+});
+
+it('whoever has the database cannot guess the PIN', async () => {
+  await sidecar().mayTry(PIN, false);
+  const [row] = await store.query<{ pin: string }>('SELECT pin FROM pin_logins');
+  const guesses = ['48151623', PIN].flatMap((known) => [
+    known,
+    createHash('sha256').update(known).digest('hex'),
+    createHmac('sha256', '').update(`refused PIN ${known}`).digest('hex'),
+  ]);
+  expect(guesses).not.toContain(row!.pin);
+  const elsewhere = new SharedPinMemory(store, () => 'another key');
+  expect(await elsewhere.mayTry(PIN, false)).toBe(true);
+});

@@ -1,0 +1,180 @@
+/** Wrong passwords are counted in the database, for all sidecars together, by user and by address. */
+import type { Queries } from '../../adapters/store/store.ts';
+
+export interface ThrottleOptions {
+  /**
+   * Wrong ones in a row that cost nothing but time, of one user and of one address. An attempt counts until its password has
+   * proved right, so that of an address has to be larger than what can be under way there, at once and for many users.
+   */
+  readonly free: { readonly user: number; readonly address: number };
+  /** The first wait, seconds; it doubles with every further failure. */
+  readonly firstSeconds: number;
+  readonly maxSeconds: number;
+  /** After so long without a failure the count starts again. Seconds. */
+  readonly forgetSeconds: number;
+  /**
+   * So often an address is forgiven one, seconds: behind one address may be a whole organization, whose slips of a day together
+   * must not lock all of them out.
+   */
+  readonly forgiveSeconds: number;
+}
+
+export const defaultThrottle: ThrottleOptions = {
+  free: { user: 5, address: 100 },
+  firstSeconds: 15,
+  maxSeconds: 900,
+  forgetSeconds: 3_600,
+  forgiveSeconds: 36,
+};
+
+/** PINs that an administrator brings: a token locks after few wrong ones, and they are tried there. */
+export const pinThrottle: ThrottleOptions = {
+  free: { user: 2, address: 100 },
+  firstSeconds: 60,
+  maxSeconds: 3_600,
+  forgetSeconds: 86_400,
+  forgiveSeconds: 864,
+};
+
+/** Whose attempts are counted together. */
+export interface Attempt {
+  issuer: string;
+  subject: string;
+  /** As the connection shows it; behind a proxy all have the same. */
+  address: string;
+}
+
+/** Seconds. */
+const NEVER = 1e9;
+
+/** How many distinct wrong secrets of a user are remembered. */
+const REMEMBERED = 5;
+
+export class Throttle {
+  readonly #queries: Queries;
+  readonly #organization: string;
+  readonly #options: ThrottleOptions;
+
+  constructor(queries: Queries, organization: string, options: ThrottleOptions = defaultThrottle) {
+    this.#queries = queries;
+    this.#organization = organization;
+    this.#options = options;
+  }
+
+  /**
+   * Counts an attempt before it is made, so that many at once are no way around; `succeeded` takes it back.
+   * @returns 0, or the seconds to wait, with no attempt counted
+   */
+  async take(attempt: Attempt): Promise<number> {
+    const { free } = this.#options;
+    const { forgiveSeconds } = this.#options;
+    const address = await this.#take(addressKey(this.#organization, attempt), free.address, forgiveSeconds);
+    if (address > 0) return address;
+    const user = await this.#take(userKey(this.#organization, attempt), free.user, NEVER);
+    if (user > 0) await this.#giveBack(addressKey(this.#organization, attempt), free.address);
+    return user;
+  }
+
+  async #take(key: string, free: number, forgiveSeconds: number): Promise<number> {
+    const { firstSeconds, maxSeconds, forgetSeconds } = this.#options;
+    // one statement: the row's lock makes attempts at all sidecars follow one another; blocked, it changes nothing
+    const counted = await this.#queries.query(
+      `INSERT INTO credential_failures AS f (key, failures, last_at) VALUES ($1, 1, clock_timestamp())
+       ON CONFLICT (key) DO UPDATE SET (failures, blocked_until, last_at) = (
+         SELECT counted.failures,
+           CASE WHEN counted.failures >= $2 THEN clock_timestamp() + make_interval(
+             secs => least($4::double precision, $3 * power(2, least(counted.failures - $2, 20)))) END,
+           counted.at
+         FROM (
+           SELECT CASE WHEN old.age > $5 THEN 1 ELSE greatest(0, f.failures - old.forgiven) + 1 END AS failures,
+             CASE WHEN old.age > $5 OR f.failures <= old.forgiven OR $6::double precision >= ${NEVER} THEN clock_timestamp()
+               ELSE f.last_at + make_interval(secs => old.forgiven * $6) END AS at
+           FROM (
+             SELECT past.age, floor(past.age / $6)::integer AS forgiven
+             FROM (SELECT extract(epoch FROM clock_timestamp() - f.last_at)::double precision AS age) AS past
+           ) AS old
+         ) AS counted)
+       WHERE f.blocked_until IS NULL OR f.blocked_until <= clock_timestamp()
+       RETURNING failures`,
+      [key, free, firstSeconds, maxSeconds, forgetSeconds, forgiveSeconds],
+    );
+    if (counted.length > 0) return 0;
+    const [row] = await this.#queries.query<{ wait: string | number | null }>(
+      'SELECT extract(epoch FROM blocked_until - clock_timestamp()) AS wait FROM credential_failures WHERE key = $1',
+      [key],
+    );
+    return Math.max(1, Math.ceil(Number(row?.wait ?? 1)));
+  }
+
+  /**
+   * The password was right: the user's count starts again, and the address has all of his attempts back. Else one user, wrong a few times
+   * before he is right, again and again, would lock out everybody who shares his address.
+   */
+  async succeeded(attempt: Attempt): Promise<void> {
+    const [row] = await this.#queries.query<{ failures: number }>(
+      'DELETE FROM credential_failures WHERE key = $1 RETURNING failures',
+      [userKey(this.#organization, attempt)],
+    );
+    // none: another attempt of his was right at the same time, and gave back this one, too
+    const his = Number(row?.failures ?? 0);
+    await this.#giveBack(addressKey(this.#organization, attempt), this.#options.free.address, his);
+  }
+
+  /** @returns the seconds that `take` would ask to wait, or 0. Counts nothing. */
+  async blocked(attempt: Attempt): Promise<number> {
+    const [row] = await this.#queries.query<{ wait: string | number | null }>(
+      `SELECT extract(epoch FROM blocked_until - clock_timestamp()) AS wait FROM credential_failures
+       WHERE key IN ($1, $2) AND blocked_until > clock_timestamp() ORDER BY key = $1 DESC`,
+      [addressKey(this.#organization, attempt), userKey(this.#organization, attempt)],
+    );
+    return row === undefined ? 0 : Math.max(1, Math.ceil(Number(row.wait)));
+  }
+
+  /**
+   * The secret was wrong. One of the user's latest wrong secrets is no new guess, so its attempt is taken back.
+   * @param fingerprint of the secret; it is stored
+   */
+  async failed(attempt: Attempt, fingerprint: string): Promise<'new' | 'repeated'> {
+    const parameters = [userKey(this.#organization, attempt), fingerprint];
+    const added = await this.#queries.query(
+      `UPDATE credential_failures SET fingerprints = (array_prepend($2::text, fingerprints))[1:${REMEMBERED}]
+       WHERE key = $1 AND array_position(fingerprints, $2::text) IS NULL RETURNING key`,
+      parameters,
+    );
+    if (added.length > 0) return 'new';
+    // The user was not blocked when this attempt was admitted, so any block is due to counting it.
+    const repeated = await this.#queries.query(
+      `UPDATE credential_failures SET failures = greatest(0, failures - 1), blocked_until = NULL
+       WHERE key = $1 AND $2::text = ANY (fingerprints) RETURNING key`,
+      parameters,
+    );
+    if (repeated.length === 0) return 'new';
+    await this.#giveBack(addressKey(this.#organization, attempt), this.#options.free.address);
+    return 'repeated';
+  }
+
+  /** The attempt came to no answer about the password. */
+  async undone(attempt: Attempt): Promise<void> {
+    await this.#giveBack(userKey(this.#organization, attempt), this.#options.free.user);
+    await this.#giveBack(addressKey(this.#organization, attempt), this.#options.free.address);
+  }
+
+  async #giveBack(key: string, free: number, attempts = 1): Promise<void> {
+    await this.#queries.query(
+      `UPDATE credential_failures SET failures = greatest(0, failures - $3::integer),
+         blocked_until = CASE WHEN failures - $3::integer < $2 THEN NULL ELSE blocked_until END WHERE key = $1`,
+      [key, free, attempts],
+    );
+  }
+
+  /** Rows that say nothing any more. */
+  async forget(): Promise<void> {
+    await this.#queries.query('DELETE FROM credential_failures WHERE last_at < now() - make_interval(secs => $1)', [
+      this.#options.forgetSeconds,
+    ]);
+  }
+}
+
+const userKey = (organization: string, { issuer, subject }: Attempt) =>
+  JSON.stringify(['user', organization, issuer, subject]);
+const addressKey = (organization: string, { address }: Attempt) => JSON.stringify(['address', organization, address]);

@@ -1,0 +1,279 @@
+/** The organization's users: who begins, whom he invites, who leaves. */
+import { randomUUID } from 'node:crypto';
+import { secretHash } from '../../adapters/sealing/sealing.ts';
+import { CredentialError, type UserRef, type UserRole } from '../../adapters/sealing/types.ts';
+import type { Queries } from '../../adapters/store/store.ts';
+import type { Caller } from '../../base/caller.ts';
+import type { Access } from './access.ts';
+import type { Asker, Organization } from './organization.ts';
+import { conflict, invitationInvalid, noSuchUser, sessionInvalid, userDisabled } from './refusals.ts';
+import {
+  activeAdministrators,
+  deleteUser,
+  dropPending,
+  findInvitation,
+  findUser,
+  insertUser,
+  listUsers,
+  lockOrganization,
+  putCredential,
+  putInvitation,
+  putWrap,
+  replaceWrap,
+  setOrganization,
+  setUser,
+  type UserRecord,
+  useInvitation,
+  userById,
+} from './rows.ts';
+import { deleteSessions } from './session-rows.ts';
+
+export class Users {
+  readonly #organization: Organization;
+  readonly #access: Access;
+
+  constructor(organization: Organization, access: Access) {
+    this.#organization = organization;
+    this.#access = access;
+  }
+
+  list(): Promise<UserRecord[]> {
+    const { store, name } = this.#organization;
+    return this.#organization.guarded(() => listUsers(store, name));
+  }
+
+  /**
+   * Makes the caller the first administrator: with the PIN, which is tried at the token once, and a password of his own. Also
+   * how an organization begins anew that has lost its last administrator: the others are invited again then.
+   */
+  bootstrap(asker: Asker, pin: string, password: string): Promise<UserRecord> {
+    return this.#organization.guarded(async () => {
+      const organization = this.#organization;
+      const { store, name } = organization;
+      await this.#assertNoAdministrator();
+      const [row] = await store.query<{ key_version: number }>(
+        'SELECT key_version FROM organizations WHERE name = $1',
+        [name],
+      );
+      const known = await findUser(store, name, asker.identity);
+      const keyVersion = (row?.key_version ?? 0) + 1;
+      const version = Math.max(0, ...(await organization.credentials()).map((each) => each.version)) + 1;
+      const { issuer, subject } = asker.identity;
+      const id = known?.user.id ?? randomUUID();
+      const user: UserRef = { organization: name, id, issuer, subject, role: 'administrator' };
+      const made = await organization.withPin(asker, () =>
+        organization.ask({ op: 'bootstrap', user, pin, password, keyVersion, version, brought: true }),
+      );
+      await organization.transaction(async (queries, record) => {
+        const before = await lockOrganization(queries, name);
+        if ((before ?? 0) + 1 !== keyVersion) throw begun();
+        await setOrganization(queries, name, keyVersion);
+        await dropPending(queries, name);
+        await putCredential(queries, name, 'active', made.credential);
+        // keys of an organization key that is gone open nothing any more
+        await queries.query(
+          `UPDATE users SET state = 'invited', changed_at = now() WHERE organization = $1 AND state = 'active'`,
+          [name],
+        );
+        for (const table of ['sessions', 'wrapped_keys', 'invitations']) {
+          await queries.query(
+            `DELETE FROM ${table} USING users u WHERE u.id = ${table}.user_id AND u.organization = $1`,
+            [name],
+          );
+        }
+        if (known === undefined) await insertUser(queries, user, 'active');
+        else await setUser(queries, id, 'administrator', 'active');
+        await putWrap(queries, id, made.wrap);
+        const { identity: who, method, rules } = asker;
+        await record(organization.entry({ who, method, rules }, 'bootstrap', { version }));
+      });
+      return this.#user(id);
+    });
+  }
+
+  async #assertNoAdministrator(): Promise<void> {
+    const { store, name } = this.#organization;
+    if ((await activeAdministrators(store, name)).length > 0) throw begun();
+  }
+
+  /**
+   * @returns a code for the user, good once and until it expires: given to him by another way than his token
+   * @throws RpcError administrator_required
+   */
+  invite(
+    asker: Asker,
+    access: Caller['access'],
+    invited: { issuer: string; subject: string; role: UserRole; seconds: number },
+  ): Promise<{ code: string; user: UserRecord; expiresAt: number }> {
+    return this.#organization.guarded(async () => {
+      const organization = this.#organization;
+      const { name } = organization;
+      const { issuer, subject, role } = invited;
+      const known = await findUser(organization.store, name, invited);
+      if (known?.state === 'disabled') {
+        throw conflict(
+          'user_disabled',
+          'this user is disabled',
+          'Enable him first: an invitation would not let him in.',
+        );
+      }
+      const invitee: UserRef = { organization: name, id: known?.user.id ?? randomUUID(), issuer, subject, role };
+      const expiresAt = organization.now() + invited.seconds * 1000;
+      const { code, invitation } = await organization.withProof(asker, access, (proof) =>
+        organization.ask({ op: 'invite', proof, invitee, expiresAt }),
+      );
+      await organization.transaction(async (queries, record) => {
+        await lockOrganization(queries, name);
+        if (known === undefined) await insertUser(queries, invitee, 'invited');
+        await putInvitation(queries, invitee, secretHash('invitation', code), invitation);
+        const { identity: who, method, rules } = asker;
+        await record(organization.entry({ who, method, rules }, 'invite', { user: { issuer, subject }, role }));
+      });
+      return { code, user: await this.#user(invitee.id), expiresAt };
+    });
+  }
+
+  /** The caller redeems his invitation with a password of his own choice. @throws RpcError invitation_invalid */
+  enrol(asker: Asker, code: string, password: string): Promise<UserRecord> {
+    return this.#organization.guarded(async () => {
+      const organization = this.#organization;
+      const { identity, remoteAddress: address, method, rules } = asker;
+      const { issuer, subject } = identity;
+      const attempt = { issuer, subject, address };
+      await organization.spend(attempt);
+      const codeHash = secretHash('invitation', code);
+      const found = await findInvitation(organization.store, organization.name, codeHash);
+      const his = found?.user.issuer === issuer && found.user.subject === subject && found.state !== 'disabled';
+      if (found === undefined || !his) {
+        const origin = { who: identity, method, rules, result: 'refused' as const };
+        const isNew = (await organization.failed(attempt, codeHash)) === 'new';
+        if (isNew) await organization.record(organization.store, origin, 'enrol');
+        throw invitationInvalid();
+      }
+      const { user, invitation } = found;
+      const { wrap } = await organization
+        .ask({ op: 'redeem', user, invitation, code, password })
+        .catch(async (error: unknown) => {
+          // that no thread or no HSM process was free says nothing about the code
+          if (!(error instanceof CredentialError && error.code === 'INVITATION_INVALID')) {
+            await organization.undone(attempt);
+          }
+          throw error;
+        });
+      await organization.transaction(async (queries, record) => {
+        const keyVersion = await lockOrganization(queries, organization.name);
+        // since it was looked for he may have been shut out
+        const isDisabled = (await userById(queries, organization.name, user.id))?.state === 'disabled';
+        if (isDisabled || keyVersion !== wrap.keyVersion || !(await useInvitation(queries, codeHash))) {
+          throw invitationInvalid();
+        }
+        // the PIN of an organization without an administrator may be known to nobody
+        if (user.role !== 'administrator') await this.#assertNotLast(queries, user.id);
+        await putWrap(queries, user.id, wrap);
+        await deleteSessions(queries, 'user_id', user.id);
+        await setUser(queries, user.id, user.role, 'active');
+        await record(organization.entry({ who: identity, method, rules }, 'enrol', { role: user.role }));
+      });
+      await organization.succeeded(attempt);
+      this.#access.revoke({ user: user.id });
+      return this.#user(user.id);
+    });
+  }
+
+  /** Wraps the organization key anew; the caller's open sessions end. @throws RpcError wrong_password */
+  changePassword(asker: Asker, password: string, newPassword: string): Promise<void> {
+    return this.#organization.guarded(async () => {
+      const organization = this.#organization;
+      const user = await organization.withPassword(asker, password, async (proof) => {
+        if (proof.kind !== 'password') throw sessionInvalid();
+        const { wrap } = await organization.ask({ op: 'change-password', proof, newPassword });
+        await organization.transaction(async (queries, record) => {
+          await lockOrganization(queries, organization.name);
+          if (!(await replaceWrap(queries, proof.user.id, proof.wrap!.salt, wrap))) throw changedMeanwhile();
+          await deleteSessions(queries, 'user_id', proof.user.id);
+          const { identity: who, method, rules } = asker;
+          await record(organization.entry({ who, method, rules }, 'password'));
+        });
+        return proof.user;
+      });
+      this.#access.revoke({ user: user.id });
+    });
+  }
+
+  /** A disabled user's sessions end at once; enabled again, his password is the same. */
+  setState(asker: Asker, id: string, action: 'disable' | 'enable', force: boolean): Promise<UserRecord> {
+    return this.#change(asker, id, action, async (queries, record, found) => {
+      if (action === 'disable') {
+        if (!force) await this.#assertNotLast(queries, id);
+        await deleteSessions(queries, 'user_id', id);
+      }
+      const enabled = found.enrolled ? 'active' : 'invited';
+      await setUser(queries, id, found.user.role, action === 'disable' ? 'disabled' : enabled);
+      await record();
+      return found;
+    }).then(() => this.#user(id));
+  }
+
+  /** What his password wraps is gone with him. */
+  async remove(asker: Asker, id: string, force: boolean): Promise<void> {
+    await this.#change(asker, id, 'delete', async (queries, record, found) => {
+      if (!force) await this.#assertNotLast(queries, id);
+      await deleteUser(queries, id);
+      await record();
+      return found;
+    });
+  }
+
+  #change(
+    { identity: who, method, rules }: Asker,
+    id: string,
+    action: 'disable' | 'enable' | 'delete',
+    work: (queries: Queries, record: () => Promise<void>, found: UserRecord) => Promise<UserRecord>,
+  ): Promise<UserRecord> {
+    return this.#organization.guarded(async () => {
+      const organization = this.#organization;
+      const changed = await organization.transaction(async (queries, record) => {
+        await lockOrganization(queries, organization.name);
+        // who was shut out has a token with the scope until it ends: he must not let himself in again, nor shut out the others
+        if ((await findUser(queries, organization.name, who))?.state === 'disabled') throw userDisabled();
+        const found = await userById(queries, organization.name, id);
+        if (found === undefined) throw noSuchUser();
+        const { issuer, subject } = found.user;
+        const entry = organization.entry({ who, method, rules }, action, { user: { issuer, subject } });
+        return work(queries, () => record(entry), found);
+      });
+      if (action !== 'enable') this.#access.revoke({ user: id });
+      return changed;
+    });
+  }
+
+  async #assertNotLast(queries: Queries, id: string): Promise<void> {
+    const administrators = await activeAdministrators(queries, this.#organization.name);
+    if (administrators.length > 1 || !administrators.includes(id)) return;
+    throw conflict(
+      'last_administrator',
+      'this is the last administrator of the organization',
+      'Invite another administrator first; or repeat it with ?force=true, after which the organization begins anew with the PIN.',
+    );
+  }
+
+  async #user(id: string): Promise<UserRecord> {
+    const found = await userById(this.#organization.store, this.#organization.name, id);
+    if (found === undefined) throw noSuchUser();
+    return found;
+  }
+}
+
+const changedMeanwhile = () =>
+  conflict(
+    'password_changed',
+    'the password has just been changed elsewhere',
+    'Try it again with the present password.',
+  );
+
+const begun = () =>
+  conflict(
+    'has_administrator',
+    'the organization has an administrator already',
+    'Ask an administrator for an invitation (POST /v1/users).',
+  );

@@ -1,0 +1,53 @@
+/** Whether an address belongs to the public or to the private state. GoQuorum has no method that says so. */
+
+import { askInParts } from '../../adapters/geth/receipts.ts';
+import { type ChainClient, type UpstreamAnswer, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
+
+export type AddressKind =
+  /** A public contract, or an account that has sent a transaction. It can never become a private contract. */
+  | 'public'
+  /** A contract that exists only in private states. */
+  | 'private'
+  /** No code and no nonce at this node. A node that is not a party also sees this for a contract that a private contract created. */
+  | 'unused'
+  | 'unknown';
+
+const EXTCODESIZE = '3b';
+const EXTCODEHASH = '3f';
+
+/**
+ * Creation code that returns the result of one opcode for the address. A call without `to` runs on the public state alone, even at a
+ * party (`EthAPIBackend.GetEVM`).
+ */
+function onPublicState(opcode: string, address: string): { method: string; params: unknown[] } {
+  return { method: 'eth_call', params: [{ data: `0x73${address.slice(2)}${opcode}60005260206000f3` }, 'latest'] };
+}
+
+/**
+ * Asks one node. The merged view is read before the public one, so a public contract that is created in between does not look private.
+ * @param address 0x and 40 hex digits
+ * @throws RpcError when the node does not answer
+ */
+export async function addressKind(node: ChainClient, address: string): Promise<AddressKind> {
+  const [code, nonce, poolNonce, publicSize, publicHash] = await askInParts(node, [
+    { method: 'eth_getCode', params: [address, 'latest'] },
+    { method: 'eth_getTransactionCount', params: [address, 'latest'] },
+    { method: 'eth_getTransactionCount', params: [address, 'pending'] },
+    onPublicState(EXTCODESIZE, address),
+    onPublicState(EXTCODEHASH, address),
+  ]);
+  if (resultOf(code!) !== '0x') return isZero(publicSize!) ? 'private' : 'public';
+  if (!isZero(poolNonce!)) return 'public';
+  if (isZero(nonce!)) return 'unused';
+  // A private deployment leaves an empty account with nonce 1 at every node that is not a party. Chains before Constantinople lack EXTCODEHASH.
+  return 'result' in publicHash! && isZero(publicHash) ? 'private' : 'unknown';
+}
+
+function resultOf(answer: UpstreamAnswer): string {
+  if ('error' in answer) throw new UpstreamRpcError('eth_call', answer.error);
+  return String(answer.result);
+}
+
+function isZero(answer: UpstreamAnswer): boolean {
+  return /^0x0*$/.test(resultOf(answer));
+}

@@ -1,0 +1,31 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { OtherDoor } from '@quorum-operator/common/contracts/door-config.ts';
+import { pino } from 'pino';
+import { afterAll, expect, test } from 'vitest';
+import { DoorsFile } from './doors-file.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'quorum-doors-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+test('is followed as it changes; what cannot be used leaves the former list', () => {
+  const file = join(folder, 'doors.json');
+  const seen: OtherDoor[][] = [];
+  const doors = new DoorsFile(file, (list) => seen.push(list), pino({ level: 'silent' }), 3_600_000);
+  expect(seen).toEqual([]); // not there yet
+  const one = { name: 'a', url: 'https://a.ns.svc:8443' };
+  const two = { name: 'b', url: 'https://b.ns.svc:8443', tessera: 't' };
+  for (const text of [
+    JSON.stringify({ doors: [one] }),
+    '{',
+    JSON.stringify({ doors: [{ name: 'a', url: 'http://a.ns.svc:8443' }] }), // without TLS
+    JSON.stringify({ doors: [one, two] }),
+    JSON.stringify({ doors: [one, two] }),
+  ]) {
+    writeFileSync(file, text);
+    doors.check();
+  }
+  expect(seen).toEqual([[one], [one, two]]);
+  doors.close();
+});

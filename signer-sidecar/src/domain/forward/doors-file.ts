@@ -1,0 +1,43 @@
+/** The organization's other doors, from a file that changes as nodes come and go: no door restarts for that. */
+import { readFileSync } from 'node:fs';
+import { type OtherDoor, otherDoorsSchema } from '@quorum-operator/common/contracts/door-config.ts';
+import type { Logger } from 'pino';
+
+/** kubelet takes up to a minute to bring a changed ConfigMap; this adds little to it. */
+const POLL_MS = 5_000;
+
+export class DoorsFile {
+  readonly #file: string;
+  readonly #apply: (doors: OtherDoor[]) => void;
+  readonly #log: Logger;
+  readonly #poll: NodeJS.Timeout;
+  #text: string | undefined;
+
+  /** @param apply called with the doors at once if the file is there, and whenever they change */
+  constructor(file: string, apply: (doors: OtherDoor[]) => void, log: Logger, pollMs = POLL_MS) {
+    this.#file = file;
+    this.#apply = apply;
+    this.#log = log;
+    this.check();
+    this.#poll = setInterval(() => this.check(), pollMs).unref();
+  }
+
+  /** Reads the file now. One that cannot be used leaves the former list in place. */
+  check(): void {
+    try {
+      const text = readFileSync(this.#file, 'utf8');
+      if (text === this.#text) return;
+      const { doors } = otherDoorsSchema.parse(JSON.parse(text));
+      this.#text = text;
+      this.#apply(doors);
+      this.#log.info({ doors: doors.map(({ name }) => name) }, 'other doors of the organization');
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
+      this.#log.error({ err: error, file: this.#file }, 'the list of other doors cannot be used; the former stays');
+    }
+  }
+
+  close(): void {
+    clearInterval(this.#poll);
+  }
+}

@@ -1,0 +1,241 @@
+/** Two doors of an organization, each with a node that fails in all the ways nodes do; users notice nothing. */
+import { writeFileSync } from 'node:fs';
+import { Wallet } from 'ethers';
+import { pino } from 'pino';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { WebSocket } from 'ws';
+import { MemoryHsm } from '../../../test/accounts/memory-hsm-fixture.ts';
+import { TestNode } from '../../../test/forward/node-fixture.ts';
+import {
+  CHAIN_ID,
+  makeIssuer,
+  nodeUri,
+  post,
+  provider,
+  rpc,
+  TestChain,
+  TestPki,
+  type TokenMaker,
+  testConfig,
+  testSigner,
+  until,
+} from '../../../test/gateway/door-fixture.ts';
+import { UpstreamRpcError } from '../../adapters/geth/upstream.ts';
+import { EmbeddedStore } from '../../adapters/store/embedded.ts';
+import { readTlsFiles } from '../../base/tls-files.ts';
+import { type RunningDoor, startDoor } from '../../programs/door.ts';
+import { Nodes } from './nodes.ts';
+
+const log = pino({ level: 'silent' });
+const receiver = `0x${'44'.repeat(20)}`;
+const repair = { intervalMs: 200, graceSeconds: 0.5, resendSeconds: 1, giveUpSeconds: 60 };
+
+describe('two doors of an organization', () => {
+  const hsm = new MemoryHsm(31_337);
+  let pki: TestPki;
+  let chain: TestChain;
+  let near: TestNode;
+  let far: TestNode;
+  let store: EmbeddedStore;
+  let signing: RunningDoor;
+  let plain: RunningDoor;
+  let token: TokenMaker;
+  let bearer: string;
+
+  beforeAll(async () => {
+    [pki, chain] = await Promise.all([TestPki.create(), TestChain.start('istanbul')]);
+    near = new TestNode(chain.url);
+    far = new TestNode(chain.url);
+    await Promise.all([near.start(), far.start()]);
+    const issuer = await makeIssuer();
+    token = issuer.token;
+    bearer = await token('alice', 'rpc://eth_* rpc://net_*');
+    store = new EmbeddedStore('memory://', log);
+    await store.whenReady();
+    const upstream = (node: TestNode) => ({ http: node.url, ws: node.url.replace('http', 'ws') });
+    const doors = (name: string, list: object[]) => {
+      writeFileSync(pki.file(`${name}.json`), JSON.stringify({ doors: list }));
+      return pki.file(`${name}.json`);
+    };
+    const { name, address, keyId } = hsm.account;
+    plain = await startDoor(
+      testConfig(pki, {
+        issuers: issuer.config,
+        upstream: upstream(far),
+        doorsFile: doors('of-plain', []),
+        // what users of one door may ask is counted there, and not again at the next
+        limits: { requestsPerSecond: 1, burst: 1 },
+      }),
+      log,
+      { lookMs: 200 },
+    );
+    const at = (door: RunningDoor) => `https://localhost:${door.ports.door}`;
+    signing = await startDoor(
+      testConfig(pki, {
+        issuers: issuer.config,
+        upstream: upstream(near),
+        doorsFile: doors('of-signing', [{ name: 'alpha-other', url: at(plain) }]),
+        limits: { requestsPerSecond: 10_000, burst: 10_000, concurrency: 1_000 },
+        signer: testSigner({ name, address, keyId }),
+      }),
+      log,
+      { hsm, store, repair, lookMs: 200 },
+    );
+    doors('of-plain', [{ name: 'alpha-signing', url: at(signing) }]);
+    await until(async () => (await send()).body.result !== undefined, 30_000);
+  });
+
+  afterAll(async () => {
+    await Promise.all([signing?.stop(), plain?.stop()]);
+    await store?.close();
+    for (const node of [near, far]) node?.kill();
+    await chain?.stop();
+    pki?.remove();
+  });
+
+  beforeEach(async () => {
+    for (const node of [near, far]) {
+      node.kill();
+      node.mode = 'well';
+      node.blocksBehind = 0;
+      await node.start();
+    }
+    await until(async () => (await gauge(signing, 'quorum_door_nodes_up')) === 2);
+    await until(async () => (await gauge(signing, 'quorum_door_own_node_lags')) === 0);
+    near.methods.length = 0;
+    far.methods.length = 0;
+  });
+
+  const ask = (door: RunningDoor, method: string, params: unknown[] = []) =>
+    post(door.ports.door, pki, rpc(method, params), { token: bearer });
+  const send = (more: object = {}) =>
+    ask(signing, 'eth_sendTransaction', [{ from: hsm.account.address, to: receiver, gas: '0x5208', ...more }]);
+  const gauge = async (door: RunningDoor, name: string) => {
+    const text = await door.metrics.registry.getSingleMetricAsString(name);
+    return Number(text.split('\n').at(-1)!.split(' ').at(-1));
+  };
+  const mined = (hash: string) =>
+    until(async () => (await chain.rpc('eth_getTransactionReceipt', [hash])) !== null, 30_000);
+
+  test('a node that is dead: calls, batches, transactions and an unmodified client go on', async () => {
+    near.kill();
+    expect((await ask(signing, 'eth_blockNumber')).body.result).toMatch(/^0x/);
+    const calls = [rpc('eth_chainId', [], 1), rpc('eth_accounts', [], 2), rpc('eth_gasPrice', [], 3)];
+    const { body } = await post(signing.ports.door, pki, calls, { token: bearer });
+    expect(body.map(({ error }: { error?: unknown }) => error)).toEqual([undefined, undefined, undefined]);
+    await mined((await send()).body.result);
+    const user = provider(signing.ports.door, pki, bearer);
+    const response = await (await user.getSigner()).sendTransaction({ to: receiver });
+    expect((await response.wait())?.status).toBe(1);
+    user.destroy();
+  });
+
+  test('a gateway that denies one method does not count as down', async () => {
+    const nodes = new Nodes({ tls: () => readTlsFiles(pki.tls), log });
+    nodes.setOthers([{ name: 'alpha-other', url: `https://localhost:${plain.ports.door}` }]);
+    await expect(nodes.call('eth_accounts', [])).rejects.toThrow(UpstreamRpcError);
+    expect(nodes.first()?.up).toBe(true);
+    await nodes.close();
+  });
+
+  test('a node that hangs: what waits for it goes on elsewhere', async () => {
+    near.mode = 'hangs';
+    const started = performance.now();
+    await mined((await send()).body.result);
+    expect(performance.now() - started).toBeLessThan(20_000);
+  });
+
+  test('a node that is behind is not asked first', async () => {
+    near.blocksBehind = 50;
+    await until(async () => (await gauge(signing, 'quorum_door_own_node_lags')) === 1);
+    // What the door asks of its own node for itself goes on. Where the machine is busy for seconds the other node looks dead: then users' questions come here too.
+    await until(async () => {
+      near.methods.length = 0;
+      far.methods.length = 0;
+      await mined((await send()).body.result);
+      const sent = 'eth_sendRawTransaction';
+      return far.methods.includes(sent) && !near.methods.includes(sent);
+    });
+  });
+
+  test('subscriptions of a new connection come from a node that lives', async () => {
+    near.kill();
+    await until(async () => (await gauge(signing, 'quorum_door_own_node_lags')) === 1);
+    const socket = new WebSocket(`wss://localhost:${signing.ports.door}/`, {
+      ca: pki.organization.certificatePem,
+      headers: { authorization: `Bearer ${bearer}` },
+    });
+    const heads: unknown[] = [];
+    socket.on('message', (text) => {
+      const message = JSON.parse(text.toString());
+      if (message.method === 'eth_subscription') heads.push(message.params.result);
+    });
+    await new Promise((resolve) => socket.on('open', resolve));
+    socket.send(JSON.stringify(rpc('eth_subscribe', ['newHeads'])));
+    await until(() => heads.length >= 2);
+    socket.close();
+  });
+
+  test('no node at all: a clean error soon, and doors do not ask each other in circles', async () => {
+    near.kill();
+    far.kill();
+    const started = performance.now();
+    const { status, body } = await ask(signing, 'eth_blockNumber');
+    expect([status, body.error.data.reason]).toEqual([502, 'node_unavailable']);
+    expect(performance.now() - started).toBeLessThan(5_000);
+  });
+
+  test('a node that takes transactions, loses them and dies under load: all are mined once', async () => {
+    const count = 60;
+    const before = Number(await chain.rpc('eth_getTransactionCount', [hsm.account.address, 'latest']));
+    const sent: Promise<string>[] = [];
+    for (let index = 0; index < count; index += 1) {
+      if (index === 20) near.mode = 'swallows';
+      if (index === 40) near.kill();
+      sent.push(send().then(({ body }) => body.result as string));
+      await new Promise((resolve) => setTimeout(resolve, 10));
+    }
+    const hashes = await Promise.all(sent);
+    expect(new Set(hashes).size).toBe(count);
+    for (const hash of hashes) await mined(hash);
+    expect(Number(await chain.rpc('eth_getTransactionCount', [hsm.account.address, 'latest']))).toBe(before + count);
+  });
+
+  test.each(['alone', 'in a batch'])(
+    'a node that takes a signed transaction and dies before it answers: its user is not told to sign anew (%s)',
+    async (how) => {
+      const wallet = Wallet.createRandom();
+      const raw = await wallet.signTransaction({
+        chainId: CHAIN_ID,
+        nonce: 0,
+        to: receiver,
+        gasLimit: 21_000,
+        gasPrice: 0,
+        type: 0,
+      });
+      near.mode = 'dies';
+      const call = rpc('eth_sendRawTransaction', [raw]);
+      const { body } = await post(signing.ports.door, pki, how === 'alone' ? call : [call], { token: bearer });
+      expect(near.methods).toContain('eth_sendRawTransaction');
+      expect(far.methods).toContain('eth_sendRawTransaction');
+      const { result } = how === 'alone' ? body : body[0];
+      expect(await chain.rpc('eth_getTransactionReceipt', [result])).toMatchObject({
+        from: wallet.address.toLowerCase(),
+      });
+      // who sends the same once more by himself hears what the node says
+      expect((await ask(signing, 'eth_sendRawTransaction', [raw])).body.error.message).toMatch(/nonce too low/);
+    },
+  );
+
+  test("a node's certificate is for reading and for signed bytes: nobody signs with it", async () => {
+    const client = await pki.issue(pki.organization, nodeUri('node'));
+    const asNode = (method: string, params: unknown[] = []) =>
+      post(signing.ports.door, pki, rpc(method, params), { client });
+    expect((await asNode('eth_blockNumber')).body.result).toMatch(/^0x/);
+    for (const method of ['eth_sendTransaction', 'eth_signTransaction', 'eth_sign', 'personal_sign', 'eth_accounts']) {
+      expect((await asNode(method, [{}])).status).toBe(403);
+    }
+    near.kill();
+    expect((await asNode('eth_blockNumber')).body.error.data.reason).toBe('node_unavailable');
+  });
+});

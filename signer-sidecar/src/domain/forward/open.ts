@@ -1,0 +1,57 @@
+/** Puts together what a door asks: its node, the organization's others, the transaction manager. */
+
+import type { DoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { Logger } from 'pino';
+import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import { TesseraClient } from '../../adapters/tessera/client.ts';
+import type { Metrics } from '../../base/metrics.ts';
+import type { TlsFiles } from '../../base/tls-files.ts';
+import { DoorsFile } from './doors-file.ts';
+import { Nodes } from './nodes.ts';
+import { PrivateRoute } from './private-route.ts';
+import { PrivateState } from './private-state.ts';
+
+export interface Forwarding {
+  nodes: Nodes;
+  privates: PrivateRoute;
+  state: PrivateState;
+  /** The pod's own node where it has one: what is said about it must not come from another. */
+  own: ChainClient;
+  close(): Promise<void>;
+}
+
+export interface ForwardingOptions {
+  /** Between two looks at the nodes, and at the list of doors. */
+  lookMs?: number;
+}
+
+export function openForwarding(
+  config: DoorConfig,
+  tls: () => TlsFiles,
+  metrics: Metrics,
+  log: Logger,
+  options: ForwardingOptions = {},
+): Forwarding {
+  const nodes = new Nodes({ own: config.upstream ?? undefined, tessera: config.tessera?.name, tls, log, ...options });
+  const tessera = config.tessera === undefined ? undefined : new TesseraClient(config.tessera);
+  const file =
+    config.doorsFile === undefined
+      ? undefined
+      : new DoorsFile(config.doorsFile, (doors) => nodes.setOthers(doors), log, options.lookMs);
+  nodes.start();
+  metrics.gauge('quorum_door_nodes_up', 'Nodes that answer, the own one and through other doors.', () => {
+    return nodes.all().filter(({ up, head }) => up && head !== undefined).length;
+  });
+  metrics.gauge(
+    'quorum_door_own_node_lags',
+    '1 when the own node is down or behind, and others are asked first.',
+    () => (nodes.ownLags() ? 1 : 0),
+  );
+  const close = async () => {
+    file?.close();
+    await nodes.close();
+    await tessera?.close();
+  };
+  const state = new PrivateState(nodes, config.tessera?.name);
+  return { nodes, privates: new PrivateRoute(nodes, tessera), state, own: nodes.own?.upstream ?? nodes, close };
+}

@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest';
+import type { Upstream } from '../../adapters/geth/upstream.ts';
+import { KnownNode, type Nodes } from './nodes.ts';
+import { Parties } from './parties.ts';
+
+/** A node of a chain with one block per minute. It reports these heads, one per question, and then the last one. */
+async function node(name: string, heads: number[], tessera?: string): Promise<KnownNode> {
+  const call = async (method: string) => {
+    const number = `0x${(heads.length > 1 ? heads.shift() : heads[0])!.toString(16)}`;
+    return method === 'eth_blockNumber' ? number : { number, timestamp: Number(number) * 60 };
+  };
+  const made = new KnownNode(name, name === 'own', { call } as unknown as Upstream, '', tessera);
+  await made.look();
+  return made;
+}
+
+const asked = (...nodes: KnownNode[]) =>
+  new Parties({ all: () => nodes, first: () => nodes[0] } as Nodes).ask('ours', async (_, { name, head }) => [
+    name,
+    head?.number,
+  ]);
+
+test('a party that is far behind is not asked', async () => {
+  const [own, syncing] = [await node('own', [100]), await node('syncing', [3], 'ours')];
+  await expect(asked(own, syncing)).rejects.toMatchObject({ data: { reason: 'private_state_unavailable' } });
+  expect(await asked(own, syncing, await node('current', [100], 'ours'))).toEqual(['current', 100]);
+});
+
+test('a party is asked once it has the block that the first node has', async () => {
+  expect(await asked(await node('own', [100]), await node('member', [99, 99, 99, 100], 'ours'))).toEqual([
+    'member',
+    100,
+  ]);
+});
+
+test("another Tessera's node is never asked", async () => {
+  await expect(asked(await node('own', [100]), await node('member', [100], 'theirs'))).rejects.toThrow(
+    'TesseraNode ours',
+  );
+});

@@ -1,0 +1,84 @@
+/** The organization's nodes that hold a private state. Nodes that share a Tessera hold the same one. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Upstream } from '../../adapters/geth/upstream.ts';
+import { privateStateUnavailable, RpcError } from '../../base/errors.ts';
+import { isUnavailable, type KnownNode, type Nodes } from './nodes.ts';
+import { bestHead, inOrder, isBehind } from './order.ts';
+
+/** How long a request waits for a node to report its head. A node that hangs must not hold up requests that others can answer. */
+const LOOK_MS = 500;
+/** How often and how long to wait for a block that the gateway's first node already has. */
+const CATCH_UP_TRIES = 10;
+const CATCH_UP_MS = 50;
+
+export function isPrivateStateUnavailable(error: unknown): error is RpcError {
+  return error instanceof RpcError && error.data.reason === 'private_state_unavailable';
+}
+
+export class Parties {
+  readonly #nodes: Nodes;
+  readonly #looks = new Map<KnownNode, Promise<unknown>>();
+
+  constructor(nodes: Nodes) {
+    this.#nodes = nodes;
+  }
+
+  /** Names of the organization's TesseraNodes that a node uses. */
+  tesseras(): string[] {
+    return [...new Set(this.#nodes.all().flatMap(({ tessera }) => tessera ?? []))];
+  }
+
+  /** @throws RpcError `private_state_unavailable` when no node of this Tessera is up to date and answers */
+  async ask<Answer>(
+    tessera: string,
+    question: (upstream: Upstream, node: KnownNode) => Promise<Answer>,
+  ): Promise<Answer> {
+    let cause: unknown;
+    for (const node of inOrder(this.#nodes.all()).filter((one) => one.tessera === tessera)) {
+      if (!(await this.#isCurrent(node))) continue;
+      try {
+        return await node.ask((upstream) => question(upstream, node));
+      } catch (error) {
+        if (!isUnavailable(error)) throw error;
+        cause = error;
+      }
+    }
+    throw privateStateUnavailable(tessera, cause);
+  }
+
+  /** A node that is far behind reports a contract that it has not reached yet as empty. */
+  async #isCurrent(node: KnownNode): Promise<boolean> {
+    if (!node.up || node.head === undefined || this.#blocksBehind(node) > 0) await this.#look(node);
+    // Where empty blocks are rare, a single block counts as behind, and it may be on its way.
+    if (!node.up || this.#blocksBehind(node) > 1) return false;
+    await this.#catchUp(node);
+    return node.up && this.#blocksBehind(node) === 0;
+  }
+
+  /** @returns 0 for a node within the tolerance of `isBehind` */
+  #blocksBehind({ head }: KnownNode): number {
+    const best = bestHead(this.#nodes.all());
+    return head !== undefined && best !== undefined && isBehind(head, best) ? best.number - head.number : 0;
+  }
+
+  /** A client learns the block number from the first node. `eth_getLogs` at a node without that block would silently omit its logs. */
+  async #catchUp(node: KnownNode): Promise<void> {
+    const first = this.#nodes.first();
+    if (first === undefined || first === node || !first.up) return;
+    const wanted = Number(await first.ask((upstream) => upstream.call('eth_blockNumber', [])).catch(() => 0));
+    for (let tries = 0; tries < CATCH_UP_TRIES && node.up && (node.head?.number ?? 0) < wanted; tries += 1) {
+      if (tries > 0) await sleep(CATCH_UP_MS);
+      await this.#look(node);
+    }
+  }
+
+  /** Concurrent requests share one look. */
+  #look(node: KnownNode): Promise<unknown> {
+    const running = this.#looks.get(node);
+    if (running !== undefined) return running;
+    const look = node.look().finally(() => this.#looks.delete(node));
+    const bounded = Promise.race([look, sleep(LOOK_MS, undefined, { ref: false })]);
+    this.#looks.set(node, bounded);
+    return bounded;
+  }
+}

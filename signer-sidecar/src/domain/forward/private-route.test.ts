@@ -1,0 +1,47 @@
+import { encodeRlp, keccak256 } from 'ethers';
+import { expect, test } from 'vitest';
+import { type Upstream, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
+import { upstreamUnavailable } from '../../base/errors.ts';
+import { hashIfKnown, KnownNode, type Nodes } from './nodes.ts';
+import { PrivateRoute } from './private-route.ts';
+
+const word = `0x${'11'.repeat(32)}`;
+const raw = encodeRlp(['0x', '0x', '0x5208', `0x${'22'.repeat(20)}`, '0x', `0x${'33'.repeat(64)}`, '0x25', word, word]);
+const hash = keccak256(raw);
+const send = 'eth_sendRawPrivateTransaction';
+
+/** A door without a transaction manager, and two members: the second refuses the transaction. */
+function route(first: () => unknown, known: boolean): PrivateRoute {
+  const member = (name: string, call: (method: string) => unknown) =>
+    new KnownNode(name, false, { call: async (method: string) => call(method) } as unknown as Upstream, '', name);
+  const members = [
+    member('a', first),
+    member('b', (method) => {
+      if (method === 'eth_getTransactionByHash') return known ? { hash } : null;
+      throw new UpstreamRpcError(method, { code: -32000, message: 'nonce too low' });
+    }),
+  ];
+  return new PrivateRoute({ all: () => members, own: undefined } as unknown as Nodes, undefined);
+}
+
+const ask = (one: PrivateRoute) =>
+  one.handle(send, [raw, { privateFor: [Buffer.alloc(32, 1).toString('base64')] }], { isNode: false } as never);
+
+test('a member that takes a signed private transaction and dies before it answers: its user is not told to sign anew', async () => {
+  const dies = () => {
+    throw upstreamUnavailable(new Error('gone'));
+  };
+  expect(await ask(route(dies, true))).toBe(hash);
+  await expect(ask(route(dies, false))).rejects.toThrow('nonce too low');
+});
+
+test('what the first member refuses is refused', async () => {
+  const refuses = () => {
+    throw new UpstreamRpcError(send, { code: -32000, message: 'nonce too low' });
+  };
+  await expect(ask(route(refuses, true))).rejects.toThrow('nonce too low');
+});
+
+test('what is no transaction is looked for nowhere', async () => {
+  expect(await hashIfKnown({} as never, undefined)).toBeUndefined();
+});

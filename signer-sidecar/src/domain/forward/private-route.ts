@@ -1,0 +1,182 @@
+/**
+ * The way of private transactions: payloads to the node's own transaction manager, or, where the node has none (a
+ * validator, a signer without node), through the door of a node of the organization that has one.
+ */
+
+import { ENHANCEMENTS_DISABLED, outcomeOf } from '../../adapters/geth/outcome.ts';
+import { privateDigest } from '../../adapters/geth/private-guard.ts';
+import { type ChainClient, type UpstreamAnswer, UpstreamRpcError, unsure } from '../../adapters/geth/upstream.ts';
+import type { PayloadKeeper, StoredPayload, TesseraClient } from '../../adapters/tessera/client.ts';
+import {
+  invalidParams,
+  methodNotExposed,
+  privacyEnhancementsDisabled,
+  privateNotAvailable,
+  privateRefused,
+  upstreamUnavailable,
+} from '../../base/errors.ts';
+import type { Identity } from '../../base/identity.ts';
+import type { PrivateMethod } from '../../base/methods.ts';
+import { type PrivateArgs, type PrivateSend, readPrivateArgs } from '../../base/private-args.ts';
+import { hashIfKnown, isUnavailable, type KnownNode, type Nodes } from './nodes.ts';
+import { inOrder } from './order.ts';
+
+const MAX_PAYLOAD_BASE64 = 4 * Math.ceil((128 * 1024) / 3);
+
+export class PrivateRoute implements PayloadKeeper {
+  readonly #nodes: Nodes;
+  readonly #tessera: TesseraClient | undefined;
+
+  constructor(nodes: Nodes, tessera: TesseraClient | undefined) {
+    this.#nodes = nodes;
+    this.#tessera = tessera;
+  }
+
+  available(): boolean {
+    return this.#tessera !== undefined || this.#members().length > 0;
+  }
+
+  async store(payload: Uint8Array, from: string | undefined): Promise<StoredPayload> {
+    if (this.#tessera !== undefined) return this.#tessera.store(payload, from);
+    const base64 = Buffer.from(payload).toString('base64');
+    const params = from === undefined ? [base64] : [base64, from];
+    return (await this.#askMember(this.#members(), 'door_storePayload', params)) as StoredPayload;
+  }
+
+  async holds(stored: StoredPayload, payload: Uint8Array): Promise<boolean> {
+    if (this.#tessera?.name === stored.manager) return this.#tessera.holds(stored, payload);
+    const params = [stored, Buffer.from(payload).toString('base64')];
+    return (await this.#askMember(this.#members(stored.manager), 'door_holdsPayload', params)) === true;
+  }
+
+  /**
+   * Brings a signed private transaction to a node that is connected to the manager that has its payload.
+   * @returns the node's answer
+   * @throws RpcError when none of them answers
+   */
+  async send(raw: string, { args, manager }: PrivateSend): Promise<UpstreamAnswer> {
+    let last: unknown;
+    for (const node of inOrder(this.#nodes.all())) {
+      const isOwn = node.own && this.#tessera?.name === manager;
+      if (!isOwn && node.tessera !== manager) continue;
+      try {
+        const answer = await (isOwn ? this.#sendOwn(node, raw, args) : sendThrough(node, raw, args));
+        return last === undefined ? answer : unsure(answer);
+      } catch (error) {
+        if (!isUnavailable(error)) throw error;
+        last = error;
+      }
+    }
+    throw upstreamUnavailable(last ?? new Error(`no node with the transaction manager ${manager} is at hand`));
+  }
+
+  /**
+   * The methods of private transactions at this door.
+   * @throws RpcError
+   */
+  async handle(method: PrivateMethod, params: unknown, identity: Identity): Promise<unknown> {
+    if (method === 'eth_sendRawPrivateTransaction') return this.#raw(params, identity.isNode === true);
+    if (!identity.isNode) {
+      throw methodNotExposed(method, 'it is for the doors of this organization', 'Use eth_sendTransaction.');
+    }
+    if (this.#tessera === undefined) throw privateNotAvailable();
+    const [first, second] = Array.isArray(params) ? params : [];
+    if (method === 'door_storePayload') {
+      return this.#tessera.store(bytesOf(first), typeof second === 'string' ? second : undefined);
+    }
+    return this.#tessera.holds(storedOf(first), bytesOf(second));
+  }
+
+  /** A signed private transaction of somebody else: its data must be a digest that the transaction manager knows. */
+  async #raw(params: unknown, fromDoor: boolean): Promise<unknown> {
+    const digest = privateDigest(params);
+    const [raw, given] = params as [string, unknown];
+    const args = readPrivateArgs(given);
+    if (this.#tessera === undefined) {
+      if (fromDoor) throw privateNotAvailable();
+      return this.#askMember(this.#members(), 'eth_sendRawPrivateTransaction', [raw, args]);
+    }
+    const { stored, distributed } = await this.#tessera.knows(digest);
+    if (!stored && !distributed) {
+      throw privateRefused(
+        'the transaction manager knows no payload by the data of this transaction',
+        'Store the payload first (/storeraw), or let eth_sendTransaction do all of it.',
+      );
+    }
+    const { own } = this.#nodes;
+    if (own === undefined) throw upstreamUnavailable(new Error('this door has no node'));
+    const answer = await this.#sendOwn(own, raw, args);
+    if (!('error' in answer)) return answer.result;
+    if (ENHANCEMENTS_DISABLED.test(answer.error.message)) throw privacyEnhancementsDisabled(answer.error.message);
+    throw new UpstreamRpcError('eth_sendRawPrivateTransaction', answer.error);
+  }
+
+  /**
+   * A payload is given out to its recipients once: when the node is asked again (it crashed, its pool lost the
+   * transaction), the manager refuses a second time. Then the bytes go in by themselves; all they carry is the digest.
+   */
+  async #sendOwn(node: KnownNode, raw: string, args: PrivateArgs): Promise<UpstreamAnswer> {
+    const send = async (method: string, params: unknown[]) => {
+      const [answer] = await node.ask((upstream) => upstream.batch([{ method, params }]));
+      return answer!;
+    };
+    const answer = await send('eth_sendRawPrivateTransaction', [raw, args]);
+    const { kind } = outcomeOf(answer);
+    if (kind === 'accepted' || kind === 'taken') return answer;
+    const { distributed } = await this.#tessera!.knows(privateDigest([raw]));
+    return distributed ? send('eth_sendRawTransaction', [raw]) : answer;
+  }
+
+  #members(manager?: string): KnownNode[] {
+    return inOrder(this.#nodes.all()).filter(
+      ({ own, tessera }) => !own && tessera !== undefined && (manager === undefined || tessera === manager),
+    );
+  }
+
+  async #askMember(members: KnownNode[], method: PrivateMethod, params: unknown[]): Promise<unknown> {
+    let last: unknown;
+    for (const node of members) {
+      try {
+        const isRepeat = last !== undefined && method === 'eth_sendRawPrivateTransaction';
+        return await node.ask((upstream) => (isRepeat ? sendAgain(upstream, params) : upstream.call(method, params)));
+      } catch (error) {
+        if (!isUnavailable(error)) throw error;
+        last = error;
+      }
+    }
+    throw last ?? privateNotAvailable();
+  }
+}
+
+/**
+ * A user's transaction that another member was given before, which then left without an answer: when this one refuses it, the other may have
+ * taken it, as with public ones (nodes.ts).
+ */
+async function sendAgain(upstream: ChainClient, params: unknown[]): Promise<unknown> {
+  try {
+    return await upstream.call('eth_sendRawPrivateTransaction', params);
+  } catch (error) {
+    const hash = isUnavailable(error) ? undefined : await hashIfKnown(upstream, params[0]);
+    if (hash === undefined) throw error;
+    return hash;
+  }
+}
+
+async function sendThrough(node: KnownNode, raw: string, args: PrivateArgs): Promise<UpstreamAnswer> {
+  const call = { method: 'eth_sendRawPrivateTransaction', params: [raw, args] };
+  const [answer] = await node.ask((upstream) => upstream.batch([call]));
+  return answer!;
+}
+
+function bytesOf(value: unknown): Uint8Array {
+  if (typeof value === 'string' && value.length <= MAX_PAYLOAD_BASE64) return Buffer.from(value, 'base64');
+  throw invalidParams('the payload must be base64', { action: 'Send the payload as base64.' });
+}
+
+function storedOf(value: unknown): StoredPayload {
+  const { digest, manager } = (value ?? {}) as Partial<StoredPayload>;
+  if (typeof digest === 'string' && /^0x[0-9a-f]{128}$/.test(digest) && typeof manager === 'string') {
+    return { digest, manager };
+  }
+  throw invalidParams('the digest must be 64 bytes: 0x and hex', { action: 'Send {digest, manager}.' });
+}

@@ -1,0 +1,228 @@
+/**
+ * The chain as a gateway's users see it. A node without Tessera reports every private transaction as successful and every private contract
+ * as empty. So a read that may depend on private state is answered by a node that holds it, or fails with a retryable error (ADR 0028).
+ */
+import type { WebSocket } from 'ws';
+import {
+  type CallPasser,
+  type ChainClient,
+  type UpstreamAnswer,
+  UpstreamRpcError,
+} from '../../adapters/geth/upstream.ts';
+import { privateRefused, privateStatesDiffer, type RpcError } from '../../base/errors.ts';
+import { failure, type RpcCall, type RpcResponse, success } from '../../base/jsonrpc.ts';
+import { type AddressKind, addressKind } from './address-kind.ts';
+import type { Nodes } from './nodes.ts';
+import { isPrivateStateUnavailable, Parties } from './parties.ts';
+import { type Call, type Dependence, dependenceOf, isPrivateV } from './private-reads.ts';
+
+const MAX_KNOWN_ADDRESSES = 10_000;
+/** Of one log filter. More are not examined one by one, and count as private. */
+const MAX_FILTER_ADDRESSES = 100;
+
+/** How one entry point asks a node, and how it gives answers that no node gave. */
+interface Form<Question, Answer> {
+  ask(node: ChainClient & CallPasser, calls: Question[]): Promise<Answer[]>;
+  /** The receipt of a transaction that is in no block. */
+  none(call: Question): Answer;
+  fail(call: Question, error: RpcError): Answer;
+}
+
+export class PrivateState implements ChainClient, CallPasser {
+  readonly #nodes: Nodes;
+  readonly #parties: Parties;
+  readonly #tessera: string | undefined;
+  /** Neither kind ever changes. */
+  readonly #known = new Map<string, 'public' | 'private'>();
+
+  /** @param tessera whose private state is served; absent: what all Tesseras of the organization agree on */
+  constructor(nodes: Nodes, tessera: string | undefined, parties: Parties = new Parties(nodes)) {
+    this.#nodes = nodes;
+    this.#tessera = tessera;
+    this.#parties = parties;
+  }
+
+  /** Names of all TesseraNodes that the organization's nodes use. */
+  tesseras(): string[] {
+    return this.#parties.tesseras();
+  }
+
+  /** The private state of one Tessera, for the outcome of a transaction that was sent through it. */
+  of(tessera: string): PrivateState {
+    return new PrivateState(this.#nodes, tessera, this.#parties);
+  }
+
+  #served(): string[] {
+    return this.#tessera === undefined ? this.tesseras() : [this.#tessera];
+  }
+
+  async pass(call: RpcCall): Promise<string> {
+    const [text] = await this.#route([call], {
+      ask: async (node) => [await node.pass(call)],
+      none: ({ id }) => JSON.stringify(success(id, null)),
+      fail: (_, error) => rethrow(error),
+    });
+    return text!;
+  }
+
+  passBatch(calls: RpcCall[]): Promise<RpcResponse[]> {
+    return this.#route<RpcCall, RpcResponse>(calls, {
+      ask: (node, some) => node.passBatch(some),
+      none: ({ id }) => success(id, null),
+      fail: ({ id }, error) => failure(id, error),
+    });
+  }
+
+  async call(method: string, params: unknown[]): Promise<unknown> {
+    const [answer] = await this.#route<Call, UpstreamAnswer>([{ method, params }], {
+      ask: (node) => node.batch([{ method, params }]),
+      none: () => ({ result: null }),
+      fail: (_, error) => rethrow(error),
+    });
+    if ('error' in answer!) throw new UpstreamRpcError(method, answer.error);
+    return answer!.result;
+  }
+
+  /** A call on which the Tesseras disagree has an error as its answer. @throws RpcError when a private state is unavailable */
+  batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamAnswer[]> {
+    return this.#route<(typeof calls)[number], UpstreamAnswer>(calls, {
+      ask: (node, some) => node.batch(some),
+      none: () => ({ result: null }),
+      fail: (_, error) => (isPrivateStateUnavailable(error) ? rethrow(error) : { error }),
+    });
+  }
+
+  async #route<Question extends Call, Answer>(calls: Question[], form: Form<Question, Answer>): Promise<Answer[]> {
+    const served = this.#served();
+    if (served.length === 0) return form.ask(this.#nodes, calls);
+    const answers = new Map<Question, Answer>();
+    const askFirstNode = async (some: Question[]) => {
+      if (some.length === 0) return;
+      for (const [at, answer] of (await form.ask(this.#nodes, some)).entries()) answers.set(some[at]!, answer);
+    };
+    const askParties = async (some: Question[]) => {
+      if (some.length === 0) return;
+      const agreed = await this.#agreed(served, (node) => form.ask(node, some));
+      const rest = some.filter((call, at) => {
+        if (Array.isArray(agreed) && agreed[at] !== undefined) answers.set(call, agreed[at]);
+        return !answers.has(call);
+      });
+      const error = Array.isArray(agreed) ? privateStatesDiffer(served) : agreed;
+      const verdicts = await Promise.all(rest.map((call) => this.#withoutParty(dependenceOf(call))));
+      for (const [at, call] of rest.entries()) {
+        if (verdicts[at] !== 'public')
+          answers.set(call, verdicts[at] === 'none' ? form.none(call) : form.fail(call, error));
+      }
+      await askFirstNode(rest.filter((call) => !answers.has(call)));
+    };
+    const direct = await Promise.all(calls.map((call) => this.#needsNoParty(dependenceOf(call), served)));
+    await Promise.all([
+      askFirstNode(calls.filter((_, at) => direct[at])),
+      askParties(calls.filter((_, at) => !direct[at])),
+    ]);
+    return calls.map((call) => answers.get(call)!);
+  }
+
+  /** Reads of public contracts stay on the gateway's own node. Where that is a party, it is asked either way, without a probe. */
+  async #needsNoParty(dependence: Dependence, served: string[]): Promise<boolean> {
+    if (dependence.kind !== 'account') return dependence.kind === 'none';
+    if (served.length === 1 && this.#nodes.first()?.tessera === served[0]) return false;
+    return this.#allOf(dependence.addresses, ['public']);
+  }
+
+  /** @returns the answers, undefined where the Tesseras' nodes disagree; or why one of them could not be asked */
+  async #agreed<Answer>(
+    served: string[],
+    question: (node: ChainClient & CallPasser) => Promise<Answer[]>,
+  ): Promise<(Answer | undefined)[] | RpcError> {
+    try {
+      const [one, ...others] = await Promise.all(served.map((tessera) => this.#parties.ask(tessera, question)));
+      return one!.map((answer, at) =>
+        others.every((other) => JSON.stringify(other[at]) === JSON.stringify(answer)) ? answer : undefined,
+      );
+    } catch (error) {
+      return isPrivateStateUnavailable(error) ? error : rethrow(error);
+    }
+  }
+
+  /** What can be said about a read that no party answers. */
+  async #withoutParty(dependence: Dependence): Promise<'public' | 'none' | 'private'> {
+    if (dependence.kind === 'none') return 'public';
+    if (dependence.kind === 'always') return 'private';
+    if (dependence.kind === 'receipt') {
+      const [answer] = await this.#nodes.batch([{ method: 'eth_getTransactionByHash', params: [dependence.hash] }]);
+      // A malformed hash: the node refuses the receipt in the same way.
+      if ('error' in answer!) return answer.error.code === -32602 ? 'public' : 'private';
+      const transaction = answer!.result as { v: string; blockNumber: string | null } | null;
+      if (!transaction?.blockNumber) return 'none';
+      return isPrivateV(transaction.v) ? 'private' : 'public';
+    }
+    const plain = dependence.kind === 'account' && dependence.plain;
+    return (await this.#allOf(dependence.addresses, plain ? ['public', 'unused'] : ['public'])) ? 'public' : 'private';
+  }
+
+  async #allOf(addresses: string[], kinds: AddressKind[]): Promise<boolean> {
+    if (addresses.length > MAX_FILTER_ADDRESSES) return false;
+    for (const address of addresses) if (!kinds.includes(await this.kindOf(address))) return false;
+    return true;
+  }
+
+  /** @param address lower case @throws RpcError when the node does not answer */
+  async kindOf(address: string, node: ChainClient = this.#nodes): Promise<AddressKind> {
+    const kind = this.#known.get(address) ?? (await addressKind(node, address));
+    if (this.#known.size >= MAX_KNOWN_ADDRESSES) this.#known.clear();
+    if (kind === 'public' || kind === 'private') this.#known.set(address, kind);
+    return kind;
+  }
+
+  /**
+   * A public transaction to a private contract changes nothing and publishes its arguments.
+   * @param data calldata, 0x and hex
+   * @throws RpcError `private_refused`; `private_state_unavailable` when calldata is at stake and no node can say
+   */
+  async refusePublicTo(to: string | null | undefined, data: string): Promise<void> {
+    const tesseras = this.tesseras();
+    const address = to?.toLowerCase();
+    if (address === undefined || tesseras.length === 0 || this.#known.get(address) === 'public') return;
+    let unavailable: RpcError | undefined;
+    const kindAt = (tessera: string) =>
+      this.#parties
+        .ask(tessera, (node) => this.kindOf(address, node))
+        .catch((error: unknown) => {
+          if (!isPrivateStateUnavailable(error)) throw error;
+          if (this.#served().includes(tessera)) unavailable = error;
+          return undefined;
+        });
+    const kinds = await Promise.all(tesseras.map(kindAt));
+    if (unavailable !== undefined) kinds.push(await this.kindOf(address));
+    if (kinds.includes('private')) {
+      throw privateRefused(
+        `${address} is a private contract, and this transaction is public: it would change nothing and publish its arguments`,
+        'Add privateFor. If you did, your client library dropped the field: send the JSON-RPC request directly.',
+      );
+    }
+    if (unavailable !== undefined && data !== '0x' && !kinds.includes('public')) throw unavailable;
+  }
+
+  /**
+   * Where a subscription or filter must be created.
+   * @returns how to connect to a node with the private state; undefined: any node will do
+   * @throws RpcError when it needs a private state that is not available
+   */
+  async webSocketFor(call: Call): Promise<(() => WebSocket) | undefined> {
+    const dependence = dependenceOf(call);
+    const served = this.#served();
+    if (dependence.kind === 'none' || served.length === 0) return undefined;
+    try {
+      // Two streams of events cannot be compared.
+      if (served.length > 1) throw privateStatesDiffer(served);
+      return await this.#parties.ask(served[0]!, async (_, node) => () => this.#nodes.connect(node));
+    } catch (error) {
+      return (await this.#withoutParty(dependence)) === 'public' ? undefined : rethrow(error);
+    }
+  }
+}
+
+function rethrow(error: unknown): never {
+  throw error;
+}

@@ -1,0 +1,321 @@
+import { Registry } from 'prom-client';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { KEY, restore, TestLog } from '../../../test/audit/audit-fixture.ts';
+import { metricOf, silent } from '../../../test/ledger/ledger-fixture.ts';
+import { EmbeddedStore } from '../../adapters/store/embedded.ts';
+import { AuditCheck } from './audit-check.ts';
+
+async function openStore(): Promise<EmbeddedStore> {
+  const store = new EmbeddedStore('memory://', silent);
+  onTestFinished(() => store.close());
+  await store.whenReady();
+  return store;
+}
+
+test('an audit log that grows is good, and one whose entry was changed is told as broken until it is mended', async () => {
+  const store = await openStore();
+  const log = new TestLog();
+  const registry = new Registry();
+  const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry, log: silent });
+  // nobody has signed yet: that is whole, and known
+  expect(await check.look()).toBe(0);
+  expect(await metricOf(registry, 'quorum_signer_audit_faults', {})).toBe(0);
+  // seals of logs are entries of a chain of their own, and make no checkpoint due
+  const seals = new TestLog();
+  seals.entry('n0/checkpoints');
+  await restore(store, seals.end());
+  expect(await check.look()).toBe(0);
+  // somebody's entry without a checkpoint cannot be verified yet
+  const own = new TestLog();
+  own.entry('n0');
+  await restore(store, own.end());
+  expect(await check.look()).toBeUndefined();
+  await store.query('DELETE FROM audit');
+  log.entry('n1');
+  log.checkpoint();
+  log.entry('n1');
+  log.entry('n2');
+  log.checkpoint();
+  await restore(store, log.lines);
+  expect(await check.look()).toBe(0);
+  expect(await metricOf(registry, 'quorum_signer_audit_faults', {})).toBe(0);
+  const before = log.lines.length;
+  log.entry('n1', '1');
+  log.checkpoint();
+  await restore(store, log.lines.slice(before));
+  await store.query(`UPDATE audit SET entry = replace(entry, '"value":"1"', '"value":"2"')`);
+  expect(await check.look()).toBeGreaterThan(0);
+  expect(await check.look()).toBeGreaterThan(0);
+  expect(await metricOf(registry, 'quorum_signer_audit_faults', {})).toBeGreaterThan(0);
+  await store.query(`UPDATE audit SET entry = replace(entry, '"value":"2"', '"value":"1"')`);
+  expect(await check.look()).toBe(0);
+});
+
+test('a door that starts says that the whole log was verified once it has been, so that an old fault is not forgotten meanwhile', async () => {
+  const store = await openStore();
+  const log = new TestLog();
+  for (const value of ['1', '2', '3']) {
+    log.entry('n1', value);
+    log.checkpoint();
+  }
+  await restore(store, log.lines);
+  const registry = new Registry();
+  const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry, log: silent });
+  const whole = () => metricOf(registry, 'quorum_signer_audit_verified_timestamp_seconds', {});
+  expect(await check.look()).toBe(0);
+  expect(await whole()).toBeUndefined();
+  expect(await check.lookBack()).toBe(0);
+  expect(await whole()).toBeCloseTo(Date.now() / 1000, -2);
+});
+
+test('a log that nobody can verify any more is not told as good, and one that was found broken stays so', async () => {
+  const store = await openStore();
+  const log = new TestLog();
+  log.entry('n1', '1');
+  log.checkpoint();
+  log.entry('n1', '1');
+  log.checkpoint();
+  await restore(store, log.lines);
+  const registry = new Registry();
+  let now = 0;
+  const check = new AuditCheck({
+    store,
+    publicKeys: () => [KEY.publicKey],
+    registry,
+    log: silent,
+    now: () => now,
+  });
+  const told = () => metricOf(registry, 'quorum_signer_audit_faults', {});
+  expect(await check.look()).toBe(0);
+  await store.query('ALTER TABLE audit_checkpoints RENAME TO elsewhere');
+  await expect(check.look()).rejects.toThrow();
+  now += 200_000;
+  expect(await told()).toBe(0);
+  now += 200_000;
+  expect(await told()).toBeUndefined();
+  await store.query('ALTER TABLE elsewhere RENAME TO audit_checkpoints');
+  expect(await check.look()).toBe(0);
+  expect(await told()).toBe(0);
+  const before = log.lines.length;
+  log.entry('n1', '1');
+  log.checkpoint();
+  await restore(store, log.lines.slice(before));
+  await store.query(`UPDATE audit SET entry = replace(entry, '"value":"1"', '"value":"2"')`);
+  expect(await check.look()).toBeGreaterThan(0);
+  await store.query('ALTER TABLE audit_checkpoints RENAME TO elsewhere');
+  now += 400_000;
+  expect(await told()).toBeGreaterThan(0);
+});
+
+test('a door whose key is not known yet looks again soon, and not only a minute later', async () => {
+  const store = await openStore();
+  const registry = new Registry();
+  let keys: string[] = [];
+  const check = new AuditCheck({ store, publicKeys: () => keys, registry, log: silent });
+  check.start();
+  keys = [KEY.publicKey];
+  await vi.waitFor(async () => expect(await metricOf(registry, 'quorum_signer_audit_faults', {})).toBe(0), {
+    timeout: 40_000,
+    interval: 200,
+  });
+  await check.stop();
+});
+
+/** A store whose last checkpoint covers 500 entries more than the one before. */
+async function storeWithMuch(): Promise<EmbeddedStore> {
+  const store = await openStore();
+  const log = new TestLog();
+  log.entry('n1');
+  log.checkpoint();
+  for (let entry = 0; entry < 500; entry += 1) log.entry('n1');
+  log.checkpoint();
+  await restore(store, log.lines);
+  return store;
+}
+
+test('it rests longer while signatures are asked for', async () => {
+  const store = await storeWithMuch();
+  const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry: new Registry(), log: silent });
+  const others = setInterval(() => {
+    for (const until = performance.now() + 3; performance.now() < until; );
+  }, 1);
+  const started = performance.now();
+  expect(await check.look()).toBe(0);
+  clearInterval(others);
+  // a hundred times five lines with 24 ms between them; timers are never early
+  expect(performance.now() - started).toBeGreaterThan(2_000);
+});
+
+test('a door that stops does not wait for it', async () => {
+  const store = await storeWithMuch();
+  const registry = new Registry();
+  const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry, log: silent });
+  check.start();
+  await new Promise((resolve) => setTimeout(resolve, 50));
+  await check.stop();
+  // it was not at the end: nothing is known
+  expect(await metricOf(registry, 'quorum_signer_audit_faults', {})).toBeUndefined();
+});
+
+test('whoever wants a signature meanwhile does not wait for the whole log', async () => {
+  const store = await storeWithMuch();
+  const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry: new Registry(), log: silent });
+  let turns = 0;
+  const others = setInterval(() => (turns += 1), 1);
+  expect(await check.look()).toBe(0);
+  clearInterval(others);
+  // five hundred lines are read, and then verified, 25 at a time
+  expect(turns).toBeGreaterThan(30);
+});
+
+/** Breaks what a running check has verified long ago, and puts it back. */
+const old: [what: string, broken: string, mended: string][] = [
+  [
+    'an old entry is changed',
+    `UPDATE audit SET entry = replace(entry, 'alice', 'malice') WHERE sequence = 2`,
+    `UPDATE audit SET entry = replace(entry, 'malice', 'alice')`,
+  ],
+  [
+    'an old entry is removed',
+    `CREATE TABLE taken AS SELECT * FROM audit WHERE sequence = 2; DELETE FROM audit WHERE sequence = 2`,
+    'INSERT INTO audit SELECT * FROM taken; DROP TABLE taken',
+  ],
+  [
+    'two old entries change places',
+    'UPDATE audit SET sequence = 5 - sequence + 100 WHERE sequence IN (2, 3); UPDATE audit SET sequence = sequence - 100 WHERE sequence > 100',
+    'UPDATE audit SET sequence = 5 - sequence + 100 WHERE sequence IN (2, 3); UPDATE audit SET sequence = sequence - 100 WHERE sequence > 100',
+  ],
+  [
+    'an old checkpoint is removed',
+    'CREATE TABLE taken AS SELECT * FROM audit_checkpoints WHERE number = 2; DELETE FROM audit_checkpoints WHERE number = 2',
+    'INSERT INTO audit_checkpoints SELECT * FROM taken; DROP TABLE taken',
+  ],
+  [
+    'the last checkpoint is removed',
+    'CREATE TABLE taken AS SELECT * FROM audit_checkpoints ORDER BY number DESC LIMIT 1; DELETE FROM audit_checkpoints WHERE number IN (SELECT number FROM taken)',
+    'INSERT INTO audit_checkpoints SELECT * FROM taken; DROP TABLE taken',
+  ],
+  [
+    'the signature of an old checkpoint is changed',
+    `UPDATE audit_checkpoints SET signature = replace(signature, '0x', '0y') WHERE number = 2`,
+    `UPDATE audit_checkpoints SET signature = replace(signature, '0y', '0x')`,
+  ],
+];
+
+const patience = { timeout: 40_000, interval: 100 };
+
+describe('a door that runs', () => {
+  const store = new EmbeddedStore('memory://', silent);
+  const log = new TestLog();
+  const registry = new Registry();
+  const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry, log: silent });
+  const told = () => metricOf(registry, 'quorum_signer_audit_faults', {});
+  const run = async (sql: string) => {
+    for (const statement of sql.split('; ')) await store.query(statement);
+  };
+  const grow = async () => {
+    const before = log.lines.length;
+    log.entry('n1');
+    log.checkpoint();
+    await restore(store, log.lines.slice(before));
+  };
+
+  beforeAll(async () => {
+    await store.whenReady();
+    for (let checkpoint = 0; checkpoint < 6; checkpoint += 1) await grow();
+    check.start(100);
+  });
+  afterAll(async () => {
+    await check.stop();
+    await store.close();
+  });
+
+  test.each(old)('%s: it is told until it is put back', async (_, broken, mended) => {
+    await vi.waitFor(async () => expect(await told()).toBe(0), patience);
+    await run(broken);
+    await vi.waitFor(async () => expect(await told()).toBeGreaterThan(0), patience);
+    // the log goes on meanwhile, and that its end is good changes nothing
+    await grow();
+    await check.look().catch(() => undefined);
+    expect(await told()).toBeGreaterThan(0);
+    await run(mended);
+    await vi.waitFor(async () => expect(await told()).toBe(0), patience);
+  });
+});
+
+test('a checkpoint that is missing behind the last good one is no end of the log', async () => {
+  const store = await openStore();
+  const log = new TestLog();
+  for (let checkpoint = 0; checkpoint < 2; checkpoint += 1) {
+    log.entry('n1');
+    log.checkpoint();
+  }
+  const registry = new Registry();
+  const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry, log: silent });
+  await restore(store, log.lines);
+  expect(await check.look()).toBe(0);
+  const before = log.lines.length;
+  log.entry('n1');
+  log.checkpoint();
+  const after = log.lines.length;
+  log.entry('n1');
+  log.checkpoint();
+  await restore(store, log.lines.slice(after));
+  expect(await check.look()).toBe(1);
+  await restore(store, log.lines.slice(before, after));
+  expect(await check.look()).toBe(0);
+});
+
+test('old entries that the database does not show are not told as good', async () => {
+  const store = await openStore();
+  const log = new TestLog();
+  log.entry('n1');
+  log.checkpoint();
+  await restore(store, log.lines);
+  let now = 0;
+  let answers = true;
+  const query: EmbeddedStore['query'] = (sql, parameters) => {
+    if (!answers && sql.includes('sha256')) return Promise.reject(new Error('canceling statement'));
+    return store.query(sql, parameters);
+  };
+  const registry = new Registry();
+  const parts = { publicKeys: () => [KEY.publicKey], registry, log: silent, now: () => now };
+  const check = new AuditCheck({ ...parts, store: { kind: 'embedded', query } });
+  const told = () => metricOf(registry, 'quorum_signer_audit_faults', {});
+  check.start(50);
+  await vi.waitFor(async () => expect(await told()).toBe(0), patience);
+  answers = false;
+  await vi.waitFor(async () => {
+    now += 100_000;
+    await check.look();
+    expect(await told()).toBeUndefined();
+  }, patience);
+  answers = true;
+  await vi.waitFor(async () => expect(await told()).toBe(0), patience);
+  await check.stop();
+});
+
+test('a round through a long log begins anew and hurries once somebody has changed rows', async () => {
+  const store = await openStore();
+  const log = new TestLog();
+  for (let entry = 0; entry < 50_000; entry += 1) log.entry('n1');
+  log.checkpoint();
+  await restore(store, log.lines.slice(-1));
+  let changes = 0;
+  /** A database in which they all are, and good. */
+  const query: EmbeddedStore['query'] = async <Row extends object>(sql: string, parameters?: unknown[]) => {
+    if (sql.includes('pg_stat')) return [{ counts: String(changes) }] as unknown as Row[];
+    if (!sql.includes('sha256')) return store.query<Row>(sql, parameters);
+    const [from, to] = parameters as [number, number];
+    return [{ found: to - from, wrong: 0, at: null, previous: '' }] as unknown as Row[];
+  };
+  const parts = { publicKeys: () => [KEY.publicKey], registry: new Registry(), log: silent };
+  const check = new AuditCheck({ ...parts, store: { kind: 'embedded', query } });
+  await check.look();
+  const started = performance.now();
+  const round = check.lookBack();
+  changes += 1;
+  expect(await round).toBe(0);
+  // two hundred statements with 100 ms between them are 20 s; timers are never early
+  expect(performance.now() - started).toBeLessThan(18_000);
+});

@@ -1,0 +1,230 @@
+/**
+ * What a sealed header says, and whether it is true: proposer, round, validators, vote, and who committed, by QBFT's and
+ * IBFT's extraData. Formats and what is signed are those of GoQuorum 24.4.1 (core/types/istanbul.go,
+ * consensus/istanbul/{qbft,ibft}/engine); committers are recovered from their seals, so no node has to be believed.
+ */
+
+import { keccak256 } from '@quorum-operator/common/ethereum/keccak.ts';
+import { bytes, encode, integer, type RlpItem } from '@quorum-operator/common/ethereum/rlp.ts';
+import secp256k1 from 'secp256k1/bindings.js';
+
+/** A block's header as JSON-RPC gives it; quantities are 0x hex. */
+export interface RpcHeader {
+  number: string;
+  hash: string;
+  parentHash: string;
+  sha3Uncles: string;
+  miner: string;
+  stateRoot: string;
+  transactionsRoot: string;
+  receiptsRoot: string;
+  logsBloom: string;
+  difficulty: string;
+  gasLimit: string;
+  gasUsed: string;
+  timestamp: string;
+  extraData: string;
+  mixHash: string;
+  nonce: string;
+}
+
+/** A vote that the proposer put into its block. */
+export interface Vote {
+  /** Lower case, 0x. */
+  recipient: string;
+  authorize: boolean;
+}
+
+export interface Sealing {
+  /** `none`: a chain without Istanbul consensus; nothing is verified, and the proposer is the miner. */
+  algorithm: 'QBFT' | 'IBFT' | 'none';
+  proposer: string;
+  /** QBFT only; IBFT's blocks do not say it. */
+  round: number | undefined;
+  /** The set that sealed this block, lower case, as the block has it. */
+  validators: string[];
+  vote: Vote | undefined;
+  /** Lower case, each once: the quorum that was first, so that a name not here says nothing. */
+  committers: string[];
+  /** Why the header cannot be believed; absent: it can. */
+  fault?: 'hash' | 'seals' | 'extra-data';
+}
+
+/** Mix digest of all Istanbul blocks. */
+const ISTANBUL = '0x63746963616c2062797a616e74696e65206661756c7420746f6c6572616e6365';
+const EMPTY = new Uint8Array(0);
+const COMMIT = Uint8Array.of(2);
+
+/** ⌈2n/3⌉, as GoQuorum has it since ceil2Nby3Block. */
+export function quorumOf(validators: number): number {
+  return Math.ceil((2 * validators) / 3);
+}
+
+/** Never throws: what cannot be read is a fault. Genesis has no seals and is taken as it is. */
+export function readSealing(header: RpcHeader): Sealing {
+  const miner = header.miner.toLowerCase();
+  const none: Sealing = {
+    algorithm: 'none',
+    proposer: miner,
+    round: undefined,
+    validators: [],
+    vote: undefined,
+    committers: [],
+  };
+  if (header.mixHash !== ISTANBUL) return none;
+  try {
+    const extra = bytes(header.extraData);
+    const qbft = qbftExtra(extra);
+    return qbft === undefined ? readIbft(header, extra) : readQbft(header, qbft, miner);
+  } catch {
+    return { ...none, fault: 'extra-data' };
+  }
+}
+
+function readQbft(header: RpcHeader, [vanity, validators, vote, round, seals]: QbftExtra, miner: string): Sealing {
+  const filtered = (of: Uint8Array) => keccak256(encode(fields(header, encode([vanity, validators, vote, of, []]))));
+  const set = validators.map((one) => hex(one as Uint8Array));
+  const sealing: Sealing = {
+    algorithm: 'QBFT',
+    proposer: miner,
+    round: number(round),
+    validators: set,
+    vote: qbftVote(vote),
+    committers: [],
+  };
+  if (hex(filtered(EMPTY)) !== header.hash) return { ...sealing, fault: 'hash' };
+  return checked(header, { ...sealing, committers: recoverAll(filtered(round), seals as Uint8Array[]) });
+}
+
+function readIbft(header: RpcHeader, extra: Uint8Array): Sealing {
+  const vanity = extra.subarray(0, 32);
+  const [validators, seal, committed] = decode(extra.subarray(32)) as [Uint8Array[], Uint8Array, Uint8Array[]];
+  const filtered = (keep: Uint8Array) =>
+    keccak256(encode(fields(header, Buffer.concat([vanity, encode([validators, keep, []])]))));
+  const hash = filtered(seal);
+  const genesis = Number(header.number) === 0;
+  const sealing: Sealing = {
+    algorithm: 'IBFT',
+    proposer: genesis ? header.miner.toLowerCase() : (recover(keccak256(filtered(EMPTY)), seal) ?? ''),
+    round: undefined,
+    validators: validators.map(hex),
+    vote: ibftVote(header),
+    committers: [],
+  };
+  if (hex(hash) !== header.hash) return { ...sealing, fault: 'hash' };
+  return checked(header, { ...sealing, committers: recoverAll(keccak256(Buffer.concat([hash, COMMIT])), committed) });
+}
+
+/** Proposed by one of its validators and sealed by more than f of them, which is what GoQuorum itself asks of a header. */
+function checked(header: RpcHeader, sealing: Sealing): Sealing {
+  if (Number(header.number) === 0) return sealing;
+  const { validators, committers, proposer } = sealing;
+  const members = new Set(validators);
+  const good = committers.filter((one) => members.has(one));
+  const enough = good.length > Math.floor((validators.length - 1) / 3) && members.has(proposer);
+  return enough ? { ...sealing, committers: good } : { ...sealing, committers: good, fault: 'seals' };
+}
+
+function fields(header: RpcHeader, extra: Uint8Array): RlpItem[] {
+  return [
+    bytes(header.parentHash),
+    bytes(header.sha3Uncles),
+    bytes(header.miner),
+    bytes(header.stateRoot),
+    bytes(header.transactionsRoot),
+    bytes(header.receiptsRoot),
+    bytes(header.logsBloom),
+    integer(BigInt(header.difficulty)),
+    integer(BigInt(header.number)),
+    integer(BigInt(header.gasLimit)),
+    integer(BigInt(header.gasUsed)),
+    integer(BigInt(header.timestamp)),
+    extra,
+    bytes(header.mixHash),
+    bytes(header.nonce),
+  ];
+}
+
+type QbftExtra = [Uint8Array, RlpItem[], RlpItem, Uint8Array, RlpItem[]];
+
+/** QBFT's is one list of five to the last byte; IBFT's begins with 32 bytes of no meaning. */
+function qbftExtra(extra: Uint8Array): QbftExtra | undefined {
+  try {
+    const items = decode(extra);
+    if (!Array.isArray(items) || items.length !== 5 || !Array.isArray(items[1]) || !Array.isArray(items[4])) return;
+    return items as QbftExtra;
+  } catch {
+    return undefined;
+  }
+}
+
+function qbftVote(vote: RlpItem): Vote | undefined {
+  if (!Array.isArray(vote) || vote.length !== 2) return undefined;
+  const [recipient, type] = vote as [Uint8Array, Uint8Array];
+  return recipient.length === 20 ? { recipient: hex(recipient), authorize: type[0] === 0xff } : undefined;
+}
+
+function ibftVote({ miner, nonce }: RpcHeader): Vote | undefined {
+  if (/^0x0{40}$/.test(miner)) return undefined;
+  return { recipient: miner.toLowerCase(), authorize: nonce === '0xffffffffffffffff' };
+}
+
+function recoverAll(digest: Uint8Array, seals: readonly Uint8Array[]): string[] {
+  const found = new Set<string>();
+  for (const seal of seals) {
+    const address = recover(digest, seal);
+    if (address !== undefined) found.add(address);
+  }
+  return [...found];
+}
+
+const scratch = Buffer.allocUnsafeSlow(65);
+
+function recover(digest: Uint8Array, seal: Uint8Array): string | undefined {
+  if (seal.length !== 65 || seal[64]! > 1) return undefined;
+  try {
+    secp256k1.ecdsaRecover(seal.subarray(0, 64), seal[64]!, digest, false, scratch);
+  } catch {
+    return undefined;
+  }
+  return hex(keccak256(scratch.subarray(1)).subarray(12));
+}
+
+function hex(value: Uint8Array): string {
+  return `0x${Buffer.from(value.buffer, value.byteOffset, value.length).toString('hex')}`;
+}
+
+function number(value: Uint8Array): number {
+  return value.length === 0 ? 0 : Number(BigInt(hex(value)));
+}
+
+/** RLP (Ethereum yellow paper, appendix B). @throws Error when bytes are missing or left over */
+function decode(input: Uint8Array): RlpItem {
+  const { item, end } = decodeAt(input, 0, 0);
+  if (end !== input.length) throw new Error('bytes behind the RLP');
+  return item;
+}
+
+function decodeAt(input: Uint8Array, at: number, depth: number): { item: RlpItem; end: number } {
+  const head = input[at];
+  if (head === undefined || depth > 4) throw new Error('RLP is cut off or too deep');
+  if (head < 0x80) return { item: input.subarray(at, at + 1), end: at + 1 };
+  const list = head >= 0xc0;
+  const short = head - (list ? 0xc0 : 0x80);
+  let [start, length] = [at + 1, short];
+  if (short > 55) {
+    start += short - 55;
+    length = number(input.subarray(at + 1, start));
+  }
+  const end = start + length;
+  if (end > input.length) throw new Error('RLP is cut off');
+  if (!list) return { item: input.subarray(start, end), end };
+  const items: RlpItem[] = [];
+  for (let next = start; next < end; ) {
+    const child = decodeAt(input, next, depth + 1);
+    if (child.end > end) throw new Error('RLP is cut off');
+    items.push(child.item);
+    next = child.end;
+  }
+  return { item: items, end };
+}

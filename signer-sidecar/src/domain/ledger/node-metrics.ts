@@ -1,0 +1,51 @@
+/** What every door says of its own node, whether it signs or not. geth has no metric for most of it. */
+
+import type { NodeStatus } from '@quorum-operator/common/contracts/status.ts';
+import { Gauge, type Registry } from 'prom-client';
+import type { StatusPoller } from '../../adapters/geth/status-poller.ts';
+
+const gauges: { name: string; help: string; read: (status: NodeStatus) => number | undefined }[] = [
+  { name: 'quorum_node_block', help: "The node's head.", read: ({ blockNumber }) => blockNumber },
+  {
+    name: 'quorum_node_block_timestamp_seconds',
+    help: 'Time of the head, as the chain has it.',
+    read: ({ blockTime }) => blockTime,
+  },
+  {
+    name: 'quorum_node_validator',
+    help: '1 when the node is in the set of validators.',
+    read: ({ isValidator }) => (isValidator === undefined ? undefined : Number(isValidator)),
+  },
+  {
+    name: 'quorum_node_validators',
+    help: 'Validators that the node knows.',
+    read: ({ validators }) => validators?.length,
+  },
+  {
+    name: 'quorum_node_sealed_blocks',
+    help: 'Blocks of the last hundred that this node proposed.',
+    read: ({ sealers, address }) =>
+      sealers === undefined || address === undefined ? undefined : (sealers[address] ?? 0),
+  },
+  {
+    name: 'quorum_node_syncing',
+    help: '1 while the node says that it synchronizes.',
+    read: ({ syncing }) => (syncing === undefined ? undefined : Number(syncing)),
+  },
+];
+
+/** Read when they are asked for; a node that does not answer has none of them, and `quorum_door_node_up` says so. */
+export function nodeMetrics(registry: Registry, status: StatusPoller): void {
+  for (const { name, help, read } of gauges) {
+    const gauge: Gauge = new Gauge({
+      name,
+      help,
+      registers: [registry],
+      collect: async () => {
+        const value = read(await status.get());
+        if (value === undefined) gauge.remove();
+        else gauge.set(value);
+      },
+    });
+  }
+}

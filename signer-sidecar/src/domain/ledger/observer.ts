@@ -1,0 +1,312 @@
+/**
+ * Follows the chain for the organization. One observer holds the lease and works; the others wait for it. The cursor is
+ * in the database and moves with what it stands for, so that a break, a crash or a second observer loses and doubles
+ * nothing. The node is asked for every block by number; new heads only wake the observer up.
+ */
+
+import { CommitUnknownError, StoreUnavailableError } from '../../adapters/store/store.ts';
+import { RpcError } from '../../base/errors.ts';
+import {
+  type BlockEvents,
+  blockEvents,
+  type FullBlock,
+  type LineContext,
+  lineHead,
+  MalformedBlockError,
+} from './events.ts';
+import type { Refusal } from './metrics.ts';
+import { defaultObserver, type ObserverOptions, type ObserverParts } from './observer-parts.ts';
+import { BlockReader } from './reader.ts';
+import { CursorMovedError, OtherChainError, previousOf } from './store.ts';
+import type { Scan } from './store-types.ts';
+
+/** Not one more block can be taken in now, though the node answered. */
+class RefusedError extends Error {
+  override name = 'RefusedError';
+  readonly reason: Refusal;
+  constructor(reason: Refusal, message: string) {
+    super(message);
+    this.reason = reason;
+  }
+}
+
+const RETAIN_EVERY_MS = 3_600_000;
+/** New requests for a rescan, and members, are looked for so often. */
+const REFRESH_MS = 5_000;
+
+/** The lowest block that has still to be written. */
+const lowest = (scans: readonly Scan[]): number => Math.min(...scans.map(({ next }) => next));
+
+export class Observer {
+  readonly #parts: ObserverParts;
+  readonly #options: ObserverOptions;
+  readonly #reader: BlockReader;
+  readonly #context: LineContext;
+  readonly #now: () => number;
+  #scans: Scan[] | undefined;
+  #scansAt = 0;
+  #checking = false;
+  #leasedUntil = 0;
+  #leads = false;
+  #term: number | undefined;
+  #retainedAt = 0;
+  #stopped = false;
+  #running: Promise<void> = Promise.resolve();
+  #lastFailure: string | undefined;
+
+  constructor(parts: ObserverParts) {
+    this.#parts = parts;
+    this.#options = { ...defaultObserver, ...parts.options };
+    this.#reader = new BlockReader(parts.chain);
+    this.#now = parts.now ?? Date.now;
+    const { consortium, organization, node, members } = parts;
+    this.#context = { consortium, organization, node, memberOf: (address) => members.nameOf(address) };
+  }
+
+  /** Whether this one does the work now. */
+  get leads(): boolean {
+    return this.#leads;
+  }
+
+  start(): void {
+    this.#running = this.#run();
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    await this.#running;
+    if (this.#leads) await this.#parts.store.release(this.#parts.holder).catch(() => undefined);
+    this.#lead(false);
+  }
+
+  async #run(): Promise<void> {
+    while (!this.#stopped) {
+      try {
+        const progress = await this.turn();
+        this.#lastFailure = undefined;
+        if (!progress) await this.#parts.heads.next(this.#options.lookMs);
+      } catch (error) {
+        this.#failed(error);
+        await this.#parts.heads.next(this.#options.retryMs);
+      }
+    }
+  }
+
+  #failed(error: unknown): void {
+    const { log, metrics } = this.#parts;
+    if (error instanceof CursorMovedError) {
+      this.#scans = undefined;
+      return;
+    }
+    if (error instanceof RefusedError) metrics.refused(error.reason);
+    if (error instanceof MalformedBlockError) metrics.refused('malformed');
+    const reason = (error as Error).message;
+    if (reason === this.#lastFailure) return;
+    this.#lastFailure = reason;
+    const known = error instanceof RpcError || error instanceof StoreUnavailableError || error instanceof RefusedError;
+    if (known || error instanceof MalformedBlockError)
+      log.warn({ reason }, 'the ledger cannot be observed now; tried again');
+    else log.error({ err: error }, 'the ledger cannot be observed; tried again');
+  }
+
+  /** One batch of the head, and one of what is to be filled. @returns whether there is more to do at once */
+  async turn(): Promise<boolean> {
+    if (!(await this.#hasLease())) return false;
+    const now = performance.now();
+    if (this.#scans === undefined || now - this.#scansAt > REFRESH_MS) {
+      await this.#parts.store.members(this.#parts.members.all());
+      const scans = await this.#parts.store.scans();
+      await this.#parts.outcomes?.reopen(lowest(scans));
+      this.#scans = scans;
+      this.#scansAt = now;
+      this.#checking = true;
+    }
+    if (this.#checking) this.#checking = await this.#checkOutcomes(lowest(this.#scans));
+    await this.#retain();
+    const [head, ...others] = this.#scans as [Scan, ...Scan[]];
+    const top = await this.#reader.head();
+    if (top - head.next > this.#options.skipBlocks) return this.#skip(head, top);
+    // a rescan may have been asked for beyond the head: what is not there yet must not keep the others waiting
+    const end = ({ last }: Scan) => Math.min(last!, top);
+    const standing = () => {
+      const left = others.reduce((sum, scan) => sum + Math.max(end(scan) - scan.next + 1, 0), 0);
+      this.#parts.metrics.standing(top - head.next + 1, left);
+    };
+    // told before, too: an observer that believes no block is as far behind as the chain is long
+    standing();
+    const moved = await this.#advance(head, top);
+    const other = others.find((scan) => scan.next <= end(scan));
+    const filled = other !== undefined && (await this.#advance(other, end(other)));
+    standing();
+    return (moved && head.next <= top) || filled || this.#checking;
+  }
+
+  /** A party that is down must not stop the observer. @returns whether there is more to check at once */
+  async #checkOutcomes(before: number): Promise<boolean> {
+    try {
+      return (await this.#parts.outcomes?.step(before)) ?? false;
+    } catch (error) {
+      if (!(error instanceof RpcError)) throw error;
+      return false;
+    }
+  }
+
+  async #skip(head: Scan, top: number): Promise<boolean> {
+    const { store, log } = this.#parts;
+    const to = Math.max(top - 16, head.next);
+    await store.skipAhead(head, to);
+    log.info({ from: head.next, to: to - 1 }, 'the head is followed at once; older blocks are taken in beside it');
+    this.#scans = undefined;
+    return true;
+  }
+
+  async #hasLease(): Promise<boolean> {
+    const { store, holder, chainKey, earlierChainKeys, log } = this.#parts;
+    if (!store.ready()) throw new StoreUnavailableError('the database is not available');
+    const now = performance.now();
+    // a third of its time before it ends; the database decides, by its own clock
+    if (this.#leads && now < this.#leasedUntil) return true;
+    const { leaseSeconds } = this.#options;
+    try {
+      const term = await store.lease(holder, chainKey, leaseSeconds, earlierChainKeys);
+      if (term !== undefined && !this.#leads) log.info({ term }, 'observing the ledger for the organization');
+      this.#term = term;
+      this.#lead(term !== undefined);
+    } catch (error) {
+      this.#lead(false);
+      if (error instanceof OtherChainError)
+        log.error('the ledger in the database is of another chain; nothing is observed');
+      throw error;
+    }
+    this.#leasedUntil = now + leaseSeconds * 333;
+    return this.#leads;
+  }
+
+  #lead(leads: boolean): void {
+    if (leads !== this.#leads) this.#scans = undefined;
+    this.#leads = leads;
+    this.#parts.metrics.leads(leads);
+  }
+
+  /** @returns whether blocks were taken in */
+  async #advance(scan: Scan, top: number): Promise<boolean> {
+    const { batchBlocks, batchTransactions } = this.#options;
+    const to = Math.min(top, scan.next + batchBlocks - 1);
+    if (to < scan.next) return false;
+    const full = await this.#reader.read(scan.next, to, batchTransactions);
+    if (full.length === 0) return false; // the node claims a head that it does not have
+    if (scan.previous !== undefined && full[0]!.block.parentHash !== scan.previous.hash) {
+      if (scan.kind === 'head') await this.#reorganize(scan);
+      else throw new RefusedError('unlinked', `block ${scan.next} does not continue the one before`);
+      return true;
+    }
+    const batch = this.#events(scan, (await this.#parts.outcomes?.apply(full)) ?? full);
+    const isHead = scan.kind === 'head';
+    if (scan.kind !== 'rescan') await this.#print(batch);
+    const replaced = await this.#store(scan, batch);
+    const fresh = replaced.size === 0 ? batch : batch.filter(({ number }) => !replaced.has(number));
+    if (scan.kind === 'rescan') await this.#print(fresh);
+    const live = isHead && batch.at(-1)!.number === top ? this.#now() / 1000 : undefined;
+    for (const block of fresh) this.#parts.metrics.block(block, isHead, block === batch.at(-1) ? live : undefined);
+    const last = batch.at(-1)!;
+    scan.next = last.number + 1;
+    scan.previous = previousOf(last);
+    if (scan.kind === 'fill' && last.number === scan.last) await this.#checkEnd(last);
+    return true;
+  }
+
+  #events(scan: Scan, full: readonly FullBlock[]): BlockEvents[] {
+    let { previous } = scan;
+    const batch: BlockEvents[] = [];
+    for (const one of full) {
+      const events = blockEvents(one, previous, this.#context);
+      const { fault } = events.sealing;
+      const linked = previous === undefined || events.parentHash === previous.hash;
+      if (fault !== undefined || !linked) {
+        if (batch.length > 0) return batch; // what is good before it is taken in
+        const reason = fault ?? 'unlinked';
+        throw new RefusedError(reason, `block ${events.number} is not believed (${reason}): the node errs, or lies`);
+      }
+      batch.push(events);
+      previous = previousOf(events);
+    }
+    return batch;
+  }
+
+  async #print(batch: readonly BlockEvents[]): Promise<void> {
+    const lines = batch.flatMap(({ line, transactionLines, eventLines }) => [line, ...transactionLines, ...eventLines]);
+    await this.#parts.output.write(lines);
+  }
+
+  /** Until it is stored, however long the database is away: this one batch is all that is held. */
+  async #store(scan: Scan, batch: readonly BlockEvents[]): Promise<Set<number>> {
+    const { store, log } = this.#parts;
+    const oldest = this.#now() / 1000 - this.#options.retentionDays * 86_400;
+    const kept = batch.filter(({ timestamp }) => timestamp >= oldest);
+    for (let tries = 1; ; tries += 1) {
+      try {
+        return await store.write(scan, batch, kept);
+      } catch (error) {
+        if (error instanceof CursorMovedError && tries > 1 && (await this.#isStored(scan, batch))) return new Set();
+        if (!(error instanceof StoreUnavailableError) && !(error instanceof CommitUnknownError)) throw error;
+        if (this.#stopped) throw error;
+        if (tries === 1) log.warn({ reason: error.message }, 'the ledger waits for the database');
+        await new Promise((resolve) => setTimeout(resolve, this.#options.retryMs));
+      }
+    }
+  }
+
+  /** The answer was lost and not the batch: the cursor stands where this batch put it. */
+  async #isStored(scan: Scan, batch: readonly BlockEvents[]): Promise<boolean> {
+    const { holder, chainKey, earlierChainKeys } = this.#parts;
+    // whoever observed meanwhile counted it
+    if ((await this.#parts.store.lease(holder, chainKey, this.#options.leaseSeconds, earlierChainKeys)) !== this.#term)
+      return false;
+    const now = (await this.#parts.store.scans()).find(({ id }) => id === scan.id);
+    const last = batch.at(-1)!;
+    if (now === undefined) return (await this.#parts.store.hashOf(last.number)) === last.hash;
+    return now.next === last.number + 1 && now.previous?.hash === last.hash;
+  }
+
+  async #reorganize(scan: Scan): Promise<void> {
+    const { store, metrics, output, log } = this.#parts;
+    let fork = scan.next - 1;
+    while (fork >= 0) {
+      const stored = await store.hashOf(fork);
+      if (stored === undefined || stored === (await this.#reader.hashOf(fork))) break;
+      fork -= 1;
+    }
+    const depth = scan.next - 1 - fork;
+    const time = new Date(this.#now()).toISOString();
+    const event = { event: 'reorganization', block: fork + 1, depth, was: scan.previous!.hash };
+    const gone = await store.rewind(scan, fork + 1);
+    await output.write([lineHead(this.#context, time) + JSON.stringify(event).slice(1)]);
+    const { node } = this.#parts;
+    const id = `${fork + 1}/reorganization/${scan.previous!.hash}`;
+    await store.events([{ id, time, event: 'reorganization', node, subject: String(fork + 1), detail: { depth } }]);
+    metrics.takenBack(gone);
+    log.warn({ block: fork + 1, depth }, 'the chain was reorganized');
+    this.#scans = undefined;
+  }
+
+  /** What was filled must lead to what was taken in first. */
+  async #checkEnd(last: BlockEvents): Promise<void> {
+    const { store, metrics, log } = this.#parts;
+    const parent = await store.parentOf(last.number + 1);
+    if (parent === undefined || parent === last.hash) return;
+    metrics.refused('unlinked');
+    log.error(
+      { block: last.number },
+      'a block that was filled in is not the parent of the next; the range is scanned again',
+    );
+    await store.requestRescan(Math.max(last.number - 1_000, 0), last.number + 1);
+  }
+
+  async #retain(): Promise<void> {
+    const now = performance.now();
+    if (this.#retainedAt !== 0 && now - this.#retainedAt < RETAIN_EVERY_MS) return;
+    this.#retainedAt = now;
+    const dropped = await this.#parts.store.retain(this.#options.retentionDays);
+    if (dropped.length > 0) this.#parts.log.info({ dropped }, 'old months of the ledger were dropped');
+  }
+}

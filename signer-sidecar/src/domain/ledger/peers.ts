@@ -1,0 +1,206 @@
+/** Peers of one node as they come and go: events for log and database, and metrics that name the members that are missing. */
+
+import type { LineOutput } from '@quorum-operator/common/formats/logs/output.ts';
+import type { Logger } from 'pino';
+import { Gauge, type Registry } from 'prom-client';
+import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import { type LineContext, lineHead } from './events.ts';
+import type { Members } from './members.ts';
+import type { LedgerStore } from './store.ts';
+import type { ObservedEvent } from './store-types.ts';
+
+/** Events that wait for the database at most; standard output has all of them. */
+const MAX_WAITING = 10_000;
+/** Peers are told of anew so often, so that what is kept for a time still says who is there. */
+const PRESENT_MS = 86_400_000;
+/** Metrics tell of peers that were seen so lately: a node that is down is not shown as connected. */
+const FRESH_MS = 20_000;
+/** Members that get a series of their own. */
+const MAX_MEMBERS = 200;
+
+interface Peer {
+  address: string;
+  direction: 'inbound' | 'outbound';
+  client: string;
+}
+
+export interface PeerWatcherParts {
+  chain: ChainClient;
+  members: Members;
+  output: LineOutput;
+  context: LineContext;
+  registry: Registry;
+  log: Logger;
+  /** Absent: the organization has no database; the log alone has the events. */
+  store?: LedgerStore | undefined;
+  /** Own public key is no peer; learnt from the node. */
+  now?: () => number;
+}
+
+export class PeerWatcher {
+  readonly #parts: PeerWatcherParts;
+  readonly #now: () => number;
+  /** Distinguishes events of this start from those of another. */
+  readonly #start: string;
+  #peers: Map<string, Peer> | undefined;
+  #seenAt = 0;
+  #known: Set<string> | undefined;
+  #waiting: ObservedEvent[] = [];
+  #sequence = 0;
+  #presentAt = 0;
+  #own: string | undefined;
+  #dropped = 0;
+  #timer: NodeJS.Timeout | undefined;
+  #running: Promise<void> = Promise.resolve();
+  #stopped = false;
+
+  constructor(parts: PeerWatcherParts) {
+    this.#parts = parts;
+    this.#now = parts.now ?? Date.now;
+    this.#start = this.#now().toString(36);
+    this.#metrics(parts.registry);
+  }
+
+  start(everyMs = 5_000): void {
+    const turn = () => {
+      this.#running = this.look()
+        .catch((error: unknown) => this.#parts.log.debug({ err: error }, 'peers cannot be looked at now'))
+        .finally(() => {
+          if (!this.#stopped) this.#timer = setTimeout(turn, everyMs).unref();
+        });
+    };
+    turn();
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    clearTimeout(this.#timer);
+    await this.#running;
+  }
+
+  /** One look at the node's peers. A node that does not answer has lost nobody: it says so when it answers again. */
+  async look(): Promise<void> {
+    const { chain, context, output, store, members } = this.#parts;
+    const now = await readPeers(chain);
+    this.#own ??= idOf(((await chain.call('admin_nodeInfo', [])) as { enode?: string }).enode);
+    await this.#remember();
+    const before = this.#peers;
+    const events: ObservedEvent[] = [];
+    const add = (event: string, id: string, peer?: Peer) => events.push(this.#event(event, id, peer));
+    for (const [id, peer] of now) if (!before?.has(id) && !this.#known?.has(id)) add('peer_connected', id, peer);
+    for (const id of before?.keys() ?? this.#known ?? []) if (!now.has(id)) add('peer_lost', id, before?.get(id));
+    if (this.#now() - this.#presentAt > PRESENT_MS) {
+      this.#presentAt = this.#now();
+      for (const [id, peer] of now) if (!events.some(({ subject }) => subject === id)) add('peer_present', id, peer);
+    }
+    this.#peers = now;
+    this.#seenAt = this.#now();
+    this.#known = undefined;
+    await output.write(
+      events.map(({ time, id, event, subject, member, detail }) => {
+        const line = { event, id, subject, member, organizationOf: members.byId(subject)?.organization, ...detail };
+        return lineHead(context, time) + JSON.stringify(line).slice(1);
+      }),
+    );
+    if (store === undefined) return;
+    this.#waiting.push(...events);
+    const excess = this.#waiting.length - MAX_WAITING;
+    if (excess > 0) this.#dropped += this.#waiting.splice(0, excess).length;
+    if (this.#waiting.length === 0 || !store.ready()) return;
+    const sent = this.#waiting.slice();
+    await store.events(sent);
+    this.#waiting = this.#waiting.slice(sent.length);
+  }
+
+  /** At the first look: peers that were there when the node was last heard of, and have gone meanwhile, are told as lost. */
+  async #remember(): Promise<void> {
+    const { store, context } = this.#parts;
+    if (this.#peers !== undefined || this.#known !== undefined || store === undefined || !store.ready()) return;
+    this.#known = new Set(await store.peersOf(context.node));
+  }
+
+  #event(event: string, id: string, peer: Peer | undefined): ObservedEvent {
+    this.#sequence += 1;
+    const member = this.#parts.members.byId(id)?.node;
+    return {
+      id: `${this.#parts.context.node}/${this.#start}/${this.#sequence}`,
+      time: new Date(this.#now()).toISOString(),
+      event,
+      node: this.#parts.context.node,
+      subject: id,
+      ...(member === undefined ? {} : { member }),
+      detail: peer ?? {},
+    };
+  }
+
+  /** For metrics; undefined when the node has not answered for a while. */
+  #fresh(): Map<string, Peer> | undefined {
+    return this.#now() - this.#seenAt > FRESH_MS ? undefined : this.#peers;
+  }
+
+  #metrics(registry: Registry): void {
+    const { members } = this.#parts;
+    const gauge = (name: string, help: string, read: () => number | undefined) => {
+      const one: Gauge = new Gauge({
+        name,
+        help,
+        registers: [registry],
+        collect: () => {
+          const value = read();
+          if (value === undefined) one.remove();
+          else one.set(value);
+        },
+      });
+    };
+    gauge('quorum_node_peers', 'Peers that the node is connected to.', () => this.#fresh()?.size);
+    gauge('quorum_node_unknown_peers', 'Peers that are not in the member directory.', () => {
+      if (members.all().length === 0) return undefined;
+      const peers = this.#fresh();
+      return peers && [...peers.keys()].filter((id) => members.byId(id) === undefined).length;
+    });
+    gauge(
+      'quorum_ledger_events_dropped',
+      'Events about peers that the database did not get while it was away.',
+      () => this.#dropped,
+    );
+    const connected: Gauge = new Gauge({
+      name: 'quorum_node_peer_connected',
+      help: '1 when the node is connected to this member of the network.',
+      labelNames: ['peer', 'peer_organization'],
+      registers: [registry],
+      collect: () => {
+        connected.reset();
+        const peers = this.#fresh();
+        if (peers === undefined) return;
+        for (const { id, node, organization } of members.all().slice(0, MAX_MEMBERS)) {
+          if (id === this.#own) continue;
+          connected.set({ peer: node, peer_organization: organization }, peers.has(id) ? 1 : 0);
+        }
+      },
+    });
+  }
+}
+
+async function readPeers(chain: ChainClient): Promise<Map<string, Peer>> {
+  const answer = (await chain.call('admin_peers', [])) as {
+    enode?: string;
+    name?: string;
+    network?: { remoteAddress?: string; inbound?: boolean };
+  }[];
+  const peers = new Map<string, Peer>();
+  for (const { enode, name, network } of answer) {
+    const id = idOf(enode);
+    if (id === undefined) continue;
+    peers.set(id, {
+      address: String(network?.remoteAddress ?? '').slice(0, 100),
+      direction: network?.inbound === true ? 'inbound' : 'outbound',
+      client: String(name ?? '').slice(0, 100),
+    });
+  }
+  return peers;
+}
+
+/** The public key in an enode URL. */
+function idOf(enode: string | undefined): string | undefined {
+  return /^enode:\/\/([0-9a-fA-F]{128})@/.exec(enode ?? '')?.[1]?.toLowerCase();
+}

@@ -1,0 +1,54 @@
+/** The six questions of the security framework, asked of the ledger's tables. */
+
+import type { Answer, Question } from '@quorum-operator/common/contracts/ledger-queries.ts';
+import { z } from 'zod';
+import type { Queries } from '../../adapters/store/store.ts';
+
+const MAX_ROWS = 10_000;
+
+const time = z.iso.datetime({ offset: true, message: 'must be a time such as 2026-01-31T12:00:00Z' });
+
+/** What `?since=&until=&limit=` may be. */
+export const questionParameters = z.strictObject({
+  since: time.optional(),
+  until: time.optional(),
+  limit: z.coerce.number().int().min(1).max(MAX_ROWS).default(1_000),
+});
+
+/**
+ * @param since inclusive, @param until exclusive; times of blocks for what is on the chain, of the observer for connections
+ */
+export async function ask(
+  store: Queries,
+  organization: string,
+  question: Question,
+  { since, until, limit }: { since?: string | undefined; until?: string | undefined; limit: number },
+): Promise<Answer> {
+  const rows = await store.query<Record<string, unknown>>(
+    `SELECT * FROM ledger_${question}_between($1::timestamptz, $2::timestamptz) LIMIT ${limit + 1}`,
+    [since ?? '-infinity', until ?? 'infinity'],
+  );
+  const [head] = await store.query<{ next_block: string | number }>(
+    `SELECT next_block FROM ledger_scans WHERE kind = 'head'`,
+  );
+  return {
+    question,
+    organization,
+    ...(since === undefined ? {} : { since }),
+    ...(until === undefined ? {} : { until }),
+    block: head === undefined ? null : Number(head.next_block) - 1,
+    rows: rows.slice(0, limit).map(plain),
+    more: rows.length > limit,
+  };
+}
+
+/** int8 and numeric come as text from one driver and as numbers from another. */
+function plain(row: Record<string, unknown>): Record<string, unknown> {
+  return Object.fromEntries(
+    Object.entries(row).map(([name, value]) => {
+      if (typeof value === 'string' && /^-?\d{1,15}(\.\d{1,6})?$/.test(value)) return [name, Number(value)];
+      if (typeof value === 'bigint') return [name, Number(value)];
+      return [name, value instanceof Date ? value.toISOString() : value];
+    }),
+  );
+}

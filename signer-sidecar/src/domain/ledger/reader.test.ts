@@ -1,0 +1,36 @@
+import { expect, test } from 'vitest';
+import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import { answerTooLarge, tooLargeForNode } from '../../base/errors.ts';
+import { BlockReader } from './reader.ts';
+
+/** A node whose blocks are so large that a door takes only so many at once. */
+function nodeWithLargeBlocks(atOnce: number): ChainClient {
+  return {
+    call: async () => null,
+    batch: async (calls) => {
+      if (calls.length > atOnce) throw answerTooLarge(1);
+      return calls.map(({ params }) => ({ result: { number: params[0], transactions: [] } }));
+    },
+  };
+}
+
+test('fewer blocks are read where many are too much at once; one that is too much by itself is an error', async () => {
+  const numbers = (await new BlockReader(nodeWithLargeBlocks(30)).read(1, 100, 2_000)).map(({ block }) => block.number);
+  expect(numbers).toEqual(Array.from({ length: 25 }, (_, index) => `0x${(index + 1).toString(16)}`));
+  await expect(new BlockReader(nodeWithLargeBlocks(0)).read(1, 100, 2_000)).rejects.toThrow('too large');
+});
+
+test('a block has more transactions than another door takes calls at once', async () => {
+  const transactions = Array.from({ length: 250 }, (_, index) => ({ hash: `0x${index.toString(16)}` }));
+  const door: ChainClient = {
+    call: async () => null,
+    batch: async (calls) => {
+      if (calls.length > 100) throw tooLargeForNode();
+      return calls.map(({ method, params: [id] }) => ({
+        result: method === 'eth_getBlockByNumber' ? { number: id, transactions } : { transactionHash: id },
+      }));
+    },
+  };
+  const [full] = await new BlockReader(door).read(7, 7, 2_000);
+  expect(full!.receipts.map(({ transactionHash }) => transactionHash)).toEqual(transactions.map(({ hash }) => hash));
+});

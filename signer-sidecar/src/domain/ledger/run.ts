@@ -1,0 +1,94 @@
+/** Puts the ledger's parts together for a door: observer and questions where there is a database, peers and metrics everywhere. */
+
+import type { DoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { LineOutput } from '@quorum-operator/common/formats/logs/output.ts';
+import type { Logger } from 'pino';
+import type { StatusPoller } from '../../adapters/geth/status-poller.ts';
+import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import type { Store } from '../../adapters/store/store.ts';
+import type { Metrics } from '../../base/metrics.ts';
+import type { RestRoute } from '../../base/rest-route.ts';
+import type { PrivateState } from '../forward/private-state.ts';
+import type { LineContext } from './events.ts';
+import { HeadSignal } from './heads.ts';
+import { Members } from './members.ts';
+import { LedgerMetrics } from './metrics.ts';
+import { nodeMetrics } from './node-metrics.ts';
+import { Observer } from './observer.ts';
+import { PeerWatcher } from './peers.ts';
+import { PrivateOutcomes } from './private-outcomes.ts';
+import { ledgerRoutes } from './routes.ts';
+import { LedgerStore } from './store.ts';
+import { ManagerWatcher } from './transaction-manager.ts';
+
+export interface LedgerParts {
+  config: DoorConfig;
+  /** The pod's own node; for a door without one, the organization's nodes. */
+  chain: ChainClient;
+  state?: PrivateState | undefined;
+  /** Absent: the door has no database, so others observe. */
+  store: Store | undefined;
+  status: StatusPoller;
+  metrics: Metrics;
+  output: LineOutput;
+  log: Logger;
+}
+
+export interface Ledger {
+  stop(): Promise<void>;
+}
+
+/** Routes are there before the observer is, since the door opens first. */
+export function routesOfLedger(config: DoorConfig, store: Store | undefined): RestRoute[] {
+  return store === undefined ? [] : ledgerRoutes(store, config.node.organization);
+}
+
+export function startLedger({ config, chain, state, store, status, metrics, output, log }: LedgerParts): Ledger {
+  const { registry } = metrics;
+  const { node } = config;
+  const members = new Members(config.ledger.membersFile, log);
+  const tables = store === undefined ? undefined : new LedgerStore(store);
+  const context: LineContext = {
+    consortium: node.consortium,
+    organization: node.organization,
+    node: node.name,
+    memberOf: (address) => members.nameOf(address),
+  };
+  const hasNode = config.upstream !== null;
+  if (hasNode) nodeMetrics(registry, status);
+  const peers = hasNode
+    ? new PeerWatcher({ chain, members, output, context, registry, log, store: tables })
+    : undefined;
+  peers?.start();
+  const manager =
+    config.tessera && new ManagerWatcher({ config: config.tessera, context, output, registry, store: tables });
+  manager?.start();
+  const heads = new HeadSignal(tables === undefined ? undefined : config.upstream?.ws, log);
+  const observer =
+    tables === undefined
+      ? undefined
+      : new Observer({
+          chain,
+          store: tables,
+          outcomes: store && state && new PrivateOutcomes(store, state, output, context),
+          output,
+          metrics: new LedgerMetrics(registry, members),
+          members,
+          heads,
+          ...context,
+          node: node.name,
+          holder: `${node.name}/${Date.now().toString(36)}`,
+          chainKey: `${config.chain.genesisSha256}/${config.chain.configHash}`,
+          earlierChainKeys: config.chain.earlier,
+          log,
+          options: { retentionDays: config.ledger.retentionDays },
+        });
+  observer?.start();
+  return {
+    stop: async () => {
+      heads.close();
+      await Promise.all([observer?.stop(), peers?.stop(), manager?.stop()]);
+      members.close();
+    },
+  };
+}

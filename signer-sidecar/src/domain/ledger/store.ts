@@ -1,0 +1,309 @@
+/** The observer's tables: cursor, lease, partitions, and the one statement that stores a batch and moves the cursor. */
+import type { Queries, Store } from '../../adapters/store/store.ts';
+import type { BlockEvents, Previous } from './events.ts';
+import { eventColumns, insert, STORE } from './store-sql.ts';
+import type { ObservedEvent, Scan, ScanKind, TakenBack } from './store-types.ts';
+
+const TABLES = ['ledger_blocks', 'ledger_transactions', 'ledger_events'] as const;
+
+const UNIQUE_VIOLATION = '23505';
+const DUPLICATE_TABLE = '42P07';
+
+/** Somebody else moved the cursor meanwhile: nothing was stored, and the cursor is to be read again. */
+export class CursorMovedError extends Error {
+  override name = 'CursorMovedError';
+}
+
+/** The database holds another chain. */
+export class OtherChainError extends Error {
+  override name = 'OtherChainError';
+}
+
+export class LedgerStore {
+  readonly #store: Store;
+  readonly #months = new Set<string>();
+
+  constructor(store: Store) {
+    this.#store = store;
+  }
+
+  ready(): boolean {
+    return this.#store.ready();
+  }
+
+  /**
+   * Takes the lease, keeps it, or finds that somebody else has it; by the database's clock.
+   * @param chain genesis and configuration: a database belongs to one chain
+   * @param earlier the same of this chain before its transitions
+   * @returns the term, which grows whenever the lease changes hands; undefined when another holds it
+   * @throws OtherChainError
+   */
+  async lease(
+    holder: string,
+    chain: string,
+    seconds: number,
+    earlier: readonly string[] = [],
+  ): Promise<number | undefined> {
+    const known = [chain, ...earlier];
+    const [row] = await this.#store.query<{ term: string | number }>(
+      `INSERT INTO ledger_lease AS l (chain, holder, term, expires_at) VALUES ($2, $1, 1, now() + make_interval(secs => $3))
+       ON CONFLICT (single) DO UPDATE SET holder = $1, expires_at = now() + make_interval(secs => $3),
+         term = CASE WHEN l.holder = $1 AND l.expires_at > now() THEN l.term ELSE l.term + 1 END
+       WHERE l.chain = ANY($4::text[]) AND (l.holder = $1 OR l.expires_at <= now())
+       RETURNING term`,
+      [holder, chain, seconds, known],
+    );
+    if (row !== undefined) return Number(row.term);
+    const [held] = await this.#store.query<{ chain: string }>('SELECT chain FROM ledger_lease');
+    if (held !== undefined && !known.includes(held.chain))
+      throw new OtherChainError('the database holds the ledger of another chain');
+    return undefined;
+  }
+
+  async release(holder: string): Promise<void> {
+    await this.#store.query('UPDATE ledger_lease SET expires_at = now() WHERE holder = $1', [holder]);
+  }
+
+  /** Open ranges, the head first; made when there is none. */
+  async scans(): Promise<Scan[]> {
+    await this.#store.query(`INSERT INTO ledger_scans (kind, next_block) VALUES ('head', 0) ON CONFLICT DO NOTHING`);
+    const rows = await this.#store.query<ScanRow>(
+      `SELECT id, kind, next_block, last_block, previous FROM ledger_scans WHERE done_at IS NULL
+       ORDER BY (kind = 'head') DESC, id`,
+    );
+    return rows.map(toScan);
+  }
+
+  /** The head goes on at `to`; what lies between is filled beside it. */
+  async skipAhead(head: Scan, to: number): Promise<void> {
+    await this.#store.transaction(async (queries) => {
+      const moved = await queries.query(
+        `UPDATE ledger_scans SET next_block = $1, previous = NULL WHERE id = $2 AND next_block = $3 RETURNING id`,
+        [to, head.id, head.next],
+      );
+      if (moved.length === 0) throw new CursorMovedError('the cursor moved');
+      await queries.query(
+        `INSERT INTO ledger_scans (kind, next_block, last_block, previous) VALUES ('fill', $1, $2, $3::jsonb)`,
+        [head.next, to - 1, toJson(head.previous)],
+      );
+    });
+  }
+
+  /** Has a range looked at again. @returns its id */
+  async requestRescan(from: number, to: number): Promise<number> {
+    const [row] = await this.#store.query<{ id: string | number }>(
+      `INSERT INTO ledger_scans (kind, next_block, last_block) VALUES ('rescan', $1, $2) RETURNING id`,
+      [from, to],
+    );
+    return Number(row!.id);
+  }
+
+  /**
+   * Stores a batch and moves the cursor behind it, both or neither.
+   * @param kept blocks whose rows are stored; those older than what is kept only move the cursor
+   * @returns numbers of blocks that were there before, and were replaced (a rescan's)
+   * @throws CursorMovedError
+   */
+  async write(scan: Scan, batch: readonly BlockEvents[], kept: readonly BlockEvents[]): Promise<Set<number>> {
+    const last = batch.at(-1)!;
+    for (const block of kept) await this.#ensureMonth(block.timestamp);
+    const parameters = [
+      last.number + 1,
+      toJson(previousOf(last)),
+      scan.id,
+      scan.next,
+      `[${kept.map(({ line }) => line).join(',')}]`,
+      `[${kept
+        .map(({ transactionLines }) => transactionLines.join(','))
+        .filter((text) => text !== '')
+        .join(',')}]`,
+      `[${kept.flatMap(({ eventLines }) => eventLines).join(',')}]`,
+    ];
+    if (scan.kind !== 'rescan') {
+      try {
+        await mustMove(this.#store, parameters);
+        return new Set();
+      } catch (error) {
+        // two ranges met where a reorganization moved the border between them: what is there already is replaced
+        if ((error as { code?: unknown }).code !== UNIQUE_VIOLATION) throw error;
+      }
+    }
+    return this.#store.transaction(async (queries) => {
+      const replaced = await removeBlocks(queries, batch[0]!.number, last.number);
+      await mustMove(queries, parameters);
+      return replaced;
+    });
+  }
+
+  /** Takes back the blocks from `from` on, which the chain no longer has; the head goes on there. @returns what they held */
+  async rewind(scan: Scan, from: number): Promise<TakenBack> {
+    return this.#store.transaction(async (queries) => {
+      const [before] = await queries.query<BeforeRow>(
+        `SELECT hash, extract(epoch FROM time) AS timestamp, proposer FROM ledger_blocks WHERE block = $1`,
+        [from - 1],
+      );
+      const previous =
+        before === undefined
+          ? null
+          : JSON.stringify({
+              hash: before.hash,
+              timestamp: Number(before.timestamp),
+              proposer: before.proposer,
+              validators: [],
+            });
+      const moved = await queries.query(
+        `UPDATE ledger_scans SET next_block = $1, previous = $2::jsonb WHERE id = $3 AND next_block = $4 RETURNING id`,
+        [from, previous, scan.id, scan.next],
+      );
+      if (moved.length === 0) throw new CursorMovedError('the cursor moved');
+      const transactions = await queries.query<TakenBack['transactions'][0]>(
+        `SELECT "from", kind, contract IS NOT NULL AS contract, status = 0 AS failed FROM ledger_transactions
+         WHERE block BETWEEN $1 AND $2`,
+        [from, scan.next - 1],
+      );
+      const blocks = await queries.query<TakenBack['blocks'][0]>(
+        `SELECT proposer, coalesce(round, 0) AS round, committers, missed, gas::text AS gas FROM ledger_blocks
+         WHERE block BETWEEN $1 AND $2`,
+        [from, scan.next - 1],
+      );
+      await removeBlocks(queries, from, scan.next - 1);
+      return { blocks, transactions };
+    });
+  }
+
+  /** @returns the hash that is stored for a block; undefined: none */
+  async hashOf(block: number): Promise<string | undefined> {
+    const [row] = await this.#store.query<{ hash: string }>('SELECT hash FROM ledger_blocks WHERE block = $1', [block]);
+    return row?.hash;
+  }
+
+  /** @returns the hash of a block's parent, as it is stored; undefined: the block is not stored */
+  async parentOf(block: number): Promise<string | undefined> {
+    const [row] = await this.#store.query<{ parent: string }>('SELECT parent FROM ledger_blocks WHERE block = $1', [
+      block,
+    ]);
+    return row?.parent;
+  }
+
+  /** Stores what was seen beside the chain; what is stored already stays. */
+  async events(events: readonly ObservedEvent[]): Promise<void> {
+    if (events.length === 0) return;
+    for (const { time } of events) await this.#ensureMonth(Date.parse(time) / 1000);
+    await this.#store.query(`${insert('ledger_events', eventColumns, '$1')} ON CONFLICT DO NOTHING`, [
+      JSON.stringify(events),
+    ]);
+  }
+
+  /** Peers that a node had when it was last heard of. */
+  async peersOf(node: string): Promise<string[]> {
+    const rows = await this.#store.query<{ subject: string }>(
+      `SELECT subject FROM (
+         SELECT DISTINCT ON (subject) subject, event FROM ledger_events
+         WHERE node = $1 AND event IN ('peer_connected', 'peer_present', 'peer_lost') ORDER BY subject, time DESC, id DESC) AS l
+       WHERE event <> 'peer_lost'`,
+      [node],
+    );
+    return rows.map(({ subject }) => subject);
+  }
+
+  async members(
+    members: readonly { id: string; address: string; node: string; organization: string; role: string }[],
+  ): Promise<void> {
+    await this.#store.query(
+      `INSERT INTO ledger_members (id, address, node, organization, role)
+       SELECT id, address, node, organization, role
+       FROM json_to_recordset($1::json) AS x (id text, address text, node text, organization text, role text)
+       ON CONFLICT (id) DO UPDATE SET address = excluded.address, node = excluded.node,
+         organization = excluded.organization, role = excluded.role, seen_at = now()`,
+      [JSON.stringify(members)],
+    );
+  }
+
+  /** Drops the months that ended more than so many days ago. @returns names of dropped tables */
+  async retain(days: number): Promise<string[]> {
+    const rows = await this.#store.query<{ name: string }>(
+      `SELECT c.relname AS name FROM pg_inherits i JOIN pg_class c ON c.oid = i.inhrelid JOIN pg_class p ON p.oid = i.inhparent
+       WHERE p.relname = ANY($1)`,
+      [[...TABLES]],
+    );
+    const old = rows
+      .map(({ name }) => name)
+      .filter((name) => {
+        const [year, month] = name.split('_').slice(-2).map(Number) as [number, number];
+        return Date.UTC(year, month, 1) < Date.now() - days * 86_400_000;
+      });
+    for (const name of old) await this.#store.query(`DROP TABLE IF EXISTS ${name}`);
+    this.#months.clear();
+    return old.sort();
+  }
+
+  async #ensureMonth(timestamp: number): Promise<void> {
+    const time = new Date(Math.min(timestamp * 1000, 253_402_300_799_000));
+    const [year, month] = [time.getUTCFullYear(), time.getUTCMonth()];
+    const name = `${String(year).padStart(4, '0')}_${String(month + 1).padStart(2, '0')}`;
+    if (this.#months.has(name)) return;
+    const [from, to] = [new Date(Date.UTC(year, month, 1)), new Date(Date.UTC(year, month + 1, 1))];
+    const until = to.getUTCFullYear() > 9999 ? 'infinity' : to.toISOString();
+    for (const table of TABLES) {
+      const bounds = `FROM ('${from.toISOString()}') TO ('${until}')`;
+      try {
+        await this.#store.query(
+          `CREATE TABLE IF NOT EXISTS ${table}_${name} PARTITION OF ${table} FOR VALUES ${bounds}`,
+        );
+      } catch (error) {
+        // Postgres looks before it waits for the lock: another door can have made it meanwhile.
+        const { code } = error as { code?: unknown };
+        if (code !== DUPLICATE_TABLE && code !== UNIQUE_VIOLATION) throw error;
+      }
+    }
+    this.#months.add(name);
+  }
+}
+
+interface ScanRow {
+  id: string | number;
+  kind: ScanKind;
+  next_block: string | number;
+  last_block: string | number | null;
+  previous: Previous | null;
+}
+
+interface BeforeRow {
+  hash: string;
+  timestamp: string | number;
+  proposer: string;
+}
+
+function toScan({ id, kind, next_block, last_block, previous }: ScanRow): Scan {
+  return {
+    id: Number(id),
+    kind,
+    next: Number(next_block),
+    last: last_block === null ? undefined : Number(last_block),
+    previous: previous ?? undefined,
+  };
+}
+
+/** What the block after this one needs to know of it. */
+export function previousOf({ hash, timestamp, sealing }: BlockEvents): Previous {
+  return { hash, timestamp, proposer: sealing.proposer, validators: sealing.validators };
+}
+
+function toJson(value: object | undefined): string | null {
+  return value === undefined ? null : JSON.stringify(value);
+}
+
+async function mustMove(queries: Queries, parameters: unknown[]): Promise<void> {
+  if ((await queries.query(STORE, parameters)).length === 0) throw new CursorMovedError('the cursor moved');
+}
+
+async function removeBlocks(queries: Queries, from: number, to: number): Promise<Set<number>> {
+  const range = [from, to];
+  const gone = await queries.query<{ block: string | number }>(
+    'DELETE FROM ledger_blocks WHERE block BETWEEN $1 AND $2 RETURNING block',
+    range,
+  );
+  await queries.query('DELETE FROM ledger_transactions WHERE block BETWEEN $1 AND $2', range);
+  await queries.query('DELETE FROM ledger_events WHERE block BETWEEN $1 AND $2', range);
+  return new Set(gone.map(({ block }) => Number(block)));
+}

@@ -1,0 +1,107 @@
+/** The node's transaction manager, up or down, as an event for log and database. Its peers are watched by its companion. */
+import { readFileSync } from 'node:fs';
+import { request } from 'node:https';
+import type { TesseraConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { LineOutput } from '@quorum-operator/common/formats/logs/output.ts';
+import { Gauge, type Registry } from 'prom-client';
+import { type LineContext, lineHead } from './events.ts';
+import type { LedgerStore } from './store.ts';
+import type { ObservedEvent } from './store-types.ts';
+
+const TIMEOUT_MS = 3_000;
+/** One look that fails says nothing yet: a manager that restarts is told of when it stays away. */
+const LOOKS = 2;
+
+export interface ManagerWatcherParts {
+  config: TesseraConfig;
+  context: LineContext;
+  output: LineOutput;
+  registry: Registry;
+  store?: LedgerStore | undefined;
+}
+
+export class ManagerWatcher {
+  readonly #parts: ManagerWatcherParts;
+  readonly #gauge: Gauge;
+  #up: boolean | undefined;
+  #failures = 0;
+  #waiting: ObservedEvent[] = [];
+  #timer: NodeJS.Timeout | undefined;
+  #stopped = false;
+  #running: Promise<void> = Promise.resolve();
+
+  constructor(parts: ManagerWatcherParts) {
+    this.#parts = parts;
+    this.#gauge = new Gauge({
+      name: 'quorum_node_tessera_up',
+      help: "1 while the node's transaction manager answers the node by mutual TLS.",
+      registers: [parts.registry],
+    });
+    this.#gauge.remove();
+  }
+
+  start(everyMs = 5_000): void {
+    const turn = () => {
+      this.#running = this.look()
+        .catch(() => undefined)
+        .finally(() => {
+          if (!this.#stopped) this.#timer = setTimeout(turn, everyMs).unref();
+        });
+    };
+    turn();
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    clearTimeout(this.#timer);
+    await this.#running;
+  }
+
+  async look(): Promise<void> {
+    const { config, context, output, store } = this.#parts;
+    const up = await answers(config);
+    this.#failures = up ? 0 : this.#failures + 1;
+    const told = up ? true : this.#failures >= LOOKS ? false : this.#up;
+    if (told !== undefined && told !== this.#up) {
+      this.#up = told;
+      this.#gauge.set(told ? 1 : 0);
+      const event = told ? 'tessera_up' : 'tessera_down';
+      const time = new Date().toISOString();
+      const { node } = context;
+      const id = `${node}/${event}/${time}`;
+      await output.write([
+        lineHead(context, time) + JSON.stringify({ event, id, subject: config.url, member: config.name }).slice(1),
+      ]);
+      // the last thousand changes are more than a database that is away can miss
+      this.#waiting = [
+        ...this.#waiting,
+        { id, time, event, node, subject: config.url, member: config.name, detail: {} },
+      ].slice(-1_000);
+    }
+    if (store === undefined || this.#waiting.length === 0 || !store.ready()) return;
+    await store.events(this.#waiting);
+    this.#waiting = [];
+  }
+}
+
+/** `GET /upcheck` by mutual TLS; the files are read each time, so that renewed ones are used. */
+function answers({ url, tls }: TesseraConfig): Promise<boolean> {
+  return new Promise((resolve) => {
+    try {
+      const [ca, cert, key] = [tls.caFile, tls.certFile, tls.keyFile].map((file) => readFileSync(file, 'utf8'));
+      const call = request(
+        new URL('upcheck', url.endsWith('/') ? url : `${url}/`),
+        { ca, cert, key, timeout: TIMEOUT_MS, agent: false },
+        (response) => {
+          response.resume();
+          resolve(response.statusCode === 200);
+        },
+      );
+      call.on('timeout', () => call.destroy());
+      call.on('error', () => resolve(false));
+      call.end();
+    } catch {
+      resolve(false);
+    }
+  });
+}

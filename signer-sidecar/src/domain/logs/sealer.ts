@@ -1,0 +1,93 @@
+/** Has the end of the process' log signed, every so many lines or seconds; the signed checkpoint is a line of the log itself. */
+
+import {
+  type ChainedLog,
+  type LogCheckpoint,
+  logCheckpointDigest,
+} from '@quorum-operator/common/formats/logs/chain.ts';
+import type { Logger } from 'pino';
+import type { Store } from '../../adapters/store/store.ts';
+import { signatureHex } from '../accounts/sign.ts';
+import type { CheckpointKey } from '../audit/checkpoints.ts';
+import { auditEntry, ownOrigin } from '../audit/entry.ts';
+import type { AuditLog } from '../audit/log.ts';
+
+export interface SealerOptions {
+  everyLines: number;
+  everySeconds: number;
+  lookMs: number;
+}
+
+export const defaultSealer: SealerOptions = { everyLines: 10_000, everySeconds: 300, lookMs: 10_000 };
+
+export interface SealerParts {
+  chained: ChainedLog;
+  key: CheckpointKey;
+  /** Each signature has an entry of the audit log first, this one, too. */
+  audit: AuditLog;
+  store: Store;
+  log: Logger;
+  options?: SealerOptions;
+}
+
+export class LogSealer {
+  readonly #parts: SealerParts;
+  readonly #options: SealerOptions;
+  #sealed = 0;
+  #sealedAt = performance.now();
+  #timer: NodeJS.Timeout | undefined;
+  #running: Promise<unknown> = Promise.resolve();
+  #stopped = false;
+
+  constructor(parts: SealerParts) {
+    this.#parts = parts;
+    this.#options = parts.options ?? defaultSealer;
+  }
+
+  start(): void {
+    const turn = () => {
+      this.#running = this.look()
+        .catch((error: unknown) => this.#parts.log.debug({ err: error }, 'the log cannot be sealed now'))
+        .finally(() => {
+          if (!this.#stopped) this.#timer = setTimeout(turn, this.#options.lookMs).unref();
+        });
+    };
+    turn();
+  }
+
+  /** Seals once more, so that the end of the process is covered as far as the HSM still answers. */
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    clearTimeout(this.#timer);
+    await this.#running;
+    await this.seal().catch(() => undefined);
+  }
+
+  /** Seals when it is due. */
+  async look(): Promise<void> {
+    const { everyLines, everySeconds } = this.#options;
+    const fresh = this.#parts.chained.head().sequence - this.#sealed;
+    const old = performance.now() - this.#sealedAt > everySeconds * 1000;
+    if (fresh >= everyLines || (fresh > 1 && old)) await this.seal();
+  }
+
+  async seal(): Promise<LogCheckpoint | undefined> {
+    const { chained, key, audit, store, log } = this.#parts;
+    const name = key.name();
+    if (name === undefined || !store.ready()) return undefined;
+    const { publicKey } = name;
+    const checkpoint: LogCheckpoint = { format: 1, ...chained.head(), time: new Date().toISOString(), publicKey };
+    const digest = Buffer.from(logCheckpointDigest(checkpoint).slice(2), 'hex');
+    const origin = ownOrigin(audit.node, 'checkpoint', 'schedule of log checkpoints');
+    const purpose = { kind: 'checkpoint' as const, number: checkpoint.sequence };
+    const appended = await store.transaction((queries) =>
+      audit.append(queries, [auditEntry(origin, name, digest, purpose)], 'checkpoints'),
+    );
+    audit.committed(appended);
+    const signature = signatureHex(await key.sign(digest));
+    log.info({ logCheckpoint: checkpoint, signature }, 'log checkpoint');
+    this.#sealed = chained.head().sequence;
+    this.#sealedAt = performance.now();
+    return checkpoint;
+  }
+}

@@ -1,0 +1,188 @@
+/**
+ * Whether policies allow what a caller wants signed. Pure: the policies of one moment, and the time, are given. Only sums over a
+ * day are not decided here: they come out as budgets, which are charged where nonces are given out (see spending.ts).
+ */
+
+import type { CompiledPolicy, PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
+import { type LocalTime, localTime, within } from '@quorum-operator/common/policies/local-time.ts';
+import type { Caller } from '../../base/caller.ts';
+import type { Intent } from '../../base/intent.ts';
+
+/** Who asks, as far as policies go by it. */
+export type PolicyCaller = { identity: Pick<Caller['identity'], 'issuer' | 'subject' | 'roles'> };
+
+/** A sum that must not be exceeded within a day. */
+export interface Budget {
+  policy: string;
+  rule: 'maxValuePerDay' | 'maxValuePerUserAndDay';
+  /** By the policy's time zone, yyyy-mm-dd. */
+  day: string;
+  /** `issuer` and `subject` as JSON for a budget of one user, empty for that of all. */
+  user: string;
+  /** Wei. */
+  limit: bigint;
+}
+
+/** One policy that allows it, if its budgets hold what it takes. */
+export interface Permit {
+  /** In words for the audit log. */
+  rule: string;
+  budgets: readonly Budget[];
+}
+
+/** Why one policy does not allow it. */
+export interface Refusal {
+  /** Absent: no policy is for this caller at all. */
+  policy?: string | undefined;
+  rule: string;
+  message: string;
+  action: string;
+}
+
+export type PolicyVerdict =
+  | { kind: 'allowed'; permits: readonly Permit[] }
+  /** The one that came nearest first. */
+  | { kind: 'refused'; refusals: readonly Refusal[] };
+
+export function checkPolicies(
+  { policies }: PolicySnapshot,
+  caller: PolicyCaller,
+  account: { name: string },
+  intent: Intent,
+  now: Date,
+): PolicyVerdict {
+  const governing = policies.filter(({ accounts }) => accounts.has('*') || accounts.has(account.name));
+  if (governing.length === 0) {
+    return { kind: 'allowed', permits: [{ rule: `no policy names account ${account.name}`, budgets: [] }] };
+  }
+  const candidates = governing.filter((policy) => isFor(policy, caller));
+  if (candidates.length === 0) return { kind: 'refused', refusals: [nobodys(account)] };
+  const permits: Permit[] = [];
+  const refusals: { refusal: Refusal; passed: number }[] = [];
+  for (const policy of candidates) {
+    const time = localTime(now, policy.timeZone);
+    const passed = rules.findIndex((rule) => rule(policy, intent, time) !== undefined);
+    if (passed === -1)
+      permits.push({ rule: `policy ${policy.name}`, budgets: budgetsOf(policy, caller, intent, time) });
+    else refusals.push({ refusal: refusalOf(policy, rules[passed]!(policy, intent, time)!), passed });
+  }
+  if (permits.length > 0) return { kind: 'allowed', permits };
+  const nearest = refusals.sort((a, b) => b.passed - a.passed);
+  return { kind: 'refused', refusals: nearest.map(({ refusal }) => refusal) };
+}
+
+/** Wei that count against the limits of a policy: without gas as long as that is not known. */
+export function takenBy(intent: Intent): bigint {
+  return intent.kind === 'transaction' ? (intent.cost ?? intent.value) : 0n;
+}
+
+function isFor({ everyone, users, roles }: CompiledPolicy, { identity }: PolicyCaller): boolean {
+  if (everyone) return true;
+  if (identity.roles?.some((role) => roles.has(role))) return true;
+  return users.some(
+    ({ subject, issuer }) => subject === identity.subject && (issuer === undefined || issuer === identity.issuer),
+  );
+}
+
+function nobodys({ name }: { name: string }): Refusal {
+  return {
+    rule: 'users',
+    message: `account ${name} is under policies, and none of them is for this user`,
+    action: 'Ask the administrators of this signer to name the user or one of its roles in a policy of the HsmSigner.',
+  };
+}
+
+type Denial = Pick<Refusal, 'rule' | 'message'>;
+
+function refusalOf({ name }: CompiledPolicy, { rule, message }: Denial): Refusal {
+  return {
+    policy: name,
+    rule,
+    message: `policy ${name}, ${rule}: ${message}`,
+    action: `Keep to policy ${name}, or ask the administrators of this signer to change it (spec.policies of the HsmSigner).`,
+  };
+}
+
+/** Looks at one rule of a policy; undefined when it has nothing against it. */
+type PolicyRule = (policy: CompiledPolicy, intent: Intent, time: LocalTime) => Denial | undefined;
+
+const methods: PolicyRule = ({ methods: allowed }, { method }) =>
+  allowed.has(method) ? undefined : { rule: 'methods', message: `${method} is not among ${[...allowed].join(', ')}` };
+
+const creation: PolicyRule = ({ contractCreation }, intent) =>
+  intent.kind === 'transaction' && intent.to === undefined && !contractCreation
+    ? { rule: 'contractCreation', message: 'no contract may be created' }
+    : undefined;
+
+const privacy: PolicyRule = ({ privateTransactions }, intent) =>
+  intent.kind === 'transaction' && intent.private && !privateTransactions
+    ? { rule: 'privateTransactions', message: 'no transaction may be private' }
+    : undefined;
+
+const receivers: PolicyRule = ({ receivers: allowed }, intent) =>
+  allowed === undefined || intent.kind !== 'transaction' || intent.to === undefined || allowed.has(intent.to)
+    ? undefined
+    : { rule: 'receivers', message: `${intent.to} is not a receiver that it allows` };
+
+const selectors: PolicyRule = ({ selectors: allowed }, intent) => {
+  if (allowed === undefined || intent.kind !== 'transaction' || intent.to === undefined) return undefined;
+  const selector = intent.data.length === 2 ? '0x' : intent.data.slice(0, 10);
+  if (allowed.has(selector)) return undefined;
+  const what = selector === '0x' ? 'a transaction without data' : `the function ${selector}`;
+  return { rule: 'selectors', message: `${what} is not one that it allows` };
+};
+
+const verifyingContracts: PolicyRule = ({ verifyingContracts: allowed }, intent) => {
+  if (allowed === undefined || intent.kind !== 'typed-data') return undefined;
+  if (intent.verifyingContract !== undefined && allowed.has(intent.verifyingContract)) return undefined;
+  const contract = intent.verifyingContract?.slice(0, 80) ?? 'no contract';
+  return { rule: 'verifyingContracts', message: `typed data for ${contract} is not allowed` };
+};
+
+const hours: PolicyRule = ({ hours: windows, hoursText, timeZone }, _intent, time) =>
+  windows === undefined || windows.some((window) => within(window, time))
+    ? undefined
+    : { rule: 'hours', message: `it allows something at ${hoursText} (${timeZone}) only` };
+
+const value: PolicyRule = (policy, intent) => {
+  if (intent.kind !== 'transaction') return undefined;
+  const taken = takenBy(intent);
+  for (const rule of ['maxValuePerTransaction', 'maxValuePerDay', 'maxValuePerUserAndDay'] as const) {
+    const limit = policy[rule];
+    if (limit !== undefined && taken > limit) {
+      const amount = intent.value === taken ? `${taken} wei` : `${taken} wei, gas included,`;
+      return { rule, message: `${amount} are more than ${limit}` };
+    }
+  }
+  return undefined;
+};
+
+/** From what a policy is for to what it bounds: the later the rule that refuses, the nearer the policy came. */
+const rules: readonly PolicyRule[] = [
+  methods,
+  creation,
+  privacy,
+  receivers,
+  selectors,
+  verifyingContracts,
+  hours,
+  value,
+];
+
+function budgetsOf(
+  { name: policy, maxValuePerDay, maxValuePerUserAndDay }: CompiledPolicy,
+  { identity }: PolicyCaller,
+  intent: Intent,
+  { day }: LocalTime,
+): Budget[] {
+  if (takenBy(intent) === 0n) return [];
+  const budgets: Budget[] = [];
+  if (maxValuePerDay !== undefined) {
+    budgets.push({ policy, rule: 'maxValuePerDay', day, user: '', limit: maxValuePerDay });
+  }
+  if (maxValuePerUserAndDay !== undefined) {
+    const user = JSON.stringify([identity.issuer, identity.subject]);
+    budgets.push({ policy, rule: 'maxValuePerUserAndDay', day, user, limit: maxValuePerUserAndDay });
+  }
+  return budgets;
+}

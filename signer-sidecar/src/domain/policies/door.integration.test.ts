@@ -1,0 +1,106 @@
+/** Policies at a running door: from the mounted file to refusals over HTTPS, status and metrics, without a restart. */
+import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { policy } from '@quorum-operator/common/api/policies.ts';
+import { POLICIES_FILE, policiesDocument, policiesHash } from '@quorum-operator/common/policies/document.ts';
+import { pino } from 'pino';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { z } from 'zod';
+import { MemoryHsm } from '../../../test/accounts/memory-hsm-fixture.ts';
+import {
+  makeIssuer,
+  OPERATOR_URI,
+  post,
+  rpc,
+  TestPki,
+  testConfig,
+  testSigner,
+  until,
+} from '../../../test/gateway/door-fixture.ts';
+import { EmbeddedStore } from '../../adapters/store/embedded.ts';
+import { type RunningDoor, startDoor } from '../../programs/door.ts';
+
+const log = pino({ level: 'silent' });
+const mount = mkdtempSync(join(tmpdir(), 'quorum-policies-'));
+const hsm = new MemoryHsm(5);
+let version = 0;
+let pki: TestPki;
+let issuer: Awaited<ReturnType<typeof makeIssuer>>;
+let door: RunningDoor;
+
+/** As kubelet does it. */
+function put(text: string): void {
+  version += 1;
+  mkdirSync(join(mount, `..${version}`));
+  writeFileSync(join(mount, `..${version}`, POLICIES_FILE), text);
+  symlinkSync(`..${version}`, join(mount, '..data_tmp'));
+  renameSync(join(mount, '..data_tmp'), join(mount, '..data'));
+  if (version === 1) symlinkSync(join('..data', POLICIES_FILE), join(mount, POLICIES_FILE));
+}
+const declare = (...list: z.input<typeof policy>[]) => {
+  const parsed = list.map((one) => policy.parse(one));
+  put(policiesDocument(parsed));
+  return policiesHash(parsed);
+};
+
+beforeAll(async () => {
+  [pki, issuer] = await Promise.all([TestPki.create(), makeIssuer()]);
+  const store = new EmbeddedStore('memory://', log);
+  const config = testConfig(pki, {
+    issuers: issuer.config,
+    signer: testSigner(hsm.account, { policiesFile: join(mount, POLICIES_FILE) }),
+  });
+  door = await startDoor(config, log, { hsm, store });
+  await store.whenReady();
+});
+afterAll(async () => {
+  await door?.stop();
+  pki?.remove();
+  rmSync(mount, { recursive: true, force: true });
+});
+
+async function sign(roles: unknown[] = []) {
+  const token = await issuer.token('alice', 'rpc://personal_sign', { roles });
+  return (await post(door.ports.door, pki, rpc('personal_sign', ['0x01', hsm.account.address]), { token })).body;
+}
+
+async function ops(path: string) {
+  const client = await pki.issue(pki.operator, OPERATOR_URI);
+  return post(door.ports.ops, pki, '', { method: 'GET', path, client });
+}
+
+test('while there is no file nothing is signed, and the signer is not ready', async () => {
+  await until(async () => (await sign()).error.data.reason === 'policies_not_loaded', 60_000);
+  const { signer } = (await ops('/status')).body;
+  expect(signer).toMatchObject({ ready: false, policies: { count: 0, error: expect.stringContaining('ENOENT') } });
+});
+
+test('a change of the mount decides within seconds; roles come from the token', async () => {
+  declare();
+  await until(async () => (await sign()).result !== undefined);
+  const hash = declare({ name: 'letters', roles: ['clerk'], methods: ['personal_sign'] });
+  await until(async () => (await sign()).error !== undefined);
+  expect((await sign()).error).toMatchObject({ code: -32001, data: { reason: 'policy_refused', rule: 'users' } });
+  expect((await sign(['clerk'])).result).toMatch(/^0x/);
+  for (const roles of [['clerks'], 'clerk', [{ clerk: true }], [['clerk']]] as never[]) {
+    expect((await sign(roles)).error.data.rule).toBe('users');
+  }
+  await until(async () => (await ops('/status')).body.signer.policies.hash === hash);
+  expect((await ops('/metrics')).text).toMatch(/quorum_signer_policy_refusals_total\{rule="users"\} [5-9]/);
+});
+
+test('a file that is not valid changes nothing, and shows in status and metrics', async () => {
+  const hash = (await ops('/status')).body.signer.policies.hash;
+  put('{"version":1,"policies":[{"name":"all"}]}');
+  await until(async () => (await ops('/status')).body.signer.policies.error !== undefined);
+  const { policies } = (await ops('/status')).body.signer;
+  expect(policies).toMatchObject({ hash, count: 1, error: expect.stringContaining('must say whom') });
+  const { text } = await ops('/metrics');
+  expect(text).toMatch(/^quorum_signer_policies_stale 1$/m);
+  expect(text).toMatch(/^quorum_signer_policy_load_failures_total [12]$/m);
+  expect((await sign()).error.data.rule).toBe('users');
+  declare();
+  await until(async () => (await sign()).result !== undefined);
+  expect((await ops('/metrics')).text).toMatch(/^quorum_signer_policies_stale 0$/m);
+});

@@ -1,0 +1,355 @@
+/** Policies before anything is signed: at every method that signs, at two sidecars with one database. */
+
+import { policy } from '@quorum-operator/common/api/policies.ts';
+import { compilePolicies, type PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
+import { pino } from 'pino';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import type { z } from 'zod';
+import { MemoryHsm, noCheckpoints } from '../../../test/accounts/memory-hsm-fixture.ts';
+import { until } from '../../../test/gateway/door-fixture.ts';
+import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
+import type { ChainClient, UpstreamAnswer } from '../../adapters/geth/upstream.ts';
+import { EmbeddedStore } from '../../adapters/store/embedded.ts';
+import { PostgresStore } from '../../adapters/store/postgres.ts';
+import type { Store } from '../../adapters/store/store.ts';
+import type { RpcError } from '../../base/errors.ts';
+import type { LocalMethod } from '../../base/methods.ts';
+import { Scopes } from '../../base/scopes.ts';
+import { Signer } from '../signing/transactions/signer.ts';
+import { PolicyEngine } from './engine.ts';
+
+const log = pino({ level: 'silent' });
+const CONTRACT = `0x${'c0'.repeat(20)}`;
+const calm = { intervalMs: 1e6, graceSeconds: 1e6, resendSeconds: 1e6, giveUpSeconds: 1e6 };
+
+/** A node that takes everything, for nothing. */
+const chain: ChainClient = {
+  call: async (method) => {
+    if (method === 'eth_getBlockByNumber') return { gasLimit: '0x3938700' };
+    return method === 'eth_getBalance' ? '0xffffffffffffffffffffffff' : '0x0';
+  },
+  batch: async (calls): Promise<UpstreamAnswer[]> => calls.map(() => ({ result: null })),
+};
+
+let snapshot: PolicySnapshot | undefined;
+let now = new Date('2026-01-07T12:00:00Z');
+const use = (...list: z.input<typeof policy>[]) => {
+  snapshot = compilePolicies(list.map((one) => policy.parse(one)));
+};
+
+class Sidecar {
+  readonly signer: Signer;
+  readonly hsm: MemoryHsm;
+  readonly refusals: string[] = [];
+
+  constructor(store: Store, hsm: MemoryHsm, node: string) {
+    this.hsm = hsm;
+    this.signer = new Signer({
+      config: { accounts: [hsm.account] } as never,
+      chainConfig: { chainId: 83210, genesisSha256: 'a', configHash: 'b' },
+      node,
+      organization: 'alpha',
+      hsm,
+      store,
+      chain,
+      log,
+      policies: new PolicyEngine(
+        () => snapshot,
+        () => now,
+      ),
+      onRefusal: (rule) => this.refusals.push(rule),
+      repair: calm,
+      checkpoints: noCheckpoints,
+    });
+  }
+
+  async start(): Promise<this> {
+    this.signer.start();
+    await until(() => this.signer.status().databaseReady, 60_000);
+    return this;
+  }
+
+  ask(method: LocalMethod, params: unknown[], subject = 'alice'): Promise<unknown> {
+    const identity = {
+      kind: 'token' as const,
+      issuer: 'https://login.alpha.example',
+      subject,
+      scopes: new Scopes([]),
+      expiresAt: 1e15,
+    };
+    return this.signer.handle(method, params, { identity, rules: ['scope rpc://eth_*'] });
+  }
+
+  transaction(value: bigint, changes: object = {}) {
+    return {
+      from: this.hsm.account.address,
+      to: CONTRACT,
+      gas: '0xffff',
+      value: `0x${value.toString(16)}`,
+      ...changes,
+    };
+  }
+
+  send(value: bigint, subject?: string, changes?: object): Promise<unknown> {
+    return this.ask('eth_sendTransaction', [this.transaction(value, changes)], subject);
+  }
+}
+
+const failed = (work: Promise<unknown>): Promise<RpcError> =>
+  work.then(
+    () => {
+      throw new Error('it was not refused');
+    },
+    (error: RpcError) => error,
+  );
+
+interface Entry {
+  who: { subject: string };
+  method: string;
+  digest: string;
+  verdict: { result: string; rules: string[] };
+  purpose: { kind: string; nonce?: number; value?: string };
+}
+
+async function entries(store: Store): Promise<Entry[]> {
+  const rows = await store.query<{ entry: string }>('SELECT entry FROM audit ORDER BY created_at, writer, sequence');
+  return rows.map(({ entry }) => JSON.parse(entry) as Entry);
+}
+
+describe('one sidecar', () => {
+  let store: Store;
+  let sidecar: Sidecar;
+
+  beforeAll(async () => {
+    store = new EmbeddedStore('memory://', log);
+    sidecar = await new Sidecar(store, new MemoryHsm(1), 'n1').start();
+  });
+  afterAll(async () => {
+    await sidecar.signer.stop();
+    await store.close();
+  });
+  beforeEach(() => {
+    now = new Date('2026-01-07T12:00:00Z');
+  });
+
+  test('a refusal names policy and rule, signs nothing, uses no nonce, and is in the audit log', async () => {
+    use({ name: 'payments', everyone: true, receivers: [`0x${'0e'.repeat(20)}`] });
+    const signed = sidecar.hsm.signed;
+    const error = await failed(sidecar.send(1n));
+    expect(error).toMatchObject({
+      code: -32001,
+      httpStatus: 403,
+      message: `refused by policy: policy payments, receivers: ${CONTRACT} is not a receiver that it allows`,
+      data: { reason: 'policy_refused', policy: 'payments', rule: 'receivers', retryable: false },
+    });
+    expect(error.data.action).toContain('policy payments');
+    expect(sidecar.hsm.signed).toBe(signed);
+    expect(await store.query('SELECT 1 FROM transactions')).toEqual([]);
+    expect((await entries(store)).at(-1)).toMatchObject({
+      who: { subject: 'alice' },
+      method: 'eth_sendTransaction',
+      digest: `0x${'00'.repeat(32)}`,
+      purpose: { kind: 'refused', what: 'transaction', to: CONTRACT, value: '1', private: false },
+      verdict: {
+        result: 'refused',
+        rules: ['scope rpc://eth_*', `policy payments, receivers: ${CONTRACT} is not a receiver that it allows`],
+      },
+    });
+    expect(sidecar.refusals).toEqual(['receivers']);
+  });
+
+  test('what is allowed names its policy in the audit log', async () => {
+    use({ name: 'payments', everyone: true });
+    await sidecar.send(1n);
+    expect((await entries(store)).at(-1)?.verdict).toEqual({
+      result: 'allowed',
+      rules: ['scope rpc://eth_*', 'policy payments'],
+    });
+    use();
+    await sidecar.send(1n);
+    expect((await entries(store)).at(-1)?.verdict.rules).toContain('no policy names account default');
+  });
+
+  test('every method that signs asks', async () => {
+    use({ name: 'nothing', users: [{ subject: 'nobody' }] });
+    const signed = sidecar.hsm.signed;
+    const { address } = sidecar.hsm.account;
+    const typed = {
+      types: { Order: [{ name: 'amount', type: 'uint256' }] },
+      primaryType: 'Order',
+      domain: { verifyingContract: CONTRACT },
+      message: { amount: '1' },
+    };
+    const calls: [LocalMethod, unknown[]][] = [
+      ['eth_sendTransaction', [sidecar.transaction(0n)]],
+      ['eth_signTransaction', [sidecar.transaction(0n, { nonce: '0x0' })]],
+      ['eth_sign', [address, '0x01']],
+      ['personal_sign', ['0x01', address]],
+      ['eth_signTypedData_v4', [address, typed]],
+    ];
+    for (const [method, params] of calls) {
+      expect((await failed(sidecar.ask(method, params))).data).toMatchObject({
+        reason: 'policy_refused',
+        rule: 'users',
+      });
+    }
+    use({ name: 'typed', everyone: true, methods: ['eth_signTypedData_v4'], verifyingContracts: [CONTRACT] });
+    await sidecar.ask('eth_signTypedData_v4', [address, typed]);
+    const elsewhere = { ...typed, domain: { verifyingContract: `0x${'0e'.repeat(20)}` } };
+    const refused = await failed(sidecar.ask('eth_signTypedData_v4', [address, elsewhere]));
+    expect(refused.data.rule).toBe('verifyingContracts');
+    expect(sidecar.hsm.signed).toBe(signed + 1);
+  });
+
+  test('sums of a day: reached and not exceeded, by eth_signTransaction, too; anew on the next day', async () => {
+    use({
+      name: 'daily',
+      everyone: true,
+      methods: ['eth_sendTransaction', 'eth_signTransaction'],
+      maxValuePerDay: '10',
+    });
+    await sidecar.send(4n);
+    expect((await entries(store)).at(-1)?.verdict.rules).toEqual(['scope rpc://eth_*', 'policy daily']);
+    const before = sidecar.hsm.signed;
+    await sidecar.ask('eth_signTransaction', [sidecar.transaction(5n, { nonce: '0x99' })], 'bob');
+    expect((await entries(store)).at(-1)?.verdict.rules).toEqual(['scope rpc://eth_*', 'policy daily']);
+    expect(await failed(sidecar.send(2n))).toMatchObject({
+      message: 'refused by policy: policy daily, maxValuePerDay: 2 wei with the 9 of 2026-01-07 are more than 10',
+      data: { reason: 'policy_refused', policy: 'daily', rule: 'maxValuePerDay' },
+    });
+    expect((await entries(store)).at(-1)?.verdict.result).toBe('refused');
+    const alone = failed(sidecar.ask('eth_signTransaction', [sidecar.transaction(2n, { nonce: '0x99' })]));
+    expect((await alone).data.rule).toBe('maxValuePerDay');
+    expect(sidecar.hsm.signed).toBe(before + 1);
+    await sidecar.send(1n);
+    await sidecar.send(0n);
+    now = new Date('2026-01-08T00:00:00Z');
+    await sidecar.send(10n);
+  });
+
+  test('a sum of each user by himself; a policy without sums serves when another is used up', async () => {
+    use({ name: 'each', everyone: true, maxValuePerUserAndDay: '3' });
+    await sidecar.send(3n, 'alice');
+    await sidecar.send(3n, 'bob');
+    expect((await failed(sidecar.send(1n, 'alice'))).data.rule).toBe('maxValuePerUserAndDay');
+    use(
+      { name: 'each', everyone: true, maxValuePerUserAndDay: '3' },
+      { name: 'more', users: [{ subject: 'alice' }], maxValuePerDay: '100' },
+    );
+    await sidecar.send(1n, 'alice');
+    expect((await entries(store)).at(-1)?.verdict.rules).toContain('policy more');
+    expect((await failed(sidecar.send(1n, 'bob'))).data.rule).toBe('maxValuePerUserAndDay');
+  });
+
+  test('gas counts: the balance cannot go to the makers of blocks past a limit', async () => {
+    use({
+      name: 'calls',
+      everyone: true,
+      methods: ['eth_sendTransaction', 'eth_signTransaction'],
+      maxValuePerTransaction: '0',
+    });
+    const signed = sidecar.hsm.signed;
+    const dear = { gas: '0x5208', gasPrice: '0xffffffffffffffff' };
+    const message = `policy calls, maxValuePerTransaction: ${21_000n * (2n ** 64n - 1n)} wei, gas included, are more than 0`;
+    for (const work of [
+      () => sidecar.send(0n, 'alice', dear),
+      () => sidecar.ask('eth_signTransaction', [sidecar.transaction(0n, { ...dear, nonce: '0x99' })]),
+    ]) {
+      expect(await failed(work())).toMatchObject({ message: `refused by policy: ${message}`, httpStatus: 403 });
+      expect((await entries(store)).at(-1)?.verdict).toEqual({
+        result: 'refused',
+        rules: ['scope rpc://eth_*', message],
+      });
+    }
+    expect(sidecar.hsm.signed).toBe(signed);
+    await sidecar.send(0n);
+    expect(sidecar.hsm.signed).toBe(signed + 1);
+  });
+
+  test('gas counts for the day, and the policy that allows it with its gas is the one that is named', async () => {
+    const gas = { gas: '0x5208', gasPrice: '0x1' };
+    use(
+      { name: 'small', everyone: true, maxValuePerTransaction: '20999' },
+      { name: 'gas-of-a-day', users: [{ subject: 'alice' }], maxValuePerDay: '42005' },
+    );
+    await sidecar.send(5n, 'alice', gas);
+    expect((await entries(store)).at(-1)?.verdict.rules).toEqual(['scope rpc://eth_*', 'policy gas-of-a-day']);
+    await sidecar.send(0n, 'alice', gas);
+    expect((await failed(sidecar.send(0n, 'alice', gas))).data.rule).toBe('maxValuePerDay');
+    const sums = await store.query("SELECT spent::text FROM policy_spending WHERE policy = 'gas-of-a-day'");
+    expect(sums).toEqual([{ spent: '42005' }]);
+  });
+
+  test('what the HSM does not sign does not count', async () => {
+    use({ name: 'unsigned', everyone: true, maxValuePerDay: '5' });
+    sidecar.hsm.before = async () => {
+      throw new Error('away');
+    };
+    await failed(sidecar.send(5n));
+    sidecar.hsm.before = undefined;
+    await sidecar.send(5n);
+    expect((await failed(sidecar.send(1n))).data.rule).toBe('maxValuePerDay');
+  });
+
+  test('while no policies are loaded nothing is signed', async () => {
+    snapshot = undefined;
+    const signed = sidecar.hsm.signed;
+    expect(await failed(sidecar.send(0n))).toMatchObject({
+      httpStatus: 503,
+      data: { reason: 'policies_not_loaded', retryable: true },
+    });
+    expect(sidecar.hsm.signed).toBe(signed);
+  });
+});
+
+describe.skipIf(postgresBinaries() === undefined)('two sidecars with one Postgres', () => {
+  let postgres: TestPostgres;
+  const stores: Store[] = [];
+  const sidecars: Sidecar[] = [];
+
+  beforeAll(async () => {
+    postgres = await TestPostgres.start();
+    for (const node of ['n1', 'n2']) {
+      const store = new PostgresStore(postgres.config, log);
+      stores.push(store);
+      sidecars.push(await new Sidecar(store, new MemoryHsm(2), node).start());
+    }
+  });
+  afterAll(async () => {
+    for (const { signer } of sidecars) await signer.stop();
+    for (const store of stores) await store.close();
+    await postgres?.stop();
+  });
+
+  test('cannot exceed a sum of the day together, and use it up to the last wei', async () => {
+    use({
+      name: 'daily',
+      everyone: true,
+      methods: ['eth_sendTransaction', 'eth_signTransaction'],
+      maxValuePerDay: '50',
+    });
+    const outcomes = await Promise.all(
+      Array.from({ length: 120 }, (_, index) => {
+        const sidecar = sidecars[index % 2]!;
+        const work =
+          index % 10 === 0
+            ? sidecar.ask('eth_signTransaction', [sidecar.transaction(1n, { nonce: '0x999' })])
+            : sidecar.send(1n, `user-${index % 7}`);
+        return work.then(
+          () => 'signed',
+          (error: RpcError) => error.data.rule as string,
+        );
+      }),
+    );
+    expect(outcomes.filter((outcome) => outcome === 'signed')).toHaveLength(50);
+    expect(outcomes.filter((outcome) => outcome === 'maxValuePerDay')).toHaveLength(70);
+    expect(sidecars[0]!.hsm.signed + sidecars[1]!.hsm.signed).toBe(50);
+    const [row] = await stores[0]!.query<{ spent: string }>(
+      "SELECT spent::text FROM policy_spending WHERE policy = 'daily'",
+    );
+    expect(row?.spent).toBe('50');
+    const nonces = await stores[0]!.query<{ nonce: string }>('SELECT nonce FROM transactions ORDER BY nonce');
+    expect(nonces.map(({ nonce }) => Number(nonce))).toEqual(nonces.map((_, index) => index));
+    expect((await entries(stores[0]!)).filter(({ verdict }) => verdict.result === 'refused')).toHaveLength(70);
+  });
+});

@@ -1,0 +1,105 @@
+/**
+ * policies.json on disk, followed as it changes. kubelet replaces the whole folder by its symlink `..data`, so the folder is
+ * watched, not the file. What cannot be used leaves the former policies in force.
+ */
+import { type FSWatcher, readFileSync, watch } from 'node:fs';
+import { dirname } from 'node:path';
+import type { PolicyFileStatus } from '@quorum-operator/common/contracts/status.ts';
+import { compilePolicies, type PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
+import { parsePolicies } from '@quorum-operator/common/policies/document.ts';
+import type { Logger } from 'pino';
+
+export class PolicyFile {
+  readonly #file: string;
+  readonly #log: Logger;
+  readonly #watcher: FSWatcher | undefined;
+  readonly #poll: NodeJS.Timeout;
+  #settle: NodeJS.Timeout | undefined;
+  #text: string | undefined;
+  #snapshot: PolicySnapshot | undefined;
+  #loadedAt: string | undefined;
+  #error: string | undefined;
+  #failures = 0;
+
+  /** Reads the file now; that it is not there, or not valid, shows in `status`. */
+  constructor(file: string, log: Logger, pollMs = 5_000) {
+    this.#file = file;
+    this.#log = log;
+    this.check();
+    this.#watcher = this.#watch();
+    // a folder that is not there yet cannot be watched, and a change that is missed must not stay missed
+    this.#poll = setInterval(() => this.check(), pollMs).unref();
+  }
+
+  #watch(): FSWatcher | undefined {
+    try {
+      const watcher = watch(dirname(this.#file), { persistent: false }, () => {
+        clearTimeout(this.#settle);
+        this.#settle = setTimeout(() => this.check(), 100).unref();
+      });
+      return watcher.on('error', () => watcher.close());
+    } catch (error) {
+      this.#log.warn({ err: error, file: this.#file }, 'cannot watch the folder of policies; it is polled instead');
+      return undefined;
+    }
+  }
+
+  /** The policies in force; undefined when there never were any that could be used. */
+  snapshot(): PolicySnapshot | undefined {
+    return this.#snapshot;
+  }
+
+  status(): PolicyFileStatus {
+    const hash = this.#snapshot?.hash;
+    return {
+      count: this.#snapshot?.policies.length ?? 0,
+      ...(hash === undefined ? {} : { hash }),
+      ...(this.#loadedAt === undefined ? {} : { loadedAt: this.#loadedAt }),
+      ...(this.#error === undefined ? {} : { error: this.#error }),
+    };
+  }
+
+  /** How often the file changed to something that cannot be used, or could not be read. */
+  failures(): number {
+    return this.#failures;
+  }
+
+  /** Reads the file now and takes its policies if they changed. */
+  check(): void {
+    try {
+      const text = read(this.#file);
+      if (text === this.#text) {
+        this.#error = undefined;
+        return;
+      }
+      const next = compilePolicies(parsePolicies(text));
+      this.#text = text;
+      this.#snapshot = next;
+      this.#loadedAt = new Date().toISOString();
+      this.#error = undefined;
+      this.#log.info({ hash: next.hash, policies: next.policies.length }, 'policies loaded');
+    } catch (error) {
+      const { message } = error as Error;
+      if (this.#error === message) return;
+      this.#error = message;
+      this.#failures += 1;
+      const former = this.#snapshot === undefined ? 'nothing is signed' : 'the former stay in force';
+      this.#log.error({ reason: message, hash: this.#snapshot?.hash }, `policies cannot be used; ${former}`);
+    }
+  }
+
+  close(): void {
+    clearInterval(this.#poll);
+    clearTimeout(this.#settle);
+    this.#watcher?.close();
+  }
+}
+
+function read(file: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch (error) {
+    const code = (error as NodeJS.ErrnoException).code ?? 'unreadable';
+    throw new Error(`cannot read ${file}: ${code}; the operator writes ConfigMap <signer>-policies, mounted there`);
+  }
+}

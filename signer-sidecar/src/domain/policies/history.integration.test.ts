@@ -1,0 +1,42 @@
+import { createHash } from 'node:crypto';
+import { policy } from '@quorum-operator/common/api/policies.ts';
+import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
+import pino from 'pino';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { EmbeddedStore } from '../../adapters/store/embedded.ts';
+import { PolicyHistory } from './history.ts';
+
+let store: EmbeddedStore;
+
+beforeAll(async () => {
+  store = new EmbeddedStore('memory://', pino({ level: 'silent' }));
+  await store.whenReady();
+});
+afterAll(() => store.close());
+
+const named = (name: string) => compilePolicies([policy.parse({ name, everyone: true })]);
+
+test('keeps what every list of policies said, once, by a hash that anybody can reckon again', async () => {
+  let now = named('one');
+  const doors = [1, 2].map(() => new PolicyHistory(store, 'alpha', { snapshot: () => now }));
+  const look = () => Promise.all(doors.map((door) => door.look()));
+  await look();
+  now = named('two');
+  await look();
+  now = named('one');
+  await look();
+  const rows = await store.query<{ hash: string; document: string }>('SELECT hash, document FROM policies');
+  expect(rows.map(({ document }) => JSON.parse(document)[0].name).sort()).toEqual(['one', 'two']);
+  for (const { hash, document } of rows) expect(createHash('sha256').update(document).digest('hex')).toBe(hash);
+});
+
+test('looks again when the database was away', async () => {
+  let away = true;
+  const query: EmbeddedStore['query'] = (...asked) =>
+    away ? Promise.reject(new Error('away')) : store.query(...asked);
+  const door = new PolicyHistory({ query }, 'bravo', { snapshot: () => named('later') });
+  await expect(door.look()).rejects.toThrow('away');
+  away = false;
+  await door.look();
+  expect(await store.query("SELECT hash FROM policies WHERE organization = 'bravo'")).toHaveLength(1);
+});

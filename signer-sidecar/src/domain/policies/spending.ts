@@ -1,0 +1,122 @@
+/**
+ * Sums over a day. They are read, compared and written in the database transaction that holds the account's lock, so that several
+ * sidecars cannot exceed one together.
+ */
+
+import type { Queries } from '../../adapters/store/store.ts';
+import { policyRefused } from '../../base/errors.ts';
+import type { Budget, Permit } from './check.ts';
+
+/** Days whose sums are kept, to look at. */
+const KEPT_DAYS = 35;
+const FORGET_MS = 3_600_000;
+let forgotAt = Number.NEGATIVE_INFINITY;
+
+/** What one request takes from which budgets; undone when it is not signed after all. */
+interface Charge {
+  budgets: readonly Budget[];
+  value: bigint;
+}
+
+/** The sums of one account in one database transaction; the account is locked. */
+export class DaySpending {
+  readonly #queries: Queries;
+  readonly #address: string;
+  readonly #spent = new Map<string, bigint>();
+  readonly #charges = new Map<string, Charge>();
+
+  constructor(queries: Queries, address: string) {
+    this.#queries = queries;
+    this.#address = address;
+  }
+
+  /**
+   * Takes the value from the budgets of the first permit whose budgets hold it.
+   * @param id of the transaction
+   * @returns the permit's rule
+   * @throws RpcError that names the policy and the sum
+   */
+  async charge(id: string, permits: readonly Permit[], value: bigint): Promise<string> {
+    const refusals = [];
+    for (const { rule, budgets } of permits) {
+      const full = await this.#full(budgets, value);
+      if (full === undefined) {
+        this.#charges.set(id, { budgets, value });
+        for (const budget of budgets) this.#add(budget, value);
+        return rule;
+      }
+      refusals.push(refusalOf(full.budget, full.spent, value));
+    }
+    throw policyRefused(refusals);
+  }
+
+  async #full(budgets: readonly Budget[], value: bigint): Promise<{ budget: Budget; spent: bigint } | undefined> {
+    for (const budget of budgets) {
+      const spent = await this.#read(budget);
+      if (spent + value > budget.limit) return { budget, spent };
+    }
+    return undefined;
+  }
+
+  async #read({ policy, day, user }: Budget): Promise<bigint> {
+    const key = keyOf({ policy, day, user });
+    const known = this.#spent.get(key);
+    if (known !== undefined) return known;
+    const [row] = await this.#queries.query<{ spent: string }>(
+      'SELECT spent::text FROM policy_spending WHERE address = $1 AND policy = $2 AND day = $3 AND user_key = $4',
+      [this.#address, policy, day, user],
+    );
+    const spent = BigInt(row?.spent ?? 0);
+    this.#spent.set(key, spent);
+    return spent;
+  }
+
+  #add(budget: Budget, value: bigint): void {
+    const key = keyOf(budget);
+    this.#spent.set(key, (this.#spent.get(key) ?? 0n) + value);
+  }
+
+  /** Writes the sums of what is signed. What is not was never spent. @param signed ids of transactions */
+  async save(signed: ReadonlySet<string>): Promise<void> {
+    const sums = new Map<string, bigint>();
+    for (const [id, { budgets, value }] of this.#charges) {
+      if (!signed.has(id)) continue;
+      for (const budget of budgets) sums.set(keyOf(budget), (sums.get(keyOf(budget)) ?? 0n) + value);
+    }
+    if (sums.size === 0) return;
+    const keys = [...sums.keys()].map((key) => JSON.parse(key) as [string, string, string]);
+    await this.#queries.query(
+      `INSERT INTO policy_spending AS s (address, policy, day, user_key, spent)
+       SELECT $1, policy, day, user_key, value::numeric
+       FROM unnest($2::text[], $3::text[], $4::text[], $5::text[]) AS new (policy, day, user_key, value)
+       ON CONFLICT (address, policy, day, user_key) DO UPDATE SET spent = s.spent + excluded.spent`,
+      [
+        this.#address,
+        keys.map(([policy]) => policy),
+        keys.map(([, day]) => day),
+        keys.map(([, , user]) => user),
+        [...sums.values()].map(String),
+      ],
+    );
+    await this.#forget(keys[0]![1]);
+  }
+
+  /** @param today yyyy-mm-dd */
+  async #forget(today: string): Promise<void> {
+    if (performance.now() - forgotAt < FORGET_MS) return;
+    forgotAt = performance.now();
+    const before = new Date(Date.parse(today) - KEPT_DAYS * 86_400_000).toISOString().slice(0, 10);
+    await this.#queries.query('DELETE FROM policy_spending WHERE address = $1 AND day < $2', [this.#address, before]);
+  }
+}
+
+const keyOf = ({ policy, day, user }: Pick<Budget, 'policy' | 'day' | 'user'>) => JSON.stringify([policy, day, user]);
+
+function refusalOf({ policy, rule, day, limit }: Budget, spent: bigint, value: bigint) {
+  return {
+    policy,
+    rule,
+    message: `policy ${policy}, ${rule}: ${value} wei with the ${spent} of ${day} are more than ${limit}`,
+    action: `Wait for the next day, send less, or ask the administrators of this signer to change policy ${policy}.`,
+  };
+}

@@ -1,0 +1,122 @@
+/** Policies among what must agree before anything is signed, and the audit entry of each refusal. */
+import { randomUUID } from 'node:crypto';
+import type { ChainClient } from '../../../adapters/geth/upstream.ts';
+import { CommitUnknownError, type Store } from '../../../adapters/store/store.ts';
+import { lockNonce } from '../../../adapters/store/transactions.ts';
+import type { Caller } from '../../../base/caller.ts';
+import { databaseError, databaseUnavailable, policyRefused, RpcError } from '../../../base/errors.ts';
+import type { Intent } from '../../../base/intent.ts';
+import type { Account } from '../../accounts/accounts.ts';
+import { refusalEntry } from '../../audit/entry.ts';
+import type { RefusalLog } from '../../audit/refusals.ts';
+import { type Permit, takenBy } from '../../policies/check.ts';
+import type { PolicyEngine } from '../../policies/engine.ts';
+import { LockedAccount } from './locked.ts';
+import { chainNonce } from './nonces.ts';
+
+export interface PolicyAuthorizerParts {
+  engine: PolicyEngine;
+  refusals: RefusalLog;
+  store: Store;
+  chain: ChainClient;
+  /** For metrics; `rule` comes from a closed list. */
+  onRefusal?: ((rule: string) => void) | undefined;
+}
+
+export class PolicyAuthorizer implements Authorizer {
+  readonly #parts: PolicyAuthorizerParts;
+
+  constructor(parts: PolicyAuthorizerParts) {
+    this.#parts = parts;
+  }
+
+  /**
+   * @returns the rule that allows it; none for a transaction, whose cost is not known yet (see `charge`)
+   * @throws RpcError that names the policy and the rule, with an audit entry
+   */
+  authorize(caller: Caller, account: Account, intent: Intent): Promise<string[]> {
+    return this.recorded(caller, account, intent, async () => {
+      const permits = this.#permits(caller, account, intent);
+      return intent.kind === 'transaction' ? [] : [permits[0]!.rule];
+    });
+  }
+
+  /**
+   * Takes what a transaction costs from the sums of the day. Policies are looked at once more: now its cost is known, and they may
+   * have changed since.
+   * @returns the rule that allows it
+   * @throws RpcError, to be recorded by `recorded`
+   */
+  async charge(
+    locked: LockedAccount,
+    id: string,
+    caller: Caller,
+    account: Account,
+    intent: Intent,
+  ): Promise<readonly string[]> {
+    const permits = this.#permits(caller, account, intent);
+    const free = freely(permits);
+    return [free?.rule ?? (await locked.spending.charge(id, permits, takenBy(intent)))];
+  }
+
+  /** As `charge`, for what is signed without a nonce of ours: in a database transaction of its own, and for good. */
+  async spend(caller: Caller, account: Account, intent: Intent): Promise<readonly string[]> {
+    return this.recorded(caller, account, intent, async () => {
+      const free = freely(this.#permits(caller, account, intent));
+      if (free !== undefined) return [free.rule];
+      try {
+        // this may be the account's first signature here: its nonces begin where the chain says
+        const seed = await chainNonce(this.#parts.chain, account.address);
+        return await this.#parts.store.transaction(async (queries) => {
+          await lockNonce(queries, account.address, seed);
+          const locked = new LockedAccount(queries, account.address);
+          const id = randomUUID();
+          const rules = await this.charge(locked, id, caller, account, intent);
+          await locked.save(new Map([[id, 0]]));
+          return rules;
+        });
+      } catch (error) {
+        throw error instanceof CommitUnknownError ? databaseUnavailable(error) : databaseError(error);
+      }
+    });
+  }
+
+  /** Does the work; a refusal by policy gets its audit entry before it is answered. */
+  async recorded<T>(caller: Caller, account: Account, intent: Intent, work: () => Promise<T>): Promise<T> {
+    try {
+      return await work();
+    } catch (error) {
+      if (error instanceof RpcError && error.data.reason === 'policy_refused') {
+        await this.#record(caller, account, intent, error);
+      }
+      throw error;
+    }
+  }
+
+  #permits(caller: Caller, account: Account, intent: Intent): readonly Permit[] {
+    const verdict = this.#parts.engine.check(caller, account, intent);
+    if (verdict.kind === 'refused') throw policyRefused(verdict.refusals);
+    return verdict.permits;
+  }
+
+  async #record(caller: Caller, account: Account, intent: Intent, error: RpcError): Promise<void> {
+    const { refusals, onRefusal } = this.#parts;
+    onRefusal?.(String(error.data.rule));
+    const rules = [...caller.rules, ...(error.data.refusals as string[])];
+    await refusals.write(refusalEntry(caller.identity, account, intent, rules));
+  }
+}
+
+/** One that has no sum to look at. */
+function freely(permits: readonly Permit[]): Permit | undefined {
+  return permits.find(({ budgets }) => budgets.length === 0);
+}
+
+/** One of the questions that must be answered with yes before anything is signed. */
+export interface Authorizer {
+  /**
+   * @returns the rules that allowed it, in words for the audit log
+   * @throws RpcError that names the rule which refuses
+   */
+  authorize(caller: Caller, account: Account, intent: Intent): string[] | Promise<string[]>;
+}

@@ -1,0 +1,61 @@
+/** What an account has, less what is on its way, as nodes see it that are not at the same block. */
+import { randomUUID } from 'node:crypto';
+import { pino } from 'pino';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { ChainClient } from '../../../adapters/geth/upstream.ts';
+import { EmbeddedStore } from '../../../adapters/store/embedded.ts';
+import { insertTransactions, lockNonce, markMined } from '../../../adapters/store/transactions.ts';
+import { Funds } from './funds.ts';
+
+const address = `0x${'a1'.repeat(20)}`;
+const token = `0x${'70'.repeat(20)}`;
+let store: EmbeddedStore;
+
+beforeAll(async () => {
+  store = new EmbeddedStore('memory://', pino({ level: 'silent' }));
+  await store.whenReady();
+  await store.query(
+    "INSERT INTO accounts (address, name, key_id, chain_id, genesis_sha256, config_hash) VALUES ($1, 'a', '01', 1, 'a', 'b')",
+    [address],
+  );
+  await lockNonce(store, address, 0);
+});
+afterAll(() => store.close());
+
+/** A node that has seen so many transactions of the account, which had 100 of everything before. */
+const nodeAt = (transactions: number, balance: number): ChainClient => ({
+  call: async (method) => {
+    if (method === 'eth_getTransactionCount') return `0x${transactions.toString(16)}`;
+    if (method === 'eth_blockNumber') return '0x10';
+    return `0x${balance.toString(16).padStart(64, '0')}`;
+  },
+  batch: async () => [],
+});
+
+test('what another node has mined already is still on its way for one that is a block behind', async () => {
+  const id = randomUUID();
+  const funds = new Funds(store, address);
+  funds.take(id, { native: 10n, token: { address: token, amount: 60n } });
+  const common = {
+    address,
+    purpose: 'request' as const,
+    requestHash: '',
+    raw: '0x',
+    issuer: '',
+    subject: '',
+    node: '',
+  };
+  await insertTransactions(store, [{ ...common, id, nonce: 0, hash: '0x01' }]);
+  await funds.save(new Map([[id, 0]]));
+  await markMined(store, [{ id, blockNumber: 16, receiptStatus: 1, gasUsed: 21_000 }]);
+
+  const wanted = (amount: bigint) => ({ native: 0n, token: { address: token, amount } });
+  const behind = new Funds(store, address);
+  await expect(behind.check(nodeAt(0, 100), wanted(41n))).rejects.toMatchObject({
+    data: { reason: 'insufficient_funds', balance: '100', pending: '60' },
+  });
+  await behind.check(nodeAt(0, 100), wanted(40n));
+  await expect(behind.check(nodeAt(0, 100), { native: 91n })).rejects.toMatchObject({ data: { pending: '10' } });
+  // the balance of a node that has the block contains it: it does not count twice
+  await new Funds(store, address).check(nodeAt(1, 40), wanted(40n));
+});

@@ -1,0 +1,158 @@
+/**
+ * What an account has, less what is on its way. Read while the account's lock is held: nobody signs for it in between. The
+ * chain's part is that of one block, and of our transactions only those count that are not in it or in one before.
+ */
+
+import { balanceOf } from '../../../adapters/geth/erc20.ts';
+import type { ChainClient } from '../../../adapters/geth/upstream.ts';
+import type { Queries } from '../../../adapters/store/store.ts';
+import { insufficientFunds, upstreamUnavailable } from '../../../base/errors.ts';
+
+/** What a transaction takes from its account at most. */
+export interface Outflow {
+  /** Value and fees, wei. */
+  native: bigint;
+  token?: { address: string; amount: bigint } | undefined;
+}
+
+/** A transaction is made with this account's lock held; the chain must not keep it for long. */
+const ASK_TIMEOUT_MS = 5_000;
+
+interface Head {
+  /** Quantity. */
+  block: string;
+  /** Nonces below are in this block or before. */
+  nonce: number;
+}
+
+export class Funds {
+  readonly #queries: Queries;
+  readonly #address: string;
+  readonly #pending = new Map<string, Outflow>();
+  #head: Promise<Head> | undefined;
+  #open: Promise<Map<string, bigint>> | undefined;
+  readonly #balances = new Map<string, Promise<bigint>>();
+
+  constructor(queries: Queries, address: string) {
+    this.#queries = queries;
+    this.#address = address;
+  }
+
+  /** Remembers what a transaction takes; those behind it find that much less. @param id of the transaction */
+  take(id: string, outflow: Outflow): void {
+    if (outflow.native > 0n || (outflow.token?.amount ?? 0n) > 0n) this.#pending.set(id, outflow);
+  }
+
+  /** @throws RpcError when it is more than there is; when the node does not answer */
+  async check(chain: ChainClient, { native, token }: Outflow): Promise<void> {
+    if (native > 0n) await this.#enough(chain, '', native);
+    if (token !== undefined) await this.#enough(chain, token.address, token.amount);
+  }
+
+  /** @param token empty for the chain's own coin */
+  async #enough(chain: ChainClient, token: string, wanted: bigint): Promise<void> {
+    const balance = await this.#balance(chain, token);
+    const open = await this.#sent(chain);
+    const onTheWay = (open.get(token) ?? 0n) + this.#taken(token);
+    if (balance - onTheWay < wanted) throw insufficientFunds({ balance, onTheWay, wanted, token });
+  }
+
+  #taken(token: string): bigint {
+    let sum = 0n;
+    for (const outflow of this.#pending.values()) {
+      if (token === '') sum += outflow.native;
+      else if (outflow.token?.address === token) sum += outflow.token.amount;
+    }
+    return sum;
+  }
+
+  async #balance(chain: ChainClient, token: string): Promise<bigint> {
+    const known = this.#balances.get(token);
+    if (known !== undefined) return known;
+    const asked = this.#askHead(chain).then(({ block }) =>
+      soon(token === '' ? nativeBalance(chain, this.#address, block) : balanceOf(chain, token, this.#address, block)),
+    );
+    this.#balances.set(token, asked);
+    return asked;
+  }
+
+  #askHead(chain: ChainClient): Promise<Head> {
+    this.#head ??= soon(
+      (async () => {
+        const block = (await chain.call('eth_blockNumber', [])) as string;
+        const count = (await chain.call('eth_getTransactionCount', [this.#address, block])) as string;
+        return { block, nonce: Number(BigInt(count)) };
+      })(),
+    );
+    return this.#head;
+  }
+
+  /** What our transactions after that block take, by token. Some may be mined already: another sidecar's node is ahead. */
+  #sent(chain: ChainClient): Promise<Map<string, bigint>> {
+    this.#open ??= this.#readSent(chain);
+    return this.#open;
+  }
+
+  async #readSent(chain: ChainClient): Promise<Map<string, bigint>> {
+    const { nonce } = await this.#askHead(chain);
+    const rows = await this.#queries.query<{ token: string; native: string; amount: string }>(
+      `SELECT a.token, sum(a.native)::text AS native, sum(a.amount)::text AS amount
+       FROM transaction_amounts a JOIN transactions t ON t.id = a.transaction_id
+       WHERE a.address = $1 AND a.nonce >= $2 AND t.status IN ('signed', 'sent', 'mined') GROUP BY a.token`,
+      [this.#address, nonce],
+    );
+    const sums = new Map<string, bigint>([['', 0n]]);
+    for (const { token, native, amount } of rows) {
+      sums.set('', sums.get('')! + BigInt(native));
+      if (token !== '') sums.set(token, BigInt(amount));
+    }
+    return sums;
+  }
+
+  /** Stores what the signed transactions take; forgets what has been mined long since. */
+  async save(signed: ReadonlyMap<string, number>): Promise<void> {
+    const rows = [...this.#pending].flatMap(([id, outflow]) => {
+      const nonce = signed.get(id);
+      return nonce === undefined ? [] : [{ id, nonce, outflow }];
+    });
+    if (rows.length === 0) return;
+    await this.#queries.query(
+      `INSERT INTO transaction_amounts (transaction_id, address, nonce, native, token, amount)
+       SELECT id, $1, nonce, native::numeric, token, amount::numeric
+       FROM unnest($2::uuid[], $3::bigint[], $4::text[], $5::text[], $6::text[]) AS new (id, nonce, native, token, amount)`,
+      [
+        this.#address,
+        rows.map(({ id }) => id),
+        rows.map(({ nonce }) => nonce),
+        rows.map(({ outflow }) => String(outflow.native)),
+        rows.map(({ outflow }) => outflow.token?.address ?? ''),
+        rows.map(({ outflow }) => String(outflow.token?.amount ?? 0n)),
+      ],
+    );
+    const head = await this.#head?.catch(() => undefined);
+    if (head === undefined) return;
+    await this.#queries.query('DELETE FROM transaction_amounts WHERE address = $1 AND nonce < $2', [
+      this.#address,
+      head.nonce - KEPT_NONCES,
+    ]);
+  }
+}
+
+/** A chain that goes back a little finds them again. */
+const KEPT_NONCES = 1_000;
+
+async function nativeBalance(chain: ChainClient, address: string, block: string): Promise<bigint> {
+  return BigInt((await chain.call('eth_getBalance', [address, block])) as string);
+}
+
+async function soon<T>(work: Promise<T>): Promise<T> {
+  let timer: NodeJS.Timeout | undefined;
+  const late = new Promise<never>((_, reject) => {
+    timer = setTimeout(() => reject(upstreamUnavailable(new Error('it took too long'))), ASK_TIMEOUT_MS);
+  });
+  try {
+    return await Promise.race([work, late]);
+  } finally {
+    clearTimeout(timer);
+  }
+}

@@ -1,0 +1,455 @@
+import { copyFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { sha256 } from '@quorum-operator/common/formats/audit/chain.ts';
+import { Transaction } from 'ethers';
+import { pino } from 'pino';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { MemoryHsm } from '../../../../test/accounts/memory-hsm-fixture.ts';
+import { TestPki } from '../../../../test/gateway/door-fixture.ts';
+import { failCommits } from '../../../../test/store/failing-commit-fixture.ts';
+import { postgresBinaries, TestPostgres } from '../../../../test/store/postgres-fixture.ts';
+import type { ChainClient, UpstreamAnswer } from '../../../adapters/geth/upstream.ts';
+import { EmbeddedStore } from '../../../adapters/store/embedded.ts';
+import { PostgresStore } from '../../../adapters/store/postgres.ts';
+import { CommitUnknownError, type Store } from '../../../adapters/store/store.ts';
+import { Accounts, bindAccounts } from '../../accounts/accounts.ts';
+import { signUnsigned, unsignedTransaction } from '../../accounts/sign.ts';
+import { auditEntry, transactionPurpose } from '../../audit/entry.ts';
+import { AuditLog } from '../../audit/log.ts';
+import { LedgerStore } from '../../ledger/store.ts';
+import { Allocation } from '../transactions/allocation.ts';
+import { NonceAllocator, type NonceRequest } from './nonces.ts';
+
+const log = pino({ level: 'silent' });
+const chainConfig = { chainId: 83210, genesisSha256: 'a', configHash: 'b' };
+const body = {
+  type: 0 as const,
+  chainId: 83210,
+  gas: 21_000n,
+  to: `0x${'11'.repeat(20)}`,
+  value: 0n,
+  data: '0x',
+  gasPrice: 0n,
+};
+
+class CountingChain implements ChainClient {
+  count = 0;
+  async call(): Promise<unknown> {
+    return `0x${this.count.toString(16)}`;
+  }
+  async batch(): Promise<UpstreamAnswer[]> {
+    return [];
+  }
+}
+
+const request = (hsm: MemoryHsm, changes: Partial<NonceRequest> = {}): NonceRequest => ({
+  issuer: 'i',
+  subject: 's',
+  requestHash: 'h',
+  prepare: (nonce) => {
+    const unsigned = unsignedTransaction(body, nonce);
+    const origin = {
+      who: { issuer: 'i', subject: 's' },
+      method: 'test',
+      verdict: { result: 'allowed' as const, rules: [] },
+    };
+    return {
+      entry: auditEntry(origin, hsm.account, unsigned.digest, transactionPurpose(body, nonce)),
+      sign: () => signUnsigned(hsm, hsm.account, unsigned),
+    };
+  },
+  ...changes,
+});
+
+const allocatorAt = (store: Store, chain: ChainClient, node: string) =>
+  new NonceAllocator(store, chain, new AuditLog({ store, node, organization: 'alpha' }), log);
+
+async function bound(store: Store, hsm: MemoryHsm): Promise<void> {
+  await store.whenReady();
+  const accounts = new Accounts([{ name: 'default', address: hsm.account.address, keyId: hsm.account.keyId }]);
+  await bindAccounts(store, accounts, chainConfig);
+}
+
+async function nonces(store: Store, hsm: MemoryHsm): Promise<number[]> {
+  const rows = await store.query<{ nonce: string }>(
+    "SELECT nonce FROM transactions WHERE address = $1 AND status <> 'failed' ORDER BY nonce",
+    [hsm.account.address],
+  );
+  return rows.map((row) => Number(row.nonce));
+}
+
+const upTo = (count: number, first = 0) => Array.from({ length: count }, (_, index) => first + index);
+
+/** Every chain of a node: no gap, each entry names the one before. */
+async function expectAuditHolds(store: Store, node: string): Promise<void> {
+  const rows = await store.query<{ writer: string; sequence: string; previous: string; hash: string; entry: string }>(
+    'SELECT writer, sequence, previous, hash, entry FROM audit WHERE writer LIKE $1 ORDER BY writer, sequence',
+    [`${node}/%`],
+  );
+  expect(rows.length).toBeGreaterThan(0);
+  for (const [index, row] of rows.entries()) {
+    const before = rows[index - 1]?.writer === row.writer ? rows[index - 1] : undefined;
+    expect(Number(row.sequence)).toBe(Number(before?.sequence ?? 0) + 1);
+    expect(row.previous).toBe(before?.hash ?? '0'.repeat(64));
+    expect(row.hash).toBe(sha256(row.entry));
+    expect(JSON.parse(row.entry)).toMatchObject({ writer: row.writer, sequence: Number(row.sequence) });
+  }
+}
+
+let seed = 0;
+const newHsm = () => {
+  seed += 1;
+  return new MemoryHsm(seed);
+};
+
+/** The same behaviour on both databases. */
+function behaviour(open: () => Store): void {
+  let store: Store;
+  const chain = new CountingChain();
+  beforeAll(async () => {
+    store = open();
+    await store.whenReady();
+  });
+  afterAll(() => store.close());
+  const allocator = (at: Store = store, node = 'n1') => allocatorAt(at, chain, node);
+
+  test('nonces follow each other; what is stored is what was signed', async () => {
+    const hsm = newHsm();
+    await bound(store, hsm);
+    const nonceAllocator = allocator();
+    const stored = await Promise.all(upTo(100).map(() => nonceAllocator.allocate(hsm.account.address, request(hsm))));
+    expect(stored.map(({ nonce }) => nonce)).toEqual(upTo(100));
+    for (const { raw, hash, nonce } of stored.slice(0, 3)) {
+      const transaction = Transaction.from(raw);
+      expect(transaction.nonce).toBe(nonce);
+      expect(transaction.hash).toBe(hash);
+      expect(transaction.from?.toLowerCase()).toBe(hsm.account.address);
+    }
+    await expectAuditHolds(store, 'n1');
+  });
+
+  test.each(['nonce', 'audit'])(
+    'a request that ends after the %s step releases the lock and the nonce',
+    async (step) => {
+      const hsm = newHsm();
+      await bound(store, hsm);
+      const nonceAllocator = allocator();
+      {
+        using allocation = new Allocation(nonceAllocator, hsm.account.address, request(hsm));
+        expect(await allocation.nonce()).toEqual({ nonce: 0, rules: [] });
+        if (step === 'audit') await allocation.audit((await request(hsm).prepare(0, [])).entry);
+      }
+      expect((await nonceAllocator.allocate(hsm.account.address, request(hsm))).nonce).toBe(0);
+    },
+  );
+
+  test('a failed signature uses no nonce and leaves no gap', async () => {
+    const hsm = newHsm();
+    await bound(store, hsm);
+    const nonceAllocator = allocator();
+    let count = 0;
+    hsm.before = async () => {
+      count += 1;
+      if (count % 4 === 0) throw Object.assign(new Error('device error'), { code: 'HSM_FAILURE', retryable: true });
+    };
+    const results = await Promise.allSettled(
+      upTo(40).map(async (index) => {
+        await sleep(index);
+        return nonceAllocator.allocate(hsm.account.address, request(hsm));
+      }),
+    );
+    const failed = results.filter((result) => result.status === 'rejected');
+    expect(failed.length).toBeGreaterThan(0);
+    expect(String((failed[0] as PromiseRejectedResult).reason)).toContain('no nonce was used');
+    expect(await nonces(store, hsm)).toEqual(upTo(40 - failed.length));
+  });
+
+  test('signatures that hang are asked for once more: they do not hold the account until their deadline', async () => {
+    const hsm = newHsm();
+    await bound(store, hsm);
+    const nonceAllocator = allocator();
+    const digests: string[] = [];
+    hsm.before = async (digest) => {
+      digests.push(Buffer.from(digest).toString('hex'));
+      if (digests.length !== 3 && digests.length !== 13) return;
+      await sleep(5_000);
+      throw Object.assign(new Error('the deadline has passed'), { code: 'HSM_TIMEOUT', retryable: true });
+    };
+    const stored = await Promise.all(upTo(20).map(() => nonceAllocator.allocate(hsm.account.address, request(hsm))));
+    expect(stored.map(({ nonce }) => nonce)).toEqual(upTo(20));
+    expect(digests.slice(20)).toEqual([digests[2], digests[12]]);
+  });
+
+  test('a device that is slow, one signature after the other, is asked for each once', async () => {
+    const hsm = newHsm();
+    await bound(store, hsm);
+    const nonceAllocator = allocator();
+    let last = Promise.resolve();
+    let asked = 0;
+    hsm.before = () => {
+      asked += 1;
+      last = last.then(() => sleep(300));
+      return last;
+    };
+    await Promise.all(upTo(5).map(() => nonceAllocator.allocate(hsm.account.address, request(hsm))));
+    expect(asked).toBe(5);
+  });
+
+  test('seeded from the chain, and moved on when somebody else used the account', async () => {
+    const hsm = newHsm();
+    await bound(store, hsm);
+    chain.count = 7;
+    const foreign: number[] = [];
+    const newAllocator = () => {
+      const audit = new AuditLog({ store, node: 'n1', organization: 'alpha' });
+      return new NonceAllocator(store, chain, audit, log, (_, count) => foreign.push(count));
+    };
+    expect((await newAllocator().allocate(hsm.account.address, request(hsm))).nonce).toBe(7);
+    expect(foreign).toEqual([]);
+    chain.count = 20;
+    expect((await newAllocator().allocate(hsm.account.address, request(hsm))).nonce).toBe(20);
+    expect(foreign).toEqual([12]);
+    chain.count = 0;
+    expect((await newAllocator().allocate(hsm.account.address, request(hsm))).nonce).toBe(21);
+    expect(foreign).toEqual([12]);
+  });
+
+  test("a client's nonce must be the next one", async () => {
+    const hsm = newHsm();
+    await bound(store, hsm);
+    const nonceAllocator = allocator();
+    const results = await Promise.allSettled(
+      [0, 5, undefined, 2, 1].map((nonce) => nonceAllocator.allocate(hsm.account.address, request(hsm, { nonce }))),
+    );
+    expect(results.map((result) => result.status)).toEqual([
+      'fulfilled',
+      'rejected',
+      'fulfilled',
+      'fulfilled',
+      'rejected',
+    ]);
+    expect(String((results[1] as PromiseRejectedResult).reason)).toContain('nonce too high');
+    expect(String((results[4] as PromiseRejectedResult).reason)).toContain('nonce too low');
+    expect(await nonces(store, hsm)).toEqual([0, 1, 2]);
+  });
+
+  test('the same idempotency key is one transaction; with another request it is an error; another user has his own', async () => {
+    const hsm = newHsm();
+    await bound(store, hsm);
+    const nonceAllocator = allocator();
+    const ask = (changes: Partial<NonceRequest>) => nonceAllocator.allocate(hsm.account.address, request(hsm, changes));
+    const same = await Promise.all(upTo(5).map(() => ask({ idempotencyKey: 'k' })));
+    same.push(await ask({ idempotencyKey: 'k' }));
+    expect(new Set(same.map(({ hash }) => hash)).size).toBe(1);
+    expect(same.filter(({ fresh }) => fresh)).toHaveLength(1);
+    await expect(ask({ idempotencyKey: 'k', requestHash: 'other' })).rejects.toThrow('used with another request');
+    expect((await ask({ idempotencyKey: 'k', subject: 'bob' })).fresh).toBe(true);
+    expect(await nonces(store, hsm)).toEqual([0, 1]);
+  });
+
+  test('an idempotency key of a failed signature can be used again', async () => {
+    const hsm = newHsm();
+    await bound(store, hsm);
+    const nonceAllocator = allocator();
+    hsm.before = async () => {
+      throw new Error('device error');
+    };
+    const again = () => nonceAllocator.allocate(hsm.account.address, request(hsm, { idempotencyKey: 'again' }));
+    await expect(again()).rejects.toThrow();
+    hsm.before = undefined;
+    expect((await again()).fresh).toBe(true);
+  });
+
+  test('a signature whose nonce is not committed has its entry, and its idempotency key can be used again', async () => {
+    const hsm = newHsm();
+    await bound(store, hsm);
+    const nonceAllocator = allocator();
+    const ask = (index: number) =>
+      nonceAllocator.allocate(hsm.account.address, request(hsm, { idempotencyKey: `uncommitted-${index}` }));
+    const digests: string[] = [];
+    hsm.before = async (digest) => void digests.push(`0x${Buffer.from(digest).toString('hex')}`);
+    const commitAgain = await failCommits(store, 'transactions');
+    const failed = await Promise.allSettled(upTo(5).map(ask));
+    expect(failed.map(({ status }) => status)).toEqual(Array(5).fill('rejected'));
+    expect(digests).toHaveLength(5);
+    await commitAgain();
+    const stored = await Promise.all(upTo(5).map(ask));
+    expect(stored.every(({ fresh }) => fresh)).toBe(true);
+    expect(await nonces(store, hsm)).toEqual(upTo(5));
+    const rows = await store.query<{ entry: string }>('SELECT entry FROM audit WHERE writer = $1 ORDER BY sequence', [
+      `n1/${hsm.account.address}`,
+    ]);
+    expect(rows.map(({ entry }) => JSON.parse(entry).digest)).toEqual(digests);
+    await expectAuditHolds(store, 'n1');
+  });
+
+  test('an account of another chain is refused', async () => {
+    const hsm = newHsm();
+    await bound(store, hsm);
+    const accounts = new Accounts([{ name: 'default', address: hsm.account.address, keyId: '01' }]);
+    await expect(bindAccounts(store, accounts, { ...chainConfig, configHash: 'c' })).rejects.toThrow(
+      'Use a new key for a new chain',
+    );
+  });
+
+  test('account and ledger stay usable after a transition', async () => {
+    const hsm = newHsm();
+    await bound(store, hsm);
+    const accounts = new Accounts([{ name: 'default', address: hsm.account.address, keyId: '01' }]);
+    const earlier = [`${chainConfig.genesisSha256}/${chainConfig.configHash}`];
+    const forked = { ...chainConfig, genesisSha256: 'forked', configHash: 'forked' };
+    await expect(bindAccounts(store, accounts, { ...forked, earlier })).resolves.toBeUndefined();
+    await expect(bindAccounts(store, accounts, { ...forked, earlier: ['other/other'] })).rejects.toThrow(
+      'belongs to chain',
+    );
+    const ledger = new LedgerStore(store);
+    const term = await ledger.lease('one', earlier[0]!, 600);
+    expect(await ledger.lease('one', 'forked/forked', 600, earlier)).toBe(term);
+    await expect(ledger.lease('one', 'forked/forked', 600, ['other/other'])).rejects.toThrow('another chain');
+  });
+}
+
+describe('embedded', () => behaviour(() => new EmbeddedStore('memory://', log)));
+
+describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
+  let postgres: TestPostgres;
+  beforeAll(async () => {
+    postgres = await TestPostgres.start();
+  });
+  afterAll(() => postgres.stop());
+
+  const open = () => new PostgresStore(postgres.config, log, { checkMs: 100 });
+  describe('one sidecar', () => behaviour(open));
+
+  test('8 users at 2 sidecars: contiguous nonces, each hash once', async () => {
+    const hsm = newHsm();
+    const stores = [open(), open()];
+    for (const store of stores) await bound(store, hsm);
+    const chain = new CountingChain();
+    const allocators = stores.map((store, index) => allocatorAt(store, chain, `two-${index}`));
+    const each = await Promise.all(
+      upTo(8).map(async (user) => {
+        const hashes: string[] = [];
+        for (const _ of upTo(25)) {
+          const stored = await allocators[user % 2]!.allocate(
+            hsm.account.address,
+            request(hsm, { subject: `${user}` }),
+          );
+          hashes.push(stored.hash);
+        }
+        return hashes;
+      }),
+    );
+    expect(new Set(each.flat()).size).toBe(200);
+    expect(await nonces(stores[0]!, hsm)).toEqual(upTo(200));
+    for (const writer of ['two-0', 'two-1']) await expectAuditHolds(stores[0]!, writer);
+    await Promise.all(stores.map((store) => store.close()));
+  });
+
+  test('entries are committed also when all other connections are in transactions that wait for that', async () => {
+    const store = new PostgresStore(postgres.config, log, { checkMs: 1e6, connections: 2 });
+    const hsms = upTo(4).map(newHsm);
+    for (const hsm of hsms) await bound(store, hsm);
+    const allocator = allocatorAt(store, new CountingChain(), 'few');
+    const began = performance.now();
+    await Promise.all(hsms.map((hsm) => allocator.allocate(hsm.account.address, request(hsm))));
+    // and not after the 5 s for which a connection is waited for
+    expect(performance.now() - began).toBeLessThan(4_500);
+    await store.close();
+  });
+
+  test("a COMMIT that is not answered and comes to its end later is waited for, the account's very first, too", async () => {
+    const hsm = newHsm();
+    const store = open();
+    await bound(store, hsm);
+    let late: Promise<unknown> | undefined;
+    const losing: Store = {
+      kind: 'postgres',
+      query: (...asked) => store.query(...asked),
+      ready: () => store.ready(),
+      lastError: () => store.lastError(),
+      whenReady: () => store.whenReady(),
+      close: () => store.close(),
+      transaction: async (work) => {
+        if (late !== undefined) return store.transaction(work);
+        const done = Promise.withResolvers<void>();
+        late = store.transaction(async (queries) => {
+          await work(queries);
+          done.resolve();
+          await sleep(500);
+        });
+        await done.promise;
+        throw new CommitUnknownError('the connection was lost at COMMIT');
+      },
+    };
+    const { nonce, fresh } = await allocatorAt(losing, new CountingChain(), 'losing').allocate(
+      hsm.account.address,
+      request(hsm),
+    );
+    expect([nonce, fresh]).toEqual([0, true]);
+    await late;
+    expect(await nonces(store, hsm)).toEqual([0]);
+    await store.close();
+  });
+
+  test('the server dies in the middle: clear errors, then on without gap or double', async () => {
+    const hsm = newHsm();
+    const store = open();
+    await bound(store, hsm);
+    const allocator = allocatorAt(store, new CountingChain(), 'crash');
+    const hashes: string[] = [];
+    const errors: unknown[] = [];
+    let stop = false;
+    const user = async () => {
+      while (!stop) {
+        await allocator.allocate(hsm.account.address, request(hsm)).then(
+          ({ hash }) => hashes.push(hash),
+          (error) => errors.push(error),
+        );
+        await sleep(2);
+      }
+    };
+    const users = upTo(4).map(user);
+    await sleep(200);
+    await postgres.kill();
+    await sleep(200);
+    const before = hashes.length;
+    await postgres.run();
+    while (hashes.length < before + 20) await sleep(20);
+    stop = true;
+    await Promise.all(users);
+    expect(errors.length).toBeGreaterThan(0);
+    for (const error of errors) expect(error).toMatchObject({ code: -32603, data: { retryable: true } });
+    const stored = await nonces(store, hsm);
+    expect(stored).toEqual(upTo(stored.length));
+    expect(stored.length).toBe(hashes.length);
+    await store.close();
+  });
+
+  test('a server whose certificate is of another CA is not used', async () => {
+    const pki = await TestPki.create();
+    const caFile = pki.file('organization-ca.crt');
+    const wrong = new PostgresStore({ ...postgres.config, caFile }, log, { checkMs: 50 });
+    while (wrong.lastError() === undefined) await sleep(10);
+    expect(wrong.ready()).toBe(false);
+    expect(wrong.lastError()).toMatch(/certificate/);
+    await wrong.close();
+    pki.remove();
+  });
+
+  test('a server whose certificate names another host is not used; certificate files are read at each connection', async () => {
+    const wrong = new PostgresStore({ ...postgres.config, host: '127.0.0.1' }, log, { checkMs: 50 });
+    while (wrong.lastError() === undefined) await sleep(10);
+    expect(wrong.ready()).toBe(false);
+    expect(wrong.lastError()).toContain('IP');
+    await wrong.close();
+    const later = new PostgresStore({ ...postgres.config, certFile: `${postgres.directory}/later.crt` }, log, {
+      checkMs: 50,
+    });
+    while (later.lastError() === undefined) await sleep(10);
+    expect(later.lastError()).toContain('ENOENT');
+    copyFileSync(postgres.config.certFile, `${postgres.directory}/later.crt`);
+    await later.whenReady();
+    await later.close();
+  });
+});

@@ -1,0 +1,115 @@
+/**
+ * Anchors checkpoints: now and then a transaction of an account carries the last checkpoint's hash to the chain, where
+ * nobody can take it back, whoever has the database. The account signs only while a user's session is open, so an anchor
+ * waits for one.
+ */
+
+import { type Anchor, anchorData } from '@quorum-operator/common/formats/audit/anchor-data.ts';
+import { sha256 } from '@quorum-operator/common/formats/audit/chain.ts';
+import type { Store } from '../../../adapters/store/store.ts';
+import type { Account } from '../../accounts/accounts.ts';
+import { signUnsigned, unsignedTransaction } from '../../accounts/sign.ts';
+import { auditEntry, ownOrigin, transactionPurpose } from '../../audit/entry.ts';
+import type { StoredTransaction } from '../nonces/nonces.ts';
+import type { SignerContext } from './context.ts';
+import type { TransactionRequest } from './fields.ts';
+import { prepareFor } from './request.ts';
+
+/** A transfer of nothing, and at most 40 for each of 72 bytes of data (EIP-7623; less where that is not in force). */
+const GAS = 21_000n + 40n * 72n;
+
+export interface AnchorOptions {
+  /** Pays and signs. */
+  account: Account;
+  /** From one anchor to the next, if there is a new checkpoint. */
+  everySeconds: number;
+  /** Between two looks, milliseconds. */
+  lookMs: number;
+}
+
+export class Anchorer {
+  readonly #context: SignerContext;
+  readonly #options: AnchorOptions;
+  #timer: NodeJS.Timeout | undefined;
+  #running: Promise<void> = Promise.resolve();
+  #stopped = false;
+
+  constructor(context: SignerContext, options: AnchorOptions) {
+    this.#context = context;
+    this.#options = options;
+  }
+
+  start(): void {
+    const turn = () => {
+      this.#running = this.look()
+        .then(
+          () => undefined,
+          (error) => this.#context.log.warn({ err: error }, 'no audit checkpoint could be anchored; tried again'),
+        )
+        .finally(() => {
+          if (!this.#stopped) this.#timer = setTimeout(turn, this.#options.lookMs).unref();
+        });
+    };
+    turn();
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    clearTimeout(this.#timer);
+    await this.#running;
+  }
+
+  /** One look; sends a transaction when one is due and the account can sign. */
+  async look(): Promise<(Anchor & { transaction: string }) | undefined> {
+    const { hsm, store, log } = this.#context;
+    if (!hsm.ready()) return undefined;
+    const anchor = await claim(store, this.#options);
+    if (anchor === undefined) return undefined;
+    const stored = await this.#send(anchor).catch(async (error: unknown) => {
+      // the next look tries again, rather than the next hour
+      const sql = 'DELETE FROM audit_anchors WHERE number = $1 AND transaction_hash IS NULL';
+      await store.query(sql, [anchor.number]).catch(() => undefined);
+      throw error;
+    });
+    await store.query('UPDATE audit_anchors SET transaction_hash = $2 WHERE number = $1', [anchor.number, stored.hash]);
+    log.info({ checkpoint: anchor.number, hash: anchor.hash, transaction: stored.hash }, 'audit checkpoint anchored');
+    return { ...anchor, transaction: stored.hash };
+  }
+
+  async #send(anchor: Anchor): Promise<StoredTransaction> {
+    const { account } = this.#options;
+    const { node, sender, allocator } = this.#context;
+    const data = anchorData(anchor);
+    const request: TransactionRequest = { from: account.address, to: account.address, value: 0n, data, gas: GAS };
+    const { body } = await prepareFor(this.#context, request);
+    const origin = ownOrigin(node, 'anchor', 'schedule of anchors');
+    const stored = await allocator.allocate(account.address, {
+      ...origin.who,
+      requestHash: sha256(data),
+      prepare: (nonce) => {
+        const unsigned = unsignedTransaction(body, nonce);
+        return {
+          entry: auditEntry(origin, account, unsigned.digest, transactionPurpose(body, nonce)),
+          sign: () => this.#context.timed('transaction', () => signUnsigned(this.#context.hsm, account, unsigned)),
+        };
+      },
+    });
+    // what the node does not take now is brought to its end with all other transactions
+    await sender.send(account.address, stored);
+    return stored;
+  }
+}
+
+/** The last checkpoint, if it is this sidecar's turn to anchor it: of all that look at once, one gets it. */
+async function claim(store: Store, { account, everySeconds }: AnchorOptions): Promise<Anchor | undefined> {
+  const [row] = await store.query<{ number: string | number; hash: string }>(
+    `INSERT INTO audit_anchors (number, address)
+     SELECT c.number, $1 FROM (SELECT number FROM audit_checkpoints ORDER BY number DESC LIMIT 1) c
+     WHERE NOT EXISTS (SELECT 1 FROM audit_anchors a
+       WHERE a.number >= c.number OR a.created_at > now() - make_interval(secs => $2))
+     ON CONFLICT DO NOTHING
+     RETURNING number, (SELECT hash FROM audit_checkpoints k WHERE k.number = audit_anchors.number) AS hash`,
+    [account.address, everySeconds],
+  );
+  return row === undefined ? undefined : { number: Number(row.number), hash: row.hash };
+}

@@ -1,0 +1,108 @@
+/** A signed transaction that a node refused for good must not stop those behind it: its nonce is used again. */
+import { randomUUID } from 'node:crypto';
+import type { HsmClient } from '../../../adapters/hsm/types.ts';
+import type { Store, Transaction } from '../../../adapters/store/store.ts';
+import {
+  endTransaction,
+  insertTransactions,
+  lockNonce,
+  missingNonces,
+  nonceAfterUsed,
+  setNextNonce,
+} from '../../../adapters/store/transactions.ts';
+import type { TransactionBody } from '../../../base/intent.ts';
+import type { Account } from '../../accounts/accounts.ts';
+import { signUnsigned, unsignedTransaction } from '../../accounts/sign.ts';
+import { auditEntry, ownOrigin, transactionPurpose } from '../../audit/entry.ts';
+import type { AuditLog } from '../../audit/log.ts';
+import type { ChainFacts } from './chain-facts.ts';
+import { suggestedTip } from './prepare.ts';
+import type { PrivateSender } from './sender.ts';
+
+export interface FillerTools {
+  store: Store;
+  hsm: HsmClient;
+  chainId: number;
+  audit: AuditLog;
+  facts(): Promise<ChainFacts>;
+  privates?: PrivateSender | undefined;
+}
+
+/**
+ * Ends a refused transaction. The last nonces given out go back when nothing live has them; one in the middle is left
+ * to the repair loop, which fills it with a transaction that does nothing (no value, to the account itself).
+ * @param floor the lowest nonce that the chain leaves free
+ * @param isAlone only if nobody but its request has sent it: another one may have been told something else
+ * @returns false when it was not ended by this
+ */
+export async function giveBack(
+  store: Store,
+  account: Account,
+  refused: { id: string; nonce: number },
+  floor: number,
+  reason: string,
+  isAlone = false,
+): Promise<boolean> {
+  return store.transaction(async (queries) => {
+    const next = await lockNonce(queries, account.address, floor);
+    if (!(await endTransaction(queries, refused.id, 'failed', reason, isAlone))) return false;
+    const free = await nonceAfterUsed(queries, account.address, floor, isAlone);
+    if (free < next) await setNextNonce(queries, account.address, free);
+    return true;
+  });
+}
+
+/**
+ * Fills nonces that were given out but have no live transaction and that the chain does not know (a database restored from
+ * a backup, a refusal that was not handled before a crash).
+ * @param from the lowest nonce that the chain leaves free
+ * @returns the nonces that were filled
+ */
+export async function fillGaps(tools: FillerTools, account: Account, from: number): Promise<number[]> {
+  const body = fillerBody(account, tools.chainId, await tools.facts());
+  return tools.store.transaction(async (queries) => {
+    const next = await lockNonce(queries, account.address, from);
+    const missing = await missingNonces(queries, account.address, from, next);
+    if (missing.length > 0) await storeFillers(tools, queries, account, body, missing);
+    return missing;
+  });
+}
+
+async function storeFillers(
+  { audit, hsm }: FillerTools,
+  queries: Transaction,
+  account: Account,
+  body: TransactionBody,
+  nonces: number[],
+): Promise<void> {
+  const unsigned = nonces.map((nonce) => unsignedTransaction(body, nonce));
+  const origin = ownOrigin(audit.node, 'filler', 'a nonce that was given out has no transaction');
+  const entries = unsigned.map(({ nonce, digest }) =>
+    auditEntry(origin, account, digest, transactionPurpose(body, nonce)),
+  );
+  await audit.commit(entries, account.address, queries.apart);
+  for (const transaction of unsigned) {
+    const { raw, hash } = await signUnsigned(hsm, account, transaction);
+    await insertTransactions(queries, [
+      {
+        id: randomUUID(),
+        address: account.address,
+        nonce: transaction.nonce,
+        purpose: 'filler',
+        requestHash: '',
+        raw,
+        hash,
+        issuer: '',
+        subject: '',
+        node: audit.node,
+      },
+    ]);
+  }
+}
+
+function fillerBody(account: Account, chainId: number, facts: ChainFacts): TransactionBody {
+  const common = { chainId, gas: 21_000n, to: account.address, value: 0n, data: '0x' };
+  if (facts.baseFee === undefined) return { type: 0, ...common, gasPrice: facts.gasPrice };
+  const tip = suggestedTip(facts);
+  return { type: 2, ...common, maxFeePerGas: facts.baseFee * 2n + tip, maxPriorityFeePerGas: tip, accessList: [] };
+}

@@ -1,0 +1,90 @@
+/** Answers a request whose idempotency key was used before. */
+
+import { privateDigest } from '../../../adapters/geth/private-guard.ts';
+import { receiptsOf } from '../../../adapters/geth/receipts.ts';
+import { markMined, readPrivateSend, type TransactionStatus } from '../../../adapters/store/transactions.ts';
+import type { Caller } from '../../../base/caller.ts';
+import { databaseError, earlierNotSettled, idempotencyConflict, repetitionNotCompared } from '../../../base/errors.ts';
+import type { StoredTransaction } from '../nonces/nonces.ts';
+import type { SignerContext } from './context.ts';
+import type { TransactionRequest } from './fields.ts';
+import { payloadOf } from './request.ts';
+
+interface EarlierRow {
+  id: string;
+  status: TransactionStatus;
+  nonce: string | number;
+  raw: string;
+  hash: string;
+  private_args: string | null;
+  /** Given up, and nothing with its nonce is in a block yet. */
+  unsettled: boolean;
+}
+
+/** The one that has the key, and those that had it and were given up; of these the ones first that others than their requests sent. */
+const EARLIER = `
+  SELECT t.id, t.status, t.nonce, t.raw, t.hash, t.private_args, false AS unsettled
+  FROM idempotency_keys k JOIN transactions t ON t.id = k.transaction_id
+  WHERE k.issuer = $1 AND k.subject = $2 AND k.key = $3 AND k.request_hash = $4
+  UNION ALL (
+    SELECT t.id, t.status, t.nonce, t.raw, t.hash, t.private_args,
+      t.followed AND t.status = 'failed' AND t.nonce < (SELECT next FROM nonces n WHERE n.address = t.address)
+        AND NOT EXISTS (SELECT 1 FROM transactions m
+          WHERE m.address = t.address AND m.nonce = t.nonce AND m.status = 'mined')
+    FROM transactions t
+    WHERE t.issuer = $1 AND t.subject = $2 AND t.idempotency_key = $3 AND t.request_hash = $4
+      AND t.status IN ('failed', 'replaced') AND t.created_at > now() - interval '7 days'
+    ORDER BY t.followed DESC, t.created_at DESC LIMIT 50)`;
+
+/**
+ * A repeated request is answered before the node is asked anything, so that it also works while the node is away; but for one whose
+ * transaction was given up: that may be in a block after all.
+ * @throws RpcError also while that is not decided
+ */
+export async function sentEarlier(
+  { store, chain }: SignerContext,
+  { identity, idempotencyKey }: Caller,
+  requestHash: string,
+): Promise<StoredTransaction | undefined> {
+  if (idempotencyKey === undefined) return undefined;
+  const rows = await store
+    .query<EarlierRow>(
+      EARLIER,
+      [identity.issuer, identity.subject, idempotencyKey, requestHash],
+      'transactions-earlier',
+    )
+    .catch((error) => {
+      throw databaseError(error);
+    });
+  const lives = rows.find(({ status }) => status !== 'failed' && status !== 'replaced');
+  if (lives !== undefined) return storedEarlier(lives);
+  const receipts = await receiptsOf(chain, rows);
+  const index = receipts.findIndex((receipt) => receipt !== undefined);
+  if (index >= 0) {
+    await markMined(store, [receipts[index]!]);
+    return storedEarlier(rows[index]!);
+  }
+  const unsettled = rows.find((row) => row.unsettled);
+  if (unsettled !== undefined) throw earlierNotSettled(unsettled.id, unsettled.hash);
+  return undefined;
+}
+
+function storedEarlier({ id, nonce, raw, hash, private_args: args }: EarlierRow): StoredTransaction {
+  return { id, nonce: Number(nonce), raw, hash, privateSend: readPrivateSend(args), fresh: false };
+}
+
+/** A repeated request: of a private one the payload is not in the hash that was compared. */
+export async function repeated(
+  { privates }: SignerContext,
+  request: TransactionRequest,
+  stored: StoredTransaction,
+): Promise<StoredTransaction> {
+  const { privateSend, raw } = stored;
+  if (privateSend === undefined || privates === undefined) return stored;
+  const kept = { digest: privateDigest([raw]), manager: privateSend.manager };
+  const same = await privates.holds(kept, payloadOf(request)).catch((error) => {
+    throw repetitionNotCompared(stored.hash, error);
+  });
+  if (!same) throw idempotencyConflict();
+  return stored;
+}

@@ -1,0 +1,108 @@
+/** Outcomes of the signer's private transactions. Only a node with the Tessera that sent one knows whether it succeeded. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { receiptsOf } from '../../../adapters/geth/receipts.ts';
+import {
+  storePrivateOutcomes,
+  tesseraOfOwn,
+  type UncheckedTransaction,
+  uncheckedAmong,
+  uncheckedPrivate,
+} from '../../../adapters/store/private-outcomes.ts';
+import type { Queries } from '../../../adapters/store/store.ts';
+import type { Owner, TransactionView } from '../../../adapters/store/transaction-views.ts';
+import { databaseError } from '../../../base/errors.ts';
+import { isPrivateV } from '../../forward/private-reads.ts';
+import type { PrivateState } from '../../forward/private-state.ts';
+
+const AT_ONCE = 200;
+
+/**
+ * Asks for the receipts of mined private transactions and stores them. Those whose Tessera no node uses any more are left as they are.
+ * @throws RpcError when a private state is unavailable; what the others reported is stored
+ */
+export async function checkOutcomes(
+  store: Queries,
+  state: PrivateState,
+  transactions: readonly UncheckedTransaction[],
+): Promise<void> {
+  const check = async (tessera: string) => {
+    const own = transactions.filter((transaction) => transaction.tessera === tessera);
+    if (own.length === 0) return;
+    const receipts = await receiptsOf(state.of(tessera), own);
+    await storePrivateOutcomes(
+      store,
+      receipts.flatMap((receipt) => receipt ?? []),
+    );
+  };
+  for (const result of await Promise.allSettled(state.tesseras().map(check))) {
+    if (result.status === 'rejected') throw result.reason;
+  }
+}
+
+/** Works through an account's unchecked outcomes a page at a time, including those that an earlier version stored. */
+export class OutcomeSweep {
+  readonly #store: Queries;
+  readonly #state: PrivateState;
+  /** By account, the nonce where the next page begins. Transactions without a receipt must not keep later ones waiting. */
+  readonly #next = new Map<string, number>();
+
+  constructor(store: Queries, state: PrivateState) {
+    this.#store = store;
+    this.#state = state;
+  }
+
+  /** @throws RpcError when a private state is unavailable */
+  async turn(address: string): Promise<void> {
+    if (this.#state.tesseras().length === 0) return;
+    const page = await uncheckedPrivate(this.#store, address, this.#next.get(address) ?? 0, AT_ONCE);
+    this.#next.set(address, page.length < AT_ONCE ? 0 : page.at(-1)!.nonce + 1);
+    await checkOutcomes(this.#store, this.#state, page);
+  }
+}
+
+/**
+ * Checks the outcomes of these transactions now.
+ * @returns those that remain unchecked although a node with their Tessera exists, with the error if there was one
+ */
+export async function checkNow(
+  store: Queries,
+  state: PrivateState | undefined,
+  transactions: readonly TransactionView[],
+): Promise<{ unchecked: UncheckedTransaction[]; cause?: unknown }> {
+  if (state === undefined) return { unchecked: [] };
+  const ids = transactions.filter((one) => one.private && one.state === 'mined').map(({ id }) => id);
+  const open = async () =>
+    (await uncheckedAmong(store, ids)).filter(({ tessera }) => state.tesseras().includes(tessera));
+  let unchecked = await open();
+  // The gateway that saw the block may be a moment ahead of the party.
+  for (let tries = 0; unchecked.length > 0 && tries < 4; tries += 1) {
+    if (tries > 0) await sleep(250);
+    try {
+      await checkOutcomes(store, state, unchecked);
+    } catch (cause) {
+      return { unchecked: await open(), cause };
+    }
+    unchecked = await open();
+  }
+  return { unchecked };
+}
+
+/**
+ * eth_getTransactionReceipt in an organization with several Tesseras. The user who sent a private transaction gets its receipt from the
+ * Tessera that sent it, at every gateway of the signer. Others get what this gateway's private state has.
+ * @throws RpcError
+ */
+export async function receiptFor(store: Queries, state: PrivateState, params: unknown, user: Owner): Promise<unknown> {
+  const given = Array.isArray(params) ? params : [];
+  let tessera: string | undefined;
+  try {
+    if (/^0x[0-9a-f]{64}$/i.test(String(given[0]))) tessera = await tesseraOfOwn(store, String(given[0]), user);
+  } catch (error) {
+    // A public receipt does not need the database.
+    const transaction = (await state.call('eth_getTransactionByHash', given)) as { v: string } | null;
+    if (transaction === null) return null;
+    if (isPrivateV(transaction.v)) throw databaseError(error);
+  }
+  const source = tessera !== undefined && state.tesseras().includes(tessera) ? state.of(tessera) : state;
+  return source.call('eth_getTransactionReceipt', given);
+}

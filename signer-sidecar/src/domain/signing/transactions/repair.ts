@@ -1,0 +1,333 @@
+/**
+ * Follows every stored transaction to its end: finds out what was mined, sends again byte for byte what was not, in nonce
+ * order, and fills gaps. Every sidecar does this; all of it may be done twice without harm.
+ */
+import type { Logger } from 'pino';
+import type { Outcome } from '../../../adapters/geth/outcome.ts';
+import { receiptsOf } from '../../../adapters/geth/receipts.ts';
+import type { ChainClient } from '../../../adapters/geth/upstream.ts';
+import {
+  endTransaction,
+  failedBelow,
+  markFollowed,
+  markMined,
+  markSent,
+  type OpenTransaction,
+  openTransactions,
+} from '../../../adapters/store/transactions.ts';
+import type { Account, Accounts } from '../../accounts/accounts.ts';
+import { chainNonce } from '../nonces/nonces.ts';
+import { type FillerTools, fillGaps, giveBack } from './give-back.ts';
+import type { OutcomeSweep } from './private-outcomes.ts';
+import { sendPrivate, sendRaw } from './sender.ts';
+import { reopenLost } from './set-back.ts';
+
+const LOOK_AT = 1_000;
+const SEND_AT_ONCE = 64;
+const FORGET_KEYS_MS = 3_600_000;
+/** One failure may pass by itself. What fails this often in a row is told, and then about once a minute. */
+const TELL_AT = 5;
+const TELL_EVERY = 30;
+const PRIVATE_GRACE = 5;
+
+export interface RepairOptions {
+  /** Between two looks, milliseconds. */
+  intervalMs: number;
+  /**
+   * A `signed` transaction of this age is sent by the loop; younger ones are still in their request's hands. Seconds. Five times that for a
+   * private one: transaction managers have to reach each other first, or give up.
+   */
+  graceSeconds: number;
+  /** A `sent` one that is not mined is sent again after this long. Seconds. */
+  resendSeconds: number;
+  /**
+   * One that a node took and dropped, and that is refused now (its account cannot pay any more), is given up at this
+   * age: it would hold up everybody behind it. Seconds.
+   */
+  giveUpSeconds: number;
+}
+
+export const defaultRepair: RepairOptions = {
+  intervalMs: 2_000,
+  graceSeconds: 3,
+  resendSeconds: 15,
+  giveUpSeconds: 60,
+};
+
+/** What the loop saw at its last look, for metrics. */
+export interface RepairReport {
+  open: number;
+  /** Given out and not mined: next − latest of the chain. */
+  nonceGap: number;
+  oldestSeconds: number;
+  resent: number;
+  /** Of these: a node had taken them, and its pool has dropped them without a word. */
+  dropped: number;
+  filled: number;
+  /** Nonces that somebody else's transactions have. */
+  foreign: number;
+}
+
+export class Repair {
+  readonly #tools: FillerTools;
+  readonly #accounts: Accounts;
+  readonly #chain: ChainClient;
+  readonly #log: Logger;
+  readonly #options: RepairOptions;
+  readonly #outcomes: OutcomeSweep | undefined;
+  readonly #onReport: (account: Account, report: RepairReport) => void;
+  /** By account: seen without a receipt though their nonce is used; believed at the second look. */
+  readonly #suspects = new Map<string, ReadonlySet<string>>();
+  /** In a row, by account and what was tried. */
+  readonly #failures = new Map<string, number>();
+  #foreign = 0;
+  #forgotKeysAt = Number.NEGATIVE_INFINITY;
+  #timer: NodeJS.Timeout | undefined;
+  #running: Promise<void> = Promise.resolve();
+  #stopped = false;
+
+  constructor(
+    tools: FillerTools,
+    accounts: Accounts,
+    chain: ChainClient,
+    log: Logger,
+    onReport: (account: Account, report: RepairReport) => void = () => undefined,
+    options: RepairOptions = defaultRepair,
+    outcomes?: OutcomeSweep,
+  ) {
+    this.#outcomes = outcomes;
+    this.#tools = tools;
+    this.#accounts = accounts;
+    this.#chain = chain;
+    this.#log = log;
+    this.#onReport = onReport;
+    this.#options = options;
+  }
+
+  /** Looks now, and again and again until stop(). */
+  start(): void {
+    const turn = () => {
+      this.#running = this.#all().finally(() => {
+        if (!this.#stopped) this.#timer = setTimeout(turn, this.#options.intervalMs).unref();
+      });
+    };
+    turn();
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    clearTimeout(this.#timer);
+    await this.#running;
+  }
+
+  /** An idempotency key is kept for a week. */
+  async #forgetKeys(): Promise<void> {
+    if (performance.now() - this.#forgotKeysAt < FORGET_KEYS_MS) return;
+    this.#forgotKeysAt = performance.now();
+    await this.#tools.store
+      .query("DELETE FROM idempotency_keys WHERE created_at < now() - interval '7 days'")
+      .catch((error) => this.#log.debug({ err: error }, 'old idempotency keys stay for now'));
+  }
+
+  async #all(): Promise<void> {
+    await this.#forgetKeys();
+    for (const account of this.#accounts.all()) {
+      if (this.#stopped) return;
+      await this.#attempt(account, 'looking after transactions', async () =>
+        this.#onReport(account, await this.look(account)),
+      );
+      await this.#attempt(account, 'checking private outcomes', async () => this.#outcomes?.turn(account.address));
+    }
+  }
+
+  /** Does what the next look does again if it fails now. @returns undefined when it failed */
+  async #attempt<T>(account: Account, what: string, work: () => Promise<T>): Promise<T | undefined> {
+    const key = `${account.address} ${what}`;
+    try {
+      const result = await work();
+      this.#failures.delete(key);
+      return result;
+    } catch (error) {
+      const times = (this.#failures.get(key) ?? 0) + 1;
+      this.#failures.set(key, times);
+      const level = times % TELL_EVERY === TELL_AT ? 'warn' : 'debug';
+      this.#log[level]({ err: error, account: account.address, times }, `${what} failed`);
+      return undefined;
+    }
+  }
+
+  /** One look at one account. Each step is tried whatever became of the one before: filling a gap takes the HSM, sending does not. */
+  async look(account: Account): Promise<RepairReport> {
+    const { next, open } = await openTransactions(this.#tools.store, account.address, LOOK_AT);
+    if (next === undefined) {
+      return { open: 0, nonceGap: 0, oldestSeconds: 0, resent: 0, dropped: 0, filled: 0, foreign: 0 };
+    }
+    // one node for this look: another one that is behind has no receipt yet for what this one has mined
+    const chain = this.#chain.pinned?.() ?? this.#chain;
+    const latest = await count(chain, account);
+    this.#foreign = 0;
+    const used = open.filter(({ nonce }) => nonce < latest);
+    const waiting = open.filter(({ nonce }) => nonce >= latest);
+    await this.#attempt(account, 'asking for receipts', () => this.#settle(chain, account, used));
+    await this.#attempt(account, 'asking for what was given up', () => this.#failed(chain, account, latest));
+    const sent = await this.#attempt(account, 'sending transactions again', () => this.#resend(account, waiting));
+    const filled = await this.#attempt(account, 'filling nonce gaps', () =>
+      this.#fill(chain, account, waiting, latest, next),
+    );
+    return {
+      open: open.length,
+      nonceGap: Math.max(next - latest, 0),
+      oldestSeconds: waiting.reduce((oldest, { ageSeconds }) => Math.max(oldest, ageSeconds), 0),
+      resent: sent?.resent ?? 0,
+      dropped: sent?.dropped ?? 0,
+      filled: filled ?? 0,
+      foreign: this.#foreign,
+    };
+  }
+
+  /** Their nonce is used by a mined transaction: theirs, or another one. */
+  async #settle(chain: ChainClient, account: Account, used: OpenTransaction[]): Promise<void> {
+    const receipts = await receiptsOf(chain, used);
+    await markMined(
+      this.#tools.store,
+      receipts.flatMap((receipt) => receipt ?? []),
+    );
+    const missing = used.filter((_, index) => receipts[index] === undefined);
+    const suspects = this.#suspects.get(account.address);
+    for (const transaction of missing.filter(({ id }) => suspects?.has(id))) {
+      await this.#replaced(chain, account, transaction);
+    }
+    this.#suspects.set(account.address, new Set(missing.map(({ id }) => id)));
+  }
+
+  /** A node that did not answer, or came back, may have brought them into a block. */
+  async #failed(chain: ChainClient, account: Account, latest: number): Promise<Set<number>> {
+    const failed = await failedBelow(this.#tools.store, account.address, latest);
+    const receipts = await receiptsOf(chain, failed);
+    await markMined(
+      this.#tools.store,
+      receipts.flatMap((receipt) => receipt ?? []),
+    );
+    const mined = failed.filter((_, index) => receipts[index] !== undefined);
+    for (const { nonce, hash } of mined) {
+      const fields = { account: account.address, nonce: Number(nonce), hash };
+      this.#log.warn(fields, 'a transaction that was given up is in a block after all');
+    }
+    return new Set(mined.map(({ nonce }) => Number(nonce)));
+  }
+
+  async #replaced(chain: ChainClient, account: Account, transaction: OpenTransaction): Promise<void> {
+    const { id, nonce, hash, purpose } = transaction;
+    await endTransaction(this.#tools.store, id, 'replaced', 'another transaction with this nonce is in a block');
+    if ((await this.#failed(chain, account, nonce + 1)).has(nonce)) return;
+    this.#foreign += 1;
+    const fields = { account: account.address, nonce, hash, purpose };
+    this.#log.error(fields, 'somebody else uses this account: another transaction has this nonce');
+  }
+
+  async #fill(
+    chain: ChainClient,
+    account: Account,
+    waiting: OpenTransaction[],
+    latest: number,
+    next: number,
+  ): Promise<number> {
+    if (waiting.length >= Math.min(next - latest, LOOK_AT)) return 0;
+    const lost = await reopenLost(this.#tools.store, chain, account.address, latest, this.#options.giveUpSeconds);
+    if (lost > 0) {
+      const text = 'the chain was set back: transactions whose blocks are gone are sent again';
+      this.#log.warn({ account: account.address, count: lost }, text);
+      return 0;
+    }
+    // the pool may hold what the database does not: transactions of another writer
+    const free = await chainNonce(chain, account.address);
+    const filled = await fillGaps(this.#tools, account, Math.max(free, latest));
+    if (filled.length > 0) this.#log.warn({ account: account.address, nonces: filled }, 'nonce gaps filled');
+    return filled.length;
+  }
+
+  async #resend(account: Account, waiting: OpenTransaction[]): Promise<{ resent: number; dropped: number }> {
+    const due = await this.#followed(waiting.filter((transaction) => this.#isDue(transaction)));
+    let resent = 0;
+    let dropped = 0;
+    for (let at = 0; at < due.length; at += SEND_AT_ONCE) {
+      const batch = due.slice(at, at + SEND_AT_ONCE);
+      const outcomes = await this.#send(batch);
+      const accepted = batch.filter((_, index) => outcomes[index]!.kind === 'accepted');
+      resent += accepted.length;
+      if (accepted.length > 0) {
+        await markSent(
+          this.#tools.store,
+          accepted.map(({ id }) => id),
+        );
+      }
+      for (const [index, transaction] of batch.entries()) {
+        const outcome = outcomes[index]!;
+        if (outcome.kind === 'accepted' && !outcome.known && transaction.status === 'sent') dropped += 1;
+        if (outcome.kind === 'accepted' || outcome.kind === 'taken') continue; // taken: settled when it is mined
+        await this.#notAccepted(account, transaction, outcome);
+      }
+    }
+    if (dropped > 0) this.#log.warn({ account: account.address, dropped }, 'a pool had dropped what it took');
+    if (resent > 0) this.#log.info({ account: account.address, resent }, 'transactions sent again');
+    return { resent, dropped };
+  }
+
+  /** From here on what their requests are told by a node is not the end of them. Leaves out those that have ended meanwhile. */
+  async #followed(due: OpenTransaction[]): Promise<OpenTransaction[]> {
+    const open = await markFollowed(
+      this.#tools.store,
+      due.map(({ id }) => id),
+    );
+    return due.filter(({ id }) => open.has(id));
+  }
+
+  /** Public ones in nonce order in one request, private ones beside them. */
+  async #send(batch: OpenTransaction[]): Promise<Outcome[]> {
+    const open = batch.filter(({ privateSend }) => privateSend === undefined);
+    const [sent, privates] = await Promise.all([
+      sendRaw(
+        this.#chain,
+        open.map(({ raw }) => raw),
+      ),
+      Promise.all(
+        batch.map(({ raw, privateSend }) => privateSend && sendPrivate(this.#tools.privates, raw, privateSend)),
+      ),
+    ]);
+    const byId = new Map(open.map(({ id }, index) => [id, sent[index]!]));
+    return batch.map(({ id }, index) => privates[index] ?? byId.get(id)!);
+  }
+
+  async #notAccepted(
+    account: Account,
+    { id, nonce, hash, status, purpose, ageSeconds }: OpenTransaction,
+    outcome: { kind: 'later' | 'refused'; message: string },
+  ): Promise<void> {
+    const fields = { account: account.address, nonce, hash, reason: outcome.message };
+    this.#log.warn(fields, 'the node did not take a transaction');
+    if (outcome.kind !== 'refused') return;
+    // one that a node took, perhaps without an answer, may still be in some pool, so it is given time; whichever is mined then is
+    // found out. A private one waits for the recipients' transaction managers.
+    if ((status === 'sent' || purpose === 'request') && ageSeconds < this.#options.giveUpSeconds) return;
+    // taken from somebody else meanwhile
+    if ((await this.#chain.call('eth_getTransactionByHash', [hash])) !== null) return;
+    if (purpose === 'request') {
+      // its nonce is filled, and not given to another request: that would be lost if this one is mined after all
+      await endTransaction(this.#tools.store, id, 'failed', outcome.message);
+    } else {
+      const floor = await chainNonce(this.#chain, account.address);
+      await giveBack(this.#tools.store, account, { id, nonce }, floor, outcome.message);
+    }
+    this.#log.error(fields, 'a transaction was given up');
+  }
+
+  #isDue({ status, ageSeconds, sentSecondsAgo, privateSend }: OpenTransaction): boolean {
+    const { graceSeconds } = this.#options;
+    if (status === 'signed') return ageSeconds >= graceSeconds * (privateSend === undefined ? 1 : PRIVATE_GRACE);
+    return (sentSecondsAgo ?? ageSeconds) >= this.#options.resendSeconds;
+  }
+}
+
+async function count(chain: ChainClient, account: Account): Promise<number> {
+  return Number(BigInt((await chain.call('eth_getTransactionCount', [account.address, 'latest'])) as string));
+}

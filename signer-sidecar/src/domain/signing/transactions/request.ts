@@ -1,0 +1,58 @@
+/** What eth_sendTransaction and eth_signTransaction have in common: the request, its account, its intent, its body. */
+import { hash as digestOf } from 'node:crypto';
+import { privateNotAvailable } from '../../../base/errors.ts';
+import type { TransactionBody, TransactionIntent } from '../../../base/intent.ts';
+import type { PrivateSend } from '../../../base/private-args.ts';
+import type { Account } from '../../accounts/accounts.ts';
+import type { SignerContext } from './context.ts';
+import { parseTransaction, type TransactionRequest } from './fields.ts';
+import { prepare, privateBody } from './prepare.ts';
+
+/** @throws RpcError when it is malformed, its account is not ours, or database or HSM cannot be used now */
+export function requested(context: SignerContext, params: unknown): { request: TransactionRequest; account: Account } {
+  const request = parseTransaction(params, context.chainConfig.chainId);
+  const account = context.accounts.get(request.from);
+  if (request.private !== undefined && !context.privates?.available()) throw privateNotAvailable();
+  context.assertUsable();
+  return { request, account };
+}
+
+export function intentOf(method: string, { to, value, data, private: args }: TransactionRequest): TransactionIntent {
+  return { kind: 'transaction', method, to, value, data, private: args !== undefined };
+}
+
+/**
+ * sha256 of what was asked for, whatever the order of its fields; hex. Of a private payload only the length is in it: the
+ * hash is stored, and short payloads could be guessed by theirs. Whether a repeated request has the same payload is asked
+ * of the transaction manager.
+ */
+export function hashOf(request: TransactionRequest): string {
+  const asked = request.private === undefined ? request : { ...request, data: request.data.length };
+  const entries = Object.entries(asked).filter(([, value]) => value !== undefined);
+  const sorted = entries.sort(([a], [b]) => (a < b ? -1 : 1));
+  const text = JSON.stringify(sorted, (_, value) => (typeof value === 'bigint' ? value.toString() : value));
+  return digestOf('sha256', text, 'hex');
+}
+
+/** @throws RpcError for a public transaction to a contract that exists only in private state */
+export async function refuseLeak({ state }: SignerContext, request: TransactionRequest): Promise<void> {
+  if (request.private === undefined) await state?.refusePublicTo(request.to, request.data);
+}
+
+/**
+ * All that is known of a transaction before its nonce. The payload of a private one is with the transaction manager then;
+ * what is left here is its digest.
+ * @throws RpcError with nothing signed
+ */
+export async function prepareFor(
+  { chain, chainConfig, facts, privates }: SignerContext,
+  request: TransactionRequest,
+): Promise<{ body: TransactionBody; privateSend?: PrivateSend }> {
+  const body = await prepare(request, await facts.get(), chain, chainConfig.chainId);
+  if (request.private === undefined) return { body };
+  if (privates === undefined) throw privateNotAvailable();
+  const { digest, manager } = await privates.store(payloadOf(request), request.private.privateFrom);
+  return { body: privateBody(body, digest), privateSend: { args: request.private, manager } };
+}
+
+export const payloadOf = ({ data }: TransactionRequest): Buffer => Buffer.from(data.slice(2), 'hex');

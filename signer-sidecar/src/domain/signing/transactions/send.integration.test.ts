@@ -1,0 +1,288 @@
+/** One request is one transaction, whoever brings it to the chain: two sidecars with one database and one account, on a real EVM. */
+import { pino } from 'pino';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
+import { MemoryHsm } from '../../../../test/accounts/memory-hsm-fixture.ts';
+import { CHAIN_ID, TestChain, until } from '../../../../test/gateway/door-fixture.ts';
+import { type ChainClient, Upstream } from '../../../adapters/geth/upstream.ts';
+import { EmbeddedStore } from '../../../adapters/store/embedded.ts';
+import { endTransaction, markFollowed } from '../../../adapters/store/transactions.ts';
+import { privacyUnavailable, upstreamUnavailable } from '../../../base/errors.ts';
+import { Scopes } from '../../../base/scopes.ts';
+import { signTransaction } from '../../accounts/sign.ts';
+import { KnownNode, Nodes } from '../../forward/nodes.ts';
+import { Signer, type SignerParts } from './signer.ts';
+
+const log = pino({ level: 'silent' });
+const receiver = `0x${'33'.repeat(20)}`;
+const identity = { kind: 'token' as const, issuer: 'i', subject: 's', scopes: new Scopes([]), expiresAt: 1e15 };
+const calm = { intervalMs: 1e6, graceSeconds: 1e6, resendSeconds: 1e6, giveUpSeconds: 1e6 };
+const busy = { intervalMs: 100, graceSeconds: 0.2, resendSeconds: 1, giveUpSeconds: 60 };
+
+let evm: TestChain;
+let upstream: Upstream;
+let store: EmbeddedStore;
+let hsm: MemoryHsm;
+let foreign = 0;
+let seed = 5_000;
+const signers: Signer[] = [];
+/** What happens while the first sidecar's node has a raw transaction and does not answer. */
+let meanwhile: (raw: string) => Promise<unknown>;
+/** What that node says in the end; absent: what the next one does. */
+let refusal: string | undefined;
+
+/** Of the first sidecar: a node that hangs, and then the next one, which answers. */
+const hanging: ChainClient = {
+  call: (method, params) => upstream.call(method, params),
+  batch: async (calls) => {
+    for (const { method, params } of calls) {
+      if (method === 'eth_sendRawTransaction') await meanwhile(params[0] as string);
+    }
+    if (refusal !== undefined && calls[0]?.method === 'eth_sendRawTransaction') {
+      return calls.map(() => ({ error: { code: -32000, message: refusal! } }));
+    }
+    return upstream.batch(calls);
+  },
+};
+
+beforeAll(async () => {
+  evm = await TestChain.start('istanbul');
+  upstream = new Upstream(evm.url);
+  store = new EmbeddedStore('memory://', log);
+  await store.whenReady();
+});
+afterAll(async () => {
+  await upstream.close();
+  await store.close();
+  await evm.stop();
+});
+beforeEach(() => {
+  seed += 1;
+  foreign = 0;
+  hsm = new MemoryHsm(seed);
+  meanwhile = async () => undefined;
+  refusal = undefined;
+});
+afterEach(async () => {
+  for (const signer of signers.splice(0)) await signer.stop();
+});
+
+async function start(node: string, parts: Partial<SignerParts> = {}): Promise<Signer> {
+  const signer = new Signer({
+    config: { accounts: [hsm.account] } as never,
+    chainConfig: { chainId: CHAIN_ID, genesisSha256: 'a', configHash: 'b' },
+    node,
+    organization: 'alpha',
+    hsm,
+    store,
+    chain: upstream,
+    log,
+    repair: calm,
+    onForeign: (_, count) => {
+      foreign += count;
+    },
+    ...parts,
+  });
+  signers.push(signer);
+  signer.start();
+  await until(() => signer.status().databaseReady);
+  return signer;
+}
+
+const send = (signer: Signer, fields: object = {}, idempotencyKey?: string) =>
+  signer.handle('eth_sendTransaction', [{ from: hsm.account.address, to: receiver, ...fields }], {
+    identity,
+    rules: [],
+    idempotencyKey,
+  }) as Promise<string>;
+const rows = () =>
+  store.query<{ hash: string; status: string }>(
+    'SELECT hash, status FROM transactions WHERE address = $1 ORDER BY nonce',
+    [hsm.account.address],
+  );
+const mined = (hash: unknown) => until(async () => (await evm.rpc('eth_getTransactionReceipt', [hash])) !== null);
+
+test("a node hangs, and another sidecar's repair brings the transaction to the chain: it is not signed again", async () => {
+  const first = await start('n1', { chain: hanging });
+  await start('n2', { repair: busy });
+  meanwhile = () => until(async () => (await rows())[0]?.status === 'mined');
+  const hash = await send(first);
+  expect(await rows()).toEqual([{ hash, status: 'mined' }]);
+  expect(foreign).toBe(0);
+});
+
+test("a node refuses what another sidecar's has taken meanwhile: its request is not made to look undone", async () => {
+  const first = await start('n1', { chain: hanging });
+  await start('n2', { repair: busy });
+  meanwhile = () => until(async () => (await rows())[0]?.status === 'sent');
+  refusal = 'insufficient funds for gas * price + value';
+  const hash = await send(first, {}, 'order-2');
+  await mined(hash);
+  refusal = undefined;
+  expect(await send(first, {}, 'order-2')).toBe(hash);
+  await until(async () => (await rows())[0]?.status === 'mined');
+  expect((await rows()).map((row) => row.hash)).toEqual([hash]);
+});
+
+test('a node takes it and does not answer, the next one refuses it: the same request is not mined twice', async () => {
+  const own = new Upstream(evm.url);
+  const nodes = new Nodes({ log, tls: () => ({ cert: '', key: '', organizationCa: '', operatorCa: '' }) });
+  const asked: string[] = [];
+  // two nodes in order: the first keeps the transaction to itself for now
+  const node = (name: string, batch: ChainClient['batch']) =>
+    Object.assign(new KnownNode(name, false, own, ''), {
+      up: true,
+      ask: (question: (upstream: ChainClient) => unknown) =>
+        question({ call: (method, params) => own.call(method, params), batch }),
+    });
+  let kept = '';
+  vi.spyOn(nodes, 'all').mockReturnValue([
+    node('a', async (calls) => {
+      if (calls[0]?.method !== 'eth_sendRawTransaction') return own.batch(calls);
+      kept = calls[0].params[0] as string;
+      asked.push('a');
+      throw upstreamUnavailable(new Error('it hangs'));
+    }),
+    node('b', async (calls) => {
+      if (calls[0]?.method !== 'eth_sendRawTransaction') return own.batch(calls);
+      asked.push('b');
+      return calls.map(() => ({ error: { code: -32000, message: 'insufficient funds for gas * price + value' } }));
+    }),
+  ]);
+  const signer = await start('n1', { chain: nodes });
+  const hash = await send(signer, {}, 'order-3');
+  expect(asked).toEqual(['a', 'b']);
+  expect(await send(signer, {}, 'order-3')).toBe(hash);
+  await mined(await evm.rpc('eth_sendRawTransaction', [kept]));
+  expect(await send(signer, {}, 'order-3')).toBe(hash);
+  expect((await rows()).map((row) => row.hash)).toEqual([hash]);
+  await own.close();
+});
+
+test('one that was given up and is in a block after all is found, and its request is not made again', async () => {
+  const signer = await start('n1', { chain: hanging });
+  await start('n2', { repair: { ...busy, graceSeconds: 1e6 } });
+  let raw = '';
+  meanwhile = async (sent) => {
+    raw = sent;
+  };
+  refusal = 'insufficient funds for gas * price + value';
+  await expect(send(signer, {}, 'order-4')).rejects.toThrow('insufficient funds');
+  await expect(send(signer, {}, 'order-4')).rejects.toThrow('insufficient funds');
+  expect((await rows()).map(({ status }) => status)).toEqual(['failed', 'failed']);
+  // sidecars of older versions would take a key that is there for one whose transaction was sent
+  expect(await store.query("SELECT key FROM idempotency_keys WHERE key = 'order-4'")).toEqual([]);
+  const hash = await evm.rpc('eth_sendRawTransaction', [raw]);
+  await mined(hash);
+  refusal = undefined;
+  expect(await send(signer, {}, 'order-4')).toBe(hash);
+  await until(async () => (await rows()).some(({ status }) => status === 'mined'));
+  expect(await evm.rpc('eth_getTransactionCount', [hsm.account.address, 'pending'])).toBe('0x1');
+});
+
+test("given up while a node that hangs has it: its nonce is nobody else's, and its request is not mined twice", async () => {
+  let kept = '';
+  let others: 'in pools' | 'mined' = 'in pools';
+  const chain: ChainClient = {
+    call: (method, params) => upstream.call(method, params),
+    batch: async (calls) => {
+      if (calls[0]?.method !== 'eth_sendRawTransaction') return upstream.batch(calls);
+      if (kept === '') {
+        kept = calls[0].params[0] as string;
+        throw upstreamUnavailable(new Error('it hangs'));
+      }
+      const refused = { error: { code: -32000, message: 'insufficient funds for gas * price + value' } };
+      if (others === 'mined') return upstream.batch(calls);
+      return calls.map(({ params }) => (params[0] === kept ? refused : { result: '0x' }));
+    },
+  };
+  const signer = await start('n1', { chain, repair: { ...busy, giveUpSeconds: 0.5 } });
+  const hash = await send(signer, {}, 'order-5');
+  await until(async () => (await rows())[0]?.status === 'failed');
+  const other = await send(signer, { data: '0x01' });
+  await expect(send(signer, {}, 'order-5')).rejects.toThrow('a node may still have it');
+  await mined(await evm.rpc('eth_sendRawTransaction', [kept]));
+  others = 'mined';
+  await mined(other);
+  expect(await send(signer, {}, 'order-5')).toBe(hash);
+  expect(await evm.rpc('eth_getTransactionCount', [hsm.account.address, 'pending'])).toBe('0x2');
+});
+
+test('a refusal gives its own nonce back, and not the one before it that a node may still use', async () => {
+  const signer = await start('n1', { chain: hanging });
+  meanwhile = () => Promise.reject(upstreamUnavailable(new Error('it hangs')));
+  await send(signer);
+  const [{ id }] = (await store.query('SELECT id FROM transactions WHERE address = $1', [hsm.account.address])) as [
+    { id: string },
+  ];
+  await markFollowed(store, [id]);
+  await endTransaction(store, id, 'failed', 'refused');
+  meanwhile = async () => undefined;
+  refusal = 'insufficient funds for gas * price + value';
+  await expect(send(signer)).rejects.toThrow('insufficient funds');
+  const next = await store.query<{ next: unknown }>('SELECT next FROM nonces WHERE address = $1', [
+    hsm.account.address,
+  ]);
+  expect(Number(next[0]?.next)).toBe(1);
+});
+
+test.each([undefined, 'order-1'])(
+  'a node takes it, does not answer, and nobody has marked it as mined yet: not signed again (Idempotency-Key: %s)',
+  async (key) => {
+    const first = await start('n1', { chain: hanging });
+    meanwhile = async (raw) => mined(await evm.rpc('eth_sendRawTransaction', [raw]));
+    const hash = await send(first, {}, key);
+    await mined(hash);
+    expect((await rows()).map((row) => row.hash)).toEqual([hash]);
+    expect(foreign).toBe(0);
+    if (key !== undefined) expect(await send(first, {}, key)).toBe(hash);
+  },
+);
+
+test("somebody else's transaction has the nonce, and another sidecar has seen that: signed once more", async () => {
+  const first = await start('n1', { chain: hanging });
+  await start('n2', { repair: { ...busy, graceSeconds: 1e6 } });
+  meanwhile = async () => {
+    meanwhile = async () => undefined;
+    const body = {
+      type: 0 as const,
+      chainId: CHAIN_ID,
+      gas: 21_000n,
+      to: receiver,
+      value: 0n,
+      data: '0x',
+      gasPrice: 0n,
+    };
+    const other = await signTransaction(hsm, hsm.account, body, 0);
+    await evm.rpc('eth_sendRawTransaction', [other.raw]);
+    await until(async () => (await rows())[0]?.status === 'replaced');
+  };
+  const hash = await send(first, { data: '0x01' });
+  await mined(hash);
+  expect((await rows()).map((row) => row.hash)).toEqual([expect.not.stringContaining(hash), hash]);
+  expect(foreign).toBe(1);
+});
+
+test('a private request that is repeated while the transaction manager is away: the first one is named, not denied', async () => {
+  let away = false;
+  const manager = { digest: `0x${'ab'.repeat(64)}`, manager: 'alpha-tessera' };
+  const signer = await start('n1', {
+    privates: {
+      available: () => true,
+      store: async () => manager,
+      holds: async () => {
+        if (away) throw privacyUnavailable(new Error('away'));
+        return true;
+      },
+      send: async () => ({ result: '0x' }),
+    },
+  });
+  const payload = { data: '0x0102', privateFor: [] };
+  const hash = await send(signer, payload, 'private-1');
+  expect(await send(signer, payload, 'private-1')).toBe(hash);
+  away = true;
+  const error = await send(signer, payload, 'private-1').catch((thrown) => thrown);
+  expect(error.data).toMatchObject({ reason: 'privacy_unavailable', retryable: true, hash });
+  expect(error.message).toContain(hash);
+  expect(error.message).not.toMatch(/nothing was sent|no nonce/);
+  expect(await rows()).toHaveLength(1);
+});

@@ -1,0 +1,88 @@
+/** eth_sendTransaction. */
+
+import type { Caller } from '../../../base/caller.ts';
+import type { Account } from '../../accounts/accounts.ts';
+import { signUnsigned, unsignedTransaction } from '../../accounts/sign.ts';
+import { auditEntry, transactionPurpose, withRules } from '../../audit/entry.ts';
+import type { StoredTransaction } from '../nonces/nonces.ts';
+import { admission } from './admission.ts';
+import { Allocation } from './allocation.ts';
+import { authorize, type SignerContext } from './context.ts';
+import { deliver } from './deliver.ts';
+import type { TransactionRequest } from './fields.ts';
+import { repeated, sentEarlier } from './idempotency.ts';
+import { hashOf, intentOf, prepareFor, refuseLeak, requested } from './request.ts';
+
+/**
+ * @returns the transaction once it is signed and stored, be it at the node yet or not
+ * @throws RpcError with no nonce used, except outcome_unknown
+ */
+export async function sendTransaction(
+  context: SignerContext,
+  params: unknown,
+  caller: Caller,
+): Promise<StoredTransaction> {
+  const { request, account } = requested(context, params);
+  return sendRequest(context, request, account, caller);
+}
+
+export interface SendOptions {
+  /** Refuses, under the account's lock, what the account does not have after all that is on its way. */
+  checkFunds?: boolean;
+  /** Asked for a request that was not made before, once it is allowed; may refuse. */
+  before?: () => Promise<void>;
+}
+
+/**
+ * The whole path of a parsed request: policy, nonce, audit, sign, store, send. Steps 2 to 5 hold the account's lock, in one database
+ * transaction that concurrent requests share.
+ */
+export async function sendRequest(
+  context: SignerContext,
+  request: TransactionRequest,
+  account: Account,
+  caller: Caller,
+  { checkFunds = false, before }: SendOptions = {},
+): Promise<StoredTransaction> {
+  const { allocator, hsm, policies } = context;
+  const requestHash = hashOf(request);
+  const intent = intentOf('eth_sendTransaction', request);
+
+  // 1. Policy. Daily limits and funds need the account's lock, so `admit` checks them in step 2.
+  const origin = await authorize(context, caller, account, intent);
+  const earlier = await sentEarlier(context, caller, requestHash);
+  if (earlier !== undefined) return repeated(context, request, earlier);
+  await refuseLeak(context, request);
+  await before?.();
+  const { body, privateSend } = await prepareFor(context, request);
+  const admit = admission(context, caller, account, intent, body, checkFunds);
+  const { identity, idempotencyKey, turn } = caller;
+  const { issuer, subject } = identity;
+  const terms = { issuer, subject, requestHash, idempotencyKey, nonce: request.nonce, privateSend, admit };
+
+  // Calls of one JSON-RPC batch get their nonces in the order of the batch.
+  if (turn !== undefined) await turn.reached;
+  for (let attempt = 1; ; attempt += 1) {
+    // 2. Nonce.
+    using allocation = new Allocation(allocator, account.address, terms);
+    turn?.pass();
+    const reserve = () => allocation.nonce();
+    const reserved = await (policies?.recorded(caller, account, intent, reserve) ?? reserve());
+    if ('earlier' in reserved) return repeated(context, request, reserved.earlier);
+    const { nonce, rules } = reserved;
+    const unsigned = unsignedTransaction(body, nonce);
+
+    // 3. Audit. The entry is committed before the HSM is asked (ADR 0025).
+    const entry = auditEntry(withRules(origin, rules), account, unsigned.digest, transactionPurpose(body, nonce));
+    await allocation.audit(entry);
+
+    // 4. Sign.
+    await allocation.sign(() => context.timed('transaction', () => signUnsigned(hsm, account, unsigned)));
+
+    // 5. Store. Only this commit uses up the nonce.
+    const stored = await allocation.store();
+
+    // 6. Send. If the node refuses the transaction, its nonce is given back.
+    if ((await deliver(context, account, stored, attempt)) === 'done') return stored;
+  }
+}

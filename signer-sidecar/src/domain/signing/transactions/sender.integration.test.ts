@@ -1,0 +1,128 @@
+/** Large transactions, at a node that takes requests up to a size, as GoQuorum does. */
+import { once } from 'node:events';
+import { createServer, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { type ChainClient, Upstream } from '../../../adapters/geth/upstream.ts';
+import { KnownNode } from '../../forward/nodes.ts';
+import { inBatches } from './batches.ts';
+import { sendPrivate, sendRaw } from './sender.ts';
+
+const GOQUORUM_LIMIT = 5 * 1024 * 1024;
+/** As large as pools take them: 128 KiB. */
+const large = (index: number) =>
+  `0x${index
+    .toString(16)
+    .padStart(4, '0')
+    .repeat(64 * 1024)}`;
+const all = Array.from({ length: 64 }, (_, index) => large(index));
+
+let server: Server;
+let node: KnownNode;
+let chain: ChainClient;
+let limit: number;
+let taken: string[];
+let requests: number;
+
+beforeAll(async () => {
+  server = createServer(async (request, response) => {
+    const chunks: Buffer[] = [];
+    for await (const chunk of request) chunks.push(chunk as Buffer);
+    const body = Buffer.concat(chunks);
+    requests += 1;
+    if (body.length > limit) {
+      response.writeHead(413).end('content length too large');
+      return;
+    }
+    const calls = JSON.parse(body.toString()) as { id: number; params: [string] }[];
+    taken.push(...calls.map(({ params }) => params[0]));
+    response.end(JSON.stringify(calls.map(({ id }) => ({ jsonrpc: '2.0', id, result: '0x' }))));
+  });
+  server.listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  node = new KnownNode('own', true, new Upstream(url), url);
+  chain = {
+    call: (method, params) => node.ask((upstream) => upstream.call(method, params)),
+    batch: (calls) => node.ask((upstream) => upstream.batch(calls)),
+  };
+});
+afterAll(async () => {
+  await node.upstream.close();
+  server.close();
+});
+beforeEach(() => {
+  limit = GOQUORUM_LIMIT;
+  taken = [];
+  requests = 0;
+});
+
+test('64 at once get to the node, in order, in requests that it takes', async () => {
+  const outcomes = await sendRaw(chain, all);
+  expect(outcomes).toEqual(all.map(() => ({ kind: 'accepted', known: false })));
+  expect(taken).toEqual(all);
+  expect(requests).toBe(inBatches(all).length);
+});
+
+test('a node that takes less: smaller requests until they fit, and it does not count as down', async () => {
+  limit = 600_000;
+  const outcomes = await sendRaw(chain, all.slice(0, 7));
+  expect(outcomes).toHaveLength(7);
+  expect(taken).toEqual(all.slice(0, 7));
+  expect(node.up).toBe(true);
+});
+
+test('one that is too large by itself is refused, and does not hold up the others', async () => {
+  limit = 600_000;
+  const outcomes = await sendRaw(chain, [all[0]!, `0x${'ee'.repeat(limit)}`, all[1]!]);
+  expect(outcomes.map(({ kind }) => kind)).toEqual(['accepted', 'refused', 'accepted']);
+  expect(taken).toEqual([all[0], all[1]]);
+  expect(node.up).toBe(true);
+});
+
+test('when a node stops answering, what was not sent is sent later', async () => {
+  let asked = 0;
+  const dying: ChainClient = {
+    ...chain,
+    batch: async (calls) => {
+      asked += 1;
+      if (asked > 1) throw new Error('gone');
+      return chain.batch(calls);
+    },
+  };
+  const outcomes = await sendRaw(dying, all);
+  const [first] = inBatches(all);
+  expect(outcomes.map(({ kind }) => kind)).toEqual(
+    all.map((_, index) => (index < first!.length ? 'accepted' : 'later')),
+  );
+  expect(asked).toBe(2);
+});
+
+test('batches: every transaction once, in order; small ones together, one that is too long alone', () => {
+  const raws = ['0x01', '0x02', `0x${'00'.repeat(3_000_000)}`, '0x03'];
+  expect(inBatches(raws)).toEqual([raws.slice(0, 2), [raws[2]], [raws[3]]]);
+  expect(inBatches([])).toEqual([]);
+  for (const batch of inBatches(all)) expect(batch.join('').length).toBeLessThanOrEqual(2_000_000);
+});
+
+test.each([
+  ['hangs up once, as when its pod is replaced', 1, 'accepted', 2],
+  ['is away', 9, 'refused', 3],
+])('a private transaction while the transaction manager of the node %s', async (_, failures, kind, tries) => {
+  const message =
+    'unable to submit request (method:POST,path:/sendsignedtx). Cause: Post "https://tessera:9101/sendsignedtx": EOF';
+  let asked = 0;
+  const send = async () => (++asked <= failures ? { error: { code: -32000, message } } : { result: '0x1' });
+  expect(await sendPrivate({ send }, '0x', {} as never, 1)).toMatchObject({ kind });
+  expect(asked).toBe(tries);
+});
+
+test('a private transaction that its transaction manager refuses is not tried again', async () => {
+  let asked = 0;
+  const send = async () => {
+    asked += 1;
+    return { error: { code: -32000, message: '404 status: unknown payload' } };
+  };
+  expect(await sendPrivate({ send }, '0x', {} as never, 1)).toMatchObject({ kind: 'refused' });
+  expect(asked).toBe(1);
+});

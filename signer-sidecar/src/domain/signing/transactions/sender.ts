@@ -1,0 +1,147 @@
+/** Brings stored transactions to the node, in nonce order, several in one request. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Logger } from 'pino';
+import { type Outcome, outcomeOf, privateOutcomeOf } from '../../../adapters/geth/outcome.ts';
+import type { ChainClient, UpstreamAnswer } from '../../../adapters/geth/upstream.ts';
+import type { Store } from '../../../adapters/store/store.ts';
+import { markSent } from '../../../adapters/store/transactions.ts';
+import type { RpcError } from '../../../base/errors.ts';
+import type { PrivateSend } from '../../../base/private-args.ts';
+import type { StoredTransaction } from '../nonces/nonces.ts';
+import { inBatches } from './batches.ts';
+
+const MAX_BATCH = 64;
+const MARK_DELAY_MS = 50;
+
+/** Brings private transactions to a node that has their transaction manager. */
+export interface PrivateSender {
+  /** @throws RpcError when none is at hand */
+  send(raw: string, send: PrivateSend): Promise<UpstreamAnswer>;
+}
+
+interface Waiting {
+  transaction: StoredTransaction;
+  resolve(outcome: Outcome): void;
+}
+
+export class Sender {
+  readonly #chain: ChainClient;
+  readonly #privates: PrivateSender | undefined;
+  readonly #store: Store;
+  readonly #log: Logger;
+  readonly #queues = new Map<string, { waiting: Waiting[]; running: boolean }>();
+  #toMark: string[] = [];
+  #marking: Promise<void> | undefined;
+
+  constructor(chain: ChainClient, privates: PrivateSender | undefined, store: Store, log: Logger) {
+    this.#chain = chain;
+    this.#privates = privates;
+    this.#store = store;
+    this.#log = log;
+  }
+
+  /** Never rejects: a node that does not answer is the outcome `later`. */
+  send(address: string, transaction: StoredTransaction): Promise<Outcome> {
+    // not in line: its transaction manager speaks to those of all recipients first, and pools wait for a nonce
+    if (transaction.privateSend !== undefined) return this.#sendPrivate(transaction, transaction.privateSend);
+    const queue = this.#queues.get(address) ?? { waiting: [], running: false };
+    this.#queues.set(address, queue);
+    return new Promise((resolve) => {
+      queue.waiting.push({ transaction, resolve });
+      if (!queue.running) void this.#run(queue);
+    });
+  }
+
+  async #sendPrivate({ id, raw }: StoredTransaction, send: PrivateSend): Promise<Outcome> {
+    const outcome = await sendPrivate(this.#privates, raw, send);
+    if (outcome.kind === 'accepted') this.#mark([id]);
+    return outcome;
+  }
+
+  async #run(queue: { waiting: Waiting[]; running: boolean }): Promise<void> {
+    queue.running = true;
+    await Promise.resolve(); // those stored in the same commit get into the same request
+    while (queue.waiting.length > 0) {
+      const batch = queue.waiting.splice(0, MAX_BATCH).sort((a, b) => a.transaction.nonce - b.transaction.nonce);
+      const outcomes = await sendRaw(
+        this.#chain,
+        batch.map(({ transaction }) => transaction.raw),
+      );
+      const taken = batch.filter((_, index) => outcomes[index]!.kind === 'accepted');
+      this.#mark(taken.map(({ transaction }) => transaction.id));
+      for (const [index, { resolve }] of batch.entries()) resolve(outcomes[index]!);
+    }
+    queue.running = false;
+  }
+
+  /** Written a little later and together; when it is lost, the transaction is sent once more, which does no harm. */
+  #mark(ids: string[]): void {
+    if (ids.length === 0) return;
+    this.#toMark.push(...ids);
+    this.#marking ??= new Promise((resolve) => {
+      setTimeout(async () => {
+        this.#marking = undefined;
+        const marked = this.#toMark.splice(0);
+        await markSent(this.#store, marked).catch((error) => {
+          this.#log.warn({ err: error, count: marked.length }, 'sent transactions could not be marked as sent');
+        });
+        resolve();
+      }, MARK_DELAY_MS);
+    });
+  }
+
+  /** Resolves when what was sent is marked. */
+  async drain(): Promise<void> {
+    await this.#marking;
+  }
+}
+
+/**
+ * Sends raw transactions in this order, in as many requests as it takes. Never rejects: when a request is not answered, the rest is not
+ * sent either, as it would wait for the nonces before it.
+ */
+export async function sendRaw(chain: ChainClient, raws: string[]): Promise<Outcome[]> {
+  const outcomes: Outcome[] = [];
+  const batches = inBatches(raws);
+  for (let batch = batches.shift(); batch !== undefined; batch = batches.shift()) {
+    try {
+      const answers = await chain.batch(batch.map((raw) => ({ method: 'eth_sendRawTransaction', params: [raw] })));
+      outcomes.push(...answers.map(outcomeOf));
+    } catch (error) {
+      const { message, data } = error as RpcError;
+      if (data?.reason !== 'too_large') {
+        return raws.map((_, index) => outcomes[index] ?? { kind: 'later', message });
+      }
+      const half = batch.length >> 1;
+      if (half > 0) batches.unshift(batch.slice(0, half), batch.slice(half));
+      else outcomes.push({ kind: 'refused', message });
+    }
+  }
+  return outcomes;
+}
+
+/**
+ * GoQuorum's words when it did not get through to its transaction manager. One that is restarted hangs up on connections that were kept, and
+ * its second pod, or the next one, answers a moment later; no pool has the transaction then.
+ */
+const HUNG_UP = /unable to submit request/i;
+const MANAGER_TRIES = 3;
+
+/** Never rejects. @param pauseMs before another try, where the node did not get through to its transaction manager */
+export async function sendPrivate(
+  privates: PrivateSender | undefined,
+  raw: string,
+  send: PrivateSend,
+  pauseMs = 1_000,
+): Promise<Outcome> {
+  try {
+    if (privates === undefined) throw new Error('this door has no way to a transaction manager');
+    for (let attempt = 1; ; attempt += 1) {
+      const outcome = privateOutcomeOf(await privates.send(raw, send));
+      if (outcome.kind !== 'refused' || attempt === MANAGER_TRIES || !HUNG_UP.test(outcome.message)) return outcome;
+      await sleep(pauseMs);
+    }
+  } catch (error) {
+    return { kind: 'later', message: (error as Error).message };
+  }
+}

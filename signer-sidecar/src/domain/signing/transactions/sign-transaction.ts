@@ -1,0 +1,36 @@
+/** eth_signTransaction: signs, sends nothing, gives out no nonce. */
+
+import type { Caller } from '../../../base/caller.ts';
+import { invalidParams } from '../../../base/errors.ts';
+import { signRaw, unsignedTransaction } from '../../accounts/sign.ts';
+import { auditEntry, transactionPurpose, withRules } from '../../audit/entry.ts';
+import { authorize, type SignerContext } from './context.ts';
+import { costOf } from './prepare.ts';
+import { intentOf, prepareFor, refuseLeak, requested } from './request.ts';
+
+/**
+ * A private one has its payload with the transaction manager, and is sent with eth_sendRawPrivateTransaction.
+ * @returns the raw transaction, 0x and hex
+ * @throws RpcError
+ */
+export async function signTransactionOnly(context: SignerContext, params: unknown, caller: Caller): Promise<string> {
+  const { request, account } = requested(context, params);
+  const { nonce } = request;
+  if (nonce === undefined) {
+    throw invalidParams('nonce: must be given for eth_signTransaction', {
+      field: 'nonce',
+      action: 'Give the nonce, or use eth_sendTransaction, where the signer chooses it.',
+    });
+  }
+  const intent = intentOf('eth_signTransaction', request);
+  const origin = await authorize(context, caller, account, intent);
+  await refuseLeak(context, request);
+  const { body } = await prepareFor(context, request);
+  const unsigned = unsignedTransaction(body, nonce);
+  // whoever has the signed bytes can send them, so what they take counts for the day like that of what is sent here
+  const priced = { ...intent, cost: costOf(body) };
+  const rules = (await context.policies?.spend(caller, account, priced)) ?? [];
+  const purpose = transactionPurpose(body, nonce);
+  await context.audit.write(auditEntry(withRules(origin, rules), account, unsigned.digest, purpose));
+  return context.timed('sign-transaction', () => signRaw(context.hsm, account, unsigned));
+}

@@ -1,0 +1,315 @@
+/** The signer of a door: its parts, their life, and which action answers which method. */
+
+import type { DoorConfig, SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
+import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts';
+import type { Logger } from 'pino';
+import type { ChainClient } from '../../../adapters/geth/upstream.ts';
+import type { HsmClient } from '../../../adapters/hsm/types.ts';
+import { type Store, StoreUnavailableError } from '../../../adapters/store/store.ts';
+import type { PayloadKeeper } from '../../../adapters/tessera/client.ts';
+import type { Caller } from '../../../base/caller.ts';
+import { databaseUnavailable, hsmUnavailable, internalError, RpcError } from '../../../base/errors.ts';
+import type { SignaturePurpose } from '../../../base/intent.ts';
+import type { LocalMethod } from '../../../base/methods.ts';
+import { type Account, Accounts, bindAccounts } from '../../accounts/accounts.ts';
+import {
+  accountCheckpointKey,
+  Checkpointer,
+  type CheckpointKey,
+  type CheckpointOptions,
+  defaultCheckpoints,
+} from '../../audit/checkpoints.ts';
+import { wrongAccountEntry } from '../../audit/entry.ts';
+import { AuditLog } from '../../audit/log.ts';
+import { RefusalLog } from '../../audit/refusals.ts';
+import type { PrivateState } from '../../forward/private-state.ts';
+import type { PolicyEngine } from '../../policies/engine.ts';
+import type { Authorizer } from '../nonces/authorizer.ts';
+import { PolicyAuthorizer } from '../nonces/authorizer.ts';
+import { NonceAllocator } from '../nonces/nonces.ts';
+import { Anchorer } from './anchors.ts';
+import { ChainFactsCache } from './chain-facts.ts';
+import type { SignerContext } from './context.ts';
+import { OutcomeSweep } from './private-outcomes.ts';
+import { defaultRepair, Repair, type RepairOptions, type RepairReport } from './repair.ts';
+import { sendTransaction } from './send.ts';
+import { type PrivateSender, Sender } from './sender.ts';
+import { signMessage, signTypedData } from './sign-message.ts';
+import { signTransactionOnly } from './sign-transaction.ts';
+
+const BIND_RETRY_MS = 2_000;
+const ANCHOR_LOOK_MS = 15_000;
+
+/** For metrics. */
+export interface AuditEvents {
+  entries?(entries: AuditEntry[]): void;
+  /** The last checkpoint there is, seconds since 1970. */
+  checkpoint?(seconds: number): void;
+  failure?(what: 'entry' | 'checkpoint'): void;
+}
+
+export interface SignerParts {
+  config: SignerConfig;
+  chainConfig: DoorConfig['chain'];
+  /** Name of the node. */
+  node: string;
+  /** See AuditLogOptions. */
+  replicaOf?: string | undefined;
+  organization: string;
+  hsm: HsmClient;
+  store: Store;
+  chain: ChainClient;
+  /** The way to transaction managers; absent: there are no private transactions. */
+  privates?: (PayloadKeeper & PrivateSender) | undefined;
+  /** The chain with the organization's private state; absent: there is none. */
+  state?: PrivateState | undefined;
+  log: Logger;
+  /** Absent: every user may have everything signed. */
+  policies?: PolicyEngine | undefined;
+  onRefusal?: (rule: string) => void;
+  /** Asked in this order before anything is signed, after the policies. */
+  authorizers?: readonly Authorizer[];
+  repair?: RepairOptions;
+  checkpoints?: CheckpointOptions;
+  /** How often it is looked whether an anchor is due. */
+  anchorLookMs?: number;
+  /** The key that signs the audit log's checkpoints; absent: the one of the first account. */
+  checkpointKey?: CheckpointKey;
+  onAudit?: AuditEvents;
+  onSignature?: (purpose: SignaturePurpose, seconds: number, ok: boolean) => void;
+  onReport?: (account: Account, report: RepairReport) => void;
+  /** Nonces of an account that somebody else has used. */
+  onForeign?: (address: string, count: number) => void;
+}
+
+export class Signer {
+  readonly accounts: Accounts;
+  /** What actions beyond JSON-RPC (REST) work with. */
+  readonly context: SignerContext;
+  readonly #parts: SignerParts;
+  readonly #facts: ChainFactsCache;
+  readonly #sender: Sender;
+  readonly #repair: Repair;
+  readonly #audit: AuditLog;
+  readonly #checkpoints: Checkpointer;
+  readonly #anchors: Anchorer | undefined;
+  /** Set when the database knows these accounts on another chain. */
+  #refusal: Error | undefined;
+  #bound = false;
+  #lastError: string | undefined;
+  #stopped = false;
+
+  constructor(parts: SignerParts) {
+    this.#parts = parts;
+    const { config, store, chain, node, replicaOf, organization, log, onAudit } = parts;
+    this.accounts = new Accounts(config.accounts);
+    this.#facts = new ChainFactsCache(chain);
+    this.#audit = new AuditLog({
+      store,
+      node,
+      replicaOf,
+      organization,
+      onEntries: (entries) => onAudit?.entries?.(entries),
+      onFailure: () => onAudit?.failure?.('entry'),
+    });
+    this.#checkpoints = this.#checkpointer();
+    this.#sender = new Sender(chain, parts.privates, store, log);
+    this.context = this.#newContext();
+    this.#anchors = this.#anchorer();
+    const onReport = parts.onReport ?? (() => undefined);
+    const outcomes = parts.state && new OutcomeSweep(store, parts.state);
+    const { repair = defaultRepair } = parts;
+    this.#repair = new Repair(this.#fillerTools(), this.accounts, chain, log, onReport, repair, outcomes);
+  }
+
+  #newContext(): SignerContext {
+    const {
+      chainConfig,
+      node,
+      hsm,
+      store,
+      chain,
+      log,
+      authorizers = [],
+      policies: engine,
+      onRefusal,
+      onForeign,
+    } = this.#parts;
+    const refusals = new RefusalLog(this.#audit, log);
+    const policies = engine && new PolicyAuthorizer({ engine, refusals, store, chain, onRefusal });
+    return {
+      node,
+      chainConfig,
+      hsm,
+      store,
+      chain,
+      log,
+      accounts: this.accounts,
+      facts: this.#facts,
+      audit: this.#audit,
+      refusals,
+      allocator: new NonceAllocator(store, chain, this.#audit, log, onForeign),
+      sender: this.#sender,
+      privates: this.#parts.privates,
+      state: this.#parts.state,
+      authorizers: policies === undefined ? authorizers : [policies, ...authorizers],
+      policies,
+      onForeign: onForeign ?? (() => undefined),
+      assertUsable: () => this.#assertUsable(),
+      timed: (purpose, work) => this.#timed(purpose, work),
+    };
+  }
+
+  /** Binds the accounts as soon as the database is there, then looks after unfinished transactions. Returns at once. */
+  start(): void {
+    void this.#bind();
+  }
+
+  async #bind(): Promise<void> {
+    const { store, chainConfig, log } = this.#parts;
+    while (!this.#stopped) {
+      try {
+        await store.whenReady();
+        await bindAccounts(store, this.accounts, chainConfig);
+        this.#bound = true;
+        this.#refusal = undefined;
+        this.#repair.start();
+        this.#checkpoints.start();
+        this.#anchors?.start();
+        return;
+      } catch (error) {
+        if (this.#stopped) return;
+        if (!(error instanceof StoreUnavailableError)) this.#refusal = error as Error;
+        log.error({ err: error }, 'the accounts cannot be used yet');
+        await new Promise((resolve) => setTimeout(resolve, BIND_RETRY_MS).unref());
+      }
+    }
+  }
+
+  #anchorer(): Anchorer | undefined {
+    const { config, anchorLookMs } = this.#parts;
+    if (config.anchor === undefined) return undefined;
+    const { account: name, everySeconds } = config.anchor;
+    const account = this.accounts.list().find((each) => name === undefined || each.name === name);
+    if (account === undefined) return undefined;
+    return new Anchorer(this.context, { account, everySeconds, lookMs: anchorLookMs ?? ANCHOR_LOOK_MS });
+  }
+
+  #checkpointer(): Checkpointer {
+    const { hsm, store, chainConfig, organization, log, onAudit, checkpointKey } = this.#parts;
+    return new Checkpointer({
+      store,
+      audit: this.#audit,
+      key: checkpointKey ?? accountCheckpointKey(hsm, this.accounts.all()[0]!),
+      organization,
+      chainId: chainConfig.chainId,
+      log,
+      options: this.#parts.checkpoints ?? defaultCheckpoints,
+      onLast: (seconds) => onAudit?.checkpoint?.(seconds),
+      onFailure: () => onAudit?.failure?.('checkpoint'),
+    });
+  }
+
+  /** @throws RpcError */
+  async handle(method: LocalMethod, params: unknown, caller: Caller): Promise<unknown> {
+    try {
+      return await this.#handle(method, params, caller);
+    } catch (error) {
+      const { reason, account }: { reason?: unknown; account?: unknown } = error instanceof RpcError ? error.data : {};
+      if (reason === 'unknown_account' || reason === 'retired_account') {
+        const entry = wrongAccountEntry(caller.identity, caller.rules, method, String(account), reason);
+        await this.context.refusals.write(entry);
+      }
+      throw error;
+    }
+  }
+
+  async #handle(method: LocalMethod, params: unknown, caller: Caller): Promise<unknown> {
+    switch (method) {
+      case 'eth_accounts':
+        return this.accounts.list().map(({ address }) => address);
+      case 'eth_sendTransaction':
+        return (await sendTransaction(this.context, params, caller)).hash;
+      case 'eth_signTransaction':
+        return signTransactionOnly(this.context, params, caller);
+      case 'eth_sign':
+      case 'personal_sign':
+        return signMessage(this.context, method, params, caller);
+      case 'eth_signTypedData_v4':
+        return signTypedData(this.context, params, caller);
+    }
+  }
+
+  async #timed<T>(purpose: SignaturePurpose, work: () => Promise<T>): Promise<T> {
+    const started = performance.now();
+    let ok = false;
+    try {
+      const result = await work();
+      ok = true;
+      return result;
+    } catch (error) {
+      this.#lastError = (error as Error).message;
+      throw error;
+    } finally {
+      this.#parts.onSignature?.(purpose, (performance.now() - started) / 1000, ok);
+    }
+  }
+
+  #assertUsable(): void {
+    const { hsm, store } = this.#parts;
+    if (this.#refusal !== undefined) throw internalError(this.#refusal);
+    if (!this.#bound || !store.ready()) throw databaseUnavailable(new Error(store.lastError() ?? 'not bound yet'));
+    // nobody logged in: the session that comes with the request will do that
+    if (!hsm.ready() && hsm.idle?.() !== true)
+      throw hsmUnavailable(hsm.lastError()?.code ?? 'HSM_UNAVAILABLE', true, hsm.lastError());
+  }
+
+  #fillerTools() {
+    const { store, hsm, chainConfig, privates } = this.#parts;
+    return { store, hsm, audit: this.#audit, chainId: chainConfig.chainId, facts: () => this.#facts.get(), privates };
+  }
+
+  status(): SignerStatus {
+    const { hsm, store } = this.#parts;
+    const keys = new Map(hsm.keys().map((key) => [key.id.toLowerCase(), key.address.toLowerCase()]));
+    const loggedIn = hsm.ready();
+    const idle = hsm.idle?.() === true;
+    // before the first login nobody has seen the keys: what the configuration says of them has to do
+    const unseen = idle && keys.size === 0;
+    const accounts = this.accounts.list().map(({ name, address, keyId }) => {
+      const known = unseen || keys.get(keyId.toLowerCase()) === address;
+      return { name, address, keyId, ready: (loggedIn || idle) && known };
+    });
+    const retired = this.accounts
+      .all()
+      .filter((account) => account.retired)
+      .map(({ name, address, keyId }) => ({ name, address, keyId }));
+    const hsmReady = loggedIn || idle;
+    const databaseReady = store.ready() && this.#bound;
+    const lastError =
+      this.#refusal?.message ??
+      (idle ? undefined : hsm.lastError()?.message) ??
+      (databaseReady ? undefined : store.lastError()) ??
+      this.#lastError;
+    const ready = hsmReady && databaseReady && accounts.every((account) => account.ready);
+    return {
+      ready,
+      hsmReady,
+      loggedIn,
+      databaseReady,
+      accounts,
+      ...(retired.length === 0 ? {} : { retired }),
+      ...(lastError === undefined ? {} : { lastError }),
+    };
+  }
+
+  /** Ends the repair loop and waits until what was sent is marked. HSM and database are the caller's to stop. */
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    await this.#anchors?.stop();
+    await this.#checkpoints.stop();
+    await this.#repair.stop();
+    await this.#sender.drain();
+  }
+}

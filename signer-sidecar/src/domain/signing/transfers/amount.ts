@@ -1,0 +1,32 @@
+/** Amounts as text, never as floating point. */
+import { invalidParams } from '../../../base/errors.ts';
+
+const LIMIT = 1n << 256n;
+
+/**
+ * @param text whole base units, or with `decimals` units of a token such as `12.5`
+ * @param decimals how many digits may stand behind the point; absent: base units
+ * @returns base units
+ * @throws RpcError that names the field
+ */
+export function parseAmount(text: string, decimals?: number): bigint {
+  const match = /^(0|[1-9][0-9]{0,77})(?:\.([0-9]{1,77}))?$/.exec(text);
+  if (match === null) throw wrong('must be a decimal number without sign, exponent or leading zeros, as text');
+  const [, whole, fraction = ''] = match;
+  if (decimals === undefined && match[2] !== undefined) {
+    throw wrong('must be whole: base units have no fraction; write amountUnits: "token" to give units of the token');
+  }
+  if (fraction.length > (decimals ?? 0))
+    throw wrong(`has ${fraction.length} digits behind the point, the token has ${decimals}`);
+  const amount = BigInt(whole! + fraction.padEnd(decimals ?? 0, '0'));
+  if (amount === 0n) throw wrong('must be more than zero');
+  if (amount >= LIMIT) throw wrong('must be below 2^256 base units');
+  return amount;
+}
+
+function wrong(why: string) {
+  return invalidParams(`amount: ${why}`, {
+    field: 'amount',
+    action: 'Send the amount as a decimal string, such as "1000".',
+  });
+}

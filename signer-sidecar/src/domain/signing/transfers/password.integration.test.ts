@@ -1,0 +1,76 @@
+/** The password in a transfer's body opens what a header would open. */
+import { pino } from 'pino';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { MemoryHsm } from '../../../../test/accounts/memory-hsm-fixture.ts';
+import { until } from '../../../../test/gateway/door-fixture.ts';
+import type { ChainClient } from '../../../adapters/geth/upstream.ts';
+import { EmbeddedStore } from '../../../adapters/store/embedded.ts';
+import type { AccessProof, Caller } from '../../../base/caller.ts';
+import { invalidRequest } from '../../../base/errors.ts';
+import { Scopes } from '../../../base/scopes.ts';
+import { Signer } from '../transactions/signer.ts';
+import { transfer, transferBody } from './transfer.ts';
+
+const log = pino({ level: 'silent' });
+const hsm = new MemoryHsm(9);
+const chain: ChainClient = { call: async () => '0x0', batch: async () => [] };
+const shown: (AccessProof | undefined)[] = [];
+let store: EmbeddedStore;
+let signer: Signer;
+
+beforeAll(async () => {
+  store = new EmbeddedStore('memory://', log);
+  signer = new Signer({
+    config: { accounts: [hsm.account] } as never,
+    chainConfig: { chainId: 83210, genesisSha256: 'a', configHash: 'b' },
+    node: 'n1',
+    organization: 'alpha',
+    hsm,
+    store,
+    chain,
+    log,
+    authorizers: [
+      {
+        authorize: ({ access }) => {
+          shown.push(access);
+          throw invalidRequest('stop here');
+        },
+      },
+    ],
+  });
+  signer.start();
+  await until(() => signer.status().databaseReady, 60_000);
+});
+afterAll(async () => {
+  await signer.stop();
+  await store.close();
+});
+
+const caller = (access?: AccessProof): Caller => {
+  const identity = { kind: 'token' as const, issuer: 'i', subject: 's', scopes: new Scopes([]), expiresAt: 1e15 };
+  return { identity, rules: [], access };
+};
+const ask = (more: object, access?: AccessProof) =>
+  transfer(
+    signer.context,
+    transferBody.parse({ amount: '1', receiver: `0x${'11'.repeat(20)}`, ...more }),
+    caller(access),
+  );
+
+test('it is shown to those who open the credential', async () => {
+  await expect(ask({ password: 'correct horse' })).rejects.toThrow('stop here');
+  expect(shown.at(-1)).toEqual({ kind: 'password', password: 'correct horse' });
+  const session: AccessProof = { kind: 'session', secret: 'x'.repeat(30) };
+  await expect(ask({}, session)).rejects.toThrow('stop here');
+  expect(shown.at(-1)).toEqual(session);
+});
+
+test('a header and the body together are refused, and nothing is repeated', async () => {
+  const before = shown.length;
+  const error = await ask({ password: 'correct horse' }, { kind: 'password', password: 'battery staple' }).catch(
+    (e) => e,
+  );
+  expect(error.httpStatus).toBe(400);
+  expect(JSON.stringify([error.message, error.data])).not.toMatch(/horse|staple/);
+  expect(shown).toHaveLength(before);
+});

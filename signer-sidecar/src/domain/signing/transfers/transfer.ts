@@ -1,0 +1,266 @@
+/**
+ * A transfer of tokens or of the chain's own coin, checked before it is signed: the contract (or the balance) is asked for funds
+ * under the account's lock, so that many at once never send more than there is.
+ */
+import { getAddress } from 'ethers';
+import { z } from 'zod';
+import { cameTo, decimals, movedFrom, transferData } from '../../../adapters/geth/erc20.ts';
+import { type ChainClient, UpstreamRpcError } from '../../../adapters/geth/upstream.ts';
+import type { Caller } from '../../../base/caller.ts';
+import {
+  givenUp,
+  invalidParams,
+  invalidRequest,
+  notMoved,
+  privateNotAvailable,
+  reverted,
+  transactionRejected,
+  wouldRevert,
+} from '../../../base/errors.ts';
+import { type PrivateArgs, privateArgs, privateFields } from '../../../base/private-args.ts';
+import type { Account } from '../../accounts/accounts.ts';
+import { Funds } from '../nonces/funds.ts';
+import type { StoredTransaction } from '../nonces/nonces.ts';
+import type { SignerContext } from '../transactions/context.ts';
+import type { TransactionRequest } from '../transactions/fields.ts';
+import { sendRequest } from '../transactions/send.ts';
+import { parseAmount } from './amount.ts';
+import { type Receipt, waitForEnd, whyReverted } from './receipt.ts';
+import { revertOf, revertText } from './revert.ts';
+
+/** Decimals of the chain's own coin. */
+const COIN_DECIMALS = 18;
+const DEFAULT_WAIT_SECONDS = 10;
+const MAX_WAIT_SECONDS = 60;
+/** Each holds one of the door's places for requests in flight; those beyond are answered at once. */
+const MAX_WAITING = 64;
+
+const address = z.string().regex(/^0x[0-9a-fA-F]{40}$/, 'must be an address: 0x and 40 hex digits');
+
+/** Body of POST /v1/transfers. */
+export const transferBody = z
+  .strictObject({
+    amount: z
+      .string()
+      .min(1)
+      .max(160)
+      .meta({
+        description: 'Decimal string: whole base units (wei), or units of the token with amountUnits "token".',
+        examples: ['1000000'],
+      }),
+    receiver: address.meta({ description: 'Who gets it. Mixed case is checked (EIP-55).' }),
+    token: address
+      .optional()
+      .meta({ description: "Address of the ERC-20 contract; the chain's own coin when absent." }),
+    account: z.string().min(1).max(64).optional().meta({
+      description: 'Name or address of the account that pays; may be absent where there is only one.',
+    }),
+    amountUnits: z.enum(['base', 'token']).default('base').meta({
+      description: '"token": the amount may have as many digits behind the point as the token says it has decimals.',
+    }),
+    privateFor: privateFields.privateFor.meta({
+      description:
+        'Tessera keys of the other parties, for a token that was deployed with privateFor. [] means no others.',
+    }),
+    privateFrom: privateFields.privateFrom.meta({ description: 'Tessera key of the sender. Defaults to the first.' }),
+    privacyFlag: z.literal([0, 1, 2, 3]).nullish().meta({ description: 'The flag that the token was deployed with.' }),
+    mandatoryFor: privateFields.mandatoryFor.meta({ description: 'With privacyFlag 2, the mandatory recipients.' }),
+    password: z.string().min(1).max(1024).optional().meta({
+      description: 'The password of the user, in the place of the header Quorum-Session or Quorum-Password.',
+    }),
+    wait: z.int().min(0).max(MAX_WAIT_SECONDS).default(DEFAULT_WAIT_SECONDS).meta({
+      description: 'Seconds to wait for the receipt; if there is none by then the answer is 202 and an id to ask for.',
+    }),
+  })
+  .meta({ id: 'Transfer' });
+export type TransferBody = z.output<typeof transferBody>;
+
+/** Answer to a transfer. */
+export const transferAnswer = z
+  .strictObject({
+    id: z.uuid(),
+    hash: z.string(),
+    state: z.enum(['sent', 'mined']),
+    account: z.string(),
+    receiver: z.string(),
+    token: z.string().optional(),
+    amount: z.string().meta({ description: 'Base units, a decimal string.' }),
+    received: z.string().optional().meta({
+      description:
+        'Base units that came to the receiver, by the events of the token; less than the amount where the token takes a fee.',
+    }),
+    blockNumber: z.int().optional(),
+    gasUsed: z.string().optional(),
+  })
+  .meta({ id: 'TransferAnswer' });
+export type TransferAnswer = z.output<typeof transferAnswer>;
+
+let waiting = 0;
+
+/**
+ * @returns `mined`, or `sent` when it takes longer than the caller waits
+ * @throws RpcError: with nothing signed, or (`reverted`, `not_moved`) with a transaction that is in a block and moved nothing
+ */
+export async function transfer(context: SignerContext, body: TransferBody, given: Caller): Promise<TransferAnswer> {
+  const caller = withPassword(given, body.password);
+  const account = accountOf(context, body.account);
+  const receiver = checked(body.receiver, 'receiver');
+  const token = body.token === undefined ? undefined : checked(body.token, 'token');
+  const privacy = privacyOf(context, body);
+  context.assertUsable();
+  const chain = privacy === undefined ? context.chain : (context.state ?? context.chain);
+  const amount = parseAmount(body.amount, await decimalsOf(context, chain, body, token));
+  const request: TransactionRequest =
+    token === undefined
+      ? { from: account.address, to: receiver, value: amount, data: '0x' }
+      : { from: account.address, to: token, value: 0n, data: transferData(receiver, amount), private: privacy };
+  const stored = await sendRequest(context, request, account, caller, {
+    checkFunds: true,
+    before: () => check({ ...context, chain }, request, account, token, amount),
+  });
+  const answer: TransferAnswer = {
+    id: stored.id,
+    hash: stored.hash,
+    state: 'sent',
+    account: account.address,
+    receiver,
+    ...(token === undefined ? {} : { token }),
+    amount: amount.toString(),
+  };
+  const party = outcomeSource(context, stored);
+  const receipt = await end({ ...context, chain: party }, stored, body.wait, caller.stopWaiting);
+  if (receipt === undefined) return answer;
+  return mined(party, { ...answer, state: 'mined' }, receipt, privacy && request.data);
+}
+
+function privacyOf({ privates }: SignerContext, body: TransferBody): PrivateArgs | undefined {
+  const privacy = privateArgs(body);
+  if (privacy === undefined) return undefined;
+  if (body.token === undefined) {
+    throw invalidParams("privateFor: the chain's own coin cannot be transferred privately", {
+      field: 'privateFor',
+      action: 'Give the address of a private token in token, or remove privateFor.',
+    });
+  }
+  if (!privates?.available()) throw privateNotAvailable();
+  return privacy;
+}
+
+/** The receipt of a private transaction must come from a node with the Tessera that sent it. */
+function outcomeSource({ chain, state }: SignerContext, { privateSend }: StoredTransaction): ChainClient {
+  return privateSend === undefined ? chain : (state?.of(privateSend.manager) ?? chain);
+}
+
+function withPassword(caller: Caller, password: string | undefined): Caller {
+  if (password === undefined) return caller;
+  if (caller.access !== undefined) throw invalidRequest('send the password in the body or a header, not both');
+  return { ...caller, access: { kind: 'password', password } };
+}
+
+/** By name or address. */
+function accountOf({ accounts }: SignerContext, wanted: string | undefined): Account {
+  const list = accounts.list();
+  if (wanted === undefined && list.length === 1) return list[0]!;
+  const found = list.find(({ name, address: own }) => name === wanted || own === wanted?.toLowerCase());
+  if (found !== undefined) return found;
+  const names = list.map(({ name }) => name).join(', ');
+  throw invalidParams(`account: ${wanted === undefined ? 'must be given' : 'is not one of this signer'}`, {
+    field: 'account',
+    accounts: list.map(({ name, address: own }) => ({ name, address: own })),
+    action: `Use one of ${names} (GET /v1/accounts lists them).`,
+  });
+}
+
+/** Lower case; mixed case carries a checksum, which must be right. */
+function checked(text: string, field: string): string {
+  try {
+    return getAddress(text).toLowerCase();
+  } catch {
+    throw invalidParams(`${field}: its checksum (EIP-55) is wrong`, { field, action: 'Look for a typing error.' });
+  }
+}
+
+async function decimalsOf(
+  { state }: SignerContext,
+  chain: ChainClient,
+  body: TransferBody,
+  token: string | undefined,
+): Promise<number | undefined> {
+  if (body.amountUnits === 'base') return undefined;
+  if (token === undefined) return COIN_DECIMALS;
+  // The public state would report a private token as no token at all.
+  if (!body.privateFor) await state?.refusePublicTo(token, transferData(token, 0n));
+  return decimals(chain, token);
+}
+
+/** What would be refused later anyway, found before gas is estimated; the lock decides about funds once more. */
+async function check(
+  { chain, state, store }: SignerContext,
+  request: TransactionRequest,
+  account: Account,
+  token: string | undefined,
+  amount: bigint,
+): Promise<void> {
+  if (request.private !== undefined && (await state?.kindOf(token!)) === 'public') {
+    throw invalidParams(`privateFor: ${token} is public, and a private transaction cannot change a public contract`, {
+      field: 'privateFor',
+      action: 'Remove privateFor, or give the address of a token that was deployed with it.',
+    });
+  }
+  const outflow = token === undefined ? { native: amount } : { native: 0n, token: { address: token, amount } };
+  await new Funds(store, account.address).check(chain, outflow);
+  const call = {
+    from: request.from,
+    to: request.to,
+    value: `0x${request.value.toString(16)}`,
+    data: request.data,
+  };
+  let result: unknown;
+  try {
+    result = await chain.call('eth_call', [call, 'latest']);
+  } catch (error) {
+    const revert = error instanceof UpstreamRpcError ? revertOf(error.upstream) : undefined;
+    throw revert === undefined ? error : wouldRevert(revertText(revert), revert);
+  }
+  if (token !== undefined && typeof result === 'string' && /^0x0{64}$/.test(result)) {
+    throw wouldRevert('the token answers false', { kind: 'silent' });
+  }
+}
+
+async function end(
+  context: SignerContext,
+  { id, hash }: StoredTransaction,
+  seconds: number,
+  stopWaiting: AbortSignal | undefined,
+): Promise<Receipt | undefined> {
+  if (seconds === 0 || waiting >= MAX_WAITING) return undefined;
+  waiting += 1;
+  try {
+    const ending = await waitForEnd(context, { id, hash }, performance.now() + seconds * 1000, stopWaiting);
+    if (ending.kind === 'pending') return undefined;
+    if (ending.kind === 'mined') return ending.receipt;
+    const { state, reason = '' } = ending.transaction;
+    if (state === 'failed') throw givenUp(id, hash, reason);
+    throw transactionRejected(`the transaction ${hash} was ${state}: ${reason}`, 'Nothing was moved; send it again.');
+  } finally {
+    waiting -= 1;
+  }
+}
+
+/** @param payload calldata of a private transfer, which is not on the chain */
+async function mined(
+  chain: ChainClient,
+  answer: TransferAnswer,
+  receipt: Receipt,
+  payload: string | undefined,
+): Promise<TransferAnswer> {
+  const { hash, token, account, receiver } = answer;
+  const done = { ...answer, blockNumber: receipt.blockNumber, gasUsed: receipt.gasUsed.toString() };
+  if (!receipt.ok) {
+    const revert = await whyReverted(chain, hash, receipt, payload);
+    throw reverted(revertText(revert), { revert, transaction: done });
+  }
+  // a token may say no without reverting
+  if (token !== undefined && !movedFrom(receipt.logs, token, account)) throw notMoved({ transaction: done });
+  return token === undefined ? done : { ...done, received: cameTo(receipt.logs, token, receiver).toString() };
+}

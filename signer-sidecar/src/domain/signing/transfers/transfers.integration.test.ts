@@ -1,0 +1,353 @@
+/** Transfers over REST: two doors over TLS, one Postgres, one account, a real EVM and a real token. */
+import { randomUUID } from 'node:crypto';
+import { getAddress, Interface, Wallet } from 'ethers';
+import { pino } from 'pino';
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { MemoryHsm, noCheckpoints } from '../../../../test/accounts/memory-hsm-fixture.ts';
+import { tokenCreation, tokenModes } from '../../../../test/erc20/token.ts';
+import {
+  CHAIN_ID,
+  makeIssuer,
+  post,
+  type Reply,
+  rpc,
+  TestChain,
+  TestPki,
+  type TokenMaker,
+  testConfig,
+  testSigner,
+  until,
+} from '../../../../test/gateway/door-fixture.ts';
+import { postgresBinaries, TestPostgres } from '../../../../test/store/postgres-fixture.ts';
+import { PostgresStore } from '../../../adapters/store/postgres.ts';
+import type { Store } from '../../../adapters/store/store.ts';
+import { type RunningDoor, startDoor } from '../../../programs/door.ts';
+
+const log = pino({ level: 'silent' });
+const receiver = `0x${'11'.repeat(20)}`;
+const token = new Interface([
+  'function balanceOf(address) view returns (uint256)',
+  'function setMode(uint8)',
+  'function transfer(address,uint256)',
+]);
+const repair = { intervalMs: 300, graceSeconds: 1, resendSeconds: 5, giveUpSeconds: 60 };
+
+let pki: TestPki;
+let tokens: TokenMaker;
+let chain: TestChain;
+let postgres: TestPostgres;
+const hsms: MemoryHsm[] = [];
+const stores: Store[] = [];
+const doors: RunningDoor[] = [];
+let account: string;
+/** Another user of the chain, who owns nothing and pays nothing. */
+const stranger = new Wallet(`0x${'51'.repeat(32)}`);
+
+const scopes = 'rpc://eth_*';
+const send = async (body: object, options: { door?: number; user?: string; key?: string } = {}): Promise<Reply> => {
+  const { door = 0, user = 'alice', key } = options;
+  return post(doors[door]!.ports.door, pki, body, {
+    path: '/v1/transfers',
+    token: await tokens(user, scopes),
+    headers: key === undefined ? {} : { 'idempotency-key': key },
+  });
+};
+const get = async (path: string, user = 'alice', scope = scopes): Promise<Reply> =>
+  post(doors[0]!.ports.door, pki, '', { method: 'GET', path, token: await tokens(user, scope) });
+
+/** Sends a transaction of the stranger's and waits until it is in a block. */
+async function strangers(to: string | undefined, data: string): Promise<{ contractAddress: string }> {
+  const nonce = Number(await chain.rpc('eth_getTransactionCount', [stranger.address, 'pending']));
+  const raw = await stranger.signTransaction({
+    ...(to === undefined ? {} : { to }),
+    data,
+    nonce,
+    chainId: CHAIN_ID,
+    gasLimit: 3_000_000,
+    gasPrice: 0,
+    type: 0,
+  });
+  const hash = await chain.rpc('eth_sendRawTransaction', [raw]);
+  let receipt: { contractAddress: string } | null = null;
+  await until(async () => {
+    receipt = (await chain.rpc('eth_getTransactionReceipt', [hash])) as typeof receipt;
+    return receipt !== null;
+  });
+  return receipt!;
+}
+
+async function newToken(supply: bigint): Promise<string> {
+  return (await strangers(undefined, tokenCreation(account, supply))).contractAddress.toLowerCase();
+}
+
+async function tokenBalance(address: string, owner: string): Promise<bigint> {
+  const data = token.encodeFunctionData('balanceOf', [owner]);
+  return BigInt((await chain.rpc('eth_call', [{ to: address, data }, 'latest'])) as string);
+}
+
+const signed = () => hsms.reduce((sum, hsm) => sum + hsm.signed, 0);
+const nextNonce = async () =>
+  Number((await stores[0]!.query<{ next: string }>('SELECT next FROM nonces'))[0]?.next ?? 0);
+
+describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
+  beforeAll(async () => {
+    const made = await Promise.all([TestPki.create(), makeIssuer(), TestChain.start('istanbul'), TestPostgres.start()]);
+    pki = made[0];
+    tokens = made[1].token;
+    chain = made[2];
+    postgres = made[3];
+    for (const name of ['one', 'two']) {
+      const hsm = new MemoryHsm(7);
+      const store = new PostgresStore(postgres.config, log);
+      account = hsm.account.address;
+      const config = testConfig(pki, {
+        node: { name, namespace: 'demo-alpha', organization: 'alpha', consortium: 'demo', role: 'Member' },
+        issuers: made[1].config,
+        upstream: { http: chain.url, ws: chain.url.replace('http', 'ws') },
+        limits: { requestsPerSecond: 10_000, burst: 10_000 },
+        signer: testSigner(hsm.account, { database: postgres.config }),
+      });
+      hsms.push(hsm);
+      stores.push(store);
+      doors.push(await startDoor(config, log, { hsm, store, repair, checkpoints: noCheckpoints }));
+      await store.whenReady();
+    }
+    await until(async () => (await get('/v1/accounts')).status === 200);
+    await until(async () => (await send({ amount: '0', receiver })).status !== 503);
+  });
+  afterAll(async () => {
+    for (const door of doors) await door.stop();
+    await chain?.stop();
+    await postgres?.stop();
+    pki?.remove();
+  });
+  afterEach(() => {
+    for (const hsm of hsms) hsm.before = undefined;
+  });
+
+  test('moves tokens, answers with the receipt, and shows how it went', async () => {
+    const address = await newToken(1_000n);
+    const { status, body, headers } = await send({ amount: '400', receiver, token: getAddress(address) });
+    expect(status).toBe(200);
+    expect(body.received).toBe('400');
+    expect(body).toMatchObject({ state: 'mined', account, receiver, token: address, amount: '400' });
+    expect(await tokenBalance(address, receiver)).toBe(400n);
+    expect(headers.location).toBe(`/v1/transactions/${body.id}`);
+    await until(async () => (await get(headers.location!)).body.state === 'mined');
+    const seen = (await get(headers.location!)).body;
+    expect(seen).toMatchObject({ id: body.id, hash: body.hash, from: account, receipt: { status: 'success' } });
+    const steps = seen.history.map(({ state }: { state: string }) => state);
+    expect(steps).toEqual(['accepted', 'signed', 'sent', 'mined']);
+    expect((await get(`/v1/transactions/${body.hash}`)).body.id).toBe(body.id);
+  });
+
+  test('units of the token: as many digits as its contract says', async () => {
+    const address = await newToken(10_000_000n);
+    const moved = await send({ amount: '1.25', amountUnits: 'token', receiver, token: address });
+    expect(moved.body).toMatchObject({ state: 'mined', amount: '1250000' });
+    const fine = await send({ amount: '1.2500001', amountUnits: 'token', receiver, token: address });
+    expect(fine).toMatchObject({ status: 400, body: { reason: 'invalid_params', field: 'amount' } });
+    expect((await send({ amount: '1.5', receiver, token: address })).body.title).toMatch(/base units have no fraction/);
+  });
+
+  test('too little: an error, nothing signed and no nonce used', async () => {
+    const address = await newToken(100n);
+    const before = { signatures: signed(), nonce: await nextNonce() };
+    const { status, body } = await send({ amount: '101', receiver, token: address });
+    expect({ status, type: body.type }).toEqual({
+      status: 422,
+      type: 'urn:quorum-operator:problem:insufficient_funds',
+    });
+    expect(body).toMatchObject({ balance: '100', pending: '0', needed: '101', token: address, retryable: false });
+    const coin = await send({ amount: '1', receiver });
+    expect(coin).toMatchObject({ status: 422, body: { reason: 'insufficient_funds', balance: '0' } });
+    expect({ signatures: signed(), nonce: await nextNonce() }).toEqual(before);
+  });
+
+  test('many at once at two doors never overspend a token, and use it up', async () => {
+    const address = await newToken(1_000n);
+    const before = { signatures: signed(), nonce: await nextNonce() };
+    const replies = await Promise.all(
+      Array.from({ length: 40 }, (_, index) =>
+        send({ amount: '50', receiver, token: address, wait: 30 }, { door: index % 2, user: `user-${index % 5}` }),
+      ),
+    );
+    const moved = replies.filter(({ status }) => status === 200);
+    expect(moved).toHaveLength(20);
+    for (const { status, body } of replies.filter((reply) => !moved.includes(reply))) {
+      expect({ status, reason: body.reason }).toEqual({ status: 422, reason: 'insufficient_funds' });
+    }
+    expect(await tokenBalance(address, account)).toBe(0n);
+    expect(await tokenBalance(address, receiver)).toBe(1_000n);
+    expect({ signatures: signed(), nonce: await nextNonce() }).toEqual({
+      signatures: before.signatures + 20,
+      nonce: before.nonce + 20,
+    });
+  });
+
+  test('many at once never overspend the coin; what JSON-RPC sends counts, too', async () => {
+    await chain.rpc('anvil_setBalance', [account, '0x64']);
+    const rpcToken = await tokens('bob', scopes);
+    const sent = await post(
+      doors[1]!.ports.door,
+      pki,
+      rpc('eth_sendTransaction', [{ from: account, to: receiver, value: '0x1e', gas: '0x5208' }]),
+      { token: rpcToken },
+    );
+    expect(sent.body.result).toMatch(/^0x/);
+    const replies = await Promise.all(
+      Array.from({ length: 12 }, (_, index) => send({ amount: '10', receiver, wait: 30 }, { door: index % 2 })),
+    );
+    expect(replies.filter(({ status }) => status === 200)).toHaveLength(7);
+    expect(BigInt((await chain.rpc('eth_getBalance', [account, 'latest'])) as string)).toBe(0n);
+  });
+
+  test.each([
+    ['error', { kind: 'error', message: 'the token is paused' }, 'the token is paused'],
+    ['panic', { kind: 'panic', code: '0x1', message: 'assert failed' }, 'assert failed (panic 0x1)'],
+    [
+      'custom',
+      { kind: 'custom', selector: expect.stringMatching(/^0x/), data: expect.stringMatching(/2a$/) },
+      'custom error',
+    ],
+    ['silent', { kind: 'silent' }, 'no reason given'],
+  ] as const)('a transfer that reverts in its block says why: %s', async (mode, revert, text) => {
+    const address = await newToken(100n);
+    let paused = false;
+    for (const hsm of hsms) {
+      // after all that is asked before signing
+      hsm.before = async () => {
+        if (!paused) await strangers(address, token.encodeFunctionData('setMode', [tokenModes[mode]]));
+        paused = true;
+      };
+    }
+    const { status, body } = await send({ amount: '1', receiver, token: address, wait: 30 });
+    expect(status).toBe(422);
+    expect(body).toMatchObject({ reason: 'reverted', revert, transaction: { state: 'mined', amount: '1' } });
+    expect(body.title).toContain(text);
+    const path = `/v1/transactions/${body.transaction.id}`;
+    await until(async () => (await get(path)).body.receipt !== undefined);
+    expect((await get(path)).body).toMatchObject({ state: 'mined', receipt: { status: 'reverted' }, revert });
+  });
+
+  test('what would revert, or be refused without reverting, is found before anything is signed', async () => {
+    const address = await newToken(100n);
+    await strangers(address, token.encodeFunctionData('setMode', [tokenModes.custom]));
+    const before = signed();
+    const custom = await send({ amount: '1', receiver, token: address });
+    expect(custom).toMatchObject({ status: 422, body: { reason: 'would_revert', revert: { kind: 'custom' } } });
+    await strangers(address, token.encodeFunctionData('setMode', [tokenModes.answersFalse]));
+    const no = await send({ amount: '1', receiver, token: address });
+    expect(no).toMatchObject({ status: 422, body: { reason: 'would_revert' } });
+    expect(no.body.title).toContain('the token answers false');
+    expect(signed()).toBe(before);
+  });
+
+  test('a token that moves nothing and says yes is not believed', async () => {
+    const address = await newToken(100n);
+    await strangers(address, token.encodeFunctionData('setMode', [tokenModes.movesNothing]));
+    const { status, body } = await send({ amount: '1', receiver, token: address, wait: 30 });
+    expect({ status, reason: body.reason }).toEqual({ status: 422, reason: 'not_moved' });
+  });
+
+  test('the same request with the same key is one transfer; another one is refused', async () => {
+    const address = await newToken(100n);
+    const key = randomUUID();
+    const body = { amount: '60', receiver, token: address, wait: 30 };
+    const [first, second] = await Promise.all([send(body, { key }), send(body, { key, door: 1 })]);
+    expect([first.status, second.status]).toEqual([200, 200]);
+    expect(second.body.id).toBe(first.body.id);
+    // there are no 60 left, and none are needed
+    expect((await send(body, { key })).body.id).toBe(first.body.id);
+    expect(await tokenBalance(address, receiver)).toBe(60n);
+    const other = await send({ ...body, amount: '1' }, { key });
+    expect(other).toMatchObject({ status: 409, body: { reason: 'idempotency_conflict' } });
+  });
+
+  test.each<[object, string]>([
+    [{ amount: 1, receiver }, 'amount'],
+    [{ amount: '-1', receiver }, 'amount'],
+    [{ amount: '1e3', receiver }, 'amount'],
+    [{ amount: '007', receiver }, 'amount'],
+    [{ amount: '0', receiver }, 'amount'],
+    [{ amount: (1n << 256n).toString(), receiver }, 'amount'],
+    [{ amount: '1', receiver: '0x12' }, 'receiver'],
+    [{ amount: '1', receiver: getAddress(`0x${'ab'.repeat(20)}`).replace('A', 'a') }, 'receiver'],
+    [{ amount: '1', receiver, account: 'savings' }, 'account'],
+    [{ amount: '1', receiver, wait: 61 }, 'wait'],
+    [{ amount: '1', receiver, gas: '1' }, 'gas'],
+  ])('a wrong body is refused by field: %j', async (body, field) => {
+    const before = signed();
+    const reply = await send(body);
+    expect(reply.status).toBe(400);
+    expect(reply.headers['content-type']).toBe('application/problem+json');
+    expect(JSON.parse(reply.text).title).toContain(field);
+    expect(signed()).toBe(before);
+  });
+
+  test('an address without a token contract is no token', async () => {
+    const reply = await send({ amount: '1', receiver, token: `0x${'99'.repeat(20)}` });
+    expect(JSON.parse(reply.text)).toMatchObject({ status: 422, reason: 'not_a_token', field: 'token' });
+  });
+
+  test('a transaction is seen by its owner and by administrators; lists have pages', async () => {
+    const address = await newToken(100n);
+    const ids: string[] = [];
+    for (const amount of ['1', '2', '3']) {
+      const reply = await send({ amount, receiver, token: address, wait: 0 }, { user: 'carol' });
+      expect(reply.status).toBe(202);
+      expect(reply.body.state).toBe('sent');
+      ids.push(reply.body.id);
+    }
+    const path = `/v1/transactions/${ids[0]}`;
+    expect((await get(path, 'carol')).status).toBe(200);
+    expect((await get(path, 'dave')).status).toBe(404);
+    expect((await get(`/v1/transactions/${randomUUID()}`, 'dave')).status).toBe(404);
+    expect((await get('/v1/transactions/nonsense', 'carol')).status).toBe(404);
+    expect((await get(path, 'root', `${scopes} signer:admin`)).status).toBe(200);
+    expect((await get(path, 'carol', 'rpc://eth_accounts')).status).toBe(403);
+
+    const first = (await get('/v1/transactions?limit=2', 'carol')).body;
+    expect(first.transactions.map(({ id }: { id: string }) => id)).toEqual([ids[2], ids[1]]);
+    const second = (await get(`/v1/transactions?limit=2&before=${first.next}`, 'carol')).body;
+    expect(second.transactions.map(({ id }: { id: string }) => id)).toEqual([ids[0]]);
+    expect(second.next).toBeUndefined();
+    await until(async () => (await get('/v1/transactions?state=mined', 'carol')).body.transactions.length === 3);
+    expect((await get('/v1/transactions?state=failed', 'carol')).body.transactions).toEqual([]);
+    expect((await get('/v1/transactions', 'dave')).body.transactions).toEqual([]);
+    expect((await get('/v1/transactions?all=true', 'dave')).body.transactions).toEqual([]);
+    const all = await get('/v1/transactions?all=true&limit=200', 'root', `${scopes} signer:admin`);
+    expect(all.body.transactions.length).toBeGreaterThan(3);
+    expect((await get('/v1/transactions?state=lost&limit=0', 'carol')).status).toBe(400);
+  });
+
+  test('one that is given up while its sender waits is not said to have moved nothing: it may be in a block after all', async () => {
+    const address = await newToken(100n);
+    await chain.rpc('evm_setIntervalMining', [0]);
+    try {
+      const waits = send({ amount: '1', receiver, token: address, wait: 30 }, { user: 'erin' });
+      await until(async () => {
+        const ended = await stores[0]!.query(
+          `UPDATE transactions SET status = 'failed', error = 'refused', ended_at = now()
+           WHERE subject = 'erin' AND status = 'sent' RETURNING id`,
+        );
+        return ended.length > 0;
+      });
+      expect((await waits).body).toMatchObject({ reason: 'outcome_unknown', retryable: false });
+    } finally {
+      await chain.rpc('evm_setIntervalMining', [1]);
+    }
+    await until(async () => (await get('/v1/transactions?state=mined', 'erin')).body.transactions.length === 1);
+    expect(await tokenBalance(address, receiver)).toBe(1n);
+  });
+
+  test('accounts, and the description of all this', async () => {
+    expect((await get('/v1/accounts')).body).toEqual({
+      chainId: CHAIN_ID,
+      accounts: [{ name: 'default', address: account }],
+    });
+    const { body } = await get('/v1/openapi.json');
+    expect(body.openapi).toBe('3.1.0');
+    expect(Object.keys(body.paths)).toContain('/v1/transfers');
+  });
+});

@@ -1,0 +1,130 @@
+/** `token-init` with a device whose tokens are its administrator's: the program itself, on the stand-in module. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer, type Server } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { fileURLToPath } from 'node:url';
+import { EXIT_PIN_REFUSED } from '@quorum-operator/common/contracts/token-exit-codes.ts';
+import type { TokenFile } from '@quorum-operator/common/contracts/token-file.ts';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { TestPki } from '../../../test/gateway/door-fixture.ts';
+import { NetworkHsm } from '../../../test/network-hsm/network-hsm.ts';
+
+const PROGRAM = fileURLToPath(new URL('../../main.ts', import.meta.url));
+const ACCOUNT = { label: 'alpha', serial: '0001', pin: 'cu-accounts:one' };
+const SERVICE = { label: 'alpha-service', serial: '0002', pin: 'cu-service:two' };
+const STRANGER = { label: 'alpha', serial: '0009', pin: 'not ours' };
+
+let device: NetworkHsm;
+let pki: TestPki;
+let server: Server;
+let secret: { metadata: { resourceVersion: string }; data: Record<string, string> };
+let folder: string;
+
+beforeEach(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'token-device-'));
+  [device, pki] = [
+    await NetworkHsm.create([STRANGER, ACCOUNT, SERVICE], { plain_templates: 1 }),
+    await TestPki.create(),
+  ];
+  secret = { metadata: { resourceVersion: '1' }, data: {} };
+  const [cert, key] = [readFileSync(pki.file('tls.crt')), readFileSync(pki.file('tls.key'))];
+  server = createServer({ cert, key }, async (request, response) => {
+    if (request.method === 'PATCH') {
+      const patch = JSON.parse(await text(request)) as typeof secret;
+      expect(patch.metadata.resourceVersion).toBe(secret.metadata.resourceVersion);
+      secret = {
+        metadata: { resourceVersion: `${Number(secret.metadata.resourceVersion) + 1}` },
+        data: { ...secret.data, ...patch.data },
+      };
+    }
+    response.end(JSON.stringify(secret));
+  });
+  server.listen(0, '127.0.0.1');
+  await once(server, 'listening');
+});
+afterEach(() => {
+  server.close();
+  device.remove();
+  pki.remove();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+async function init(keys: string[], account: object = ACCOUNT, accountPin = ACCOUNT.pin) {
+  const file = (name: string, content: string) => {
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(join(folder, name), content);
+    return join(folder, name);
+  };
+  const { label, serial } = account as typeof ACCOUNT;
+  const config = {
+    modulePath: device.modulePath,
+    pins: { serviceFile: file('service', SERVICE.pin), accountFile: file('account', accountPin) },
+    account: { label, ...(serial ? { serial } : {}), keys: keys.map((name) => ({ name, label: name })) },
+    service: { label: SERVICE.label, keys: [{ name: 'service', label: 'service' }] },
+    secret: { namespace: 'demo-alpha', name: 'alpha-signer-token' },
+    apiServer: {
+      url: `https://127.0.0.1:${(server.address() as AddressInfo).port}`,
+      tokenFile: file('token', 'bearer'),
+      caFile: pki.file('organization-ca.crt'),
+    },
+  };
+  const args = [PROGRAM, 'token-init', '--config', file('config.json', JSON.stringify(config))];
+  const child = spawn(process.execPath, args, { env: device.environment, stdio: ['ignore', 'pipe', 'pipe'] });
+  const [stdout, stderr, [code]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
+  const record = secret.data['token.json'];
+  return {
+    code: code as number,
+    output: stdout + stderr,
+    record: record === undefined ? undefined : (JSON.parse(Buffer.from(record, 'base64').toString()) as TokenFile),
+  };
+}
+
+it('makes the keys that are missing on the tokens that it finds by label and serial; no archive leaves the device', async () => {
+  const first = await init(['default']);
+  expect(first.output).not.toContain(ACCOUNT.pin);
+  expect(first).toMatchObject({ code: 0, record: { label: 'alpha', serial: '0001', service: { serial: '0002' } } });
+  expect(Object.keys(secret.data)).toEqual(['token.json']);
+  // this module does not say whether a key decrypts
+  const attributes = { sensitive: true, extractable: false, sign: true, signOnly: false };
+  expect(first.record!.keys[0]!.attributes).toMatchObject(attributes);
+  expect(readdirSync(join(device.directory, 'tokens', STRANGER.serial, 'keys'))).toEqual([]);
+
+  const second = await init(['default', 'fees']);
+  expect(second.record!.keys.map(({ name }) => name)).toEqual(['default', 'fees']);
+  expect(second.record!.keys[0]).toEqual(first.record!.keys[0]);
+  expect(device.log().filter((line) => line.startsWith('generate'))).toHaveLength(3);
+});
+
+it('takes a key that is there under its label, and never makes a known one anew', async () => {
+  await init(['default']);
+  secret.data = {};
+  const again = await init(['default']);
+  expect(again.code).toBe(0);
+  expect(device.log().filter((line) => line.startsWith('generate'))).toHaveLength(2);
+
+  rmSync(join(device.directory, 'tokens', ACCOUNT.serial, 'keys', again.record!.keys[0]!.id));
+  const lost = await init(['default', 'fees']);
+  expect(lost.code).toBe(1);
+  expect(lost.output).toContain(`the one of ${again.record!.keys[0]!.address}, is gone from the token`);
+});
+
+it('names the tokens it sees when the label alone is not enough, or there is none', async () => {
+  const ambiguous = await init(['default'], { label: 'alpha' });
+  expect(ambiguous.code).toBe(1);
+  expect(ambiguous.output).toContain('2 tokens have label alpha; give the serial, too: alpha (serial 0001)');
+  expect((await init(['default'], { label: 'alpha', serial: '7' })).output).toContain('No token has label alpha and');
+  expect(device.log()).toEqual([]);
+});
+
+it('a refused PIN has an exit code of its own, after one attempt', async () => {
+  const { code, output } = await init(['default'], ACCOUNT, 'cu-accounts:wrong');
+  expect(code).toBe(EXIT_PIN_REFUSED);
+  expect(output).toContain('PIN_INCORRECT');
+  expect(output).not.toContain('cu-accounts:wrong');
+  expect(device.log()).toEqual([`refused ${ACCOUNT.serial}`]);
+});

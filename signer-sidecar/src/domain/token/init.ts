@@ -1,0 +1,77 @@
+import type { TokenConfig } from '@quorum-operator/common/contracts/token-config.ts';
+import type { TokenFile } from '@quorum-operator/common/contracts/token-file.ts';
+import type { Logger } from 'pino';
+import { HsmError } from '../../adapters/hsm/errors.ts';
+import { readPin } from '../../adapters/hsm/pin.ts';
+import { createTokens, deviceKeys, growTokens, hasAll, type Made } from './create.ts';
+import type { TokenRequest } from './ensure-keys.ts';
+import { type TokenSecret, tokenSecret } from './secret.ts';
+
+/**
+ * `token-init`: makes the tokens (SoftHSM) once, and the keys that are missing, and puts what came of it into the Secret.
+ * A key that is there is left as it is, so that the Job may run any number of times: one made twice would be an account
+ * lost.
+ * @returns what was done
+ * @throws HsmError; PIN_INCORRECT and PIN_LOCKED must not be tried again before somebody has looked
+ */
+export async function initToken(
+  config: TokenConfig,
+  log: Logger,
+  secret: TokenSecret = tokenSecret(config, process.env),
+): Promise<'made' | 'keys added' | 'already there'> {
+  const before = await secret.read();
+  const known = readKnown(before.data, config);
+  if (known !== undefined && complete(config, known.file)) {
+    log.info({ secret: config.secret }, 'the Secret names all keys already; nothing was done');
+    return 'already there';
+  }
+  const { archive, record, made } = await make(config, known);
+  await secret.add(
+    {
+      ...(archive === undefined ? {} : { 'token.tar.gz': archive }),
+      'token.json': Buffer.from(`${JSON.stringify(record, null, 2)}\n`),
+    },
+    before.metadata.resourceVersion,
+  );
+  const accounts = record.keys.map((key) => key.address);
+  log.info({ secret: config.secret, accounts, made }, known === undefined ? 'tokens are there' : 'keys added');
+  // A new SoftHSM token is stored without its imported keys; the second pass reports them as missing.
+  if (!complete(config, record)) return initToken(config, log, secret);
+  return known === undefined ? 'made' : 'keys added';
+}
+
+interface Known {
+  readonly file: TokenFile;
+  readonly archive: Buffer | undefined;
+}
+
+/** @throws HsmError ARCHIVE_INVALID when half of it is there: making tokens anew would lose accounts */
+function readKnown(data: Record<string, string> | undefined, config: TokenConfig): Known | undefined {
+  const [json, packed] = [data?.['token.json'], data?.['token.tar.gz']];
+  if (json === undefined && packed === undefined) return undefined;
+  if (json === undefined || (config.softhsm !== undefined && packed === undefined)) {
+    const { namespace, name } = config.secret;
+    const lacking = json === undefined ? 'token.json' : 'token.tar.gz';
+    throw new HsmError('ARCHIVE_INVALID', `Secret ${namespace}/${name} lacks ${lacking}; restore it from your backup.`);
+  }
+  const file = JSON.parse(Buffer.from(json, 'base64').toString('utf8')) as TokenFile;
+  return { file, archive: packed === undefined ? undefined : Buffer.from(packed, 'base64') };
+}
+
+function complete({ account, service }: TokenConfig, file: TokenFile): boolean {
+  return hasAll(file, account) && hasAll(file.service, service);
+}
+
+function make(config: TokenConfig, known: Known | undefined): Promise<Made> {
+  const { modulePath, softhsm } = config;
+  const keys = config.account.keys.map((key, index) => ({ ...key, field: `spec.keys[${index}]` }));
+  const account: TokenRequest = { ...config.account, keys, pin: () => readPin(config.pins.accountFile) };
+  const service: TokenRequest = { ...config.service, pin: () => readPin(config.pins.serviceFile) };
+  if (softhsm === undefined) return deviceKeys(modulePath, known?.file, account, service);
+  if (known !== undefined) {
+    return growTokens(modulePath, softhsm.directory, known.archive!, known.file, account, service);
+  }
+  // The token must exist before a key can be imported into it.
+  const generated: TokenRequest = { ...account, keys: keys.filter(({ imported }) => imported === undefined) };
+  return createTokens(modulePath, softhsm.directory, readPin(softhsm.securityOfficerPinFile), generated, service);
+}

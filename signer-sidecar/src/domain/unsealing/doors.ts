@@ -1,0 +1,148 @@
+/** Asks the doors of a signer, one after the other and again, to open sealed keys. */
+import { lookup } from 'node:dns/promises';
+import { readFileSync } from 'node:fs';
+import { request } from 'node:https';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { PeerCertificate } from 'node:tls';
+import type { TesseraKeysConfig } from '@quorum-operator/common/contracts/tessera-keys-config.ts';
+import { publicKeyOf, type SealedKey } from '@quorum-operator/common/formats/sealed-key.ts';
+import type { Logger } from 'pino';
+
+const PATH = '/v1/tessera-keys/open';
+const TIMEOUT_MS = 10_000;
+const MAX_ANSWER = 64 * 1024;
+const PAUSE = { firstMs: 250, maxMs: 5_000 };
+
+/** A door said no for good: asking again changes nothing. */
+export class KeyRefusedError extends Error {
+  override name = 'KeyRefusedError';
+}
+
+/** No door opened the key in time. */
+export class DoorsAwayError extends Error {
+  override name = 'DoorsAwayError';
+}
+
+export type DoorsParts = {
+  readonly node: TesseraKeysConfig['node'];
+  readonly tls: NonNullable<TesseraKeysConfig['tls']>;
+  readonly log: Logger;
+  /** `performance.now()` at which to give up. */
+  readonly until: number;
+};
+
+/**
+ * @returns the private key, 32 bytes; it belongs to `sealed.publicKey`
+ * @throws KeyRefusedError, DoorsAwayError: both say what the doors answered
+ */
+export async function askDoors(doors: readonly string[], sealed: SealedKey, parts: DoorsParts): Promise<Buffer> {
+  let pause = PAUSE.firstMs;
+  for (;;) {
+    const failures: string[] = [];
+    for (const url of doors) {
+      for (const address of await addressesOf(url, failures)) {
+        const answer = await ask(url, address, sealed, parts).catch((error: Error) => {
+          if (error instanceof KeyRefusedError) throw error;
+          return error.message;
+        });
+        if (typeof answer !== 'string') return answer;
+        failures.push(`${address}: ${answer}`);
+      }
+    }
+    const why = [...new Set(failures)].slice(0, 4).join('; ');
+    if (performance.now() + pause > parts.until) {
+      throw new DoorsAwayError(`no door of the signer opened key ${sealed.name} in time: ${why}`);
+    }
+    parts.log.warn({ name: sealed.name, why }, 'no door opened the key; they are asked again');
+    await sleep(pause * (0.75 + Math.random() / 2));
+    pause = Math.min(pause * 2, PAUSE.maxMs);
+  }
+}
+
+async function addressesOf(url: string, failures: string[]): Promise<string[]> {
+  const { hostname } = new URL(url);
+  try {
+    const found = await lookup(hostname.replace(/^\[|\]$/g, ''), { all: true });
+    return found.map(({ address }) => address);
+  } catch (error) {
+    failures.push(`${hostname}: ${(error as NodeJS.ErrnoException).code ?? 'not found'}`);
+    return [];
+  }
+}
+
+/** @throws Error that may pass; KeyRefusedError ends everything */
+async function ask(url: string, address: string, sealed: SealedKey, parts: DoorsParts): Promise<Buffer> {
+  const { status, text } = await post(url, address, JSON.stringify(sealed), parts);
+  const answer = parse(text);
+  if (status === 200) return checked(answer.privateKey, sealed);
+  const message = `${status} ${answer.error ?? 'without a reason'}`;
+  // 401: of a door whose authorities are about to change; 404: it does not sign, and another one may
+  if ([400, 403, 422].includes(status)) {
+    throw new KeyRefusedError(`the signer does not open key ${sealed.name}: ${message}`);
+  }
+  throw new Error(message);
+}
+
+function checked(privateKey: unknown, sealed: SealedKey): Buffer {
+  const key = Buffer.from(typeof privateKey === 'string' ? privateKey : '', 'base64');
+  if (key.length === 32 && publicKeyOf(key) === sealed.publicKey) return key;
+  throw new Error('the door answered with another key');
+}
+
+function parse(text: string): { privateKey?: unknown; error?: unknown } {
+  try {
+    return JSON.parse(text) as { privateKey?: unknown; error?: unknown };
+  } catch {
+    return {};
+  }
+}
+
+function post(url: string, address: string, body: string, { node, tls }: DoorsParts) {
+  const { hostname, port } = new URL(url);
+  return new Promise<{ status: number; text: string }>((resolve, reject) => {
+    const call = request(
+      {
+        host: address,
+        port: port || 443,
+        ...(/^[\d.:[\]]+$/.test(hostname) ? {} : { servername: hostname }),
+        path: PATH,
+        method: 'POST',
+        agent: false,
+        timeout: TIMEOUT_MS,
+        // read each time: certificates are renewed while this waits
+        ca: readFileSync(tls.organizationCaFile),
+        cert: readFileSync(tls.certFile),
+        key: readFileSync(tls.keyFile),
+        minVersion: 'TLSv1.3',
+        checkServerIdentity: (_, certificate) => wrongDoor(certificate, node),
+        headers: { 'content-type': 'application/json', 'content-length': Buffer.byteLength(body) },
+      },
+      (response) => {
+        const chunks: Buffer[] = [];
+        let size = 0;
+        response.on('data', (chunk: Buffer) => {
+          size += chunk.length;
+          if (size > MAX_ANSWER) response.destroy(new Error('the answer is too long'));
+          else chunks.push(chunk);
+        });
+        response.on('error', reject);
+        response.on('end', () => {
+          const text = Buffer.concat(chunks).toString('utf8');
+          for (const chunk of chunks) chunk.fill(0);
+          resolve({ status: response.statusCode ?? 0, text });
+        });
+      },
+    );
+    call.on('timeout', () => call.destroy(new Error('it does not answer')));
+    call.on('error', reject);
+    call.end(body);
+  });
+}
+
+/** A door of this organization; which one does not matter, as the answer proves itself. */
+function wrongDoor(certificate: PeerCertificate, { consortium, organization }: DoorsParts['node']): Error | undefined {
+  const own = ['node', 'signer'].map((role) => `URI:quorum-operator://${consortium}/${organization}/${role}/`);
+  const names = (certificate.subjectaltname ?? '').split(', ');
+  if (names.some((name) => own.some((prefix) => name.startsWith(prefix)))) return undefined;
+  return new Error('its certificate is not of a door of this organization');
+}

@@ -1,0 +1,64 @@
+/** A signer whose database is away when its door starts: a real token, a real Postgres. */
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import pino from 'pino';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { MemoryHsm } from '../../../test/accounts/memory-hsm-fixture.ts';
+import { OPERATOR_URI, post, TestPki, testConfig, until } from '../../../test/gateway/door-fixture.ts';
+import { TestPostgres } from '../../../test/store/postgres-fixture.ts';
+import { makeTestToken, type TestToken } from '../../../test/token/softhsm-fixture.ts';
+import { type RunningDoor, startDoor } from '../../programs/door.ts';
+
+const log = pino({ level: 'silent' });
+let token: TestToken;
+let postgres: TestPostgres;
+let pki: TestPki;
+let door: RunningDoor | undefined;
+
+beforeAll(async () => {
+  [token, postgres, pki] = await Promise.all([makeTestToken(), TestPostgres.start(), TestPki.create()]);
+});
+afterAll(async () => {
+  await door?.stop();
+  await postgres?.stop();
+  pki?.remove();
+  rmSync(token.directory, { recursive: true, force: true });
+});
+
+/** A container of the pod starts; the one before has ended. */
+async function restart(): Promise<void> {
+  await door?.stop();
+  const pinFile = join(token.directory, 'service-pin');
+  if (door === undefined) writeFileSync(pinFile, 'service-4711', { mode: 0o600 });
+  const { label: tokenLabel, serial: tokenSerial, keys } = token.record.service;
+  const hsm = new MemoryHsm(4);
+  const config = testConfig(pki, {
+    upstream: { http: 'http://127.0.0.1:9', ws: 'ws://127.0.0.1:9', metrics: 'http://127.0.0.1:9/metrics' },
+    signer: {
+      name: 'alpha-signer',
+      accounts: [{ name: 'default', address: hsm.account.address, keyId: '00' }],
+      hsm: { modulePath: 'x', tokenLabel: 'x', tokenSerial: 'x' },
+      service: {
+        hsm: { ...token.options, softhsm: token.options.softhsm!, pinFile, tokenLabel, tokenSerial },
+        keyId: keys[0]!.id,
+      },
+      database: postgres.config,
+    },
+  });
+  door = await startDoor(config, log, { hsm });
+}
+
+async function serviceTokenReady(): Promise<boolean> {
+  const client = await pki.issue(pki.operator, OPERATOR_URI);
+  const { text } = await post(door!.ports.ops, pki, '', { method: 'GET', path: '/metrics', client });
+  return /^quorum_signer_service_hsm_ready 1$/m.test(text);
+}
+
+test('the service token of a container that starts again is logged in without it', async () => {
+  await restart();
+  await until(serviceTokenReady);
+  await postgres.kill();
+  await restart();
+  expect(await serviceTokenReady()).toBe(false);
+  await until(serviceTokenReady, 120_000);
+});

@@ -1,0 +1,149 @@
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { BackupConfig } from '@quorum-operator/common/contracts/backup-config.ts';
+import type { Outcome } from '@quorum-operator/common/formats/backup/failure.ts';
+import { generateX25519Identity, identityToRecipient } from 'age-encryption';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { runBackup } from './backup.ts';
+
+let folder: string;
+let config: BackupConfig;
+const place = () => readdirSync(join(folder, 'place')).sort();
+
+beforeEach(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'quorum-backup-run-'));
+  for (const name of ['secret', 'proof', 'scratch', 'place']) mkdirSync(join(folder, name));
+  writeFileSync(join(folder, 'secret', 'nodekey'), '42'.repeat(32));
+  writeFileSync(join(folder, 'resources.json'), '{}');
+  config = {
+    name: '',
+    time: '',
+    backup: { namespace: 'demo-alpha', name: 'nightly' },
+    consortium: 'demo',
+    organization: 'alpha',
+    recipients: [await identityToRecipient(await generateX25519Identity())],
+    restoreTest: true,
+    retention: { count: 2 },
+    destination: { kind: 'volume', directory: join(folder, 'place'), claim: 'backups' },
+    objects: [
+      {
+        content: 'NodeKeys',
+        directory: join(folder, 'secret'),
+        manifest: { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'member-nodekey', namespace: 'demo-alpha' } },
+      },
+    ],
+    resourcesFile: join(folder, 'resources.json'),
+    signers: [],
+    databases: [],
+    embedded: [],
+    expected: NOTHING,
+    spoolDirectory: join(folder, 'spool'),
+    scratchDirectory: join(folder, 'scratch'),
+    proofDirectory: join(folder, 'proof'),
+  };
+});
+afterEach(() => rmSync(folder, { recursive: true }));
+
+const NOTHING = { nodeKeys: [], tesseraKeys: [], genesis: [], tokens: [] };
+/** No key gives this address, so a trial that expects it fails. */
+const UNKNOWN = { ...NOTHING, nodeKeys: [{ secret: 'member-nodekey', address: `0x${'0'.repeat(40)}` }] };
+
+/** Both containers of the backup of a day in January 2026, or the first alone. @returns the last words */
+async function backup(
+  day: number,
+  changes: Partial<BackupConfig> = {},
+  steps: readonly ('write' | 'prove')[] = ['write', 'prove'],
+): Promise<Outcome | undefined> {
+  const date = String(day).padStart(2, '0');
+  const [file, log] = [join(folder, 'config.json'), join(folder, 'last-words')];
+  const one = { ...config, name: `nightly-202601${date}030000`, time: `2026-01-${date}T03:00:00Z`, ...changes };
+  writeFileSync(file, JSON.stringify(one));
+  writeFileSync(log, '');
+  // each pod has a memory of its own
+  rmSync(join(folder, 'proof', 'identity'), { force: true });
+  for (const step of steps) {
+    const ended = await runBackup(step, file, log).then(
+      () => true,
+      () => false,
+    );
+    if (!ended) break;
+  }
+  const said = readFileSync(log, 'utf8');
+  return said === '' ? undefined : (JSON.parse(said) as Outcome);
+}
+
+describe('backups that fail', () => {
+  it('leave no archive beside a verified one', async () => {
+    expect(await backup(1)).toMatchObject({ ok: true, backup: { verified: true } });
+    for (const day of [2, 3])
+      expect(await backup(day, { expected: UNKNOWN })).toMatchObject({ reason: 'RestoreFailed' });
+    expect(place()).toEqual(['nightly-20260101030000']);
+  });
+
+  it('leave the newest archive alone while nothing is proved, and none once something is', async () => {
+    for (const day of [1, 2, 3]) await backup(day, { expected: UNKNOWN });
+    expect(place()).toEqual(['nightly-20260103030000']);
+    await backup(4);
+    expect(place()).toEqual(['nightly-20260104030000']);
+  });
+
+  it('are cleared away by the next one when they were killed in the middle, and what others wrote stays', async () => {
+    await backup(1);
+    await backup(2, {}, ['write']);
+    for (const name of ['nightly-20260103030000', 'nightly-other', 'weekly-20260103030000'])
+      mkdirSync(join(folder, 'place', name));
+    writeFileSync(join(folder, 'place', 'nightly-20260103030000', 'backup.tar.gz.age.part'), 'half');
+    writeFileSync(join(folder, 'place', 'nightly-other', 'backup.tar.gz.age'), 'mine');
+    // before it is tried: there may be no room for it otherwise
+    await backup(4, {}, ['write']);
+    expect(place()).toEqual([
+      'nightly-20260101030000',
+      'nightly-20260104030000',
+      'nightly-other',
+      'weekly-20260103030000',
+    ]);
+  });
+});
+
+describe('a snapshot that nobody has opened', () => {
+  const unopened = 'its storage may make no volumes of snapshots';
+  const snapshot = (name: string) => ({
+    snapshot: { name, node: 'member', shown: 'ChainData (not opened)', unopened },
+  });
+
+  it('leaves its backup unverified, and the archive is kept as any that was restored', async () => {
+    await backup(1);
+    for (const day of [2, 3, 4]) {
+      const said = await backup(day, snapshot(`s${day}`));
+      const untried = `VolumeSnapshot s${day} of member: ${unopened}`;
+      expect(said).toMatchObject({ ok: true, backup: { verified: false, untried, restoreTriedAt: expect.anything() } });
+      expect(said).toHaveProperty('kept.0', { name: `nightly-2026010${day}030000`, verified: false });
+    }
+    // two by retention, and the last one that is verified
+    expect(place()).toEqual(['nightly-20260101030000', 'nightly-20260103030000', 'nightly-20260104030000']);
+  });
+});
+
+describe('retention', () => {
+  it('names the snapshots of the backups that it deletes, and no others', async () => {
+    for (const day of [1, 2, 3, 4]) {
+      const name = `nightly-2026010${day}030000`;
+      const said = await backup(day, day === 2 ? {} : { snapshot: { name, node: 'member' } });
+      const gone = day === 3 ? { snapshots: ['nightly-20260101030000'] } : {};
+      expect(said).toEqual({ ok: true, backup: expect.anything(), kept: expect.anything(), ...gone });
+    }
+  });
+
+  it('lets go of no backup of another network, which had the same names', async () => {
+    await backup(1, { network: 'of before' });
+    for (const day of [2, 3, 4]) await backup(day, { network: 'begun anew' });
+    expect(place()).toEqual(['nightly-20260101030000', 'nightly-20260103030000', 'nightly-20260104030000']);
+  });
+
+  it('keeps so many where no restore is tried, and the verified ones of before', async () => {
+    await backup(1);
+    for (const day of [2, 3, 4, 5]) await backup(day, { restoreTest: false });
+    expect(place()).toEqual(['nightly-20260101030000', 'nightly-20260104030000', 'nightly-20260105030000']);
+  });
+});

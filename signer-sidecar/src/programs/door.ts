@@ -1,0 +1,421 @@
+/** `door`: puts the parts together, starts them in an order that waits for nobody, and takes them down again. */
+import { hostname, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type DoorConfig, readDoorConfig, type SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { SelfTests } from '@quorum-operator/common/contracts/evidence.ts';
+import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
+import { ChainedLog } from '@quorum-operator/common/formats/logs/chain.ts';
+import { type LineOutput, noOutput } from '@quorum-operator/common/formats/logs/output.ts';
+import type { Logger } from 'pino';
+import { StatusPoller } from '../adapters/geth/status-poller.ts';
+import { type HsmRecords, type HsmTuning, startHsm } from '../adapters/hsm/client.ts';
+import { GoodPin } from '../adapters/hsm/good-pin.ts';
+import type { TestEntry } from '../adapters/hsm/test-digests.ts';
+import type { AccountHsm, HsmClient, HsmOptions, ServiceHsm } from '../adapters/hsm/types.ts';
+import { openStore } from '../adapters/store/open.ts';
+import type { Store } from '../adapters/store/store.ts';
+import { createLogger } from '../base/log.ts';
+import { Metrics } from '../base/metrics.ts';
+import type { RestRoute } from '../base/rest-route.ts';
+import { readTlsFiles, TlsWatcher } from '../base/tls-files.ts';
+import { checkpointKeys, healthCheckKeyIds } from '../domain/accounts/imported.ts';
+import {
+  accountCheckpointKey,
+  type CheckpointKey,
+  type CheckpointOptions,
+  serviceCheckpointKey,
+} from '../domain/audit/checkpoints.ts';
+import { type ExportOptions, exportAudit } from '../domain/audit/export.ts';
+import { beginSelfTest } from '../domain/audit/self-test.ts';
+import { dumpStore } from '../domain/backup/store-dump.ts';
+import { type Credentials, openCredentials } from '../domain/credentials/open.ts';
+import { pinMemoryKey, SharedPinMemory } from '../domain/credentials/shared-pin-memory.ts';
+import { type Forwarding, openForwarding } from '../domain/forward/open.ts';
+import { AuditCheck } from '../domain/ledger/audit-check.ts';
+import { routesOfLedger, startLedger } from '../domain/ledger/run.ts';
+import { LogSealer } from '../domain/logs/sealer.ts';
+import { PolicyEngine } from '../domain/policies/engine.ts';
+import { PolicyFile } from '../domain/policies/file.ts';
+import { PolicyHistory } from '../domain/policies/history.ts';
+import type { RepairOptions } from '../domain/signing/transactions/repair.ts';
+import { Signer } from '../domain/signing/transactions/signer.ts';
+import { KeyOpening } from '../domain/unsealing/opening.ts';
+import { CANARY } from '../server/evidence/canary.ts';
+import { EvidenceCollector } from '../server/evidence/collector.ts';
+import { runSelfTests } from '../server/evidence/self-tests.ts';
+import { Authenticator } from '../server/gateway/authenticate.ts';
+import { Dispatcher } from '../server/gateway/dispatch.ts';
+import { Door } from '../server/gateway/door.ts';
+import { type DrainTimes, defaultDrainTimes } from '../server/gateway/drain.ts';
+import { RestRouter } from '../server/gateway/rest.ts';
+import { reportRoutes } from '../server/gateway/rest-reports.ts';
+import { ticketRoutes } from '../server/gateway/rest-tickets.ts';
+import { signerRoutes } from '../server/gateway/routes.ts';
+import { Tickets } from '../server/gateway/tickets.ts';
+import { TokenVerifier } from '../server/gateway/tokens.ts';
+import { nodeAnswers, nodeListens, ProbeServer, warmUp } from '../server/ops/probes.ts';
+import { ReplicationWatch } from '../server/ops/replication.ts';
+import { type AuditSource, type DumpSource, OpsServer } from '../server/ops/server.ts';
+import { withObserved } from '../server/ops/signer-status.ts';
+
+/** From the deletion of a pod until every Kubernetes node has removed its endpoint. */
+const ENDPOINT_REMOVAL_MS = 5_000;
+
+/** In a pod, also wait for clients that send a request every second. */
+const QUIET_MS = 1_500;
+
+/** Time to stop the HSM process and the database after the drain. With the drain it must fit the pod's grace period of 30 s. */
+const CLEANUP_MS = 5_000;
+
+/** A new pod waits this long for its signer before it reports ready without it. A node must not depend on the signer's database. */
+const WARM_UP_MS = 15_000;
+
+/** So long doors that start do not try a PIN of the service token that it has refused. */
+const SERVICE_PIN_SECONDS = 3_600;
+
+/** Test signatures of a token that one audit entry is for: two hours without any other. */
+const HEALTH_CHECKS = 240;
+
+/** What tests put in place of the real parts. */
+export interface DoorOverrides {
+  hsm?: HsmClient;
+  hsmTuning?: Partial<HsmTuning>;
+  store?: Store;
+  repair?: RepairOptions;
+  checkpoints?: CheckpointOptions;
+  /** The process' log, whose end is signed when there is a key for that. */
+  chained?: ChainedLog;
+  /** Where the ledger's lines go; absent: nowhere. */
+  ledgerOutput?: LineOutput;
+  /** Without the ledger's observer, which asks the node by itself. */
+  ledger?: false;
+  tlsPollMs?: number;
+  /** Between two looks at the nodes that can be asked. */
+  lookMs?: number;
+  /** Between two checks of the database's replicas. */
+  replicationMs?: number;
+  drain?: Partial<DrainTimes>;
+  /** Minimum duration of the preStop hook. */
+  preStopMs?: number;
+  /** How long readiness waits for the signer after the start. Default: 0. */
+  warmUpMs?: number;
+}
+
+export interface RunningDoor {
+  ports: { door: number; ops: number; probes: number };
+  metrics: Metrics;
+  /** Moves clients to other gateways, finishes what is in flight, and stops the HSM and the database. Takes at most 29 s. */
+  stop(): Promise<void>;
+}
+
+/** @throws Error when a TLS file cannot be read or a port is taken; everything else is waited for while running */
+export async function startDoor(config: DoorConfig, log: Logger, overrides: DoorOverrides = {}): Promise<RunningDoor> {
+  let tls = readTlsFiles(config.tls);
+  const metrics = new Metrics();
+  const forwarding = openForwarding(config, () => tls, metrics, log, overrides);
+  const { nodes, privates, state, own, close: closeForwarding } = forwarding;
+  const answers = nodeAnswers(own);
+  const listens = config.upstream === null ? answers : nodeListens(config.upstream.http);
+  let serving: { door: Door; warm(): boolean } | undefined;
+  const probes = new ProbeServer({
+    ready: async () => serving?.warm() === true && (await answers()),
+    geth: listens,
+    preStop: async () => {
+      await serving?.door.handOver(overrides.preStopMs ?? ENDPOINT_REMOVAL_MS);
+      return true;
+    },
+  });
+  const probesPort = await probes.listen(config.listen.probes);
+
+  const signing =
+    config.signer === undefined ? undefined : await startSigner(config, forwarding, metrics, log, overrides);
+  const tickets = signing?.tickets;
+  const authenticator = new Authenticator(new TokenVerifier(config.issuers), tickets, config.node, () => tls);
+  const dispatcher = new Dispatcher({ nodes, privates, state, signer: signing?.signer, metrics, log });
+  const rest = new RestRouter([...(signing?.routes ?? []), ...routesOfLedger(config, signing?.store)]);
+  const drainTimes = { ...defaultDrainTimes, ...overrides.drain };
+  const door = new Door({ config, tls, authenticator, tickets, dispatcher, rest, nodes, metrics, log, drainTimes });
+  const status = new StatusPoller(own, config.chain.configHash, () => signing?.status());
+  let listening = { door: config.listen.door.port, ops: config.listen.ops.port };
+  const evidence = new EvidenceCollector({
+    processes: config.evidence.processes.map(({ command, ...process }) => ({
+      ...process,
+      ...(command === undefined ? {} : { command }),
+    })),
+    tls: () => tls,
+    listeners: () => [
+      { name: 'door', port: listening.door, mutual: false },
+      { name: 'ops', port: listening.ops, mutual: true },
+    ],
+    door: { config, port: () => listening.door, tls: () => tls, chain: own },
+    selfTests: signing?.selfTests,
+  });
+  const ops = new OpsServer({
+    config,
+    tls: () => tls,
+    status,
+    evidence,
+    registry: metrics.registry,
+    chain: own,
+    audit: signing?.audit,
+    dump: signing?.dump,
+    keyOpening: signing?.keyOpening,
+    log,
+  });
+  const reload = (files: typeof tls) => {
+    door.reload(files);
+    ops.reload(files);
+    tls = files;
+  };
+  const watcher = new TlsWatcher(config.tls, tls, reload, log, overrides.tlsPollMs);
+  let nodeUp = false;
+  const watchNode = setInterval(async () => {
+    nodeUp = await answers();
+  }, overrides.lookMs ?? 5_000).unref();
+  metrics.gauge('quorum_door_node_up', '1 when geth answered lately.', () => (nodeUp ? 1 : 0));
+  listening = { door: await door.listen(), ops: await ops.listen() };
+  serving = { door, warm: warmUp(() => signing?.status().ready ?? true, overrides.warmUpMs ?? 0) };
+  const ports = { ...listening, probes: probesPort };
+  const ledgerOutput = overrides.ledgerOutput ?? noOutput;
+  const ledger =
+    overrides.ledger === false
+      ? undefined
+      : startLedger({ config, chain: own, state, store: signing?.store, status, metrics, output: ledgerOutput, log });
+  log.info({ ports, node: config.node, signer: config.signer?.name }, 'door open');
+
+  const stop = async () => {
+    log.info('stopping: moving clients to other gateways');
+    probes.drain();
+    clearInterval(watchNode);
+    await door.drain();
+    await ledger?.stop();
+    await signing?.stop();
+    watcher.close();
+    await ops.close();
+    await probes.close();
+    await closeForwarding();
+    log.info('stopped');
+  };
+  return { ports, metrics, stop };
+}
+
+interface Signing {
+  signer: Signer;
+  audit: AuditSource;
+  dump: DumpSource;
+  keyOpening: KeyOpening | undefined;
+  store: Store;
+  tickets: Tickets;
+  routes: RestRoute[];
+  selfTests(all: boolean): Promise<SelfTests>;
+  status(): SignerStatus;
+  stop(): Promise<void>;
+}
+
+async function startSigner(
+  config: DoorConfig,
+  { nodes, privates, state }: Forwarding,
+  metrics: Metrics,
+  log: Logger,
+  overrides: DoorOverrides,
+): Promise<Signing> {
+  const signerConfig = config.signer!;
+  const store = overrides.store ?? openStore(signerConfig.database, log);
+  const pinKey = pinMemoryKey(signerConfig.database);
+  // called once a token is logged in to, long after there is a signer
+  const testEntry: TestEntry = ({ address, id }) =>
+    beginSelfTest(signer.context.audit, { address, keyId: id }, 'health check of the token', HEALTH_CHECKS);
+  const pins = new SharedPinMemory(store, pinKey);
+  const testKeyIds = healthCheckKeyIds(signerConfig.accounts);
+  const hsm =
+    overrides.hsm ??
+    (await startHsm(defined(signerConfig.hsm), log, overrides.hsmTuning, { pins, testEntry, testKeyIds }));
+  // nobody brings this PIN but by its file: whoever has set it right at the token starts a door anew
+  const servicePins = new SharedPinMemory(store, pinKey, SERVICE_PIN_SECONDS);
+  const service =
+    signerConfig.service && (await startService(signerConfig.service, metrics, log, { pins: servicePins, testEntry }));
+  const policies = followPolicies(signerConfig.policiesFile, metrics, log);
+  const history = policies && new PolicyHistory(store, config.node.organization, policies.file);
+  history?.start();
+  const account = accountOf(hsm);
+  let credentials: Credentials | undefined;
+  const signer = new Signer({
+    config: signerConfig,
+    chainConfig: config.chain,
+    // replicas of a signer without nodes have one configuration, and a name each
+    ...(config.node.role === 'Signer' ? { node: hostname(), replicaOf: config.node.name } : { node: config.node.name }),
+    organization: config.node.organization,
+    hsm,
+    store,
+    chain: nodes,
+    privates,
+    state,
+    log,
+    ...(overrides.repair === undefined ? {} : { repair: overrides.repair }),
+    ...(overrides.checkpoints === undefined ? {} : { checkpoints: overrides.checkpoints }),
+    ...(service === undefined ? {} : { checkpointKey: service.key }),
+    onAudit: {
+      entries: (entries) => metrics.auditEntries(entries.map(({ purpose }) => purpose.kind)),
+      checkpoint: (seconds) => metrics.auditCheckpoint(seconds),
+      failure: (what) => metrics.auditFailure(what),
+    },
+    policies: policies?.engine,
+    authorizers: account === undefined ? [] : [{ authorize: (caller) => credentials!.access.authorize(caller) }],
+    onRefusal: (rule) => metrics.policyRefusal(rule),
+    onSignature: (purpose, seconds, ok) => metrics.signature(purpose, seconds, ok),
+    onReport: (account, report) => metrics.report(account.address, report),
+    onForeign: (address, count) => metrics.foreign(address, count),
+  });
+  const usable = () => hsm.ready() || hsm.idle?.() === true;
+  metrics.gauge('quorum_signer_hsm_ready', '1 when the HSM can sign for an open session.', () => (usable() ? 1 : 0));
+  const failing = new Set(['PIN_INCORRECT', 'PIN_LOCKED', 'PIN_UNREADABLE', 'TOKEN_NOT_FOUND', 'MODULE_NOT_LOADED']);
+  metrics.gauge(
+    'quorum_signer_hsm_login_failing',
+    '1 while the token cannot be logged in to: PIN, token or module.',
+    () => (failing.has(hsm.lastError()?.code ?? '') ? 1 : 0),
+  );
+  metrics.gauge('quorum_signer_logged_in', '1 while the account token is logged in.', () => (hsm.ready() ? 1 : 0));
+  metrics.gauge('quorum_signer_database_up', '1 when the database answers.', () => (store.ready() ? 1 : 0));
+  if (account !== undefined) {
+    const { audit } = signer.context;
+    credentials = openCredentials({
+      node: { ...config.node, name: signer.context.node },
+      signer: signerConfig,
+      store,
+      hsm: account,
+      audit,
+      metrics,
+      log,
+    });
+  }
+  const publicKeys = () =>
+    [...checkpointKeys(hsm.keys(), signer.context.accounts.all()), ...(service?.hsm.keys() ?? [])].map(
+      ({ publicKey }) => publicKey,
+    );
+  const auditCheck = new AuditCheck({ store, publicKeys, registry: metrics.registry, log });
+  auditCheck.start();
+  const key = service?.key ?? accountCheckpointKey(hsm, signer.context.accounts.all()[0]!);
+  const { chained } = overrides;
+  const sealer = chained && new LogSealer({ chained, key, audit: signer.context.audit, store, log });
+  sealer?.start();
+  signer.start();
+  const stop = async () => {
+    credentials?.stop();
+    tickets.stop();
+    history?.stop();
+    policies?.file.close();
+    await Promise.all([auditCheck.stop(), sealer?.stop()]);
+    await signer.stop();
+    await Promise.all([hsm.stop(), service?.hsm.stop()]);
+    await store.close();
+  };
+  const keyOpening =
+    service &&
+    new KeyOpening({
+      organization: config.node.organization,
+      tokenLabel: signerConfig.service!.hsm.tokenLabel,
+      hsm: service.hsm,
+      audit: signer.context.audit,
+      registry: metrics.registry,
+      log,
+    });
+  const audit: AuditSource = (write, options: ExportOptions) => exportAudit(store, write, options);
+  const dump: DumpSource = (write) => dumpStore(store, write);
+  const reports = service === undefined ? [] : reportRoutes(signer.context, config.node.organization, service.key);
+  const tickets = new Tickets(store, config.node.organization);
+  tickets.start();
+  const more = [...(credentials?.routes ?? []), ...ticketRoutes(tickets), ...reports];
+  const routes = signerRoutes(signer.context, more);
+  const { database } = signerConfig;
+  const replication = database.kind === 'postgres' ? new ReplicationWatch(store, overrides.replicationMs) : undefined;
+  const status = () => withObserved(withPolicies(signer.status(), policies?.file), { hsm, database, replication });
+  const { organization } = config.node;
+  const written = chained && { log: chained, folder: tmpdir() };
+  const selfTests = (all: boolean) =>
+    runSelfTests(
+      { organization, queries: store, chain: nodes, key: service?.key, audit: signer.context.audit, written },
+      all,
+    );
+  return { signer, audit, dump, keyOpening, store, tickets, routes, selfTests, status, stop };
+}
+
+/** The second HSM process: the service token's, which nobody has to open. */
+async function startService(
+  { hsm: options, keyId }: NonNullable<SignerConfig['service']>,
+  metrics: Metrics,
+  log: Logger,
+  records: HsmRecords,
+): Promise<{ hsm: ServiceHsm; key: CheckpointKey }> {
+  // for times without the database; the account token needs none, as users' sessions are in there
+  const goodPin = new GoodPin(join(tmpdir(), `service-pin-${encodeURIComponent(options.tokenSerial)}`));
+  const hsm = await startHsm(
+    defined(options),
+    log.child({ token: 'service' }),
+    {},
+    { ...records, goodPin, testKeyIds: [keyId] },
+  );
+  const help = '1 when the service token can sign checkpoints of the audit log.';
+  metrics.gauge('quorum_signer_service_hsm_ready', help, () => (hsm.ready() ? 1 : 0));
+  return { hsm, key: serviceCheckpointKey(hsm, keyId) };
+}
+
+/** Without the fields that are not there, as the HSM client wants them. */
+function defined(options: SignerConfig['hsm']): HsmOptions {
+  return Object.fromEntries(
+    Object.entries(options).filter(([, value]) => value !== undefined),
+  ) as unknown as HsmOptions;
+}
+
+/** The HSM process if it is one that users open, as all are but tests' own. */
+function accountOf(hsm: HsmClient): AccountHsm | undefined {
+  return 'credential' in hsm ? (hsm as AccountHsm) : undefined;
+}
+
+function followPolicies(
+  path: string | undefined,
+  metrics: Metrics,
+  log: Logger,
+): { file: PolicyFile; engine: PolicyEngine } | undefined {
+  if (path === undefined) return undefined;
+  const file = new PolicyFile(path, log);
+  metrics.policies(
+    () => file.status(),
+    () => file.failures(),
+  );
+  return { file, engine: new PolicyEngine(() => file.snapshot()) };
+}
+
+/** Without policies nothing is signed, so a signer that has none is not ready. */
+function withPolicies(status: SignerStatus, file: PolicyFile | undefined): SignerStatus {
+  if (file === undefined) return status;
+  const policies = file.status();
+  if (policies.hash !== undefined) return { ...status, policies };
+  return { ...status, policies, ready: false, lastError: policies.error ?? 'no policies are loaded' };
+}
+
+/** `door --config F`: runs until SIGTERM or SIGINT. */
+export async function runDoor(configFile: string): Promise<void> {
+  const config = readDoorConfig(configFile);
+  const { consortium, organization, name, role } = config.node;
+  const writer = [consortium, organization, role === 'Signer' ? hostname() : name, Date.now().toString(36)].join('/');
+  const chained = new ChainedLog(process.stdout, writer, CANARY);
+  const log = createLogger(config.logging.level, 'door', chained);
+  // In a node's pod SIGTERM comes after geth has exited, and waiting then would keep a validator out of consensus.
+  // There geth's preStop hook has waited for the endpoint's removal.
+  const drain = { ...defaultDrainTimes, minMs: config.upstream === null ? ENDPOINT_REMOVAL_MS : 0, quietMs: QUIET_MS };
+  const door = await startDoor(config, log, { chained, ledgerOutput: chained.output, drain, warmUpMs: WARM_UP_MS });
+  const signal = await new Promise<string>((resolve) => {
+    process.once('SIGTERM', resolve);
+    process.once('SIGINT', resolve);
+  });
+  log.info({ signal }, 'asked to stop');
+  const forced = setTimeout(
+    () => {
+      log.error('did not stop in time');
+      process.exit(1);
+    },
+    drain.maxMs + drain.graceMs + CLEANUP_MS,
+  );
+  await door.stop();
+  clearTimeout(forced);
+}

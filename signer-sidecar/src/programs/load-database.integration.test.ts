@@ -1,0 +1,91 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { PGlite } from '@electric-sql/pglite';
+import type { DatabaseConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import { pino } from 'pino';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { postgresBinaries, TestPostgres } from '../../test/store/postgres-fixture.ts';
+import { openStore } from '../adapters/store/open.ts';
+import { dumpStore } from '../domain/backup/store-dump.ts';
+import { runLoadDatabase } from './load-database.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'backup-load-'));
+const log = pino({ level: 'silent' });
+const dump = join(folder, 'signer-s.ndjson');
+let made: string;
+const closing: (() => Promise<unknown>)[] = [];
+
+const config = (database: object, file = dump) => {
+  const path = join(folder, 'config.json');
+  writeFileSync(path, JSON.stringify({ dump: file, database }));
+  return path;
+};
+
+/** What a door that opens the database afterwards dumps again. */
+async function dumpOf(database: DatabaseConfig): Promise<string> {
+  const store = openStore(database, log);
+  await store.whenReady();
+  let text = '';
+  await dumpStore(store, (lines) => {
+    text += lines;
+  });
+  await store.close();
+  return text;
+}
+
+beforeAll(async () => {
+  const directory = join(folder, 'first');
+  const store = openStore({ kind: 'embedded', directory }, log);
+  await store.whenReady();
+  await store.close();
+  const database = await PGlite.create(directory);
+  const account = `0x${'a'.repeat(40)}`;
+  await database.exec(`INSERT INTO accounts (address, name, key_id, chain_id, genesis_sha256, config_hash)
+    VALUES ('${account}', 'default', '01', 83210, 'g', 'c'); INSERT INTO nonces VALUES ('${account}', 9007199254740993)`);
+  await database.close();
+  made = await dumpOf({ kind: 'embedded', directory });
+  writeFileSync(dump, made);
+});
+afterAll(async () => {
+  for (const close of closing) await close();
+  rmSync(folder, { recursive: true });
+});
+
+describe("a backup's dump is loaded back", () => {
+  it("into a node's embedded database, once: a door opens it and has all that there was", async () => {
+    const database = { kind: 'embedded', directory: join(folder, 'second') } as const;
+    expect(await runLoadDatabase(config(database))).toMatchObject({ nonces: 1 });
+    expect(await dumpOf(database)).toBe(made);
+    await expect(runLoadDatabase(config(database))).rejects.toThrow('nothing is overwritten');
+    expect(await dumpOf(database)).toBe(made);
+  });
+
+  it('not when it is cut off, and then nothing of it is there', async () => {
+    const short = join(folder, 'short');
+    writeFileSync(short, made.split('\n').slice(0, -2).join('\n'));
+    const database = { kind: 'embedded', directory: join(folder, 'third') } as const;
+    await expect(runLoadDatabase(config(database, short))).rejects.toThrow('cut off');
+    expect(await runLoadDatabase(config(database))).toMatchObject({ nonces: 1 });
+  });
+
+  it.each([{}, { certFile: '/tls.crt' }, { certFile: '/tls.crt', passwordFile: '/password' }])(
+    'not by half a login: %j',
+    async (login) => {
+      const place = { kind: 'postgres', host: 'db.example', database: 'signer', user: 'signer', caFile: '/ca.crt' };
+      await expect(runLoadDatabase(config({ ...place, ...login }))).rejects.toThrow('certFile and keyFile');
+    },
+  );
+
+  it.skipIf(postgresBinaries() === undefined)(
+    'into a Postgres, over TLS',
+    async () => {
+      const postgres = await TestPostgres.start();
+      closing.push(() => postgres.stop());
+      expect(await runLoadDatabase(config(postgres.config))).toMatchObject({ nonces: 1 });
+      expect(await dumpOf(postgres.config)).toBe(made);
+      await expect(runLoadDatabase(config(postgres.config))).rejects.toThrow('nothing is overwritten');
+    },
+    120_000,
+  );
+});

@@ -1,0 +1,84 @@
+/** `load-database --config F`: loads the dump of a backup into an empty database, a Postgres or the embedded one. */
+import { createReadStream, readFileSync } from 'node:fs';
+import { PGlite } from '@electric-sql/pglite';
+import { databaseSchema } from '@quorum-operator/common/contracts/door-config.ts';
+import { z } from 'zod';
+import { migrate } from '../adapters/store/migrate.ts';
+import type { Queries } from '../adapters/store/store.ts';
+import { createLogger } from '../base/log.ts';
+import { linesOf } from '../domain/backup/lines.ts';
+import { loadDatabase } from '../domain/backup/load.ts';
+import { postgresClient } from '../domain/backup/postgres.ts';
+
+const file = z.string().startsWith('/');
+const [postgresSchema, embeddedSchema] = databaseSchema.options;
+
+function hasLogin(one: { certFile?: string; keyFile?: string; passwordFile?: string }): boolean {
+  if (one.certFile === undefined && one.keyFile === undefined) return one.passwordFile !== undefined;
+  return one.certFile !== undefined && one.keyFile !== undefined;
+}
+
+const schema = z.strictObject({
+  /** File of the backup, its pieces joined: databases/….ndjson of `kubectl quorum restore --to`. */
+  dump: file,
+  /** As in the configuration of a door; transaction managers may have a password in place of a certificate. */
+  database: z
+    .discriminatedUnion('kind', [
+      postgresSchema.extend({ certFile: file.optional(), keyFile: file.optional(), passwordFile: file.optional() }),
+      embeddedSchema,
+    ])
+    .refine((one) => one.kind === 'embedded' || hasLogin(one), 'needs certFile and keyFile, or a passwordFile'),
+});
+
+/**
+ * All of it or nothing, in one transaction.
+ * @returns rows by table
+ * @throws Error when the dump is not whole, or the database holds something already
+ */
+export async function runLoadDatabase(configFile: string): Promise<Record<string, number>> {
+  const { dump, database } = schema.parse(JSON.parse(readFileSync(configFile, 'utf8')));
+  const lines = linesOf(createReadStream(dump));
+  const rows =
+    database.kind === 'embedded' ? await embedded(database.directory, lines) : await postgres(database, lines);
+  createLogger('info', 'load-database').info({ rows }, 'database loaded');
+  return rows;
+}
+
+async function embedded(directory: string, lines: AsyncIterable<string>): Promise<Record<string, number>> {
+  const database = await PGlite.create(directory);
+  try {
+    return await database.transaction(async (tx) => {
+      const query: Queries['query'] = async <Row>(sql: string, values: unknown[] = []) =>
+        (await tx.query<Row>(sql, values)).rows;
+      return load({ query }, (sql) => tx.exec(sql), lines);
+    });
+  } finally {
+    await database.close();
+  }
+}
+
+type PostgresConfig = Extract<z.output<typeof schema>['database'], { kind: 'postgres' }>;
+
+async function postgres(config: PostgresConfig, lines: AsyncIterable<string>): Promise<Record<string, number>> {
+  const client = postgresClient(config);
+  await client.connect();
+  try {
+    await client.query('BEGIN');
+    const query: Queries['query'] = async (sql: string, values: unknown[] = []) =>
+      (await client.query(sql, values)).rows;
+    const rows = await load({ query }, (sql) => client.query(sql), lines);
+    await client.query('COMMIT');
+    return rows;
+  } finally {
+    // what was not committed is rolled back with the connection
+    await client.end();
+  }
+}
+
+async function load(
+  queries: Queries,
+  exec: (sql: string) => Promise<unknown>,
+  lines: AsyncIterable<string>,
+): Promise<Record<string, number>> {
+  return (await loadDatabase(queries, lines, { exec, migrate: () => migrate(queries, exec) })).rows;
+}

@@ -1,0 +1,22 @@
+import { readFileSync } from 'node:fs';
+import { sealLogs } from '@quorum-operator/common/formats/logs/seal.ts';
+import { z } from 'zod';
+import { createLogger } from '../base/log.ts';
+
+const configuration = z.strictObject({
+  logs: z.string().startsWith('/'),
+  backup: z.string().startsWith('/'),
+  /** File with the private key that signs, 64 hex digits. */
+  keyFile: z.string().startsWith('/'),
+  retentionDays: z.int().min(1),
+});
+
+/** `log-export --config F`: seals and copies what is new, once. @throws Error when the configuration or key cannot be used */
+export async function runLogExport(configFile: string): Promise<void> {
+  const log = createLogger('info', 'log-export');
+  const { keyFile, ...options } = configuration.parse(JSON.parse(readFileSync(configFile, 'utf8')));
+  const key = readFileSync(keyFile, 'utf8').trim().replace(/^0x/, '');
+  if (!/^[0-9a-fA-F]{64}$/.test(key)) throw new Error(`${keyFile} holds no private key: 64 hex digits are expected`);
+  const segments = sealLogs({ ...options, key: `0x${key}` });
+  log.info({ segments, backup: options.backup }, 'logs sealed and copied');
+}

@@ -1,0 +1,253 @@
+/** The container that gives a transaction manager its keys, against doors that are real TLS servers. */
+import { generateKeyPairSync } from 'node:crypto';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { createServer, type Server } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import {
+  readTesseraKeysConfig,
+  type TesseraKeysConfigInput,
+  tesseraKeysConfigSchema,
+} from '@quorum-operator/common/contracts/tessera-keys-config.ts';
+import { publicKeyOf, sealKey } from '@quorum-operator/common/formats/sealed-key.ts';
+import { type Authority, createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { savedAs, unlockedKeyFile } from '@quorum-operator/common/test/key-file-fixture.ts';
+import pino from 'pino';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { decryptProperty, encryptProperty } from '../domain/unsealing/jasypt.ts';
+import { provideKeys } from './tessera-keys.ts';
+
+const rsa = generateKeyPairSync('rsa', { modulusLength: 3072 });
+const sealingKey = rsa.publicKey.export({ type: 'spki', format: 'pem' }).toString();
+const node = { name: 'alpha-tessera', namespace: 'demo-alpha', organization: 'alpha', consortium: 'demo' };
+const raw = generateKeyPairSync('x25519').privateKey.export({ format: 'der', type: 'pkcs8' }).subarray(-32);
+const publicKey = publicKeyOf(raw);
+const owner = { organization: 'alpha', tesseraNode: 'alpha-tessera', name: 'first', publicKey };
+
+let authority: Authority;
+let folder: string;
+let lines: string[];
+const servers: Server[] = [];
+const log = pino({ level: 'debug' }, { write: (line: string) => void lines.push(line) });
+
+beforeAll(async () => {
+  authority = await createAuthority({ commonName: 'alpha', now: new Date(), days: 1 });
+});
+beforeEach(async () => {
+  lines = [];
+  folder = mkdtempSync(join(tmpdir(), 'tessera-keys-'));
+  const own = await leaf('tessera', 'alpha-tessera');
+  writeFileSync(join(folder, 'tls.crt'), own.certificatePem);
+  writeFileSync(join(folder, 'tls.key'), own.keyPem);
+  writeFileSync(join(folder, 'ca.crt'), authority.certificatePem);
+  writeFileSync(join(folder, 'first.json'), JSON.stringify(sealKey(owner, raw, sealingKey)));
+});
+afterEach(() => rmSync(folder, { recursive: true, force: true }));
+afterAll(() => {
+  for (const server of servers) server.close();
+});
+
+const leaf = (role: string, name: string, of = authority) =>
+  issueCertificate({
+    authority: of,
+    now: new Date(),
+    days: 1,
+    commonName: name,
+    uris: [`quorum-operator://demo/alpha/${role}/${name}`],
+    usages: ['client', 'server'],
+  });
+
+type Answer = { status: number; body: object };
+const opens: Answer = { status: 200, body: { privateKey: raw.toString('base64') } };
+
+/** A door that gives its answers in turn, the last one again and again. */
+async function doorOf(answers: Answer[], role = 'node', of = authority): Promise<{ url: string; asked: string[] }> {
+  const { certificatePem, keyPem } = await leaf(role, 'a-door', of);
+  const asked: string[] = [];
+  const options = { cert: certificatePem, key: keyPem, ca: authority.certificatePem, requestCert: true };
+  const server = createServer(options, (request, response) => {
+    let text = '';
+    request.on('data', (chunk) => {
+      text += chunk;
+    });
+    request.on('end', () => {
+      const answer = answers.length > 1 ? answers.shift()! : answers[0]!;
+      asked.push(`${request.method} ${request.url} ${text}`);
+      response.writeHead(answer.status, { 'content-type': 'application/json' }).end(JSON.stringify(answer.body));
+    });
+  });
+  servers.push(server);
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  return { url: `https://127.0.0.1:${(server.address() as AddressInfo).port}`, asked };
+}
+
+function config(doors: string[], changes: Partial<TesseraKeysConfigInput> = {}) {
+  const file = (name: string) => join(folder, name);
+  return tesseraKeysConfigSchema.parse({
+    node,
+    tls: { certFile: file('tls.crt'), keyFile: file('tls.key'), organizationCaFile: file('ca.crt') },
+    directory: file('run'),
+    keys: [{ name: 'first', publicKey, source: 'hsmSealed', sealedFile: file('first.json'), doors }],
+    patienceSeconds: 1,
+    ...changes,
+  });
+}
+
+const written = () => {
+  try {
+    return readdirSync(join(folder, 'run')).sort();
+  } catch {
+    return [];
+  }
+};
+
+test('a door opens the key: the files are what Tessera reads, for owner and group, and nothing of it is in the log', async () => {
+  const { url, asked } = await doorOf([opens]);
+  await provideKeys(config([url]), log);
+  expect(asked).toEqual([`POST /v1/tessera-keys/open ${readFileSync(join(folder, 'first.json'), 'utf8')}`]);
+  expect(JSON.parse(readFileSync(join(folder, 'run/first.key'), 'utf8'))).toEqual({
+    type: 'unlocked',
+    data: { bytes: raw.toString('base64') },
+  });
+  expect(readFileSync(join(folder, 'run/first.pub'), 'utf8')).toBe(publicKey);
+  expect(written().map((name) => statSync(join(folder, 'run', name)).mode & 0o777)).toEqual([0o440, 0o440]);
+  expect(lines.join('')).not.toContain(raw.toString('base64'));
+  await provideKeys(config([url]), log); // another start in the same pod
+});
+
+test('doors that are away, do not sign or have no HSM are asked again, and one after the other', async () => {
+  const noHsm = { status: 503, body: { error: 'the HSM does not open keys now', retryable: true } };
+  const busy = { status: 429, body: { error: 'too many keys were asked for' } };
+  const unsigned = await doorOf([{ status: 404, body: { error: 'this door does not sign' } }]);
+  const coming = await doorOf([noHsm, busy, opens]);
+  await provideKeys(config(['https://127.0.0.1:1', unsigned.url, coming.url], { patienceSeconds: 60 }), log);
+  expect([unsigned.asked.length, coming.asked.length]).toEqual([3, 3]);
+  expect(lines.join('')).toMatch(/ECONNREFUSED.*does not sign.*does not open keys now/);
+});
+
+describe('no key is written, and the error begins with its reason', () => {
+  test.each<[string, () => Promise<TesseraKeysConfigInput>, RegExp]>([
+    ['no door is there', async () => config(['https://127.0.0.1:1']), /^DoorsAway: .*first.*ECONNREFUSED/],
+    ['a host that has no name', async () => config(['https://nobody.invalid:9443']), /^DoorsAway: .*nobody\.invalid/],
+    [
+      'the door refuses',
+      async () => config([(await doorOf([{ status: 422, body: { error: 'does not open with this token' } }])).url]),
+      /^KeyRefused: .*first: 422 does not open/,
+    ],
+    [
+      'the door answers with another key',
+      async () =>
+        config([(await doorOf([{ status: 200, body: { privateKey: Buffer.alloc(32, 9).toString('base64') } }])).url]),
+      /^DoorsAway: .*another key/,
+    ],
+    [
+      'a door of another authority',
+      async () => {
+        const stranger = await createAuthority({ commonName: 'x', now: new Date(), days: 1 });
+        return config([(await doorOf([opens], 'node', stranger)).url]);
+      },
+      /^DoorsAway: .*certificate/,
+    ],
+    [
+      'something of the organization that is no door',
+      async () => config([(await doorOf([opens], 'tessera')).url]),
+      /^DoorsAway: .*not of a door of this organization/,
+    ],
+    [
+      'the sealed file is gone',
+      async () => {
+        rmSync(join(folder, 'first.json'));
+        return config(['https://127.0.0.1:1']);
+      },
+      /^KeyMissing: .*first\.json.*ENOENT/,
+    ],
+    [
+      'the sealed file is of another key',
+      async () => {
+        const other = generateKeyPairSync('x25519').privateKey.export({ format: 'der', type: 'pkcs8' }).subarray(-32);
+        const sealed = sealKey({ ...owner, publicKey: publicKeyOf(other) }, other, sealingKey);
+        writeFileSync(join(folder, 'first.json'), JSON.stringify(sealed));
+        return config(['https://127.0.0.1:1']);
+      },
+      /^KeyInvalid: .*another key/,
+    ],
+    [
+      'the sealed file is none',
+      async () => {
+        writeFileSync(join(folder, 'first.json'), '{"v":1}');
+        return config(['https://127.0.0.1:1']);
+      },
+      /^KeyInvalid: .*wrappedKey/,
+    ],
+  ])('%s', async (_, make, message) => {
+    const made = tesseraKeysConfigSchema.parse(await make());
+    await expect(provideKeys(made, log)).rejects.toThrow(message);
+    expect(written()).toEqual([]);
+  });
+
+  test('the volume cannot be written', async () => {
+    writeFileSync(join(folder, 'run'), 'not a folder');
+    await expect(provideKeys(config(['https://127.0.0.1:1']), log)).rejects.toThrow(/^NotWritten: .*EEXIST/);
+    // a full volume is told of in the same way
+    const full = config([], { directory: '/dev/full', keys: [] });
+    await expect(provideKeys(full, log)).rejects.toThrow(/^NotWritten: /);
+  });
+});
+
+test('a key of a plain Secret, in Development', async () => {
+  const file = join(folder, 'plain');
+  writeFileSync(file, `${raw.toString('base64')}\n`);
+  const key = { name: 'first', publicKey, source: 'secretRef' as const, privateKeyFile: file };
+  await provideKeys(config([], { keys: [key] }), log);
+  expect(written()).toEqual(['first.key', 'first.pub']);
+  writeFileSync(file, Buffer.alloc(32, 1).toString('base64'));
+  await expect(provideKeys(config([], { keys: [key] }), log)).rejects.toThrow(/^KeyInvalid: .*not the private key/);
+});
+
+test.each(Object.entries(savedAs))("Tessera's key file saved as %s reaches Tessera as plain JSON", async (_, save) => {
+  const privateKeyFile = join(folder, 'plain');
+  writeFileSync(privateKeyFile, save(unlockedKeyFile(raw)));
+  const given = config([], { keys: [{ name: 'first', publicKey, source: 'secretRef', privateKeyFile }] });
+  await provideKeys(given, log);
+  expect(JSON.parse(readFileSync(join(given.directory, 'first.key'), 'utf8'))).toEqual(
+    JSON.parse(unlockedKeyFile(raw)),
+  );
+});
+
+describe('the password of a database', () => {
+  test('is in the configuration as Tessera reads it, under a master secret of this start alone', async () => {
+    const template = { jdbc: { url: 'jdbc:postgresql://db/tessera', username: 'tessera' }, peer: [] };
+    writeFileSync(join(folder, 'template.json'), JSON.stringify(template));
+    writeFileSync(join(folder, 'password'), 'p@ss wörd\n');
+    const credentials = {
+      templateFile: join(folder, 'template.json'),
+      passwordFile: join(folder, 'password'),
+      configFile: join(folder, 'run/config.json'),
+      masterSecretFile: join(folder, 'run/master-secret'),
+    };
+    const seen: string[] = [];
+    for (let start = 0; start < 2; start += 1) {
+      await provideKeys(config([], { keys: [], credentials }), log);
+      const made = JSON.parse(readFileSync(credentials.configFile, 'utf8'));
+      expect(made).toEqual({ ...template, jdbc: { ...template.jdbc, password: expect.stringMatching(/^ENC\(.*\)$/) } });
+      const secret = readFileSync(credentials.masterSecretFile, 'utf8');
+      expect(decryptProperty(made.jdbc.password, secret)).toBe('p@ss wörd');
+      expect(() => decryptProperty(made.jdbc.password, `${secret}x`)).toThrow();
+      seen.push(secret);
+    }
+    expect(new Set(seen).size).toBe(2);
+    rmSync(credentials.passwordFile);
+    await expect(provideKeys(config([], { keys: [], credentials }), log)).rejects.toThrow(/^CredentialsMissing: /);
+  });
+
+  test('encryption agrees with what jasypt 1.9.2 has made, by its own command', () => {
+    expect(decryptProperty('ENC(kmRyn5KQFd+M5hWMZEey1A==)', 'voipsecretz')).toBe('Tgi$912');
+    expect(decryptProperty(encryptProperty('x', 'y'), 'y')).toBe('x');
+  });
+});
+
+test('a configuration that is wrong names its fields', () => {
+  writeFileSync(join(folder, 'config.json'), '{"node":{},"keys":[{"name":"A","source":"hsmSealed"}]}');
+  expect(() => readTesseraKeysConfig(join(folder, 'config.json'))).toThrow(/node\.name.*keys\.0\.name/);
+});

@@ -1,0 +1,28 @@
+import { writeFile } from 'node:fs/promises';
+import { readTokenConfig } from '@quorum-operator/common/contracts/token-config.ts';
+import { EXIT_PIN_REFUSED } from '@quorum-operator/common/contracts/token-exit-codes.ts';
+import { HsmError } from '../adapters/hsm/errors.ts';
+import { createLogger } from '../base/log.ts';
+import { ImportedKeyError } from '../domain/token/imported-key.ts';
+import { initToken } from '../domain/token/init.ts';
+
+const TERMINATION_LOG = '/dev/termination-log';
+
+/**
+ * `token-init --config F`: the Job that makes an organization's tokens and keys.
+ * @throws Error that says what is wrong, without any PIN
+ */
+export async function runTokenInit(configFile: string, terminationLog: string = TERMINATION_LOG): Promise<void> {
+  const log = createLogger('info', 'token-init');
+  try {
+    await initToken(readTokenConfig(configFile), log);
+  } catch (error) {
+    if (error instanceof ImportedKeyError) {
+      // The file exists only in a pod, and r+ does not create it.
+      await writeFile(terminationLog, error.message, { flag: 'r+' }).catch(() => undefined);
+    }
+    if (!(error instanceof HsmError) || !/^PIN_(INCORRECT|LOCKED)$/.test(error.code)) throw error;
+    log.error({ code: error.code, err: error.message }, 'the token refused a PIN; correct its Secret');
+    process.exit(EXIT_PIN_REFUSED);
+  }
+}

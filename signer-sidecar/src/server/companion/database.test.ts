@@ -1,0 +1,32 @@
+import type { DatabaseState } from '@quorum-operator/common/contracts/tessera-status.ts';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { DatabaseLook } from './database.ts';
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+it('a database that is away counts as such long before Tessera says so, and no look waits for it', async () => {
+  const answers: ((state: DatabaseState) => void)[] = [];
+  const look = new DatabaseLook(() => new Promise((resolve) => answers.push(resolve)));
+  const state = async () => {
+    const [found] = await Promise.all([look.state('key'), vi.advanceTimersByTimeAsync(1_000)]);
+    return found.state;
+  };
+  const first = look.state('key');
+  answers[0]!({ state: 'reachable' });
+  expect(await first).toEqual({ state: 'reachable' });
+
+  // the pool waits 30 s for a connection
+  expect(await state()).toBe('reachable');
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(await state()).toBe('unreachable');
+  expect(answers).toHaveLength(2);
+  answers[1]!({ state: 'unreachable', message: 'it answered 500: no connection' });
+  await vi.advanceTimersByTimeAsync(0);
+
+  // what it said stands while it is asked again
+  expect(await state()).toBe('unreachable');
+  answers[2]!({ state: 'reachable' });
+  await vi.advanceTimersByTimeAsync(0);
+  expect(await state()).toBe('reachable');
+});

@@ -1,0 +1,152 @@
+import { createServer, type Server } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
+import { pino } from 'pino';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { ownManager } from './ask.ts';
+import { P2p } from './p2p.ts';
+import { TesseraPeers } from './peers.ts';
+
+const labels = { consortium: 'demo', organization: 'alpha', tessera: 'alpha-tessera' };
+let tls: { cert: string; key: string };
+let ca: string;
+let peer: Server;
+let own: Server;
+let peers: { url: string }[] = [];
+
+const port = (server: Server) => (server.address() as AddressInfo).port;
+const listening = (server: Server, at = 0) =>
+  new Promise<void>((resolve, reject) => server.once('error', reject).listen(at, '127.0.0.1', resolve));
+const closed = (server: Server) => new Promise((resolve) => server.close(resolve));
+
+beforeAll(async () => {
+  const now = new Date();
+  const authority = await createAuthority({ commonName: 'alpha', now, days: 1 });
+  const leaf = await issueCertificate({
+    authority,
+    now,
+    days: 1,
+    commonName: 'x',
+    uris: [],
+    dnsNames: ['localhost'],
+    usages: ['server', 'client'],
+  });
+  tls = { cert: leaf.certificatePem, key: leaf.keyPem };
+  peer = createServer({ ...tls, ca: authority.certificatePem, requestCert: true }, (_, response) =>
+    response.end("I'm up!"),
+  );
+  ca = authority.certificatePem;
+  own = createServer(tls, (_, response) =>
+    response.end(JSON.stringify({ url: 'https://tessera.demo-alpha.svc:9000/', peers, keys: [] })),
+  );
+  await Promise.all([listening(peer, await freePort()), listening(own)]);
+});
+
+afterAll(async () => {
+  await closed(own);
+  await closed(peer).catch(() => undefined);
+});
+
+test('a peer that goes away is told of once, at the second look, and again when it is back', async () => {
+  const at = port(peer);
+  peers = [{ url: `https://localhost:${at}/` }, { url: 'https://tessera.demo-alpha.svc:9000' }, { url: 'no url' }];
+  const told: string[] = [];
+  const log = pino({}, { write: (line) => void told.push(JSON.parse(line).event) });
+  const known = () => new P2p(ownManager(`https://127.0.0.1:${port(own)}`, () => tls)).knownParties();
+  const watcher = new TesseraPeers({ known, tls: () => tls, log });
+  expect(watcher.metrics(labels)).toBe('');
+  await watcher.look();
+  const series =
+    'quorum_tessera_peer_up{consortium="demo",organization="alpha",tessera="alpha-tessera",peer="localhost"}';
+  expect(watcher.metrics(labels)).toContain(`# TYPE quorum_tessera_peer_up gauge\n${series} 1\n`);
+  await closed(peer);
+  await watcher.look();
+  expect(watcher.metrics(labels)).toContain(`${series} 1`);
+  await watcher.look();
+  await watcher.look();
+  expect(watcher.metrics(labels)).toContain(`${series} 0`);
+  await listening(peer, at);
+  await watcher.look();
+  expect(watcher.metrics(labels)).toContain(`${series} 1`);
+  expect(told).toEqual(['tessera_up', 'tessera_down', 'tessera_up']);
+  peers = [];
+  await watcher.look();
+  expect(watcher.metrics(labels)).toBe('');
+});
+
+test('another manager of the same name is a peer; our own is none, however its URL is written', async () => {
+  const bravo = 'https://tessera.demo-bravo.svc:9000/';
+  peers = [{ url: 'https://tessera.demo-alpha.svc:9000' }, { url: bravo }];
+  const p2p = new P2p(ownManager(`https://127.0.0.1:${port(own)}`, () => tls));
+  expect(await p2p.knownParties()).toEqual([bravo]);
+});
+
+test('peers go by their names; one whose certificate is not vouched for, or that takes not ours, is told of with the reason', async () => {
+  const now = new Date();
+  const stranger = await createAuthority({ commonName: 'stranger', now, days: 1 });
+  const subject = {
+    now,
+    days: 1,
+    commonName: 'x',
+    uris: [],
+    dnsNames: ['localhost'],
+    usages: ['server', 'client'] as const,
+  };
+  const foreign = await issueCertificate({ authority: stranger, ...subject });
+  const closedToUs = createServer(
+    { ...tls, ca: stranger.certificatePem, requestCert: true, rejectUnauthorized: true },
+    (_, response) => response.end(),
+  );
+  const impostor = createServer({ cert: foreign.certificatePem, key: foreign.keyPem }, (_, response) => response.end());
+  await Promise.all([listening(closedToUs), listening(impostor)]);
+  const named = [
+    { name: 'bravo-tessera', url: `https://localhost:${port(peer)}/` },
+    { name: 'charlie-tessera', url: `https://localhost:${port(closedToUs)}/` },
+    { name: 'delta-tessera', url: `https://localhost:${port(impostor)}/` },
+    { name: 'echo-tessera', url: 'https://localhost:1/' },
+  ];
+  const watcher = new TesseraPeers({
+    known: async () => named,
+    tls: () => tls,
+    authorities: () => [ca],
+    log: pino({ level: 'silent' }),
+  });
+  await watcher.look();
+  expect(watcher.status().map(({ name }) => name)).toEqual(['bravo-tessera']); // of the others one look says nothing yet
+  await watcher.look();
+  const [bravo, charlie, delta, echo] = watcher.status();
+  expect(bravo).toMatchObject({ name: 'bravo-tessera', reachable: true, certificateExpiresAt: expect.any(String) });
+  expect(charlie).toMatchObject({ name: 'charlie-tessera', reachable: false, error: expect.any(String) });
+  expect(delta).toMatchObject({ reachable: false, error: expect.stringMatching(/certificate|signature/) });
+  expect(echo).toMatchObject({ reachable: false, error: expect.stringContaining('ECONNREFUSED') });
+  await Promise.all([closed(closedToUs), closed(impostor)]);
+});
+
+test('one whose answer never ends is given up, and holds up no look at the others', async () => {
+  const dripping = createServer(tls, ({ socket }) => {
+    socket.write('HTTP/1.1 200 OK\r\n');
+    const drops = setInterval(() => socket.write('x: y\r\n'), 20);
+    socket.on('error', () => undefined).on('close', () => clearInterval(drops));
+  });
+  await listening(dripping);
+  const url = `https://localhost:${port(dripping)}/`;
+  const log = pino({ level: 'silent' });
+  const watcher = new TesseraPeers({ known: async () => [{ name: 'bravo-tessera', url }], tls: () => tls, log });
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  const afterAWhile = async <T>(what: Promise<T>): Promise<T> => {
+    await vi.waitFor(() => expect(vi.getTimerCount()).toBeGreaterThan(0));
+    vi.advanceTimersByTime(10_000);
+    return what;
+  };
+  try {
+    const asked = ownManager(url, () => tls)('/partyinfo');
+    await expect(afterAWhile(asked)).rejects.toThrow('its answer does not end');
+    await afterAWhile(watcher.look());
+    await afterAWhile(watcher.look());
+  } finally {
+    vi.useRealTimers();
+  }
+  expect(watcher.status()).toMatchObject([{ reachable: false, error: 'its answer does not end' }]);
+  await closed(dripping);
+});

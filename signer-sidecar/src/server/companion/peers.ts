@@ -1,0 +1,167 @@
+/** Whether the other transaction managers that ours knows of can be reached, from where ours is. */
+import { X509Certificate } from 'node:crypto';
+import { request } from 'node:https';
+import type { TLSSocket } from 'node:tls';
+import type { NamedPeer, PeerStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
+import type { Logger } from 'pino';
+import type { TlsFiles } from '../../base/tls-files.ts';
+import { endAfter } from './ask.ts';
+import type { MetricLabels } from './metrics.ts';
+import { labelText } from './metrics.ts';
+
+const TIMEOUT_MS = 3_000;
+/** Peers that are looked at, and so series. */
+const MAX_PEERS = 100;
+/** One look that fails says nothing yet. */
+const LOOKS = 2;
+
+export interface TesseraPeersParts {
+  /** The other managers, or URLs that ours knows of; undefined when it does not answer. */
+  known(): Promise<readonly (NamedPeer | string)[] | undefined>;
+  tls(): Pick<TlsFiles, 'cert' | 'key'>;
+  /** Who vouches for peers, PEM; undefined: whose certificate a peer shows does not matter. */
+  authorities?(): readonly string[] | undefined;
+  log: Logger;
+}
+
+interface Peer {
+  name: string;
+  up: boolean | undefined;
+  failures: number;
+  error?: string;
+  expiresAt?: string;
+}
+
+export class TesseraPeers {
+  readonly #parts: TesseraPeersParts;
+  readonly #peers = new Map<string, Peer>();
+  #timer: NodeJS.Timeout | undefined;
+  #stopped = false;
+
+  constructor(parts: TesseraPeersParts) {
+    this.#parts = parts;
+  }
+
+  start(everyMs = 10_000): void {
+    const turn = () =>
+      this.look()
+        .catch((error: unknown) =>
+          this.#parts.log.debug({ err: error }, 'peers of the transaction manager cannot be looked at'),
+        )
+        .finally(() => {
+          if (!this.#stopped) this.#timer = setTimeout(turn, everyMs).unref();
+        });
+    void turn();
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    clearTimeout(this.#timer);
+  }
+
+  async look(): Promise<void> {
+    const found = await this.#parts.known();
+    if (found === undefined) return;
+    const wanted = new Map<string, string>();
+    for (const each of found) {
+      const url = typeof each === 'string' ? each : each.url;
+      const host = hostOf(url);
+      if (host === undefined || wanted.size >= MAX_PEERS) continue;
+      wanted.set(url, typeof each === 'string' ? host : each.name);
+    }
+    for (const url of this.#peers.keys()) if (!wanted.has(url)) this.#peers.delete(url);
+    await Promise.all([...wanted].map(([url, name]) => this.#lookAt(url, name)));
+  }
+
+  async #lookAt(url: string, name: string): Promise<void> {
+    const peer: Peer = this.#peers.get(url) ?? { name, up: undefined, failures: 0 };
+    peer.name = name;
+    this.#peers.set(url, peer);
+    const error = await this.#ask(url, peer).then(
+      () => undefined,
+      (reason: Error) => reason.message,
+    );
+    peer.failures = error === undefined ? 0 : peer.failures + 1;
+    if (error === undefined) delete peer.error;
+    else peer.error = error.slice(0, 200);
+    const told = error === undefined ? true : peer.failures >= LOOKS ? false : peer.up;
+    if (told === undefined || told === peer.up) return;
+    peer.up = told;
+    const event = told ? 'tessera_up' : 'tessera_down';
+    this.#parts.log.info({ event, subject: url, member: name, ...(told ? {} : { error }) }, 'transaction manager');
+  }
+
+  /** Asks for what says nothing, over mutual TLS: that it is answered shows that either end takes the other's certificate. */
+  #ask(url: string, peer: Peer): Promise<void> {
+    const { cert, key } = this.#parts.tls();
+    const ca = this.#parts.authorities?.();
+    return new Promise((resolve, reject) => {
+      const call = request(
+        new URL('/upcheck', url),
+        {
+          cert,
+          key,
+          ...(ca === undefined ? { rejectUnauthorized: false } : { ca: [...ca] }),
+          agent: false,
+          timeout: TIMEOUT_MS,
+        },
+        (response) => {
+          response.resume();
+          response.on('error', reject);
+          if (response.statusCode === 200) resolve();
+          else reject(new Error(`it answered ${response.statusCode}`));
+        },
+      );
+      endAfter(TIMEOUT_MS, call, reject);
+      call.on('socket', (socket) =>
+        socket.once('secureConnect', () => {
+          const { raw } = (socket as TLSSocket).getPeerCertificate();
+          if (raw) peer.expiresAt = new Date(new X509Certificate(raw).validTo).toISOString();
+        }),
+      );
+      call.on('timeout', () => call.destroy(new Error('it does not answer')));
+      call.on('error', reject);
+      call.end();
+    });
+  }
+
+  /** What was found last; peers of which nothing is known yet are left out. */
+  status(): PeerStatus[] {
+    return [...this.#peers].flatMap(([url, { name, up, error, expiresAt }]) =>
+      up === undefined
+        ? []
+        : [
+            {
+              name,
+              url,
+              reachable: up,
+              ...(up || error === undefined ? {} : { error }),
+              ...(expiresAt === undefined ? {} : { certificateExpiresAt: expiresAt }),
+            },
+          ],
+    );
+  }
+
+  /** `quorum_tessera_peer_up`, one series a peer. */
+  metrics(labels: MetricLabels): string {
+    const lines = [...this.#peers.values()].flatMap(({ name, up }) => {
+      if (up === undefined) return [];
+      return [`quorum_tessera_peer_up${labelText({ ...labels, peer: name })} ${up ? 1 : 0}`];
+    });
+    if (lines.length === 0) return '';
+    const head = [
+      '# HELP quorum_tessera_peer_up Whether another transaction manager can be reached.',
+      '# TYPE quorum_tessera_peer_up gauge',
+    ];
+    return `${[...head, ...lines].join('\n')}\n`;
+  }
+}
+
+function hostOf(url: string): string | undefined {
+  try {
+    const { protocol, hostname } = new URL(url);
+    return protocol === 'https:' ? hostname : undefined;
+  } catch {
+    return undefined;
+  }
+}

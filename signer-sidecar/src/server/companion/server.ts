@@ -1,0 +1,262 @@
+import { constants } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { createServer as createHttpServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { createServer as createHttpsServer, type Server as HttpsServer, type ServerOptions } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { pipeline } from 'node:stream/promises';
+import type { TLSSocket } from 'node:tls';
+import type { CompanionConfig } from '@quorum-operator/common/contracts/companion-config.ts';
+import { jvmFacts } from '@quorum-operator/common/contracts/jvm.ts';
+import type { TesseraStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
+import type { Logger } from 'pino';
+import { readBody } from '../../base/body.ts';
+import { identifyCertificate } from '../../base/certificates.ts';
+import { RpcError } from '../../base/errors.ts';
+import { readTlsFiles, type TlsFiles, TlsWatcher } from '../../base/tls-files.ts';
+import { EvidenceCollector } from '../evidence/collector.ts';
+import { reach, reachRequest } from '../evidence/reach.ts';
+import { readEvidence } from '../evidence/read.ts';
+import { managerBySocket, otherManager, ownManager } from './ask.ts';
+import { databaseFile } from './database-file.ts';
+import { Introductions } from './introductions.ts';
+import { type MetricLabels, stateMetrics, tesseraMetrics, upMetric } from './metrics.ts';
+import { factsOf, P2p } from './p2p.ts';
+import { TesseraPeers } from './peers.ts';
+import { Tessera } from './tessera.ts';
+import { TesseraWatch } from './watch.ts';
+import { freeBytesIn } from './write-probe.ts';
+
+export interface Companion {
+  readonly opsPort: number;
+  readonly probesPort: number;
+  stop(): Promise<void>;
+}
+
+/** Where Tessera takes calls of nodes. */
+const Q2T_PORT = 9101;
+/** How long requests in flight may take once the sidecar stops. Idle connections close at once. */
+const STOP_MS = 5_000;
+/** Largest list of connections to try. */
+const MAX_BODY_BYTES = 16 * 1024;
+
+/** Starts the two listeners: mutual TLS for operator and monitoring, and plain status codes for the kubelet. */
+export async function startCompanion(config: CompanionConfig, log: Logger): Promise<Companion> {
+  let files = readTlsFiles(config.tls);
+  const tls = () => files;
+  const members = () => config.membersCaFiles?.map((file) => readFileSync(file, 'utf8'));
+  const tessera = new Tessera(managerBySocket(config.tessera.thirdParty));
+  const p2p = new P2p(ownManager(config.tessera.p2p, tls));
+  const introductions = new Introductions({
+    peers: config.peers ?? [],
+    p2p,
+    ask: (url) => otherManager(url, tls, () => members() ?? []),
+    log,
+  });
+  const { databaseDirectory } = config;
+  const freeBytes = databaseDirectory === undefined ? undefined : () => freeBytesIn(databaseDirectory);
+  const watch = new TesseraWatch({
+    tessera,
+    p2p,
+    introductions,
+    publicKeys: config.tessera.publicKeys,
+    freeBytes,
+    log,
+  });
+  const peers = new TesseraPeers({
+    known: async () => config.peers ?? p2p.knownParties(),
+    tls,
+    authorities: members,
+    log,
+  });
+  const evidence = new EvidenceCollector({
+    processes: config.evidence.processes,
+    tls,
+    listeners: () => [
+      { name: 'P2P', port: Number(new URL(config.tessera.p2p).port), mutual: true },
+      // Tessera trusts the authority of the organization's nodes there, and no other: our own certificate has to be refused.
+      { name: 'Q2T', port: Q2T_PORT, mutual: true, foreign: true },
+      { name: 'ops', port: (ops.address() as AddressInfo).port, mutual: true },
+    ],
+    unixSockets: [{ name: 'ThirdParty', path: config.tessera.thirdParty }],
+    database: config.database,
+  });
+  const ops = createHttpsServer(serverOptions(files), (request, response) => {
+    answerOps({ config, tessera, watch, peers, evidence, files }, request, response).catch((error) => {
+      log.error({ error: String(error) }, 'ops request failed');
+      if (!response.headersSent) send(response, 500, 'text/plain', 'internal error\n');
+    });
+  });
+  const probes = createHttpServer({ headersTimeout: 5_000, requestTimeout: 5_000 }, (request, response) => {
+    answerProbe(tessera, watch, request.url ?? '').then(
+      (status) => response.writeHead(status).end(),
+      () => response.writeHead(503).end(),
+    );
+  });
+  const reload = (next: TlsFiles): void => {
+    ops.setSecureContext(secureContext(next));
+    files = next;
+    ops.closeIdleConnections();
+  };
+  const watcher = new TlsWatcher(config.tls, files, reload, log);
+  await Promise.all([listen(ops, config.listen.ops), listen(probes, config.listen.probes)]);
+  peers.start();
+  log.info({ ops: config.listen.ops.port, probes: config.listen.probes.port }, 'companion listens');
+  return {
+    opsPort: (ops.address() as AddressInfo).port,
+    probesPort: (probes.address() as AddressInfo).port,
+    async stop() {
+      peers.stop();
+      watcher.close();
+      await Promise.all([close(ops), close(probes)]);
+    },
+  };
+}
+
+interface OpsParts {
+  readonly config: CompanionConfig;
+  readonly tessera: Tessera;
+  readonly watch: TesseraWatch;
+  readonly peers: TesseraPeers;
+  readonly evidence: EvidenceCollector;
+  readonly files: TlsFiles;
+}
+
+async function answerOps(parts: OpsParts, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  const { config, files } = parts;
+  const { raw } = (request.socket as TLSSocket).getPeerCertificate();
+  const caller = identifyCertificate(raw, files, config.node);
+  if (caller instanceof RpcError) return send(response, 403, 'text/plain', `${caller.message}\n`);
+  if (caller.role === 'backup') return answerBackup(config, request, response);
+  if (caller.role !== 'operator' && caller.role !== 'monitoring') {
+    return send(response, 403, 'text/plain', `the role ${caller.role} may not use this port\n`);
+  }
+  const path = (request.url ?? '').split('?')[0];
+  if (request.method === 'POST' && path === '/reach') {
+    return caller.role === 'operator'
+      ? answerReach(request, response)
+      : send(response, 403, 'text/plain', 'for the operator only\n');
+  }
+  if (request.method !== 'GET') return send(response, 405, 'text/plain', 'only GET\n');
+  if (path === '/metrics') return send(response, 200, 'text/plain; version=0.0.4', await metrics(parts));
+  if (path === '/status') return sendJson(response, await status(parts));
+  if (path === '/evidence') return sendJson(response, await parts.evidence.collect());
+  return send(response, 404, 'text/plain', 'no such path\n');
+}
+
+/** The embedded database for the organization's backup, and nothing else. Payloads in it are encrypted, and no key is in it. */
+async function answerBackup(
+  { databaseDirectory }: CompanionConfig,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  if (request.method !== 'GET' || request.url !== '/backup/database')
+    return send(response, 403, 'text/plain', 'for a backup there is GET /backup/database\n');
+  const file = databaseDirectory === undefined ? undefined : await databaseFile(databaseDirectory);
+  if (!file) return send(response, 404, 'text/plain', 'there is no embedded database\n');
+  response.writeHead(200, {
+    'content-type': 'application/octet-stream',
+    'content-length': file.size,
+    'content-disposition': `attachment; filename="${file.name}"`,
+    'cache-control': 'no-store',
+  });
+  // what was written to meanwhile is cut off, so that nobody takes it for the whole
+  await pipeline(file.pieces, response).catch(() => response.destroy());
+}
+
+/** Connections from this pod, so that the operator sees what its network lets through. */
+async function answerReach(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  const parsed = reachRequest.safeParse(
+    await readBody(request, MAX_BODY_BYTES)
+      .then(JSON.parse)
+      .catch(() => undefined),
+  );
+  if (!parsed.success) return send(response, 400, 'text/plain', 'the body must be {targets: [{address, port}]}\n');
+  return sendJson(response, await reach(parsed.data.targets));
+}
+
+async function metrics({ config, tessera, watch, peers }: OpsParts): Promise<string> {
+  const { consortium, organization, name } = config.node;
+  const labels: MetricLabels = { consortium, organization, tessera: name };
+  const [text, { database }, ready] = await Promise.all([tessera.metrics(), watch.get(), watch.ready()]);
+  return (
+    upMetric(text !== undefined, labels) +
+    stateMetrics({ ready, database: database.state }, labels) +
+    peers.metrics(labels) +
+    (text === undefined ? '' : tesseraMetrics(text, labels))
+  );
+}
+
+async function status({ config, watch, peers, files }: OpsParts): Promise<TesseraStatus> {
+  const [{ up, version, publicKeys, missingKeys, database, served }, ready] = await Promise.all([
+    watch.get(),
+    watch.ready(),
+  ]);
+  const { processes } = readEvidence(config.evidence.processes);
+  return {
+    time: new Date().toISOString(),
+    reachable: up,
+    ready,
+    ...(version === undefined ? {} : { version }),
+    ...(publicKeys === undefined ? {} : { publicKeys }),
+    missingKeys,
+    database,
+    peers: peers.status(),
+    certificate: { file: factsOf(files.cert), ...(served === undefined ? {} : { served }) },
+    jvm: jvmFacts(processes.filter(({ container }) => container === 'tessera')),
+  };
+}
+
+/** Codes only: this listener has no authentication, so it says nothing else. */
+async function answerProbe(tessera: Tessera, watch: TesseraWatch, url: string): Promise<number> {
+  if (url === '/livez') return 200;
+  // a database that is away is no reason to restart: it would not come back by that
+  if (url === '/livez/tessera') return (await tessera.up()) ? 200 : 503;
+  if (url === '/readyz') return (await watch.ready()) ? 200 : 503;
+  return 404;
+}
+
+function secureContext(files: TlsFiles) {
+  const { cert, key, organizationCa, operatorCa } = files;
+  return { cert, key, ca: [organizationCa, operatorCa], minVersion: 'TLSv1.3' as const };
+}
+
+function serverOptions(files: TlsFiles): ServerOptions {
+  return {
+    ...secureContext(files),
+    requestCert: true,
+    rejectUnauthorized: true,
+    // A resumed session would carry the verdict of authorities that are trusted no more.
+    secureOptions: constants.SSL_OP_NO_TICKET,
+    handshakeTimeout: 10_000,
+    headersTimeout: 10_000,
+    requestTimeout: 20_000,
+  };
+}
+
+function sendJson(response: ServerResponse, body: unknown): void {
+  send(response, 200, 'application/json', JSON.stringify(body));
+}
+
+function send(response: ServerResponse, status: number, type: string, body: string): void {
+  response.writeHead(status, { 'content-type': type, 'cache-control': 'no-store' }).end(body);
+}
+
+function listen(server: Server | HttpsServer, at: { host: string; port: number }): Promise<void> {
+  return new Promise((resolve, reject) => {
+    server.once('error', reject);
+    server.listen(at.port, at.host, () => {
+      server.off('error', reject);
+      resolve();
+    });
+  });
+}
+
+function close(server: Server | HttpsServer): Promise<void> {
+  return new Promise((resolve) => {
+    const deadline = setTimeout(() => server.closeAllConnections(), STOP_MS);
+    server.close(() => {
+      clearTimeout(deadline);
+      resolve();
+    });
+  });
+}

@@ -1,0 +1,117 @@
+import type { DatabaseState } from '@quorum-operator/common/contracts/tessera-status.ts';
+import { pino } from 'pino';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { Tessera } from './tessera.ts';
+import { TesseraWatch, type TesseraWatchParts } from './watch.ts';
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+it('a database that is read and takes nothing new is told of, leaves the pod ready, and is tried again soon', async () => {
+  const refusalToStore = vi.fn<() => Promise<string | undefined>>().mockResolvedValue('it answered 500');
+  const watch = new TesseraWatch({
+    tessera: { up: async () => true, facts: async () => ({ publicKeys: ['key'] }), refusalToStore },
+    p2p: { database: async () => ({ state: 'reachable' }), servedCertificate: async () => undefined },
+    introductions: { made: () => true },
+    publicKeys: ['key'],
+    log: pino({ level: 'silent' }),
+  });
+  const after = async (seconds: number) => {
+    await vi.advanceTimersByTimeAsync(seconds * 1_000);
+    return (await watch.get()).database;
+  };
+  await after(0);
+  expect(await after(3)).toEqual({ state: 'readOnly', message: 'it answered 500' });
+  expect(await watch.ready()).toBe(true);
+  refusalToStore.mockResolvedValue(undefined);
+  await after(11);
+  expect(await after(3)).toEqual({ state: 'reachable' });
+  // what it can keep it is not asked to keep over and over
+  for (let minute = 0; minute < 9; minute++) await after(60);
+  expect(refusalToStore).toHaveBeenCalledTimes(2);
+  await after(120);
+  expect(refusalToStore).toHaveBeenCalledTimes(3);
+});
+
+it('a manager that was not told of the others yet is not ready', async () => {
+  let told = false;
+  const watch = new TesseraWatch({
+    tessera: {
+      up: async () => true,
+      facts: async () => ({ publicKeys: ['key'] }),
+      refusalToStore: async () => undefined,
+    },
+    p2p: { database: async () => ({ state: 'reachable' }), servedCertificate: async () => undefined },
+    introductions: { made: () => told },
+    publicKeys: ['key'],
+    log: pino({ level: 'silent' }),
+  });
+  expect(await watch.ready()).toBe(false);
+  told = true;
+  await vi.advanceTimersByTimeAsync(3_000);
+  expect(await watch.ready()).toBe(true);
+});
+
+function watching(change: Partial<TesseraWatchParts['tessera']>, parts: Partial<TesseraWatchParts> = {}) {
+  const watch = new TesseraWatch({
+    tessera: {
+      up: async () => true,
+      facts: async () => ({ publicKeys: ['key'] }),
+      refusalToStore: async () => undefined,
+      ...change,
+    },
+    p2p: { database: async () => ({ state: 'reachable' }), servedCertificate: async () => undefined },
+    introductions: { made: () => true },
+    publicKeys: ['key'],
+    log: pino({ level: 'silent' }),
+    ...parts,
+  });
+  return async (seconds: number): Promise<string> => {
+    await vi.advanceTimersByTimeAsync(seconds * 1_000);
+    const looked = watch.get();
+    await vi.advanceTimersByTimeAsync(1_000);
+    return (await looked).database.state;
+  };
+}
+
+it('a pod that starts on a full database never reports it as healthy', async () => {
+  expect(await watching({ refusalToStore: async () => 'it answered 500' })(0)).toBe('readOnly');
+});
+
+it('a write that hangs is reported, and is not repeated: each one holds a database connection', async () => {
+  const { promise, resolve } = Promise.withResolvers<undefined>();
+  const refusalToStore = vi.fn(() => promise);
+  const after = watching({ refusalToStore });
+  await after(0);
+  expect([await after(11), await after(60)]).toEqual(['readOnly', 'readOnly']);
+  resolve(undefined);
+  expect(await after(3)).toBe('reachable');
+  expect(refusalToStore).toHaveBeenCalledTimes(1);
+});
+
+it('a write that gets no answer does not count as stored', async () => {
+  const tessera = new Tessera(() => Promise.reject(new Error('socket hang up')));
+  expect(await tessera.refusalToStore()).toContain('socket hang up');
+});
+
+it('a database that comes back read-only after an outage is noticed at once', async () => {
+  let database: DatabaseState = { state: 'reachable' };
+  let refusal: string | undefined;
+  const p2p = { database: async () => database, servedCertificate: async () => undefined };
+  const after = watching({ refusalToStore: async () => refusal }, { p2p });
+  expect(await after(0)).toBe('reachable');
+  database = { state: 'unreachable', message: 'failover' };
+  await after(3);
+  [database, refusal] = [{ state: 'reachable' }, 'read-only transaction'];
+  expect(await after(3)).toBe('readOnly');
+});
+
+it('a full volume is noticed at once, although a few bytes still fit, and so is its growth', async () => {
+  let free = 2 ** 30;
+  const after = watching({}, { freeBytes: async () => free });
+  expect(await after(0)).toBe('reachable');
+  free = 4096;
+  expect(await after(3)).toBe('readOnly');
+  free = 2 ** 30;
+  expect(await after(3)).toBe('reachable');
+});

@@ -1,0 +1,97 @@
+/** Looks at the transaction manager again and again, so that probes and status answer at once. */
+
+import type { CertificateFacts, DatabaseState } from '@quorum-operator/common/contracts/tessera-status.ts';
+import type { Logger } from 'pino';
+import { DatabaseLook } from './database.ts';
+import type { Introductions } from './introductions.ts';
+import type { P2p } from './p2p.ts';
+import type { Tessera } from './tessera.ts';
+import { WriteProbe } from './write-probe.ts';
+
+/** One look that finds no database says nothing yet. */
+const LOOKS = 2;
+
+export interface Looked {
+  readonly up: boolean;
+  readonly version?: string;
+  readonly publicKeys?: readonly string[];
+  /** Keys that it should have, and does not answer for. */
+  readonly missingKeys: readonly string[];
+  readonly database: DatabaseState;
+  /** It was told of the other managers. */
+  readonly introduced: boolean;
+  readonly served?: CertificateFacts;
+}
+
+export interface TesseraWatchParts {
+  readonly tessera: Pick<Tessera, 'up' | 'facts' | 'refusalToStore'>;
+  readonly p2p: Pick<P2p, 'database' | 'servedCertificate'>;
+  readonly introductions: Pick<Introductions, 'made'>;
+  /** Public keys that it should have, base64. */
+  readonly publicKeys: readonly string[];
+  /** Free space on the volume of an embedded database. */
+  readonly freeBytes?: (() => Promise<number | undefined>) | undefined;
+  readonly log: Logger;
+}
+
+export class TesseraWatch {
+  readonly #parts: TesseraWatchParts;
+  readonly #database: DatabaseLook;
+  readonly #writes: WriteProbe;
+  #last: { at: number; looked: Promise<Looked> } | undefined;
+  #failures = 0;
+  #told: string | undefined;
+
+  constructor(parts: TesseraWatchParts) {
+    this.#parts = parts;
+    this.#database = new DatabaseLook((publicKey) => parts.p2p.database(publicKey));
+    this.#writes = new WriteProbe(() => parts.tessera.refusalToStore(), parts.freeBytes);
+  }
+
+  /** At most two seconds old; many who ask at once cost one look. */
+  get(): Promise<Looked> {
+    const now = performance.now();
+    if (this.#last === undefined || now - this.#last.at > 2_000) this.#last = { at: now, looked: this.#look() };
+    return this.#last.looked;
+  }
+
+  /** It answers, has its keys, was told of the others, and reaches its database. */
+  async ready(): Promise<boolean> {
+    const { up, missingKeys, database, introduced } = await this.get();
+    return up && missingKeys.length === 0 && introduced && database.state !== 'unreachable';
+  }
+
+  async #look(): Promise<Looked> {
+    const { tessera, p2p, publicKeys, introductions } = this.#parts;
+    const [up, facts] = await Promise.all([tessera.up(), tessera.facts()]);
+    const missingKeys = publicKeys.filter((key) => !facts.publicKeys?.includes(key));
+    const own = facts.publicKeys?.[0];
+    const [found, served] = await Promise.all([
+      up && own !== undefined
+        ? this.#database.state(own)
+        : ({ state: 'unknown', message: 'it does not answer' } as const),
+      p2p.servedCertificate(),
+    ]);
+    const settled = this.#settled(found);
+    if (!up || found.state === 'unreachable') this.#writes.expire();
+    const refusal = settled.state === 'reachable' ? await this.#writes.refusal() : undefined;
+    const database: DatabaseState = refusal === undefined ? settled : { state: 'readOnly', message: refusal };
+    const introduced = introductions.made(up);
+    const looked = { up, ...facts, missingKeys, database, introduced, ...(served === undefined ? {} : { served }) };
+    this.#tell(looked);
+    return looked;
+  }
+
+  #settled(found: DatabaseState): DatabaseState {
+    this.#failures = found.state === 'unreachable' ? this.#failures + 1 : 0;
+    if (found.state !== 'unreachable' || this.#failures >= LOOKS) return found;
+    return { state: 'unknown', message: found.message };
+  }
+
+  #tell({ up, missingKeys, database }: Looked): void {
+    const state = `${up} ${missingKeys.join()} ${database.state}`;
+    if (state === this.#told) return;
+    this.#told = state;
+    this.#parts.log.info({ event: 'tessera_state', up, missingKeys, database }, 'transaction manager');
+  }
+}

@@ -1,0 +1,48 @@
+import type { AddressInfo } from 'node:net';
+import { createServer } from 'node:net';
+import { expect, test } from 'vitest';
+import { tryDatabase } from './database.ts';
+
+/** An error as a server tells it. */
+function error(code: string): Buffer {
+  const fields = `SFATAL\0C${code}\0Mwords\0\0`;
+  const length = Buffer.alloc(4);
+  length.writeInt32BE(4 + fields.length);
+  return Buffer.concat([Buffer.from('E'), length, Buffer.from(fields)]);
+}
+const asks = (method: number) => Buffer.from([0x52, 0, 0, 0, 8, 0, 0, 0, method]);
+
+// with a real server: e2e/src/checklist/tessera.integration.test.ts
+test.each([
+  ['lets in whoever comes', asks(0), { outcome: 'admitted' }],
+  ['asks for a password', asks(10), { outcome: 'asksPassword' }],
+  ['has no rule for him', error('28000'), { outcome: 'refused', error: '28000 words' }],
+  ['starts', error('57P03'), { outcome: 'unreachable', error: '57P03 words' }],
+])('a server without TLS that %s', async (_, answer, plaintext) => {
+  const heard: string[] = [];
+  const server = createServer((socket) => {
+    socket.on('error', () => undefined);
+    socket.once('data', (bytes) => {
+      const asksTls = bytes.length === 8;
+      if (!asksTls) heard.push(bytes.toString('latin1', 8));
+      socket.write(asksTls ? 'N' : answer);
+    });
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const { port } = server.address() as AddressInfo;
+  try {
+    const found = await tryDatabase({ host: '127.0.0.1', port, name: 'payloads', user: 'alpha' });
+    expect(found).toMatchObject({ plaintext, withoutCertificate: { outcome: 'refused', error: 'it has no TLS' } });
+    expect(heard).toEqual(['user\0alpha\0database\0payloads\0\0']);
+  } finally {
+    server.close();
+  }
+});
+
+test('one that nobody reaches has refused nobody', async () => {
+  const found = await tryDatabase({ host: '127.0.0.1', port: 1, name: 'payloads', user: 'alpha' });
+  expect(found).toMatchObject({
+    plaintext: { outcome: 'unreachable' },
+    withoutCertificate: { outcome: 'unreachable' },
+  });
+});

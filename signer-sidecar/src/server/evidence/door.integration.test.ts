@@ -1,0 +1,360 @@
+import { once } from 'node:events';
+import { createServer, type Server } from 'node:net';
+import { createServer as createTls } from 'node:tls';
+import type { Evidence, SelfTests } from '@quorum-operator/common/contracts/evidence.ts';
+import { pino } from 'pino';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { MemoryHsm } from '../../../test/accounts/memory-hsm-fixture.ts';
+import {
+  makeIssuer,
+  nodeUri,
+  OPERATOR_URI,
+  post,
+  TestChain,
+  TestPki,
+  testConfig,
+  until,
+} from '../../../test/gateway/door-fixture.ts';
+import { EmbeddedStore } from '../../adapters/store/embedded.ts';
+import { readTlsFiles } from '../../base/tls-files.ts';
+import { serviceCheckpointKey } from '../../domain/audit/checkpoints.ts';
+import { auditEntry } from '../../domain/audit/entry.ts';
+import { AuditLog } from '../../domain/audit/log.ts';
+import { selfTestDigest } from '../../domain/audit/self-test.ts';
+import { type RunningDoor, startDoor } from '../../programs/door.ts';
+import { CANARY } from './canary.ts';
+import { tryDoor } from './door.ts';
+import { tryListener } from './handshake.ts';
+import { parseReadOnlyRoot } from './parse.ts';
+import { reach } from './reach.ts';
+import { runSelfTests } from './self-tests.ts';
+import { listeningSockets, parseSockets } from './sockets.ts';
+
+// A busy machine takes its time.
+vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
+
+const log = pino({ level: 'silent' });
+let pki: TestPki;
+let chain: TestChain;
+let store: EmbeddedStore;
+let door: RunningDoor;
+/** An account that signs no more. */
+const OLD = { name: 'old', address: `0x${'0d'.repeat(20)}`, keyId: '02' };
+
+beforeAll(async () => {
+  pki = await TestPki.create();
+  chain = await TestChain.start('istanbul');
+  store = new EmbeddedStore('memory://', log);
+  await store.whenReady();
+  const hsm = new MemoryHsm(31);
+  const { name, address, keyId } = hsm.account;
+  const options = { modulePath: 'x', tokenLabel: 'accounts', tokenSerial: '0123' };
+  const config = testConfig(pki, {
+    issuers: (await makeIssuer()).config,
+    upstream: { http: chain.url },
+    cors: { origins: ['https://app.example'] },
+    signer: {
+      name: 'alpha-signer',
+      accounts: [
+        { name, address, keyId },
+        { ...OLD, retired: true },
+      ],
+      hsm: options,
+      database: { kind: 'embedded', directory: 'memory://' },
+    },
+  });
+  door = await startDoor(config, log, { hsm, store });
+});
+
+afterAll(async () => {
+  await door.stop();
+  await chain.stop();
+  pki.remove();
+});
+
+async function evidence(): Promise<Evidence> {
+  const client = await pki.issue(pki.operator, OPERATOR_URI);
+  const reply = await post(door.ports.ops, pki, undefined, { method: 'GET', path: '/evidence', client });
+  expect(reply.status).toBe(200);
+  return reply.body as Evidence;
+}
+
+describe('a door about itself', () => {
+  it('handshakes: protocol and trust, and what is refused', async () => {
+    const { listeners = [] } = await evidence();
+    const found = Object.fromEntries(listeners.map((one) => [one.name, one]));
+    expect(found.door).toMatchObject({
+      withoutCertificate: { outcome: 'accepted', protocol: 'TLSv1.3', trusted: true },
+      oldProtocol: { outcome: 'refused' },
+      plaintext: 'refused',
+    });
+    expect(found.ops).toMatchObject({
+      withoutCertificate: { outcome: 'refused' },
+      withCertificate: { outcome: 'accepted', trusted: true },
+      oldProtocol: { outcome: 'refused' },
+      plaintext: 'refused',
+    });
+  });
+
+  it('calls that must be refused, and origins', async () => {
+    const { door: seen, listening } = await evidence();
+    expect(seen?.withoutToken.status).toBe(401);
+    expect(seen?.foreignToken?.status).toBe(401);
+    expect(seen?.wrongScope).toMatchObject({ code: -32001 });
+    for (const call of seen!.neverExposed) expect(call.code, call.what).toBeLessThan(0);
+    expect(seen?.listedOrigin).toMatchObject({ status: 204, allowedOrigin: 'https://app.example' });
+    expect(seen?.unlistedOrigin).toMatchObject({ status: 403 });
+    expect(seen?.unlistedOrigin.allowedOrigin).toBeUndefined();
+    expect(seen?.accounts).toEqual([]);
+    expect(seen?.token).toEqual({ label: 'accounts', serial: '0123' });
+    expect(seen?.limits.burst).toBe(400);
+    expect(listening?.map(({ port }) => port)).toContain(door.ports.ops);
+  });
+
+  /** What a door with another configuration tells. */
+  const tried = (nodeInfo: () => unknown, change: object = {}) => {
+    const config = { ...testConfig(pki, { upstream: { http: chain.url } }), ...change };
+    const call = async (method: string) => (method === 'admin_nodeInfo' ? nodeInfo() : []);
+    const parts = { port: () => door.ports.door, tls: () => readTlsFiles(pki.tls) };
+    return tryDoor({ ...parts, config, chain: { call } as never });
+  };
+
+  it('the database that it works with, accounts that sign no more, and both of its tokens', async () => {
+    const client = await pki.issue(pki.operator, OPERATOR_URI);
+    const { body } = await post(door.ports.ops, pki, undefined, { method: 'GET', path: '/status', client });
+    expect(body.signer).toMatchObject({ database: { kind: 'embedded' }, retired: [OLD] });
+    expect(body.signer.accounts).toHaveLength(1);
+    const token = (tokenLabel: string) => ({ hsm: { tokenLabel, tokenSerial: '1' } });
+    const signer = { ...token('accounts'), service: token('service') };
+    expect(await tried(() => undefined, { signer })).toMatchObject({
+      token: { label: 'accounts', serial: '1' },
+      serviceToken: { label: 'service', serial: '1' },
+    });
+  });
+
+  it('the chain configuration that geth tells, and none from one that does not answer', async () => {
+    const told = async (...of: Parameters<typeof tried>) => (await tried(...of)).chainConfiguration;
+    const settings = { config: { chainId: 83210, qbft: { blockperiodseconds: 2 } } };
+    expect(await told(() => ({ protocols: { eth: settings, istanbul: settings, snap: {} } }))).toEqual(settings.config);
+    expect(await told(() => ({ protocols: { eth: settings } }))).toEqual(settings.config);
+    expect(await told(() => ({ protocols: { eth: settings } }), { upstream: null }), 'of another node').toBeUndefined();
+    expect(await told(() => ({ enode: 'enode://' }))).toBeUndefined();
+    expect(await told(() => Promise.reject(new Error('starting')))).toBeUndefined();
+  });
+
+  it('a burst is refused while somebody else is served, and nobody is banned for it', async () => {
+    let burst: Evidence['burst'];
+    await until(async () => {
+      burst = (await evidence()).burst;
+      return burst !== undefined;
+    });
+    expect(burst!.refused).toBeGreaterThan(0);
+    expect(burst!.refused).toBeLessThan(burst!.sent);
+    expect(burst!.othersServed).toBe(true);
+  });
+
+  it('self-tests of its running code, none of which signs with an account', async () => {
+    let tests: SelfTests | undefined;
+    await until(async () => {
+      tests = (await evidence()).door?.selfTests;
+      return tests !== undefined;
+    });
+    expect(tests?.passwords).toMatchObject({ ok: true });
+    expect(tests?.userSecrets).toMatchObject({ ok: true, shown: expect.stringContaining('600000 iterations') });
+    expect(tests?.funds).toMatchObject({ ok: true });
+    expect(tests?.lowS).toBeUndefined();
+  });
+
+  it('tries connections for the operator alone', async () => {
+    const ask = async (authority: 'operator' | 'organization', uri: string) => {
+      const client = await pki.issue(pki[authority], uri);
+      const body = { targets: [{ address: '127.0.0.1', port: door.ports.door }] };
+      return post(door.ports.ops, pki, JSON.stringify(body), { method: 'POST', path: '/reach', client });
+    };
+    expect((await ask('operator', OPERATOR_URI)).body).toEqual([
+      { address: '127.0.0.1', port: door.ports.door, outcome: 'open' },
+    ]);
+    expect((await ask('organization', nodeUri('monitoring'))).status).toBe(403);
+    expect((await ask('organization', nodeUri('node'))).status).toBe(403);
+  });
+});
+
+describe('self-tests', () => {
+  const chainWithout = { call: async () => '0x0', batch: async () => [] } as never;
+
+  it('have an audit entry before they sign, from which the digests follow; without it nothing is signed', async () => {
+    const own = new EmbeddedStore('memory://', log);
+    await own.whenReady();
+    const audit = new AuditLog({ store: own, node: 'alpha-member', organization: 'alpha' });
+    const hsm = new MemoryHsm(7);
+    const signed: string[] = [];
+    const entries = () => own.query<{ entry: string }>('SELECT entry FROM audit');
+    hsm.before = async (digest) => {
+      signed.push(Buffer.from(digest).toString('hex'));
+      expect(await entries()).toHaveLength(1);
+    };
+    const parts = { organization: 'alpha', queries: own, chain: chainWithout, audit };
+    const key = serviceCheckpointKey(hsm, '01');
+    expect((await runSelfTests({ ...parts, key })).lowS).toMatchObject({ ok: true });
+    const entry = JSON.parse((await entries())[0]!.entry);
+    expect(entry).toMatchObject({ method: 'self-test', purpose: { kind: 'self-test', signatures: 8 }, keyId: '01' });
+    const seed = Buffer.from(entry.digest.slice(2), 'hex');
+    expect(signed).toEqual(signed.map((_, index) => selfTestDigest(seed, index).toString('hex')));
+    expect(signed).toHaveLength(8);
+    await own.query('ALTER TABLE audit RENAME TO elsewhere');
+    expect((await runSelfTests({ ...parts, key })).lowS).toMatchObject({ ok: false });
+    expect(signed).toHaveLength(8);
+    await own.close();
+  });
+
+  it('find the canary in what grows with every request, too', async () => {
+    const own = new EmbeddedStore('memory://', log);
+    await own.whenReady();
+    const audit = new AuditLog({ store: own, node: 'alpha-member', organization: 'alpha' });
+    const passwords = async () => {
+      const tests = await runSelfTests({
+        organization: 'alpha',
+        queries: own,
+        chain: chainWithout,
+        key: undefined,
+        audit,
+      });
+      return tests.passwords?.ok;
+    };
+    expect(await passwords()).toBe(true);
+    const id = '00000000-0000-0000-0000-000000000001';
+    const leaks = [
+      [
+        "INSERT INTO idempotency_keys (issuer, subject, key, request_hash, transaction_id) VALUES ('i', 's', $1, 'h', $2)",
+        'DELETE FROM idempotency_keys',
+      ],
+      [
+        `INSERT INTO transactions (id, address, nonce, status, purpose, request_hash, raw, hash, issuer, subject, node, error)
+         VALUES ($2, '0x${'1'.repeat(40)}', 1, 'mined', 'request', 'h', '0x', '0x', 'i', 's', 'n', $1)`,
+        'DELETE FROM transactions',
+      ],
+    ] as const;
+    await own.query(
+      `INSERT INTO accounts (address, name, key_id, chain_id, genesis_sha256, config_hash)
+       VALUES ('0x${'1'.repeat(40)}', 'n', '01', 2, 'g', 'c')`,
+    );
+    for (const [leak, mend] of leaks) {
+      await own.query(leak, [`with ${CANARY}`, id]);
+      expect(await passwords()).toBe(false);
+      await own.query(mend);
+      expect(await passwords()).toBe(true);
+    }
+    const who = { issuer: 'i', subject: CANARY };
+    const origin = { who, method: 'x', verdict: { result: 'allowed' as const, rules: [] } };
+    const entry = auditEntry(origin, { address: '0x', keyId: '' }, new Uint8Array(32), { kind: 'message', bytes: 1 });
+    await audit.append(own, [entry], 'credentials');
+    expect(await passwords()).toBe(false);
+    await own.close();
+  });
+});
+
+describe('self-tests fail when', () => {
+  const audit = { node: 'n', append: async () => undefined, committed: () => undefined } as never;
+  const rich = {
+    call: async (method: string) => (method === 'eth_getBalance' ? '0xde0b6b3a7640000' : '0x1'),
+    batch: async () => [],
+  };
+
+  it('the database holds the canary, or funds are not looked at, or s is high', async () => {
+    const tests = await runSelfTests({
+      organization: 'alpha',
+      queries: { query: async (sql: string) => (sql.includes('position(') ? [{ count: '1' }] : []) } as never,
+      chain: rich as never,
+      audit,
+      key: {
+        name: () => ({ address: '0x', keyId: '' }) as never,
+        sign: async () => ({ r: '0x01', s: `0x${'f'.repeat(64)}`, yParity: 0 }),
+      },
+    });
+    expect([tests.passwords?.ok, tests.funds?.ok, tests.lowS?.ok]).toEqual([false, false, false]);
+  });
+
+  it('the database does not answer', async () => {
+    const broken = { query: () => Promise.reject(new Error('down')) } as never;
+    const tests = await runSelfTests({
+      organization: 'alpha',
+      queries: broken,
+      chain: rich as never,
+      key: undefined,
+      audit,
+    });
+    expect(tests.passwords).toMatchObject({ ok: false });
+    expect(tests.userSecrets).toMatchObject({ ok: true });
+  });
+});
+
+describe('listeners that are wrong', () => {
+  it('who answers without TLS, and who takes anybody where a certificate is due', async () => {
+    const plain: Server = createServer((socket) => socket.on('error', () => undefined).end('HTTP/1.1 200 OK\r\n\r\n'));
+    const files = readTlsFiles(pki.tls);
+    const lax = createTls({ cert: files.cert, key: files.key }, (socket) =>
+      socket.on('error', () => undefined).end('HTTP/1.1 200 OK\r\n\r\n'),
+    );
+    for (const server of [plain, lax]) {
+      server.listen(0, '127.0.0.1');
+      await once(server, 'listening');
+    }
+    const port = (server: Server) => (server.address() as { port: number }).port;
+    try {
+      expect(await tryListener({ name: 'x', port: port(plain), mutual: true }, files)).toMatchObject({
+        plaintext: 'answered',
+      });
+      expect(await tryListener({ name: 'x', port: port(lax), mutual: true }, files)).toMatchObject({
+        plaintext: 'refused',
+        withoutCertificate: { outcome: 'accepted' },
+      });
+    } finally {
+      plain.close();
+      lax.close();
+    }
+  });
+});
+
+describe('connections', () => {
+  it('open, closed and filtered', async () => {
+    const server = createServer().listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    const { port } = server.address() as { port: number };
+    expect(await reach([{ address: '127.0.0.1', port }])).toMatchObject([{ outcome: 'open' }]);
+    server.close();
+    await once(server, 'close');
+    expect(await reach([{ address: '127.0.0.1', port }])).toMatchObject([{ outcome: 'closed' }]);
+    // An address of documentation, that leads nowhere.
+    const [nowhere] = await reach([{ address: '192.0.2.1', port: 9 }], 300);
+    expect(nowhere!.outcome).not.toBe('open');
+  });
+});
+
+describe('what the kernel says', () => {
+  it('listening sockets of IPv4 and IPv6', () => {
+    const table = `  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode
+   0: 0100007F:2161 00000000:0000 0A 00000000:00000000 00:00000000 00000000 10001        0 1 1 0
+   1: 00000000:20FB 00000000:0000 0A 00000000:00000000 00:00000000 00000000 10003        0 2 1 0
+   2: 0100007F:2161 0100007F:9999 01 00000000:00000000 00:00000000 00000000 10001        0 3 1 0
+   3: 00000000000000000000000000000000:24E3 00000000000000000000000000000000:0000 0A 0:0 0:0 0 10003 0 4 1 0
+   4: 00000000000000000000000001000000:1F40 00000000000000000000000000000000:0000 0A 0:0 0:0 0 10002 0 5 1 0
+   5: 0000000000000000FFFF00000100007F:1F40 00000000000000000000000000000000:0000 0A 0:0 0:0 0 10002 0 5 1 0
+`;
+    expect(parseSockets(table)).toEqual([
+      { address: '127.0.0.1', port: 8545, uid: 10001 },
+      { address: '0.0.0.0', port: 8443, uid: 10003 },
+      { address: '::', port: 9443, uid: 10003 },
+      { address: '::1', port: 8000, uid: 10002 },
+      { address: '::ffff:127.0.0.1', port: 8000, uid: 10002 },
+    ]);
+    expect(listeningSockets('/nowhere')).toBeUndefined();
+  });
+
+  it('whether the root of a file system can be written to', () => {
+    expect(parseReadOnlyRoot('21 1 0:1 / / ro,relatime - overlay overlay rw\n22 21 0:2 / /tmp rw - tmpfs t rw\n')).toBe(
+      true,
+    );
+    expect(parseReadOnlyRoot('21 1 0:1 / / rw,relatime - overlay overlay rw\n')).toBe(false);
+    expect(parseReadOnlyRoot('')).toBeUndefined();
+  });
+});

@@ -1,0 +1,207 @@
+import { generateKeyPairSync } from 'node:crypto';
+import { Agent, request } from 'node:https';
+import type { DoorConfig, SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type {
+  BurstEvidence,
+  CallEvidence,
+  DoorEvidence,
+  TokenEvidence,
+} from '@quorum-operator/common/contracts/evidence.ts';
+import { SignJWT } from 'jose';
+import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import { CANARY } from './canary.ts';
+import type { OwnTls } from './handshake.ts';
+
+/** What is tried against the door of this very pod: through its listener, as a caller would. */
+export interface DoorToTry {
+  readonly config: Pick<DoorConfig, 'cors' | 'limits' | 'issuers' | 'signer' | 'upstream'>;
+  /** Of the users' listener. */
+  readonly port: () => number;
+  readonly tls: () => OwnTls;
+  /** geth on loopback. */
+  readonly chain: ChainClient;
+}
+
+const TIMEOUT_MS = 4_000;
+/** Nobody waits for a burst. */
+const BURST_TIMEOUT_MS = 20_000;
+const NEVER_EXPOSED = ['admin_peers', 'debug_traceTransaction', 'miner_start', 'personal_listAccounts'] as const;
+const UNLISTED = 'https://checklist.invalid';
+
+/**
+ * Callers are told apart by address, and limited by it. All of 127.0.0.0/8 is this host: what is tried here uses up nobody's share, and a
+ * burst is nobody's ban.
+ */
+const CALLER = '127.0.0.1';
+const OTHERS = '127.0.3.1';
+
+/** What the door does with callers that it must refuse. */
+export async function tryDoor({ config, port, tls, chain }: DoorToTry): Promise<DoorEvidence> {
+  const call = caller(port(), tls);
+  const [origin] = config.cors.origins;
+  const { hsm, service } = config.signer ?? {};
+  const [withoutToken, foreignToken, wrongScope, neverExposed, listed, unlisted, accounts, modules, nodeInfo] =
+    await Promise.all([
+      call('call without token', { method: 'eth_blockNumber' }),
+      foreignJwt(config).then((token) => call('token of a stranger', { method: 'eth_blockNumber', token })),
+      call('method without scope', { method: 'eth_accounts', certificate: true }),
+      Promise.all(NEVER_EXPOSED.map((method) => call(method, { method, certificate: true }))),
+      origin === undefined ? undefined : call('listed origin', { origin }),
+      call('unlisted origin', { origin: UNLISTED }),
+      chain.call('eth_accounts', []).catch(() => undefined),
+      chain.call('rpc_modules', []).catch(() => undefined),
+      // without a geth of its own the door would ask another one, which refuses this
+      config.upstream === null ? undefined : chain.call('admin_nodeInfo', []).catch(() => undefined),
+    ]);
+  const chainConfiguration = configurationOf(nodeInfo);
+  return {
+    time: new Date().toISOString(),
+    withoutToken,
+    foreignToken,
+    wrongScope,
+    neverExposed,
+    ...(listed === undefined || origin === undefined ? {} : { listedOrigin: { ...listed, origin } }),
+    unlistedOrigin: { ...unlisted, origin: UNLISTED },
+    ...(Array.isArray(accounts) ? { accounts: accounts.map(String) } : {}),
+    ...(typeof modules === 'object' && modules !== null ? { modules: Object.keys(modules) } : {}),
+    ...(chainConfiguration === undefined ? {} : { chainConfiguration }),
+    ...(hsm === undefined ? {} : { token: tokenOf(hsm) }),
+    ...(service === undefined ? {} : { serviceToken: tokenOf(service.hsm) }),
+    limits: { ...config.limits },
+    origins: [...config.cors.origins],
+  };
+}
+
+function tokenOf({ tokenLabel, tokenSerial }: SignerConfig['hsm']): TokenEvidence {
+  return { label: tokenLabel, serial: tokenSerial };
+}
+
+/** GoQuorum tells it with each protocol that it speaks; which of them it lists depends on the consensus. */
+function configurationOf(nodeInfo: unknown): object | undefined {
+  const { protocols } = (nodeInfo ?? {}) as { protocols?: Record<string, { config?: unknown } | undefined> };
+  const config = protocols?.istanbul?.config ?? protocols?.eth?.config;
+  return typeof config === 'object' && config !== null ? config : undefined;
+}
+
+/** More requests at once than the door takes from somebody unknown, and one from somebody else in the middle of it. */
+export async function tryBurst({ port, tls }: DoorToTry, atOnce = 90): Promise<BurstEvidence> {
+  // Another address each time: the door remembers for minutes who came too often.
+  // A few connections, so that it is requests that are counted and not handshakes.
+  const agent = new Agent({ keepAlive: true, maxSockets: 6 });
+  const localAddress = `127.0.2.${1 + (burstNumber++ % 250)}`;
+  const burst = caller(port(), tls, { localAddress, agent, timeoutMs: BURST_TIMEOUT_MS });
+  const other = caller(port(), tls, { localAddress: OTHERS, agent: false, timeoutMs: BURST_TIMEOUT_MS });
+  const meanwhile = other('somebody else', { method: 'eth_chainId', certificate: true });
+  const answers: CallEvidence[] = [];
+  const refusals = () => answers.filter(({ status }) => status === 429 || status === 0).length;
+  // On a machine that is busy calls take so long that the door's allowance fills up again meanwhile: then they go on.
+  for (let wave = 0; wave < MOST_WAVES && refusals() === 0; wave += 1) {
+    const calls = Array.from({ length: atOnce }, () => burst('burst', { method: 'eth_blockNumber' }));
+    answers.push(...(await Promise.all(calls)));
+  }
+  const { status } = await meanwhile;
+  agent.destroy();
+  return {
+    time: new Date().toISOString(),
+    sent: answers.length,
+    refused: refusals(),
+    // Whatever it answers: it did not send this caller away.
+    othersServed: status > 0 && status !== 429 && status !== 503,
+  };
+}
+let burstNumber = 0;
+/** Of calls at once, in one burst. */
+const MOST_WAVES = 5;
+
+interface Call {
+  readonly method?: string;
+  readonly token?: string;
+  readonly certificate?: boolean;
+  readonly origin?: string;
+}
+
+interface CallerOptions {
+  readonly localAddress: string;
+  readonly agent: Agent | false;
+  readonly timeoutMs: number;
+}
+
+/** @returns makes one call; status 0 when the connection was closed, -1 when nothing came back in time */
+function caller(
+  port: number,
+  tls: () => OwnTls,
+  { localAddress, agent, timeoutMs }: CallerOptions = { localAddress: CALLER, agent: false, timeoutMs: TIMEOUT_MS },
+) {
+  return (what: string, { method, token, certificate, origin }: Call): Promise<CallEvidence> =>
+    new Promise((resolve) => {
+      const { cert, key } = tls();
+      const body = method === undefined ? undefined : JSON.stringify({ jsonrpc: '2.0', id: 1, method, params: [] });
+      const call = request(
+        {
+          host: '127.0.0.1',
+          port,
+          localAddress,
+          method: body === undefined ? 'OPTIONS' : 'POST',
+          path: '/',
+          agent,
+          timeout: timeoutMs,
+          // It is this pod's own listener; whose certificate it shows is looked at elsewhere.
+          rejectUnauthorized: false,
+          ...(certificate ? { cert, key } : {}),
+          headers: {
+            ...(body === undefined
+              ? { 'access-control-request-method': 'POST' }
+              : { 'content-type': 'application/json' }),
+            ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
+            ...(origin === undefined ? {} : { origin }),
+            ...(certificate ? { 'quorum-password': CANARY } : {}),
+          },
+        },
+        async (response) => {
+          let text = '';
+          try {
+            for await (const chunk of response) if (text.length < 65_536) text += chunk;
+          } catch {
+            // what came is enough
+          }
+          const allowed = response.headers['access-control-allow-origin'];
+          const code = errorCode(text);
+          resolve({
+            what,
+            status: response.statusCode ?? 0,
+            ...(code === undefined ? {} : { code }),
+            ...(typeof allowed === 'string' ? { allowedOrigin: allowed } : {}),
+          });
+        },
+      );
+      call.on('timeout', () => {
+        resolve({ what, status: -1 });
+        call.destroy();
+      });
+      call.on('error', () => resolve({ what, status: 0 }));
+      call.end(body);
+    });
+}
+
+function errorCode(text: string): number | undefined {
+  try {
+    const code = (JSON.parse(text) as { error?: { code?: unknown } }).error?.code;
+    return typeof code === 'number' ? code : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Right in every claim, and signed by a key that nobody knows. */
+function foreignJwt({ issuers }: Pick<DoorConfig, 'issuers'>): Promise<string> {
+  const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const kid = issuers[0]?.jwks.keys.find((key) => key.kid !== undefined)?.kid;
+  return new SignJWT({ scope: 'rpc://*_*' })
+    .setProtectedHeader({ alg: 'ES256', ...(kid === undefined ? {} : { kid }) })
+    .setIssuer(issuers[0]?.issuer ?? 'https://checklist.invalid')
+    .setAudience(issuers[0]?.audience ?? 'checklist')
+    .setSubject('checklist')
+    .setIssuedAt()
+    .setExpirationTime('1m')
+    .sign(privateKey);
+}

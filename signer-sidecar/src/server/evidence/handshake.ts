@@ -1,0 +1,149 @@
+import { connect as connectPlain, type NetConnectOpts } from 'node:net';
+import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls';
+import type {
+  HandshakeEvidence,
+  ListenerEvidence,
+  ServerEvidence,
+  UnixSocketEvidence,
+} from '@quorum-operator/common/contracts/evidence.ts';
+import { parseBundle } from '../../base/certificates.ts';
+
+/** The operator waits for six seconds; a busy machine takes its time. */
+const TIMEOUT_MS = 4_000;
+const REQUEST = 'GET / HTTP/1.1\r\nhost: checklist\r\nconnection: close\r\n\r\n';
+
+/** A TLS port of the pod, and with what it is tried. */
+export interface ListenerToTry {
+  readonly name: string;
+  readonly port: number;
+  readonly mutual: boolean;
+  /** It trusts another authority than the one of the pod's own certificate. */
+  readonly foreign?: boolean;
+  /** Default 127.0.0.1. */
+  readonly host?: string;
+}
+
+export interface OwnTls {
+  readonly cert: string;
+  readonly key: string;
+  /** PEM; of the authority that has to vouch for the listener. */
+  readonly organizationCa: string;
+}
+
+/** Tries one port in every way that matters: with and without a certificate, with an old protocol, without TLS. */
+export async function tryListener(
+  { name, port, mutual, foreign = false, host = '127.0.0.1' }: ListenerToTry,
+  own: OwnTls,
+): Promise<ListenerEvidence> {
+  const to = { host, port };
+  const [withoutCertificate, withCertificate, oldProtocol, plaintext] = await Promise.all([
+    handshake(to, own.organizationCa, {}),
+    mutual ? handshake(to, own.organizationCa, { cert: own.cert, key: own.key }) : undefined,
+    // The lowest level of security is for this client alone: without it OpenSSL would not even offer these.
+    handshake(to, own.organizationCa, {
+      cert: own.cert,
+      key: own.key,
+      minVersion: 'TLSv1',
+      maxVersion: 'TLSv1.1',
+      ciphers: 'DEFAULT@SECLEVEL=0',
+    }),
+    answersPlaintext(to),
+  ]);
+  return {
+    time: new Date().toISOString(),
+    name,
+    port,
+    mutual,
+    ...(foreign ? { foreign } : {}),
+    withoutCertificate,
+    ...(withCertificate === undefined ? {} : { withCertificate }),
+    oldProtocol,
+    plaintext: plaintext ? 'answered' : 'refused',
+  };
+}
+
+export async function tryUnixSocket(socket: Omit<UnixSocketEvidence, 'answers'>): Promise<UnixSocketEvidence> {
+  return { ...socket, answers: await answersPlaintext({ path: socket.path }) };
+}
+
+/**
+ * Accepted is who gets an answer, not who ends a handshake: with TLS 1.3 a client learns only afterwards that its certificate was
+ * not taken.
+ */
+export function handshake(
+  to: { readonly host: string; readonly port: number },
+  organizationCa: string,
+  options: ConnectionOptions,
+): Promise<HandshakeEvidence> {
+  return new Promise((resolve) => {
+    let socket: TLSSocket | undefined;
+    let connected = false;
+    let server: ServerEvidence | undefined;
+    const end = (evidence: HandshakeEvidence) => {
+      socket?.destroy();
+      resolve(evidence);
+    };
+    try {
+      socket = connect({ ...to, ...options, rejectUnauthorized: false, timeout: TIMEOUT_MS });
+    } catch (error) {
+      return end({ outcome: 'unreachable', error: textOf(error) });
+    }
+    socket.once('connect', () => {
+      connected = true;
+    });
+    socket.once('secureConnect', () => {
+      server = shownBy(socket, organizationCa);
+      socket.write(REQUEST);
+    });
+    socket.once('data', () => end({ outcome: 'accepted', ...(server ?? shownBy(socket, organizationCa)) }));
+    // Slow is not refused: who says nothing has proved nothing.
+    socket.once('timeout', () => end({ outcome: 'unreachable', error: 'nothing came back in time' }));
+    const failed = (error: string) =>
+      end(
+        connected
+          ? { outcome: 'refused', error, ...(server === undefined ? {} : { server }) }
+          : { outcome: 'unreachable', error },
+      );
+    socket.once('error', (error) => failed(textOf(error)));
+    socket.once('close', () => failed('closed without an answer'));
+  });
+}
+
+function shownBy(socket: TLSSocket, organizationCa: string): ServerEvidence {
+  const certificate = socket.getPeerX509Certificate();
+  const trusted =
+    certificate !== undefined &&
+    parseBundle(organizationCa).some(
+      (authority) => certificate.checkIssued(authority) && certificate.verify(authority.publicKey),
+    );
+  return {
+    protocol: socket.getProtocol() ?? 'unknown',
+    notAfter: certificate === undefined ? new Date(0).toISOString() : new Date(certificate.validTo).toISOString(),
+    trusted,
+  };
+}
+
+function answersPlaintext(to: NetConnectOpts): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connectPlain({ ...to, timeout: TIMEOUT_MS });
+    const end = (answered: boolean) => {
+      socket.destroy();
+      resolve(answered);
+    };
+    socket.once('connect', () => socket.write(REQUEST));
+    // A TLS alert is bytes, too, but no answer.
+    socket.once('data', (bytes) =>
+      end(
+        /^HTTP\/1\.[01] [2345]/.test(bytes.toString('latin1')) && !/^HTTP\/1\.[01] 400/.test(bytes.toString('latin1')),
+      ),
+    );
+    for (const event of ['timeout', 'error', 'close'] as const) socket.once(event, () => end(false));
+  });
+}
+
+function textOf(error: unknown): string {
+  return (error instanceof Error ? ((error as NodeJS.ErrnoException).code ?? error.message) : String(error)).slice(
+    0,
+    120,
+  );
+}

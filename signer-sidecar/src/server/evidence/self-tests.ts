@@ -1,0 +1,218 @@
+import { pbkdf2, randomBytes } from 'node:crypto';
+import { readdir, readFile, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import type { SelfTest, SelfTests } from '@quorum-operator/common/contracts/evidence.ts';
+import type { ChainedLog } from '@quorum-operator/common/formats/logs/chain.ts';
+import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import { ITERATIONS, newSalt } from '../../adapters/sealing/kdf.ts';
+import { context, KEY_BYTES, openCredential, sealCredential, wipe } from '../../adapters/sealing/sealing.ts';
+import { CredentialError } from '../../adapters/sealing/types.ts';
+import type { Queries } from '../../adapters/store/store.ts';
+import { RpcError } from '../../base/errors.ts';
+import type { CheckpointKey } from '../../domain/audit/checkpoints.ts';
+import type { AuditLog } from '../../domain/audit/log.ts';
+import { beginSelfTest } from '../../domain/audit/self-test.ts';
+import { Funds } from '../../domain/signing/nonces/funds.ts';
+import { CANARY } from './canary.ts';
+
+const derived = promisify(pbkdf2);
+
+/** Tables that hold what users gave or did, and stay small. */
+const TABLES = [
+  'organizations',
+  'credentials',
+  'users',
+  'wrapped_keys',
+  'invitations',
+  'sessions',
+  'websocket_tickets',
+  'policies',
+  'credential_failures',
+  'pin_logins',
+] as const;
+
+/**
+ * Those that grow with every request: so many of the newest rows are looked at (of each chain, or account), by an index. Of a transaction
+ * all but its bytes, which are hex.
+ */
+const NEWEST = 1_000;
+const GROWING = [
+  `SELECT k::text AS line FROM (SELECT * FROM idempotency_keys ORDER BY created_at DESC LIMIT ${NEWEST}) AS k`,
+  `SELECT t.line FROM accounts a CROSS JOIN LATERAL (
+     SELECT concat_ws(' ', issuer, subject, node, request_hash, private_args, error) AS line FROM transactions
+     WHERE address = a.address AND status IN ('signed', 'sent', 'mined') ORDER BY nonce DESC LIMIT ${NEWEST}) AS t`,
+] as const;
+/** $2: the node whose chains they are. */
+const AUDIT = `SELECT a.line FROM audit_heads h CROSS JOIN LATERAL (
+     SELECT entry AS line FROM audit WHERE writer = h.writer ORDER BY sequence DESC LIMIT ${NEWEST}) AS a
+   WHERE h.writer = $2 OR starts_with(h.writer, $2 || '/')`;
+
+/** Files of the door's folder that are looked through; it has a handful. */
+const MOST_FILES = 100;
+const MOST_BYTES = 1_048_576;
+
+/** Half of the order of secp256k1: greater values of s are refused by the chain (EIP-2). */
+const HALF_ORDER = 0x7fffffffffffffffffffffffffffffff5d576e7357a4501ddfe92f46681b20a0n;
+
+export interface SelfTestParts {
+  readonly organization: string;
+  readonly queries: Queries;
+  readonly chain: ChainClient;
+  /** Of the service token. Absent: nothing is signed, least of all with an account's key. */
+  readonly key: CheckpointKey | undefined;
+  readonly audit: Pick<AuditLog, 'node' | 'commit'>;
+  /** What the process has written outside of the database; absent where its log is not its own. */
+  readonly written?: { readonly log: Pick<ChainedLog, 'leaks'>; readonly folder: string } | undefined;
+}
+
+/**
+ * Runs the code that serves users with values that belong to nobody. About 0.5 s of one thread beside the event loop.
+ * @param all false: only those that find what the database or the node has come to, which cost some queries
+ */
+export async function runSelfTests(parts: SelfTestParts, all = true): Promise<SelfTests> {
+  if (!all) {
+    const [passwords, funds] = await Promise.all([
+      tested(() => nothingHoldsPasswords(parts)),
+      tested(() => fundsAreChecked(parts)),
+    ]);
+    return { time: new Date().toISOString(), passwords, funds };
+  }
+  const [{ passwords, userSecrets }, funds, lowS] = await Promise.all([
+    sealing(parts),
+    tested(() => fundsAreChecked(parts)),
+    parts.key && tested(() => signaturesAreLow(parts.key!, parts)),
+  ]);
+  return { time: new Date().toISOString(), passwords, userSecrets, funds, ...(lowS === undefined ? {} : { lowS }) };
+}
+
+async function tested(test: () => Promise<SelfTest>): Promise<SelfTest> {
+  try {
+    return await test();
+  } catch (error) {
+    return { ok: false, shown: `failed: ${error instanceof Error ? error.message.slice(0, 200) : 'unknown'}` };
+  }
+}
+
+/** Seals a canary under a canary password, looks for both in everything that would be stored, and opens it with a wrong password. */
+async function sealing(parts: SelfTestParts): Promise<{ passwords: SelfTest; userSecrets: SelfTest }> {
+  const { organization } = parts;
+  const password = CANARY;
+  const pin = randomBytes(8).toString('hex');
+  const salt = newSalt();
+  const bound = context.credential(organization, 1, 1);
+  // In a thread of the pool, as the HSM process does it in one of its own.
+  const derive = (text: string) => derived(text, Buffer.from(salt, 'base64'), ITERATIONS, KEY_BYTES, 'sha256');
+  const key = await derive(password);
+  const credential = {
+    pin: Buffer.from(pin),
+    tokenLabel: 'canary',
+    tokenSerial: 'canary',
+    archiveKey: randomBytes(32),
+  };
+  const sealed = sealCredential(key, bound, credential);
+  const passwords = await tested(async () => {
+    const stored = Buffer.concat([Buffer.from(sealed), Buffer.from(sealed, 'base64'), Buffer.from(salt)]);
+    const inSealed = [password, pin].some((secret) => stored.includes(secret));
+    if (inSealed) return { ok: false, shown: 'a sealed canary shows its password or PIN' };
+    const { ok, shown } = await nothingHoldsPasswords(parts);
+    return { ok, shown: `a sealed canary shows neither password nor PIN; ${shown}` };
+  });
+  const userSecrets = await tested(async () => {
+    const opened = openCredential(key, bound, sealed).pin.toString() === pin;
+    const wrong = await derive(`${password}.`);
+    const refused = throwsTampered(() => openCredential(wrong, bound, sealed));
+    wipe(wrong);
+    return {
+      ok: opened && refused,
+      shown: `PBKDF2 with ${ITERATIONS} iterations: the password ${opened ? 'opens' : 'does not open'} a canary, a wrong one is ${refused ? 'refused without the HSM' : 'taken'}`,
+    };
+  });
+  wipe(key, credential.pin, credential.archiveKey);
+  return { passwords, userSecrets };
+}
+
+/** Searches what the door has stored and written for the password that each call of the operator's looks brings along. */
+async function nothingHoldsPasswords({ queries, audit, written }: SelfTestParts): Promise<SelfTest> {
+  const rows = await textsWith(queries, CANARY, audit.node);
+  const lines = written?.log.leaks ?? 0;
+  const files = written === undefined ? 0 : await filesWith(written.folder, CANARY);
+  const shown = `that hold the password: ${rows} rows of the database, ${lines} lines of the log, ${files} files`;
+  return { ok: rows + lines + files === 0, shown };
+}
+
+/** How many files hold a text. The root file system is read-only, so that this folder has all that the door can write. */
+async function filesWith(folder: string, text: string): Promise<number> {
+  const entries = await readdir(folder, { withFileTypes: true });
+  const files = entries.filter((entry) => entry.isFile()).slice(0, MOST_FILES);
+  const found = await Promise.all(
+    files.map(async ({ name }) => {
+      const path = join(folder, name);
+      try {
+        return (await stat(path)).size <= MOST_BYTES && (await readFile(path)).includes(text);
+      } catch {
+        // gone, or another's
+        return false;
+      }
+    }),
+  );
+  return found.filter(Boolean).length;
+}
+
+/**
+ * How many rows hold a text.
+ * @param node whose chains of the audit log are looked at: others look at theirs
+ */
+async function textsWith(queries: Queries, text: string, node: string): Promise<number> {
+  const count = async (lines: string, ...more: string[]) => {
+    const [row] = await queries.query<{ count: string }>(
+      `SELECT count(*)::text AS count FROM (${lines}) AS every WHERE position($1 in line) > 0`,
+      [text, ...more],
+    );
+    return Number(row?.count ?? 0);
+  };
+  let found = await count(AUDIT, node);
+  const small = TABLES.map((name) => `SELECT one::text AS line FROM ${name} AS one`);
+  for (const lines of [...small, ...GROWING]) found += await count(lines);
+  return found;
+}
+
+function throwsTampered(open: () => unknown): boolean {
+  try {
+    open();
+    return false;
+  } catch (error) {
+    return error instanceof CredentialError;
+  }
+}
+
+/** An account that nobody has, so that it has nothing: the check must say so, before anything is signed. */
+async function fundsAreChecked({ queries, chain }: SelfTestParts): Promise<SelfTest> {
+  const address = `0x${randomBytes(20).toString('hex')}`;
+  try {
+    await new Funds(queries, address).check(chain, { native: 1n });
+    return { ok: false, shown: `1 wei of ${address}, which has none, was let through` };
+  } catch (error) {
+    const lacking = error instanceof RpcError && /fund/i.test(error.message);
+    return {
+      ok: lacking,
+      shown: `1 wei of ${address}, which has none: ${error instanceof Error ? error.message.slice(0, 120) : 'refused'}`,
+    };
+  }
+}
+
+async function signaturesAreLow(key: CheckpointKey, { audit }: SelfTestParts): Promise<SelfTest> {
+  let low = 0;
+  const count = 8;
+  const account = key.name();
+  if (account === undefined) throw new Error('the service token is not logged in');
+  for (const digest of await beginSelfTest(audit, account, 'schedule of self-tests', count)) {
+    // Before it gives a signature away the client has recovered the key from it.
+    const { s } = await key.sign(digest);
+    if (BigInt(s) <= HALF_ORDER) low += 1;
+  }
+  return {
+    ok: low === count,
+    shown: `${low} of ${count} signatures of the service key have low s and lead to its key`,
+  };
+}

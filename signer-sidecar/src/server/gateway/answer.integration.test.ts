@@ -1,0 +1,48 @@
+import { once } from 'node:events';
+import { createServer } from 'node:https';
+import { type AddressInfo, connect, createServer as createTcpServer, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import { expect, test } from 'vitest';
+import { TestPki } from '../../../test/gateway/door-fixture.ts';
+import { draining } from '../../base/errors.ts';
+import { readTlsFiles } from '../../base/tls-files.ts';
+import { refuseMalformed, refuseUpgrade } from './answer.ts';
+
+test('a TLS handshake that takes too long ends its connection: the request behind it is not told to be no HTTP', async () => {
+  const pki = await TestPki.create();
+  const { cert, key } = readTlsFiles(pki.tls);
+  const server = createServer({ cert, key, handshakeTimeout: 50 });
+  server.on('clientError', refuseMalformed).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const socket = connect((server.address() as AddressInfo).port, '127.0.0.1');
+  try {
+    await once(server, 'tlsClientError');
+    const client = connectTls({ socket, ca: pki.organization.certificatePem, servername: 'localhost' });
+    let heard = '';
+    client.on('data', (text) => (heard += text)).on('error', () => undefined);
+    await new Promise((resolve) => client.once('close', resolve));
+    expect(heard).toBe('');
+  } finally {
+    socket.destroy();
+    server.close();
+    pki.remove();
+  }
+});
+
+test('a client that is refused and keeps its end open is cut off: a door that stops would wait for it', async () => {
+  const server = createTcpServer({ allowHalfOpen: true }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const client = connect({ port: (server.address() as AddressInfo).port, host: '127.0.0.1', allowHalfOpen: true });
+  try {
+    const [accepted] = (await once(server, 'connection')) as [Socket];
+    let heard = '';
+    client.on('data', (text) => (heard += text)).on('error', () => undefined);
+    const closed = once(accepted, 'close', { signal: AbortSignal.timeout(10_000) });
+    refuseUpgrade(accepted, draining());
+    await closed;
+    expect(heard).toMatch(/^HTTP\/1\.1 503 /);
+  } finally {
+    client.destroy();
+    server.close();
+  }
+});

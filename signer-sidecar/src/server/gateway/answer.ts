@@ -1,0 +1,74 @@
+/** How answers and refusals are written to the wire. */
+import type { ServerResponse } from 'node:http';
+import type { Duplex } from 'node:stream';
+import { malformedHttp, type RpcError } from '../../base/errors.ts';
+import { failure, type ParsedBody } from '../../base/jsonrpc.ts';
+import type { Answer } from './dispatch.ts';
+import { PART_BYTES, type UnreadAnswers } from './unread.ts';
+
+function headersOf(error: RpcError | undefined): Record<string, string> {
+  if (error === undefined) return {};
+  const headers: Record<string, string> = {};
+  if (error.httpStatus === 401) headers['www-authenticate'] = 'Bearer';
+
+  if (error.httpStatus === 405) headers.allow = String(error.data.allow);
+  if (error.httpStatus === 429) headers['retry-after'] = String(error.data.retryAfterSeconds ?? 1);
+  if (error.httpStatus === 503) headers['retry-after'] = '1';
+  return headers;
+}
+
+/**
+ * Writes an answer; nothing of it may be cached, since it is for one user.
+ * @param large what sends a body that a connection does not take at once; absent: there is none, as in refusals
+ */
+export function write(
+  response: ServerResponse,
+  { status, body, error, headers }: Answer,
+  large?: { unread: UnreadAnswers; user: string | undefined },
+): void {
+  response.writeHead(status, {
+    'content-type': 'application/json',
+    'content-length': Buffer.byteLength(body),
+    'cache-control': 'no-store',
+    'x-content-type-options': 'nosniff',
+    // an address may have a ticket in it
+    'referrer-policy': 'no-referrer',
+    ...headersOf(error),
+    ...headers,
+  });
+  if (large === undefined || body.length <= PART_BYTES) response.end(body);
+  else large.unread.send(response, Buffer.from(body), large.user);
+}
+
+/** The answer that refuses every call of a message under its own id, so that a WebSocket client can match them. */
+export function refuseCalls({ batch, calls }: ParsedBody, error: RpcError): string {
+  const answers = calls.map(({ id }) => failure(id, error));
+  return JSON.stringify(batch ? answers : answers[0]);
+}
+
+/**
+ * What is no HTTP, or comes too late, is answered by no handler. Errors of TLS and of connections come here, too: an answer to a
+ * handshake that took too long would be taken for one to the good request behind it, and say that it is never to be sent again.
+ */
+export function refuseMalformed(error: Error & { code?: string }, socket: Duplex): void {
+  const ofHttp = error.code?.startsWith('HPE_') || error.code === 'ERR_HTTP_REQUEST_TIMEOUT';
+  if (ofHttp && socket.writable) refuseUpgrade(socket, malformedHttp(error.code));
+  else socket.destroy();
+}
+
+/** How long a client that was refused has to read why and close its end. */
+const CLOSE_MS = 1_000;
+
+/** Answers a WebSocket's handshake with an error. */
+export function refuseUpgrade(socket: Duplex, error: RpcError): void {
+  const body = JSON.stringify(failure(null, error));
+  const headers = {
+    'content-type': 'application/json',
+    'content-length': Buffer.byteLength(body),
+    ...headersOf(error),
+  };
+  const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`);
+  socket.end(`HTTP/1.1 ${error.httpStatus} Refused\r\nconnection: close\r\n${lines.join('')}\r\n${body}`);
+  // no server looks after this connection any more: a client that keeps its end open would hold it, and the door when it stops
+  setTimeout(() => socket.destroy(), CLOSE_MS).unref();
+}

@@ -1,0 +1,230 @@
+/** From parsed calls to answers: which are refused, answered here, or passed to geth. HTTP and WebSocket share it. */
+import type { Logger } from 'pino';
+import type { WebSocket } from 'ws';
+import { advised, advisedText } from '../../adapters/geth/node-advice.ts';
+import { publicCallOf, refusePrivate, refusePrivateRaw } from '../../adapters/geth/private-guard.ts';
+import { type CallPasser, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
+import type { Caller } from '../../base/caller.ts';
+import { accessDenied, methodNotExposed, type RpcError, ticketReads, toRpcError } from '../../base/errors.ts';
+import { failure, type ParsedBody, type RpcCall, type RpcResponse, success } from '../../base/jsonrpc.ts';
+import { isReading, type LocalMethod, methodKind, needsWebSocket, refuseOverHttp } from '../../base/methods.ts';
+import type { CallResult, Metrics } from '../../base/metrics.ts';
+import { scopeFor } from '../../base/scopes.ts';
+import { Turns } from '../../base/turns.ts';
+import type { Nodes } from '../../domain/forward/nodes.ts';
+import type { PrivateRoute } from '../../domain/forward/private-route.ts';
+import type { PrivateState } from '../../domain/forward/private-state.ts';
+import { receiptFor } from '../../domain/signing/transactions/private-outcomes.ts';
+import type { Signer } from '../../domain/signing/transactions/signer.ts';
+
+/** Who calls, and how. */
+export interface RpcCaller extends Omit<Caller, 'rules'> {
+  /** Of a WebSocket: answers subscriptions and filters. `toParty` is given for those that need a node with the private state. */
+  subscriptions?: { call(call: RpcCall, toParty?: () => WebSocket): Promise<RpcResponse> } | undefined;
+}
+
+export interface Answer {
+  /** HTTP status; a batch is always 200. */
+  status: number;
+  body: string;
+  error?: RpcError;
+  headers?: Record<string, string> | undefined;
+}
+
+/** A call of a batch that was admitted. */
+interface Admitted {
+  index: number;
+  call: RpcCall;
+  where: 'passed' | 'here';
+}
+
+const SENDS = new Set(['eth_sendTransaction', 'eth_sendRawTransaction', 'eth_sendRawPrivateTransaction']);
+
+/**
+ * geth runs a batch in array order, so a call sees the transactions before it. Neighbours that are answered in the same place run together.
+ * A batch that sends nothing is one step.
+ */
+function stepsOf(calls: Admitted[]): Admitted[][] {
+  if (!calls.some(({ call }) => SENDS.has(call.method))) return [calls];
+  const steps: Admitted[][] = [];
+  for (const [at, one] of calls.entries()) {
+    if (calls[at - 1]?.where === one.where) steps.at(-1)!.push(one);
+    else steps.push([one]);
+  }
+  return steps;
+}
+
+export class Dispatcher {
+  readonly #nodes: Nodes;
+  readonly #privates: PrivateRoute;
+  readonly #state: PrivateState;
+  /** By WebSocket: its messages are in order like the calls of a batch. */
+  readonly #turns = new WeakMap<object, Turns>();
+  readonly #signer: Signer | undefined;
+  readonly #metrics: Metrics;
+  readonly #log: Logger;
+
+  constructor(parts: {
+    nodes: Nodes;
+    privates: PrivateRoute;
+    state: PrivateState;
+    signer: Signer | undefined;
+    metrics: Metrics;
+    log: Logger;
+  }) {
+    this.#nodes = parts.nodes;
+    this.#privates = parts.privates;
+    this.#state = parts.state;
+    this.#signer = parts.signer;
+    this.#metrics = parts.metrics;
+    this.#log = parts.log;
+  }
+
+  /** Never rejects. */
+  async answer(parsed: ParsedBody, caller: RpcCaller): Promise<Answer> {
+    return parsed.batch ? this.#batch(parsed.calls, caller) : this.#single(parsed.calls[0]!, caller);
+  }
+
+  async #single(call: ParsedBody['calls'][number], caller: RpcCaller): Promise<Answer> {
+    try {
+      if ('error' in call) throw call.error;
+      if (this.#admit(call, caller) === 'passed') {
+        await this.#checkRaw(call, caller);
+        const body = await this.#passer(caller).pass(call);
+        this.#metrics.call(call.method, 'ok');
+        return { status: 200, body: advisedText(call.method, body) };
+      }
+      const response = await this.#local(call, caller, this.#turnsOf(caller));
+      return { status: 200, body: JSON.stringify(response) };
+    } catch (thrown) {
+      const { response, error } = this.#failed(call, thrown);
+      return { status: error.httpStatus, body: JSON.stringify(response), error };
+    }
+  }
+
+  /** In each step, the calls that geth answers go to it in one request, and the others are answered here concurrently. */
+  async #batch(calls: ParsedBody['calls'], caller: RpcCaller): Promise<Answer> {
+    const answers: (RpcResponse | undefined)[] = calls.map(() => undefined);
+    const admitted: Admitted[] = [];
+    for (const [index, call] of calls.entries()) {
+      try {
+        if ('error' in call) throw call.error;
+        admitted.push({ index, call, where: this.#admit(call, caller) });
+      } catch (error) {
+        answers[index] = this.#failed(call, error).response;
+      }
+    }
+    const turns = this.#turnsOf(caller);
+    const answerHere = async ({ index, call }: Admitted) => {
+      const idempotencyKey = caller.idempotencyKey === undefined ? undefined : `${caller.idempotencyKey}#${index}`;
+      answers[index] = await this.#local(call, { ...caller, idempotencyKey }, turns).catch(
+        (error) => this.#failed(call, error).response,
+      );
+    };
+    for (const step of stepsOf(admitted)) {
+      const passed = step.filter(({ where }) => where === 'passed');
+      const local = step.filter(({ where }) => where === 'here');
+      await Promise.all([...local.map(answerHere), this.#passBatch(caller, passed, answers)]);
+    }
+    return { status: 200, body: JSON.stringify(answers) };
+  }
+
+  #turnsOf({ subscriptions }: RpcCaller): Turns {
+    const turns = (subscriptions && this.#turns.get(subscriptions)) ?? new Turns();
+    if (subscriptions !== undefined) this.#turns.set(subscriptions, turns);
+    return turns;
+  }
+
+  /** Another door is answered by this pod's node alone: two doors must not ask each other in circles. */
+  #passer({ identity }: RpcCaller): CallPasser {
+    return identity.isNode ? this.#nodes.ownOnly() : this.#state;
+  }
+
+  async #passBatch(caller: RpcCaller, calls: Admitted[], answers: (RpcResponse | undefined)[]): Promise<void> {
+    const refuse = ({ index, call }: Admitted, error: unknown) => {
+      answers[index] = this.#failed(call, error).response;
+    };
+    await Promise.all(calls.map((one) => this.#checkRaw(one.call, caller).catch((error) => refuse(one, error))));
+    const passed = calls.filter(({ index }) => answers[index] === undefined);
+    if (passed.length === 0) return;
+    try {
+      const responses = await this.#passer(caller).passBatch(passed.map(({ call }) => call));
+      for (const [at, { index, call }] of passed.entries()) {
+        answers[index] = advised(call.method, responses[at]!);
+        this.#metrics.call(call.method, 'ok');
+      }
+    } catch (error) {
+      for (const one of passed) refuse(one, error);
+    }
+  }
+
+  /** Another gateway has checked what it forwards. @throws RpcError for a public transaction to a private contract */
+  async #checkRaw({ method, params }: RpcCall, { identity }: RpcCaller): Promise<void> {
+    if (method !== 'eth_sendRawTransaction' || identity.isNode || this.#state.tesseras().length === 0) return;
+    const call = publicCallOf(params);
+    if (call !== undefined) await this.#state.refusePublicTo(call.to, call.data);
+  }
+
+  /** @throws RpcError when the call may not go on */
+  #admit(call: RpcCall, { identity, subscriptions }: RpcCaller): 'passed' | 'here' {
+    const kind = methodKind(call.method);
+    if (kind.kind === 'refused') throw kind.error;
+    if (identity.kind === 'ticket' && !isReading(call.method)) throw ticketReads(call.method);
+    if (!identity.scopes.allows(call.method)) throw accessDenied(call.method, scopeFor(call.method));
+    if (kind.kind === 'local' || kind.kind === 'private') return 'here';
+    if (call.method === 'eth_sendRawTransaction') refusePrivateRaw(call.params);
+    refusePrivate(call.params);
+    const needsOwner = call.method === 'eth_getTransactionReceipt' && this.#state.tesseras().length > 1;
+    if (needsOwner && this.#signer !== undefined && !identity.isNode) return 'here';
+    if (!needsWebSocket(call.method)) return 'passed';
+    if (subscriptions !== undefined) return 'here';
+    throw refuseOverHttp(call.method);
+  }
+
+  async #local(call: RpcCall, caller: RpcCaller, turns: Turns): Promise<RpcResponse> {
+    if (needsWebSocket(call.method)) {
+      const toParty = caller.identity.isNode ? undefined : await this.#state.webSocketFor(call);
+      const response = advised(call.method, await caller.subscriptions!.call(call, toParty));
+      this.#metrics.call(call.method, 'error' in response ? 'error' : 'ok');
+      return response;
+    }
+    const kind = methodKind(call.method);
+    let result: unknown;
+    if (kind.kind === 'private') result = await this.#privates.handle(kind.method, call.params, caller.identity);
+    else if (kind.kind === 'passed')
+      result = await receiptFor(this.#signer!.context.store, this.#state, call.params, caller.identity);
+    else result = await this.#sign(call, caller, turns);
+    this.#metrics.call(call.method, 'ok');
+    return success(call.id, result);
+  }
+
+  async #sign(call: RpcCall, given: RpcCaller, turns: Turns): Promise<unknown> {
+    if (this.#signer !== undefined) {
+      const { identity, access, idempotencyKey, remoteAddress } = given;
+      const granting = identity.scopes.granting(call.method);
+      const rules = granting === undefined ? [] : [`scope ${granting}`];
+      const turn = call.method === 'eth_sendTransaction' ? turns.next() : undefined;
+      const caller: Caller = { identity, rules, idempotencyKey, access, remoteAddress, turn };
+      return this.#signer.handle(call.method as LocalMethod, call.params, caller).finally(turn?.pass);
+    }
+    if (call.method === 'eth_accounts') return [];
+    throw methodNotExposed(call.method, 'this node has no signer', 'Use a door of a node whose spec.signerRef is set.');
+  }
+
+  #failed(call: ParsedBody['calls'][number], thrown: unknown): { response: RpcResponse; error: RpcError } {
+    const error = toRpcError(thrown);
+    if (error.data.reason === 'internal') this.#log.error({ err: error.cause }, 'unexpected error');
+    if ('method' in call) this.#metrics.call(call.method, resultOf(error));
+    if (error instanceof UpstreamRpcError) {
+      // what a node says stays as it is, a contract's own bytes above all; where it adds nothing there is room to say what to do
+      return { response: { jsonrpc: '2.0', id: call.id, error: { data: error.data, ...error.upstream } }, error };
+    }
+    return { response: failure(call.id, error), error };
+  }
+}
+
+function resultOf(error: RpcError): CallResult {
+  if (error.httpStatus === 401 || error.httpStatus === 403) return 'denied';
+  if (error.httpStatus === 429) return 'limited';
+  return error.httpStatus >= 500 ? 'unavailable' : 'error';
+}

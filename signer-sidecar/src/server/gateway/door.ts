@@ -1,0 +1,337 @@
+/** The users' door: HTTPS and WSS on one port. */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { createServer, type Server } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import type { Duplex } from 'node:stream';
+import type { DoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { Logger } from 'pino';
+import { WebSocketServer } from 'ws';
+import { readBody } from '../../base/body.ts';
+import { accessProof } from '../../base/caller.ts';
+import {
+  draining,
+  originDenied,
+  overloaded,
+  overShare,
+  type RpcError,
+  rateLimited,
+  toRpcError,
+  upstreamUnavailable,
+  wrongHttp,
+} from '../../base/errors.ts';
+import { type Identity, identityKey } from '../../base/identity.ts';
+import { failure, parseBody } from '../../base/jsonrpc.ts';
+import { InFlight, RateLimiter } from '../../base/limits.ts';
+import type { Metrics } from '../../base/metrics.ts';
+import type { TlsFiles } from '../../base/tls-files.ts';
+import type { Nodes } from '../../domain/forward/nodes.ts';
+import { refuseCalls, refuseMalformed, refuseUpgrade, write } from './answer.ts';
+import type { Authenticator } from './authenticate.ts';
+import { BannedAddresses } from './bans.ts';
+import type { Answer, Dispatcher, RpcCaller } from './dispatch.ts';
+import { Drain, type DrainTimes } from './drain.ts';
+import { checkScope, parseRestBody, problem, type RestRouter } from './rest.ts';
+import { checkTarget, idempotencyKey, isRest, path, query } from './target.ts';
+import type { Tickets } from './tickets.ts';
+import { UnreadAnswers } from './unread.ts';
+import { WebSocketSession } from './websocket.ts';
+
+const MAX_WEBSOCKETS = 1024;
+
+export interface DoorParts {
+  config: DoorConfig;
+  tls: TlsFiles;
+  authenticator: Authenticator;
+  /** Absent: this door has no database to keep them in. */
+  tickets: Tickets | undefined;
+  dispatcher: Dispatcher;
+  rest: RestRouter;
+  nodes: Nodes;
+  metrics: Metrics;
+  log: Logger;
+  drainTimes: DrainTimes;
+}
+
+/** TLS options shared by the listeners; also used when the files change. */
+export function tlsOptions(files: TlsFiles) {
+  return {
+    cert: files.cert,
+    key: files.key,
+    ca: [files.organizationCa, files.operatorCa],
+    minVersion: 'TLSv1.2' as const,
+  };
+}
+
+export class Door {
+  readonly #parts: DoorParts;
+  readonly #server: Server;
+  readonly #subjects: RateLimiter;
+  readonly #inFlight: InFlight;
+  readonly #connected = new InFlight(MAX_WEBSOCKETS);
+  readonly #unread: UnreadAnswers;
+  readonly #sockets: WebSocketServer;
+  readonly #sessions = new Set<WebSocketSession>();
+  readonly #drain: Drain;
+
+  constructor(parts: DoorParts) {
+    this.#parts = parts;
+    const { limits } = parts.config;
+    this.#subjects = new RateLimiter({ perSecond: limits.requestsPerSecond, burst: limits.burst });
+    this.#inFlight = new InFlight(limits.concurrency);
+    this.#unread = new UnreadAnswers(parts.log);
+    this.#sockets = new WebSocketServer({
+      noServer: true,
+      clientTracking: false,
+      perMessageDeflate: false,
+      maxPayload: limits.maxBodyBytes,
+      handleProtocols: (offered) => (offered.has('quorum-rpc') ? 'quorum-rpc' : false),
+    });
+    const { bans } = parts.authenticator;
+    this.#server = createServer({
+      ...tlsOptions(parts.tls),
+      blockList: new BannedAddresses(bans, () => parts.metrics.refused('banned')),
+      requestCert: true,
+      rejectUnauthorized: false, // a certificate is optional here; the authenticator verifies one that is shown
+      handshakeTimeout: 10_000,
+      headersTimeout: 10_000,
+      requestTimeout: 60_000,
+      keepAliveTimeout: 65_000,
+      maxHeaderSize: 16_384,
+    });
+    this.#drain = new Drain(this.#server, parts.drainTimes);
+    this.#server.on('request', (request, response) => void this.#serve(request, response));
+    this.#server.on('upgrade', (request, socket, head) => void this.#upgrade(request, socket, head));
+    parts.metrics.gauge('quorum_door_banned_addresses', 'Addresses whose connections are dropped.', () => bans.count());
+    this.#server.on('tlsClientError', () => parts.metrics.refused('tls'));
+    this.#server.on('clientError', (error, socket) => {
+      parts.metrics.refused('http');
+      refuseMalformed(error, socket);
+    });
+    parts.metrics.gauge('quorum_door_in_flight', 'Requests in flight.', () => this.#inFlight.count);
+    parts.metrics.gauge('quorum_door_websockets', 'Open WebSockets.', () => this.#sessions.size);
+  }
+
+  /** @returns the port that is listened on */
+  async listen(): Promise<number> {
+    const { host, port } = this.#parts.config.listen.door;
+    await new Promise<void>((resolve, reject) => {
+      this.#server.once('error', reject);
+      this.#server.listen(port, host, resolve);
+    });
+    return (this.#server.address() as AddressInfo).port;
+  }
+
+  /** New connections get the new certificate and CAs. Throws when the files do not fit together. */
+  reload(files: TlsFiles): void {
+    this.#server.setSecureContext(tlsOptions(files));
+  }
+
+  async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const started = performance.now();
+    try {
+      if (this.#cors(request, response) === 'answered') return;
+      if (isRest(request)) await this.#answerRest(request, response);
+      else {
+        checkTarget(request);
+        await this.#answer(request, response);
+      }
+    } catch (thrown) {
+      this.#refuse(request, response, toRpcError(thrown));
+    } finally {
+      this.#parts.metrics.request(isRest(request) ? 'rest' : 'http', (performance.now() - started) / 1000);
+    }
+  }
+
+  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { authenticator, dispatcher, config } = this.#parts;
+    const { socket } = request;
+    const identity = await authenticator.identify(request);
+    if (identity.isNode) this.#drain.fromGateway(socket);
+    const user = limited(identity);
+    const answer = await this.#counted<Answer>(user, async () => {
+      const parsed = parseBody(await readBody(request, config.limits.maxBodyBytes), config.limits.maxBatch);
+      this.#spend(user, parsed.calls.length);
+      const access = accessProof(request);
+      const { remoteAddress } = socket;
+      return dispatcher.answer(parsed, { identity, idempotencyKey: idempotencyKey(request), access, remoteAddress });
+    });
+    this.#drain.beforeAnswer(response);
+    write(response, answer, { unread: this.#unread, user });
+  }
+
+  async #answerRest(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { authenticator, rest, config } = this.#parts;
+    const { route, params } = rest.match(request.method ?? '', path(request));
+    const identity = await authenticator.identify(request);
+    const rules = checkScope(route, { identity }, path(request));
+    const user = limited(identity);
+    const answer = await this.#counted<Answer>(user, async () => {
+      const body = parseRestBody(route, await readBody(request, config.limits.maxBodyBytes));
+      this.#spend(user, 1);
+      const {
+        status,
+        body: value,
+        headers,
+      } = await route.handle({
+        params,
+        query: query(request),
+        body,
+        caller: {
+          identity,
+          rules,
+          idempotencyKey: idempotencyKey(request),
+          access: accessProof(request),
+          remoteAddress: request.socket.remoteAddress,
+          stopWaiting: this.#drain.stopWaiting,
+        },
+        remoteAddress: request.socket.remoteAddress ?? 'unknown',
+        host: request.headers.host ?? '',
+      });
+      return { status, body: value === undefined ? '' : JSON.stringify(value), headers };
+    });
+    this.#drain.beforeAnswer(response);
+    write(response, answer, { unread: this.#unread, user });
+  }
+
+  #spend(user: string | undefined, calls: number): void {
+    if (user === undefined) return;
+    const wait = this.#subjects.take(user, calls);
+    if (wait > 0) throw rateLimited(wait, 'subject');
+  }
+
+  async #counted<T>(user: string | undefined, work: () => Promise<T>): Promise<T> {
+    enter(this.#inFlight, user, 'requests in flight');
+    try {
+      return await work();
+    } finally {
+      this.#inFlight.leave(user);
+    }
+  }
+
+  #allowed(origin: string): boolean {
+    return this.#parts.config.cors.origins.includes(origin);
+  }
+
+  /** A page of another origin is refused outright, since a browser sends a client certificate by itself. */
+  #cors(request: IncomingMessage, response: ServerResponse): 'answered' | 'goes on' {
+    const { origin } = request.headers;
+    if (origin === undefined) return 'goes on';
+    if (!this.#allowed(origin)) throw originDenied(origin.slice(0, 200));
+    response.setHeader('access-control-allow-origin', origin);
+    response.setHeader('vary', 'origin');
+    if (request.method !== 'OPTIONS') return 'goes on';
+    this.#drain.beforeAnswer(response);
+    response.writeHead(204, {
+      'access-control-allow-methods': 'GET, POST, PUT, DELETE',
+      'access-control-allow-headers': 'authorization, content-type, idempotency-key, quorum-session, quorum-password',
+      'access-control-max-age': '600',
+    });
+    response.end();
+    return 'answered';
+  }
+
+  #refuse(request: IncomingMessage, response: ServerResponse, error: RpcError): void {
+    const { metrics, log } = this.#parts;
+    metrics.refused(error.data.reason);
+    if (error.data.reason === 'internal') log.error({ err: error.cause }, 'unexpected error');
+    if (response.headersSent || response.destroyed) return;
+    // what is left of a large body is not worth reading; a small one is, since a new TLS handshake costs more
+    const small = Number(request.headers['content-length']) < 65_536;
+    // a connection that was cut off has no socket any more
+    const banned = this.#parts.authenticator.bans.isBanned(request.socket?.remoteAddress ?? '');
+    if (banned || (!request.complete && !small)) response.setHeader('connection', 'close');
+    this.#drain.beforeAnswer(response);
+    if (!isRest(request)) {
+      write(response, { status: error.httpStatus, body: JSON.stringify(failure(null, error)), error });
+      return;
+    }
+    const { status, body } = problem(error);
+    write(response, {
+      status,
+      body: JSON.stringify(body),
+      error,
+      headers: { 'content-type': 'application/problem+json' },
+    });
+  }
+
+  async #upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
+    socket.on('error', () => socket.destroy());
+    try {
+      const { origin } = request.headers;
+      if (origin !== undefined && !this.#allowed(origin)) throw originDenied(origin.slice(0, 200));
+      if (path(request) !== '/') throw wrongHttp(404);
+      const identity = await this.#parts.authenticator.identify(request);
+      const access = identity.kind === 'ticket' ? undefined : accessProof(request);
+      if (socket.destroyed) return;
+      if (this.#drain.closed) throw draining();
+      const user = limited(identity);
+      enter(this.#connected, user, 'WebSockets');
+      socket.once('close', () => this.#connected.leave(user));
+      this.#sockets.handleUpgrade(request, socket, head, (client) =>
+        this.#open(client, { identity, access, remoteAddress: request.socket.remoteAddress }),
+      );
+    } catch (thrown) {
+      const error = toRpcError(thrown);
+      this.#parts.metrics.refused(error.data.reason);
+      refuseUpgrade(socket, error);
+    }
+  }
+
+  #open(client: import('ws').WebSocket, caller: RpcCaller): void {
+    const { identity } = caller;
+    const user = limited(identity);
+    const { config, tickets, dispatcher, metrics, nodes, log } = this.#parts;
+    const session: WebSocketSession = new WebSocketSession({
+      client,
+      identity,
+      openUpstream: () => nodes.openWebSocket(identity.isNode === true),
+      log,
+      answer: async (text, subscriptions, closing) => {
+        const started = performance.now();
+        try {
+          const parsed = parseBody(text, config.limits.maxBatch);
+          if (closing) return refuseCalls(parsed, this.#drain.closed ? draining() : upstreamUnavailable(undefined));
+          this.#spend(user, parsed.calls.length);
+          return (await this.#counted(user, () => dispatcher.answer(parsed, { ...caller, subscriptions }))).body;
+        } catch (thrown) {
+          return JSON.stringify(failure(null, toRpcError(thrown)));
+        } finally {
+          metrics.request('websocket', (performance.now() - started) / 1000);
+        }
+      },
+      onClose: () => {
+        this.#sessions.delete(session);
+        unfollow?.();
+      },
+    });
+    const unfollow = identity.ticket === undefined ? undefined : tickets?.follow(identity.ticket, () => session.end());
+    this.#sessions.add(session);
+  }
+
+  /** Moves clients to other gateways ahead of a shutdown. Takes at least `minMs`. */
+  handOver(minMs: number): Promise<void> {
+    return this.#drain.handOver(minMs);
+  }
+
+  /** Moves clients to other gateways, finishes what is in flight, and closes. */
+  async drain(): Promise<void> {
+    await this.#drain.close({
+      end: () => {
+        for (const session of this.#sessions) session.closeWhenAnswered(1001, 'the door is shutting down');
+      },
+      busy: () => this.#inFlight.count > 0 || this.#sessions.size > 0,
+    });
+    this.#sockets.close();
+  }
+}
+
+/** By whom limits go; undefined for another door, whose users are many, and were limited there. */
+function limited(identity: Identity): string | undefined {
+  return identity.isNode ? undefined : identityKey(identity);
+}
+
+/** @throws RpcError when there is no room, or `user` has his share of it */
+function enter(places: InFlight, user: string | undefined, what: Parameters<typeof overShare>[0]): void {
+  if (places.enter(user)) return;
+  throw places.count < places.limit ? overShare(what, places.limit) : overloaded(places.limit);
+}

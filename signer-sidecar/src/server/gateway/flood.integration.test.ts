@@ -1,0 +1,131 @@
+/** A flood from one address, and those who are let in. */
+import { Agent, request } from 'node:https';
+import { pino } from 'pino';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { makeIssuer, post, rpc, TestPki, testConfig, until } from '../../../test/gateway/door-fixture.ts';
+import { type RunningDoor, startDoor } from '../../programs/door.ts';
+
+const log = pino({ level: 'silent' });
+let pki: TestPki;
+let issuer: Awaited<ReturnType<typeof makeIssuer>>;
+let door: RunningDoor;
+
+beforeAll(async () => {
+  [pki, issuer] = await Promise.all([TestPki.create(), makeIssuer()]);
+  door = await startDoor(testConfig(pki, { issuers: issuer.config }), log);
+});
+afterAll(async () => {
+  await door?.stop();
+  pki?.remove();
+});
+
+/** HTTP status, or `dropped`. */
+function send(localAddress: string, token?: string, agent?: Agent): Promise<number | 'dropped'> {
+  return new Promise((resolve) => {
+    const outgoing = request(
+      {
+        host: '127.0.0.1',
+        localAddress,
+        port: door.ports.door,
+        servername: 'localhost',
+        ca: pki.organization.certificatePem,
+        method: 'POST',
+        agent: agent ?? false,
+        headers: { 'content-type': 'application/json', ...(token ? { authorization: `Bearer ${token}` } : {}) },
+      },
+      (response) => {
+        response.resume();
+        resolve(response.statusCode!);
+      },
+    );
+    outgoing.on('error', () => resolve('dropped'));
+    outgoing.end(JSON.stringify(rpc('eth_accounts')));
+  });
+}
+
+/** Until it is dropped. Over one connection: a TLS handshake each would make it too slow to be a flood on a busy machine. */
+async function flood(address: string, times: number): Promise<(number | 'dropped')[]> {
+  const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+  const seen: (number | 'dropped')[] = [];
+  while (seen.length < times && seen.at(-1) !== 'dropped') seen.push(await send(address, undefined, agent));
+  agent.destroy();
+  return seen;
+}
+
+/** Does `work` while an address sends more than it may, from its first refusal for that on. */
+async function flooded(address: string, token: string | undefined, work: () => Promise<void>): Promise<void> {
+  const agent = new Agent({ keepAlive: true, maxSockets: 8 });
+  let [refused, ended] = [0, false];
+  const senders = Array.from({ length: 8 }, async () => {
+    while (!ended) if ((await send(address, token, agent)) === 429) refused += 1;
+  });
+  await until(() => refused > 20);
+  const before = refused;
+  await work();
+  ended = true;
+  await Promise.all(senders);
+  agent.destroy();
+  expect(refused).toBeGreaterThan(before);
+}
+
+test('is refused, then slowed down, then dropped before TLS; nobody else notices', async () => {
+  const seen = await flood('127.0.5.1', 1_000);
+  expect(seen[0]).toBe(401);
+  expect(seen).toContain(429);
+  expect(seen.at(-1)).toBe('dropped');
+  const since = performance.now();
+  const later: (number | 'dropped')[] = [];
+  while (later.length < 40) later.push(await send('127.0.5.1'));
+  // every two seconds one is let through
+  const through = later.filter((answer) => answer !== 'dropped').length;
+  expect(through).toBeLessThanOrEqual(1 + (performance.now() - since) / 2_000);
+  const good = await issuer.token('alice', 'rpc://eth_*');
+  expect(await send('127.0.5.2', good)).toBe(200);
+  const metrics = await post(door.ports.ops, pki, '', {
+    method: 'GET',
+    path: '/metrics',
+    client: await pki.issue(pki.operator, 'quorum-operator://operator/operator/operator/quorum-operator'),
+  });
+  expect(metrics.text).toMatch(/^quorum_door_banned_addresses 1$/m);
+});
+
+test('somebody good who comes after the flood does not wait for the end of the ban, and ends it for all at his address', async () => {
+  const address = '127.0.5.6';
+  const good = await issuer.token('heidi', 'rpc://eth_*');
+  expect((await flood(address, 1_000)).at(-1)).toBe('dropped');
+  const banned = performance.now();
+  await until(async () => (await send(address, good)) === 200);
+  expect(await send(address)).not.toBe('dropped');
+  // the first ban lasts 15 s
+  expect(performance.now() - banned).toBeLessThan(14_000);
+});
+
+test('an address that somebody good uses, too, is slowed down and not dropped', async () => {
+  const good = await issuer.token('bob', 'rpc://eth_*');
+  expect(await send('127.0.5.3', good)).toBe(200);
+  const seen = await flood('127.0.5.3', 500);
+  expect(seen).toContain(429);
+  expect(seen).not.toContain('dropped');
+  expect(await send('127.0.5.3', good)).toBe(200);
+});
+
+test('new tokens get in from an address whose turns a flood takes', async () => {
+  const address = '127.0.5.4';
+  expect(await send(address, await issuer.token('carol', 'rpc://eth_*'))).toBe(200);
+  await flooded(address, undefined, async () => {
+    for (let user = 0; user < 20; user += 1) {
+      expect(await send(address, await issuer.token(`user-${user}`, 'rpc://eth_*'))).toBe(200);
+    }
+  });
+});
+
+test('a flood that forges tokens keeps nobody out who was here before', async () => {
+  const address = '127.0.5.5';
+  expect(await send(address, await issuer.token('grace', 'rpc://eth_*'))).toBe(200);
+  const forged = await (await makeIssuer()).token('mallory', 'rpc://eth_*');
+  await flooded(address, forged, async () => {
+    for (let renewal = 0; renewal < 20; renewal += 1) {
+      expect(await send(address, await issuer.token('grace', 'rpc://eth_*', { jti: `${renewal}` }))).toBe(200);
+    }
+  });
+});

@@ -1,0 +1,71 @@
+/** REST about reports: the organization's signature under what an auditor files. */
+
+import { type ReportStatement, reportDigest, type SignedReport } from '@quorum-operator/common/formats/audit/report.ts';
+import { z } from 'zod';
+import { hsmUnavailable } from '../../base/errors.ts';
+import { type RestRoute, route } from '../../base/rest-route.ts';
+import { signatureHex } from '../../domain/accounts/sign.ts';
+import type { CheckpointKey } from '../../domain/audit/checkpoints.ts';
+import { auditEntry } from '../../domain/audit/entry.ts';
+import type { SignerContext } from '../../domain/signing/transactions/context.ts';
+
+/** The scope of whoever may put the organization's signature under a report; it permits nothing else. */
+const SIGN_SCOPE = 'reports:sign';
+
+const signBody = z.strictObject({
+  sha256: z
+    .string()
+    .regex(/^[0-9a-f]{64}$/)
+    .meta({ description: 'SHA-256 of the report, 64 hex digits in lower case.' }),
+});
+
+const signedAnswer = z
+  .strictObject({
+    statement: z
+      .looseObject({ format: z.literal(1), sha256: z.string(), organization: z.string(), time: z.iso.datetime() })
+      .meta({ description: 'What was signed: the digest, and who signed, when, at whose request.' }),
+    signature: z.string().meta({ description: 'r, s and v of the statement: 0x and 130 hex digits.' }),
+  })
+  .meta({ id: 'SignedReport' });
+
+/** @param key of the service token; it signs a statement with a domain of its own, so never a transaction or a checkpoint */
+export function reportRoutes(
+  context: Pick<SignerContext, 'audit' | 'node' | 'chainConfig'>,
+  organization: string,
+  key: CheckpointKey,
+): RestRoute[] {
+  return [
+    route<z.output<typeof signBody>>({
+      method: 'POST',
+      path: '/v1/reports/sign',
+      scope: SIGN_SCOPE,
+      body: signBody,
+      summary:
+        "Signs the digest of a report with the service token's key, in a statement of who asked and when. An audit entry is written first.",
+      answers: { 200: { description: 'The statement and its signature.', body: signedAnswer } },
+      async handle({ body, caller }) {
+        const signedBy = key.name();
+        if (signedBy === undefined)
+          throw hsmUnavailable('NOT_LOGGED_IN', true, new Error('the service token is not logged in to'));
+        const { issuer, subject } = caller.identity;
+        const requestedBy = { issuer, subject };
+        const statement: ReportStatement = {
+          format: 1,
+          sha256: body.sha256,
+          organization,
+          chainId: context.chainConfig.chainId,
+          node: context.node,
+          time: new Date().toISOString(),
+          requestedBy,
+          signedBy,
+        };
+        const digest = Buffer.from(reportDigest(statement).slice(2), 'hex');
+        const verdict = { result: 'allowed' as const, rules: [...caller.rules] };
+        const origin = { who: requestedBy, method: 'POST /v1/reports/sign', verdict };
+        await context.audit.write(auditEntry(origin, signedBy, digest, { kind: 'report', sha256: body.sha256 }));
+        const signed: SignedReport = { statement, signature: signatureHex(await key.sign(digest)) };
+        return { status: 200, body: signed };
+      },
+    }),
+  ];
+}

@@ -1,0 +1,184 @@
+/** REST about transfers, transactions and accounts. */
+import { z } from 'zod';
+import {
+  type Owner,
+  type TransactionView,
+  transactionById,
+  transactionsOf,
+} from '../../adapters/store/transaction-views.ts';
+import { databaseError, noSuchTransaction, privateStateUnavailable } from '../../base/errors.ts';
+import type { Identity } from '../../base/identity.ts';
+import { type RestAnswer, type RestRequest, type RestRoute, route } from '../../base/rest-route.ts';
+import { ADMIN_SCOPE } from '../../domain/credentials/routes.ts';
+import type { SignerContext } from '../../domain/signing/transactions/context.ts';
+import { checkNow } from '../../domain/signing/transactions/private-outcomes.ts';
+import { receiptOf, whyReverted } from '../../domain/signing/transfers/receipt.ts';
+import { revertText } from '../../domain/signing/transfers/revert.ts';
+import { type TransferBody, transfer, transferAnswer, transferBody } from '../../domain/signing/transfers/transfer.ts';
+import { parseQuery } from './rest.ts';
+
+const DEFAULT_PAGE = 50;
+const MAX_PAGE = 200;
+
+const states = ['accepted', 'signed', 'sent', 'mined', 'replaced', 'failed'] as const;
+
+const transactionAnswer = z
+  .strictObject({
+    id: z.uuid(),
+    hash: z.string(),
+    from: z.string(),
+    nonce: z.int().min(0),
+    state: z.enum(states),
+    history: z
+      .array(z.strictObject({ state: z.enum(states), at: z.iso.datetime() }))
+      .meta({ description: 'The states it was in, in order, and since when.' }),
+    node: z.string().meta({ description: 'The node whose sidecar signed.' }),
+    private: z.boolean(),
+    receipt: z
+      .strictObject({ blockNumber: z.int(), status: z.enum(['success', 'reverted']), gasUsed: z.int() })
+      .optional()
+      .meta({ description: 'Of a mined transaction. Absent for a private one whose outcome no party has reported.' }),
+    revert: z.strictObject({ text: z.string() }).loose().optional().meta({
+      description:
+        'Why it reverted, where that can be found out: `kind` is error, panic, custom, silent or out-of-gas.',
+    }),
+    reason: z.string().optional().meta({ description: 'Why it failed or was replaced.' }),
+  })
+  .meta({ id: 'Transaction' });
+
+const listQuery = z.strictObject({
+  state: z.enum(states).optional().meta({ description: 'Only those in this state.' }),
+  limit: z.coerce.number().int().min(1).max(MAX_PAGE).default(DEFAULT_PAGE).meta({ description: 'At most so many.' }),
+  before: z.uuid().optional().meta({ description: 'Those older than this one: the `next` of the page before.' }),
+  all: z
+    .enum(['true', 'false'])
+    .default('false')
+    .meta({
+      description: `Those of all users; needs the scope ${ADMIN_SCOPE}.`,
+    }),
+});
+
+const listAnswer = z
+  .strictObject({
+    transactions: z.array(transactionAnswer),
+    next: z.uuid().optional().meta({ description: 'For `before`, where there may be more.' }),
+  })
+  .meta({ id: 'Transactions' });
+
+const accountsAnswer = z
+  .strictObject({
+    chainId: z.int(),
+    accounts: z.array(z.strictObject({ name: z.string(), address: z.string() })),
+  })
+  .meta({ id: 'Accounts' });
+
+/** Routes that a signer has beside those for users and sessions. */
+export function transferRoutes(context: SignerContext): RestRoute[] {
+  return [
+    route<TransferBody>({
+      method: 'POST',
+      path: '/v1/transfers',
+      scope: 'rpc://eth_sendTransaction',
+      body: transferBody,
+      summary:
+        'Sends tokens, or the coin of the chain, if the account has them, and waits for the receipt. With the header Idempotency-Key the same request twice is one transfer.',
+      answers: {
+        200: { description: 'In a block, and moved.', body: transferAnswer },
+        202: { description: 'Signed and sent; not in a block yet.', body: transferAnswer },
+      },
+      async handle({ body, caller }) {
+        const answer = await transfer(context, body, caller);
+        const location = `/v1/transactions/${answer.id}`;
+        return { status: answer.state === 'mined' ? 200 : 202, body: answer, headers: { location } };
+      },
+    }),
+    route({
+      method: 'GET',
+      path: '/v1/transactions/{id}',
+      scope: 'rpc://eth_getTransactionByHash',
+      summary: `One transaction by its id or hash: one of your own; with the scope ${ADMIN_SCOPE} anybody's.`,
+      answers: { 200: { description: 'Where it stands.', body: transactionAnswer } },
+      handle: (request) => oneTransaction(context, request),
+    }),
+    route({
+      method: 'GET',
+      path: '/v1/transactions',
+      scope: 'rpc://eth_getTransactionByHash',
+      summary: 'Transactions of the caller, the newest first.',
+      query: listQuery,
+      answers: { 200: { description: 'A page of them.', body: listAnswer } },
+      handle: (request) => listOfTransactions(context, request),
+    }),
+    route({
+      method: 'GET',
+      path: '/v1/accounts',
+      scope: 'rpc://eth_accounts',
+      summary: 'The accounts of this signer.',
+      answers: { 200: { description: 'All of them.', body: accountsAnswer } },
+      async handle() {
+        const accounts = context.accounts.list().map(({ name, address }) => ({ name, address }));
+        return { status: 200, body: { chainId: context.chainConfig.chainId, accounts } };
+      },
+    }),
+  ];
+}
+
+const isAdministrator = ({ scopes }: Identity) => scopes.has(ADMIN_SCOPE);
+
+async function oneTransaction(context: SignerContext, { params, caller }: RestRequest): Promise<RestAnswer> {
+  const found = await asked(() => transactionById(context.store, params.id!));
+  // somebody else's is not told from one that does not exist
+  if (found === undefined || !(isAdministrator(caller.identity) || owns(caller.identity, found.owner))) {
+    throw noSuchTransaction();
+  }
+  const { store, state } = context;
+  let { transaction } = found;
+  if (transaction.private && transaction.state === 'mined') {
+    const { unchecked, cause } = await asked(() => checkNow(store, state, [transaction]));
+    if (unchecked.length > 0) throw privateStateUnavailable(unchecked[0]!.tessera, cause);
+    transaction = (await asked(() => transactionById(store, transaction.id)))!.transaction;
+  }
+  return { status: 200, body: await withRevert(context, transaction) };
+}
+
+function owns({ issuer, subject }: Identity, owner: Owner): boolean {
+  return owner.issuer === issuer && owner.subject === subject;
+}
+
+/** Found out when it is asked for; a node that is away leaves it out. */
+async function withRevert({ chain }: SignerContext, transaction: TransactionView): Promise<object> {
+  const { hash, receipt } = transaction;
+  if (receipt?.status !== 'reverted' || transaction.private) return transaction;
+  try {
+    const seen = await receiptOf(chain, hash);
+    if (seen === undefined) return transaction;
+    const revert = await whyReverted(chain, hash, seen);
+    return { ...transaction, revert: { ...revert, text: revertText(revert) } };
+  } catch {
+    return transaction;
+  }
+}
+
+async function listOfTransactions(context: SignerContext, { query, caller }: RestRequest): Promise<RestAnswer> {
+  const { state, limit, before, all } = parseQuery(listQuery, query);
+  const owner = all === 'true' && isAdministrator(caller.identity) ? undefined : caller.identity;
+  const read = () => asked(() => transactionsOf(context.store, owner, { limit, before, state }));
+  let transactions = await read();
+  if (transactions.some((one) => one.private && one.state === 'mined')) {
+    const { unchecked } = await asked(() => checkNow(context.store, context.state, transactions));
+    const isUnchecked = new Set(unchecked.map(({ id }) => id));
+    transactions = (await read()).map(({ receipt, ...rest }) =>
+      receipt === undefined || isUnchecked.has(rest.id) ? rest : { ...rest, receipt },
+    );
+  }
+  const next = transactions.length === limit ? transactions.at(-1)!.id : undefined;
+  return { status: 200, body: { transactions, ...(next === undefined ? {} : { next }) } };
+}
+
+async function asked<T>(work: () => Promise<T>): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    throw databaseError(error);
+  }
+}

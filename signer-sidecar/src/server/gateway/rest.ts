@@ -1,0 +1,109 @@
+/** REST at the door: routes under /v1, their scopes and bodies. Errors are problem details (RFC 9457). */
+import type { z } from 'zod';
+import type { Caller } from '../../base/caller.ts';
+import { accessDenied, invalidParams, parseError, type RpcError, wrongHttp } from '../../base/errors.ts';
+import { faultText } from '../../base/faults.ts';
+import { checkJson } from '../../base/json-text.ts';
+import type { RestMethod, RestRoute } from '../../base/rest-route.ts';
+
+interface Match {
+  route: RestRoute;
+  params: Record<string, string>;
+}
+
+export class RestRouter {
+  readonly routes: readonly RestRoute[];
+
+  constructor(routes: readonly RestRoute[]) {
+    this.routes = routes;
+  }
+
+  /** @throws RpcError 404, or 405 when the path has other methods */
+  match(method: string, path: string): Match {
+    const others: RestMethod[] = [];
+    for (const candidate of this.routes) {
+      const params = paramsOf(candidate.path, path);
+      if (params === undefined) continue;
+      if (candidate.method === method) return { route: candidate, params };
+      others.push(candidate.method);
+    }
+    throw others.length > 0 ? wrongHttp(405, others.join(', ')) : wrongHttp(404);
+  }
+}
+
+function paramsOf(pattern: string, path: string): Record<string, string> | undefined {
+  const wanted = pattern.split('/');
+  const given = path.split('/');
+  if (wanted.length !== given.length) return undefined;
+  const params: Record<string, string> = {};
+  for (const [index, part] of wanted.entries()) {
+    const value = given[index]!;
+    if (!part.startsWith('{')) {
+      if (part !== value) return undefined;
+      continue;
+    }
+    if (!/^[A-Za-z0-9._~:-]{1,200}$/.test(value)) return undefined;
+    params[part.slice(1, -1)] = value;
+  }
+  return params;
+}
+
+/** @throws RpcError 403 that names the scope to ask for */
+export function checkScope({ scope }: RestRoute, { identity }: Pick<Caller, 'identity'>, path: string): string[] {
+  if (!scope.startsWith('rpc://')) {
+    if (identity.scopes.has(scope)) return [`scope ${scope}`];
+    throw accessDenied(path, scope);
+  }
+  const granting = identity.scopes.granting(scope.slice('rpc://'.length));
+  if (granting === undefined) throw accessDenied(path, scope);
+  return [`scope ${granting}`];
+}
+
+/** @throws RpcError naming each field that is wrong; values are not repeated: they may be secrets */
+export function parseRestBody({ body }: RestRoute, text: string): unknown {
+  if (body === undefined) {
+    if (text.trim() === '') return undefined;
+    throw invalidParams('this request takes no body', { action: 'Send it without a body.' });
+  }
+  checkJson(text);
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch {
+    throw parseError('the body is not JSON');
+  }
+  const parsed = body.safeParse(value, { reportInput: false });
+  if (parsed.success) return parsed.data;
+  const faults = parsed.error.issues.map((issue) => ({
+    field: issue.path.join('.') || '(body)',
+    message: faultText(issue),
+  }));
+  const all = faults.map(({ field, message }) => `${field}: ${message}`).join('; ');
+  throw invalidParams(all.slice(0, 1000), { faults, action: 'Correct the named fields and send it again.' });
+}
+
+/** @throws RpcError naming each parameter that is wrong */
+export function parseQuery<Schema extends z.ZodObject>(schema: Schema, query: URLSearchParams): z.output<Schema> {
+  const parsed = schema.safeParse(Object.fromEntries(query));
+  if (parsed.success) return parsed.data;
+  const faults = parsed.error.issues
+    .map((issue) => `${issue.path.join('.') || 'query'}: ${faultText(issue)}`)
+    .join('; ');
+  throw invalidParams(faults.slice(0, 500), { action: 'Correct the named parameters of the query.' });
+}
+
+/** HTTP status of an error where JSON-RPC says 200. */
+const statusOfReason: Record<string, number> = {
+  invalid_params: 400,
+  idempotency_conflict: 409,
+  rejected: 422,
+  outcome_unknown: 500,
+  method_not_exposed: 404,
+};
+
+/** An error as problem details; `reason`, `action` and `retryable` are as in JSON-RPC's `error.data`. */
+export function problem(error: RpcError): { status: number; body: object } {
+  const status = error.httpStatus === 200 ? (statusOfReason[error.data.reason] ?? 422) : error.httpStatus;
+  const type = `urn:quorum-operator:problem:${error.data.reason}`;
+  return { status, body: { type, title: error.message, status, code: error.code, ...error.data } };
+}

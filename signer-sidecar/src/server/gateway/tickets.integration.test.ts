@@ -1,0 +1,351 @@
+/** Tickets at two doors of one signer: an unmodified viem by its address alone, and what such an address is not good for. */
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import type { IncomingMessage } from 'node:http';
+import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
+import { getCACertificates, setDefaultCACertificates } from 'node:tls';
+import { createPublicClient, webSocket } from 'viem';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { WebSocket } from 'ws';
+import { MemoryHsm, noCheckpoints } from '../../../test/accounts/memory-hsm-fixture.ts';
+import {
+  ISSUER,
+  makeIssuer,
+  post,
+  rpc,
+  TestChain,
+  TestPki,
+  type TokenMaker,
+  testConfig,
+  testSigner,
+  until,
+} from '../../../test/gateway/door-fixture.ts';
+import { secretHash } from '../../adapters/sealing/sealing.ts';
+import { EmbeddedStore } from '../../adapters/store/embedded.ts';
+import { createLogger } from '../../base/log.ts';
+import { deleteUser, insertUser, setUser } from '../../domain/credentials/rows.ts';
+import { deleteSessions, insertSession } from '../../domain/credentials/session-rows.ts';
+import { type RunningDoor, startDoor } from '../../programs/door.ts';
+import { Authenticator } from './authenticate.ts';
+import { Tickets } from './tickets.ts';
+import { TokenVerifier } from './tokens.ts';
+
+const READS = 'rpc://eth_* rpc://net_*';
+const hsm = new MemoryHsm(92_000);
+const authorities = getCACertificates('default');
+const logged: string[] = [];
+const log = createLogger('trace', 'door', { write: (line) => logged.push(line) });
+
+let pki: TestPki;
+let chain: TestChain;
+let token: TokenMaker;
+let store: EmbeddedStore;
+let doors: RunningDoor[];
+
+beforeAll(async () => {
+  const issuer = await makeIssuer();
+  token = issuer.token;
+  [pki, chain] = await Promise.all([TestPki.create(), TestChain.start('istanbul')]);
+  setDefaultCACertificates([...authorities, pki.organization.certificatePem]);
+  store = new EmbeddedStore('memory://', log);
+  await store.whenReady();
+  const start = (name: string, signing = true) => {
+    const config = testConfig(pki, {
+      node: { name, namespace: 'demo-alpha', organization: 'alpha', consortium: 'demo', role: 'Member' },
+      issuers: issuer.config,
+      upstream: { http: chain.url, ws: chain.url.replace('http', 'ws') },
+      ...(signing
+        ? {
+            signer: testSigner(hsm.account),
+          }
+        : {}),
+    });
+    return startDoor(
+      config,
+      log,
+      signing ? { hsm, store, ledger: false, checkpoints: noCheckpoints } : { ledger: false },
+    );
+  };
+  doors = [await start('one'), await start('two'), await start('without-signer', false)];
+});
+afterAll(async () => {
+  for (const door of doors ?? []) await door.stop();
+  setDefaultCACertificates(authorities);
+  await chain?.stop();
+  pki?.remove();
+});
+
+const port = (door = 0) => doors[door]!.ports.door;
+const ask = (method: string, bearer: string, query = '', headers: Record<string, string> = {}) =>
+  post(port(), pki, '', { method, path: `/v1/websocket-tickets${query}`, token: bearer, headers });
+
+async function ticketFor(bearer: string, query = '', headers: Record<string, string> = {}) {
+  const { status, body } = await ask('POST', bearer, query, headers);
+  expect(status).toBe(201);
+  return { url: body.url as string, expiresAt: Date.parse(body.expiresAt) };
+}
+
+/** What a ticket was made by: a token, and ids. */
+interface Made {
+  bearer: string;
+  session: string;
+  user: string;
+}
+
+/** The same address at another port. */
+function at(url: string, other: number): string {
+  const moved = new URL(url);
+  moved.port = String(other);
+  return moved.href;
+}
+
+async function open(url: string, protocols: string[] = []): Promise<WebSocket> {
+  const socket = new WebSocket(url, protocols);
+  await once(socket, 'open');
+  return socket;
+}
+
+async function call(socket: WebSocket, method: string, params: unknown[] = []) {
+  socket.send(JSON.stringify(rpc(method, params)));
+  return JSON.parse(String((await once(socket, 'message'))[0]));
+}
+
+/** What a handshake is refused with. */
+async function refusal(url: string): Promise<{ status: number; text: string }> {
+  const socket = new WebSocket(url);
+  socket.on('error', () => undefined);
+  const [, response] = (await once(socket, 'unexpected-response')) as [unknown, IncomingMessage];
+  const chunks: Buffer[] = [];
+  for await (const chunk of response) chunks.push(chunk as Buffer);
+  return { status: response.statusCode!, text: Buffer.concat(chunks).toString() };
+}
+
+/** Passes connections on to a door, and can cut them off. */
+class Line {
+  readonly #server: Server;
+  readonly #sockets = new Set<Socket>();
+  accepted = 0;
+
+  constructor(to: number) {
+    this.#server = createServer((near) => {
+      this.accepted += 1;
+      const far = connect(to, '127.0.0.1');
+      for (const socket of [near, far]) {
+        this.#sockets.add(socket);
+        socket.on('error', () => undefined).on('close', () => this.cut());
+      }
+      near.pipe(far).pipe(near);
+    });
+  }
+
+  /** @returns its port */
+  async listen(): Promise<number> {
+    await once(this.#server.listen(0, '127.0.0.1'), 'listening');
+    return (this.#server.address() as AddressInfo).port;
+  }
+
+  cut(): void {
+    for (const socket of this.#sockets) socket.destroy();
+    this.#sockets.clear();
+  }
+
+  close(): void {
+    this.cut();
+    this.#server.close();
+  }
+}
+
+describe('an unmodified viem', () => {
+  test.each([0, 1])('gets new heads through door %i, and after its connection was cut', async (door) => {
+    const { url } = await ticketFor(await token('alice', READS));
+    const line = new Line(port(door));
+    const transport = webSocket(at(url, await line.listen()), { reconnect: { delay: 50 } });
+    const client = createPublicClient({ transport });
+    const heads: bigint[] = [];
+    const unwatch = client.watchBlocks({ onBlock: ({ number }) => heads.push(number!), onError: () => undefined });
+    await until(() => heads.length >= 2);
+    expect(await client.getBlockNumber()).toBeGreaterThanOrEqual(heads[0]!);
+    line.cut();
+    const before = heads.length;
+    await until(() => heads.length >= before + 2);
+    expect(line.accepted).toBe(2);
+    unwatch();
+    (await client.transport.getRpcClient()).close();
+    line.close();
+  });
+
+  test('is cut off when the token has ended that the ticket was made with, and gets in no more', async () => {
+    const exp = Math.floor(Date.now() / 1000) + 10;
+    const { url, expiresAt } = await ticketFor(await token('alice', READS, { exp }), '?seconds=3600');
+    expect(expiresAt).toBe(exp * 1000);
+    const errors = vi.spyOn(console, 'error').mockImplementation(() => undefined);
+    const client = createPublicClient({ transport: webSocket(url, { reconnect: { delay: 50, attempts: 1 } }) });
+    const lost: Error[] = [];
+    client.watchBlocks({ onBlock: () => undefined, onError: (error) => lost.push(error) });
+    const socket = await open(url);
+    const [code, reason] = await once(socket, 'close');
+    expect([code, String(reason)]).toEqual([1008, 'the ticket has ended: get another one']);
+    expect(Date.now()).toBeGreaterThanOrEqual(expiresAt);
+    await until(() => lost.length > 0 && errors.mock.calls.length > 0);
+    expect((await refusal(url)).status).toBe(401);
+    (await client.transport.getRpcClient()).close();
+    errors.mockRestore();
+  });
+});
+
+describe('what ends a ticket ends its WebSockets, at every door', () => {
+  test.each([
+    ['the user himself', false, ({ bearer }: Made) => ask('DELETE', bearer)],
+    ['the end of the session that was shown', true, ({ session }: Made) => deleteSessions(store, 'id', session)],
+    ['an administrator who disables the user', false, ({ user }: Made) => setUser(store, user, 'user', 'disabled')],
+    ['an administrator who deletes the user', false, ({ user }: Made) => deleteUser(store, user)],
+  ])('%s', async (_, showsSession, end) => {
+    const [user, session, subject, secret] = [randomUUID(), randomUUID(), randomUUID(), randomUUID()];
+    await store.query("INSERT INTO organizations (name, key_version) VALUES ('alpha', 1) ON CONFLICT DO NOTHING");
+    const who = { organization: 'alpha', id: user, issuer: ISSUER, subject, role: 'user' as const };
+    await insertUser(store, who, 'active');
+    const expiresAt = Date.now() + 300_000;
+    const sealed = { keyVersion: 1, credentialVersion: 1, sealed: '', resealing: '' };
+    await insertSession(store, secretHash('session', secret), { id: session, user: who, expiresAt, ...sealed }, 'one');
+    const bearer = await token(subject, READS);
+    const made = await ticketFor(bearer, '', showsSession ? { 'quorum-session': secret } : {});
+    if (showsSession) expect(made.expiresAt).toBe(expiresAt);
+    const sockets = [await open(made.url), await open(at(made.url, port(1)))];
+    const other = await open((await ticketFor(await token('bob', READS))).url);
+    const closed = sockets.map((socket) => once(socket, 'close'));
+    await end({ bearer, session, user });
+    for (const [code] of await Promise.all(closed)) expect(code).toBe(1008);
+    expect((await refusal(made.url)).status).toBe(401);
+    expect((await call(other, 'eth_chainId')).result).toBe('0x1450a');
+    other.close();
+  });
+
+  test('a disabled user gets none, and nobody by the session of another', async () => {
+    const [id, subject] = [randomUUID(), randomUUID()];
+    await insertUser(store, { organization: 'alpha', id, issuer: ISSUER, subject, role: 'user' }, 'disabled');
+    expect(await ask('POST', await token(subject, READS))).toMatchObject({
+      status: 403,
+      body: { reason: 'user_disabled' },
+    });
+    const stranger = await ask('POST', await token('bob', READS), '', { 'quorum-session': randomUUID() });
+    expect(stranger).toMatchObject({ status: 401, body: { reason: 'session_invalid' } });
+  });
+});
+
+describe('a ticket spends nothing', () => {
+  const transaction = { from: hsm.account.address, to: `0x${'11'.repeat(20)}`, nonce: '0x0', gas: '0x5208' };
+
+  test.each([
+    ['eth_sendTransaction', [transaction]],
+    ['eth_signTransaction', [transaction]],
+    ['eth_sign', [hsm.account.address, '0x00']],
+    ['personal_sign', ['0x00', hsm.account.address]],
+    ['eth_signTypedData_v4', [hsm.account.address, {}]],
+    ['eth_sendRawTransaction', ['0x00']],
+    ['eth_sendRawPrivateTransaction', ['0x00', { privateFor: [] }]],
+    ['door_storePayload', ['0x00']],
+  ])('%s is refused, whatever its maker may do', async (method, params) => {
+    const everything = `${READS} rpc://*_* rpc://eth_sign rpc://personal_sign rpc://eth_signTypedData_v4`;
+    const { url } = await ticketFor(await token('alice', everything));
+    const socket = await open(url, ['quorum-rpc', `session.${randomUUID()}`]);
+    const before = hsm.signed;
+    const { error } = await call(socket, method, params);
+    expect(error).toMatchObject({ code: -32001, data: { reason: 'ticket_reads', method } });
+    const [inBatch] = await (async () => {
+      socket.send(JSON.stringify([rpc(method, params)]));
+      return JSON.parse(String((await once(socket, 'message'))[0]));
+    })();
+    expect(inBatch.error.data.reason).toBe('ticket_reads');
+    expect((await call(socket, 'eth_accounts')).result).toEqual([expect.stringMatching(/^0x/)]);
+    expect(hsm.signed).toBe(before);
+    socket.close();
+  });
+
+  test('it reads what its maker may read, and makes no further ticket', async () => {
+    const { url } = await ticketFor(await token('carol', 'rpc://eth_subscribe rpc://eth_chainId signer:admin'));
+    const socket = await open(url);
+    expect((await call(socket, 'eth_chainId')).result).toBe('0x1450a');
+    expect((await call(socket, 'eth_blockNumber')).error.data).toMatchObject({ reason: 'missing_scope' });
+    socket.close();
+    const { search } = new URL(url);
+    for (const path of [`/${search}`, `/v1/websocket-tickets${search}`, `/v1/accounts${search}`]) {
+      const method = path.startsWith('/v1/accounts') ? 'GET' : 'POST';
+      const { status, body } = await post(port(), pki, rpc('eth_chainId'), { path, method });
+      expect([status, body.reason ?? body.error.data.reason]).toEqual([401, 'missing_token']);
+    }
+  });
+
+  test('a certificate makes none, nor does a token without the scope', async () => {
+    const client = await pki.issue(pki.organization, 'quorum-operator://demo/alpha/node/x');
+    const path = '/v1/websocket-tickets';
+    expect((await post(port(), pki, '', { path, client })).body).toMatchObject({ reason: 'missing_token' });
+    expect((await ask('POST', await token('dave', 'rpc://eth_call'))).body).toMatchObject({
+      reason: 'missing_scope',
+      scope: 'rpc://eth_subscribe',
+    });
+    expect((await ask('POST', await token('dave', READS), '?seconds=100000')).status).toBe(400);
+  });
+
+  test('a user has at most a hundred', async () => {
+    const bearer = await token('erin', READS);
+    for (let count = 0; count < 100; count += 1) expect((await ask('POST', bearer)).status).toBe(201);
+    expect(await ask('POST', bearer)).toMatchObject({ status: 429, body: { reason: 'too_many_tickets' } });
+    expect((await ask('DELETE', bearer)).status).toBe(204);
+    expect((await ask('POST', bearer)).status).toBe(201);
+  });
+});
+
+test('it is nowhere but in its answer: not in logs, metrics, refusals, or the database', async () => {
+  const { url } = await ticketFor(await token('alice', READS));
+  const ticket = new URL(url).searchParams.get('ticket')!;
+  expect(ticket).toMatch(/^[\w-]{43}$/);
+  const socket = await open(url);
+  await call(socket, 'eth_subscribe', ['newHeads']);
+  socket.close();
+  const refusals = await Promise.all([
+    refusal(`${url}x`),
+    refusal(at(url, port(2))),
+    refusal(url.replace('/?', '/elsewhere?')),
+    post(port(), pki, '', { method: 'GET', path: `/?ticket=${ticket}` }),
+  ]);
+  expect(refusals.map(({ status }) => status)).toEqual([401, 401, 404, 405]);
+  // a browser in which somebody opens the address asks for an icon, and says from where
+  expect(refusals[3].headers['referrer-policy']).toBe('no-referrer');
+  const rows = await store.query('SELECT t::text FROM websocket_tickets AS t');
+  expect(rows.length).toBeGreaterThan(0);
+  const metrics = await Promise.all(doors.map((door) => door.metrics.registry.metrics()));
+  const seen = JSON.stringify([logged, refusals.map(({ text }) => text), rows, metrics]);
+  expect(seen).toContain('invalid_ticket');
+  expect(seen).not.toContain(ticket);
+});
+
+test('bad ones are refused in words', async () => {
+  const url = `wss://localhost:${port()}/?ticket=${'x'.repeat(43)}`;
+  const first = await refusal(url);
+  expect(JSON.parse(first.text).error).toMatchObject({
+    code: -32001,
+    data: { reason: 'invalid_ticket', action: expect.stringContaining('POST /v1/websocket-tickets') },
+  });
+  const elsewhere = JSON.parse((await refusal(at(url, port(2)))).text).error;
+  expect(elsewhere.message).toContain('knows none');
+});
+
+test('from an address with too many bad ones no further one is looked for in the database', async () => {
+  let looks = 0;
+  const query = async () => {
+    looks += 1;
+    return [];
+  };
+  const { node } = testConfig(pki, {});
+  const authenticator = new Authenticator(new TokenVerifier([]), new Tickets({ query }, 'alpha'), node, () => {
+    throw new Error('no certificate was shown');
+  });
+  const request = { headers: { upgrade: 'websocket' }, url: '/?ticket=x', socket: { remoteAddress: '192.0.2.1' } };
+  const refusals = await Promise.all(
+    Array.from({ length: 400 }, () => authenticator.identify(request as never).catch(({ httpStatus }) => httpStatus)),
+  );
+  expect(new Set(refusals)).toEqual(new Set([401, 429]));
+  expect(looks).toBe(refusals.filter((status) => status === 401).length);
+  expect(looks).toBeLessThan(200);
+  expect(authenticator.bans.isBanned('192.0.2.1')).toBe(true);
+});

@@ -1,0 +1,159 @@
+/**
+ * Tickets, for clients that open a WebSocket by its address alone: viem, and browsers' programs that know no sub-protocols. Addresses
+ * get into logs, so a ticket is for reading alone and for minutes, and the database has only its hash.
+ */
+import { randomBytes } from 'node:crypto';
+import { secretHash } from '../../adapters/sealing/sealing.ts';
+import type { Queries } from '../../adapters/store/store.ts';
+import type { Caller } from '../../base/caller.ts';
+import { badTicket, databaseError, missingToken, tooManyTickets } from '../../base/errors.ts';
+import { type Identity, identityKey } from '../../base/identity.ts';
+import { Scopes } from '../../base/scopes.ts';
+import { sessionInvalid, userDisabled } from '../../domain/credentials/refusals.ts';
+import { findUser } from '../../domain/credentials/rows.ts';
+import { findSession } from '../../domain/credentials/session-rows.ts';
+
+/** Of one user, at a time. */
+const MAX_TICKETS = 100;
+/** How soon a ticket that is revoked ends its WebSockets. */
+const CHECK_MS = 2_000;
+
+interface TicketColumns {
+  issuer: string;
+  subject: string;
+  scopes: string;
+  expires_ms: string | number;
+}
+
+/** A WebSocket that a ticket opened. */
+interface Opened {
+  ticket: string;
+  end(): void;
+}
+
+const GOOD = `FROM websocket_tickets t
+  LEFT JOIN users u ON u.organization = t.organization AND u.issuer = t.issuer AND u.subject = t.subject
+  WHERE t.organization = $1 AND t.ticket_hash = ANY($2::text[]) AND u.state IS DISTINCT FROM 'disabled'`;
+
+export class Tickets {
+  /** Its errors are the door's. */
+  readonly #queries: Queries;
+  readonly #organization: string;
+  readonly #opened = new Set<Opened>();
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(store: Queries, organization: string) {
+    this.#queries = {
+      query: <Row extends object>(...asked: Parameters<Queries['query']>) =>
+        store.query<Row>(...asked).catch((error) => {
+          throw databaseError(error);
+        }),
+    };
+    this.#organization = organization;
+  }
+
+  /** Looks after revocations until `stop`. */
+  start(): void {
+    this.#timer = setInterval(() => void this.check().catch(() => undefined), CHECK_MS).unref();
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+
+  /**
+   * A ticket for the caller himself. It ends with his token, and with his session if he shows one.
+   * @param seconds how long it is wanted
+   * @returns the ticket, and when it ends: milliseconds since 1970
+   * @throws RpcError session_invalid, user_disabled, too_many_tickets …
+   */
+  async issue({ identity, access }: Caller, seconds: number): Promise<{ ticket: string; expiresAt: number }> {
+    if (identity.kind !== 'token') throw missingToken();
+    const { issuer, subject, scopes } = identity;
+    const [queries, organization, now] = [this.#queries, this.#organization, Date.now()];
+    const found = await findUser(queries, organization, identity);
+    if (found?.state === 'disabled') throw userDisabled();
+    const session = access?.kind === 'session' ? await this.#session(identity, access.secret) : undefined;
+    const ticket = randomBytes(32).toString('base64url');
+    const expiresAt = Math.min(now + seconds * 1000, identity.expiresAt, session?.expiresAt ?? Number.MAX_SAFE_INTEGER);
+    await queries.query('DELETE FROM websocket_tickets WHERE expires_ms <= $1', [now]);
+    const made = await queries.query(
+      `INSERT INTO websocket_tickets
+         (ticket_hash, organization, issuer, subject, scopes, user_id, session_id, expires_ms)
+       SELECT $1::text, $2::text, $3::text, $4::text, $5::text, $6::uuid, $7::uuid, $8::bigint WHERE $9::int > (
+         SELECT count(*) FROM websocket_tickets WHERE organization = $2 AND issuer = $3 AND subject = $4)
+       RETURNING ticket_hash`,
+      [
+        secretHash('websocket-ticket', ticket),
+        organization,
+        issuer,
+        subject,
+        scopes.granted.filter((scope) => scope.startsWith('rpc://')).join(' '),
+        found?.user.id ?? null,
+        session?.id ?? null,
+        expiresAt,
+        MAX_TICKETS,
+      ],
+    );
+    if (made.length === 0) throw tooManyTickets(MAX_TICKETS);
+    return { ticket, expiresAt };
+  }
+
+  async #session(identity: Identity, secret: string) {
+    const session = await findSession(this.#queries, this.#organization, secretHash('session', secret), Date.now());
+    if (session === undefined || identityKey(session.user) !== identityKey(identity)) throw sessionInvalid();
+    return session;
+  }
+
+  /**
+   * Whose a ticket is. It is looked for by its hash, so the time that takes tells nothing of the tickets there are.
+   * @throws RpcError invalid_ticket; it never repeats the ticket
+   */
+  async identify(ticket: string): Promise<Identity> {
+    const hash = secretHash('websocket-ticket', ticket);
+    const [row] = await this.#queries.query<TicketColumns>(
+      `SELECT t.issuer, t.subject, t.scopes, t.expires_ms ${GOOD}`,
+      [this.#organization, [hash]],
+    );
+    const expiresAt = Number(row?.expires_ms ?? 0);
+    if (row === undefined || expiresAt <= Date.now()) {
+      throw badTicket(
+        'it has ended, was revoked, or never was one',
+        'Get another with POST /v1/websocket-tickets, and connect to the address in its answer.',
+      );
+    }
+    const { issuer, subject, scopes } = row;
+    return { kind: 'ticket', issuer, subject, scopes: new Scopes(scopes.split(' ')), expiresAt, ticket: hash };
+  }
+
+  /** Ends all of a user's tickets, and within seconds what they opened, at every door. */
+  async revoke({ issuer, subject }: Identity): Promise<void> {
+    await this.#queries.query(
+      'DELETE FROM websocket_tickets WHERE organization = $1 AND issuer = $2 AND subject = $3',
+      [this.#organization, issuer, subject],
+    );
+  }
+
+  /**
+   * Calls `end` when the ticket is revoked.
+   * @returns to be called when the WebSocket is closed
+   */
+  follow(ticket: string, end: () => void): () => void {
+    const opened = { ticket, end };
+    this.#opened.add(opened);
+    return () => this.#opened.delete(opened);
+  }
+
+  /** Ends the WebSockets of revoked tickets. @throws RpcError when the database does not answer; then they stay, until their time is over */
+  async check(): Promise<void> {
+    const opened = [...this.#opened];
+    if (opened.length === 0) return;
+    const hashes = new Set(opened.map(({ ticket }) => ticket));
+    const rows = await this.#queries.query<{ ticket_hash: string }>(`SELECT t.ticket_hash ${GOOD}`, [
+      this.#organization,
+      [...hashes],
+    ]);
+    const good = new Set(rows.map(({ ticket_hash: hash }) => hash));
+    for (const { ticket, end } of opened) if (!good.has(ticket)) end();
+  }
+}

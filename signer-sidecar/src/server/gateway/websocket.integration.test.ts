@@ -1,0 +1,122 @@
+/** A client's WebSocket while its node's goes away, does not answer, or is being closed: every call ends. */
+import { once } from 'node:events';
+import type { AddressInfo } from 'node:net';
+import { pino } from 'pino';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { WebSocket, WebSocketServer } from 'ws';
+import { rpc, until } from '../../../test/gateway/door-fixture.ts';
+import { Scopes } from '../../base/scopes.ts';
+import { WebSocketSession } from './websocket.ts';
+
+let node: WebSocketServer;
+let front: WebSocketServer;
+let client: WebSocket;
+/** The door's end of the client's WebSocket. */
+let accepted: WebSocket;
+/** The two ends of its WebSocket to the node. */
+let upstream: WebSocket;
+let atNode: WebSocket[];
+let answering: boolean;
+let underWay: number;
+let open: boolean;
+
+const url = (server: WebSocketServer) => `ws://127.0.0.1:${(server.address() as AddressInfo).port}`;
+const ask = (id: number) => client.send(JSON.stringify(rpc('eth_subscribe', ['newHeads'], id)));
+const answered = async () => JSON.parse(String((await once(client, 'message'))[0]));
+
+async function connect(times: { answerMs?: number; pingMs?: number } = {}): Promise<void> {
+  client = new WebSocket(url(front));
+  [accepted] = (await once(front, 'connection')) as [WebSocket];
+  open = true;
+  new WebSocketSession({
+    client: accepted,
+    identity: { kind: 'token', issuer: 'i', subject: 's', scopes: new Scopes([]), expiresAt: Date.now() + 600_000 },
+    openUpstream: () => {
+      upstream = new WebSocket(url(node));
+      return upstream;
+    },
+    log: pino({ level: 'silent' }),
+    answer: async (text, subscriptions) => {
+      underWay += 1;
+      const response = await subscriptions.call(JSON.parse(text));
+      underWay -= 1;
+      return JSON.stringify(response);
+    },
+    onClose: () => {
+      open = false;
+    },
+    ...times,
+  });
+  if (client.readyState !== WebSocket.OPEN) await once(client, 'open');
+}
+
+beforeEach(async () => {
+  [answering, underWay, atNode] = [true, 0, []];
+  [node, front] = [1, 2].map(() => new WebSocketServer({ host: '127.0.0.1', port: 0 })) as [
+    WebSocketServer,
+    WebSocketServer,
+  ];
+  node.on('connection', (socket) => {
+    atNode.push(socket);
+    socket.on('message', (frame) => {
+      if (answering) socket.send(JSON.stringify({ jsonrpc: '2.0', id: JSON.parse(String(frame)).id, result: '0x1' }));
+    });
+  });
+  await Promise.all([node, front].map((server) => server.address() ?? once(server, 'listening')));
+});
+afterEach(() => {
+  for (const server of [node, front]) {
+    for (const socket of server.clients) socket.terminate();
+    server.close();
+  }
+});
+
+test('calls that a client still sends when its node has gone hold nothing', async () => {
+  await connect();
+  ask(1);
+  expect(await answered()).toEqual({ jsonrpc: '2.0', id: 1, result: '0x1' });
+  client.pause(); // it does not see that it is being closed
+  atNode[0]!.terminate();
+  await until(() => accepted.readyState !== WebSocket.OPEN);
+  for (let id = 2; id < 20; id += 1) ask(id);
+  await until(() => !open);
+  expect(underWay).toBe(0);
+});
+
+test('a node that is closing its WebSocket takes no calls: they are refused at once', async () => {
+  await connect();
+  ask(1);
+  await answered();
+  atNode[0]!.pause(); // its end stays open for as long as it likes
+  atNode[0]!.close();
+  await until(() => upstream.readyState === WebSocket.CLOSING);
+  ask(2);
+  expect(await answered()).toMatchObject({ id: 2, error: { data: { reason: 'node_unavailable' } } });
+});
+
+test('a node that does not answer is given up, and the client told to connect again', async () => {
+  answering = false;
+  await connect({ answerMs: 100 });
+  ask(1);
+  expect((await once(client, 'close'))[0]).toBe(1013);
+  expect(underWay).toBe(0);
+});
+
+test('a client that leaves takes its calls along', async () => {
+  answering = false;
+  await connect();
+  ask(1);
+  await until(() => underWay === 1 && atNode.length === 1);
+  client.terminate();
+  await until(() => !open);
+  await until(() => underWay === 0, 15_000); // and not when the node has been waited for
+});
+
+test('a node that is gone without a word, and sends no events any more, is found out: the client is told to connect again', async () => {
+  await connect({ pingMs: 200 });
+  ask(1);
+  await answered();
+  const closed = once(client, 'close', { signal: AbortSignal.timeout(10_000) });
+  atNode[0]!.pause();
+  expect((await closed)[0]).toBe(1013);
+});

@@ -1,0 +1,53 @@
+/** Who follows the database, as it says itself. */
+
+import type { ReplicationSeen } from '@quorum-operator/common/contracts/status.ts';
+import type { Queries } from '../../adapters/store/store.ts';
+
+/** Between two looks, milliseconds. */
+const EVERY_MS = 15_000;
+/** So long a look counts, milliseconds. */
+const FRESH_MS = 60_000;
+
+/**
+ * Physical replicas: those of a logical one follow some tables of one database. To a role without `pg_monitor` the server says that somebody is
+ * connected, and not how far he is. `pg_receivewal` and backups replay nothing.
+ */
+const FOLLOWERS = `SELECT count(*)::integer AS connected,
+    count(*) FILTER (WHERE r.state = 'streaming' AND r.replay_lsn IS NOT NULL)::integer AS following,
+    (min(pg_wal_lsn_diff(pg_current_wal_lsn(), r.replay_lsn)) FILTER (WHERE r.state = 'streaming'))::float8 AS lag
+  FROM pg_stat_replication r JOIN pg_stat_activity a ON a.pid = r.pid AND a.datid IS NULL`;
+
+export async function lookAtReplication(queries: Queries): Promise<ReplicationSeen> {
+  const [row] = await queries.query<{ connected: number; following: number; lag: number | null }>(FOLLOWERS);
+  const { connected, following, lag } = row!;
+  const lagBytes = lag === null ? {} : { lagBytes: Math.max(0, lag) };
+  return { time: new Date().toISOString(), connected, following, ...lagBytes };
+}
+
+/** Looks when it is asked, at most every 15 s; nobody waits for a look. */
+export class ReplicationWatch {
+  readonly #queries: Queries;
+  readonly #everyMs: number;
+  #last: ReplicationSeen | undefined;
+  #lookedAt = Number.NEGATIVE_INFINITY;
+
+  constructor(queries: Queries, everyMs = EVERY_MS) {
+    this.#everyMs = everyMs;
+    this.#queries = queries;
+  }
+
+  latest(): ReplicationSeen | undefined {
+    const now = performance.now();
+    if (now - this.#lookedAt > this.#everyMs) {
+      this.#lookedAt = now;
+      lookAtReplication(this.#queries).then(
+        (seen) => {
+          this.#last = seen;
+        },
+        () => undefined, // what was seen before gets old
+      );
+    }
+    const old = this.#last === undefined || Date.now() - Date.parse(this.#last.time) > FRESH_MS;
+    return old ? undefined : this.#last;
+  }
+}

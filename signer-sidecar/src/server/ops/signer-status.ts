@@ -1,0 +1,33 @@
+import type { DatabaseConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
+import type { HsmClient } from '../../adapters/hsm/types.ts';
+import type { ReplicationWatch } from './replication.ts';
+
+/** What the token has told of its keys last; nothing before the first login. */
+export function keysTold(hsm: Pick<HsmClient, 'keys' | 'seenKeys'>): NonNullable<SignerStatus['keys']> {
+  return (hsm.seenKeys?.() ?? hsm.keys()).map(({ id, address, attributes }) => ({
+    id,
+    address: address.toLowerCase(),
+    attributes,
+  }));
+}
+
+/** What the operator's checklist rests on, beside the signer's own state. */
+export interface Observed {
+  readonly hsm: Pick<HsmClient, 'keys' | 'seenKeys'>;
+  /** What this process works with. */
+  readonly database: DatabaseConfig;
+  /** Absent: an embedded database. */
+  readonly replication?: ReplicationWatch | undefined;
+}
+
+/** The signer's state with what HSM and database say of themselves. */
+export function withObserved(status: SignerStatus, { hsm, database, replication }: Observed): SignerStatus {
+  const seen = replication?.latest();
+  return {
+    ...status,
+    keys: keysTold(hsm),
+    database: database.kind === 'postgres' ? { kind: 'postgres', host: database.host } : { kind: 'embedded' },
+    ...(seen === undefined ? {} : { replication: seen }),
+  };
+}

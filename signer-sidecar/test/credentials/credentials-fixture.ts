@@ -1,0 +1,143 @@
+/** An organization with a real SoftHSM token, its HSM process, a database, and no user yet. For tests only. */
+import { rmSync } from 'node:fs';
+import pino, { type Logger } from 'pino';
+import { type HsmTuning, startHsm } from '../../src/adapters/hsm/client.ts';
+import type { AccountHsm, HsmOptions } from '../../src/adapters/hsm/types.ts';
+import { EmbeddedStore } from '../../src/adapters/store/embedded.ts';
+import type { Store } from '../../src/adapters/store/store.ts';
+import type { Identity } from '../../src/base/identity.ts';
+import { Scopes } from '../../src/base/scopes.ts';
+import { AuditLog } from '../../src/domain/audit/log.ts';
+import { Access } from '../../src/domain/credentials/access.ts';
+import { type Asker, Organization } from '../../src/domain/credentials/organization.ts';
+import { Sessions } from '../../src/domain/credentials/sessions.ts';
+import { SharedPinMemory } from '../../src/domain/credentials/shared-pin-memory.ts';
+import type { ThrottleOptions } from '../../src/domain/credentials/throttle.ts';
+import { Users } from '../../src/domain/credentials/users.ts';
+import { anyTestEntry } from '../hsm/test-entry-fixture.ts';
+import { makeTestToken, type TestToken } from '../token/softhsm-fixture.ts';
+
+/** The account token's PIN in `makeTestToken`. */
+export const TEST_PIN = '48151623';
+export const ISSUER = 'https://login.alpha.example';
+
+/** Passwords cost as little as tests can bear; the full count is tried through doors (door.test.ts). */
+const quick: Partial<HsmTuning> = {
+  restartFirstMs: 20,
+  restartMaxMs: 100,
+  pingIntervalMs: 200,
+  passwordIterations: 1_000,
+};
+/** What tests may do wrong without waiting. */
+export const lenient: ThrottleOptions = {
+  free: { user: 1_000, address: 1_000 },
+  firstSeconds: 1,
+  maxSeconds: 1,
+  forgetSeconds: 60,
+  forgiveSeconds: 60,
+};
+
+export function identity(subject: string, scope = 'rpc://eth_*'): Identity {
+  const scopes = new Scopes(scope.split(' '));
+  return { kind: 'token', issuer: ISSUER, subject, scopes, expiresAt: Date.now() + 3_600_000 };
+}
+
+export const asker = (subject: string, method = 'test'): Asker => ({
+  identity: identity(subject, 'rpc://eth_* signer:admin'),
+  rules: [],
+  method,
+  remoteAddress: '192.0.2.1',
+});
+
+interface SidecarOptions {
+  node?: string;
+  throttle?: ThrottleOptions;
+  log?: Logger;
+  /** Where SoftHSM's token is unpacked. */
+  directory?: string;
+  now?: () => number;
+}
+
+/** One sidecar: its HSM process and services. Several may share a database and a token. */
+export class TestSidecar {
+  readonly hsm: AccountHsm;
+  readonly organization: Organization;
+  readonly access: Access;
+  readonly sessions: Sessions;
+  readonly users: Users;
+  readonly logged: string[];
+
+  private constructor(hsm: AccountHsm, organization: Organization, logged: string[]) {
+    this.hsm = hsm;
+    this.organization = organization;
+    this.logged = logged;
+    this.access = new Access(organization);
+    this.sessions = new Sessions(organization, this.access, { defaultSeconds: 900, maxSeconds: 3_600 });
+    this.users = new Users(organization, this.access);
+  }
+
+  static async start(token: TestToken, store: Store, options: SidecarOptions = {}): Promise<TestSidecar> {
+    const { softhsm, ...plain } = token.options;
+    const directory = options.directory ?? softhsm!.directory;
+    return TestSidecar.startWith({ ...plain, softhsm: { ...softhsm!, directory } }, store, options);
+  }
+
+  /** With any token; a PIN file in the options is left out. */
+  static async startWith({ pinFile: _, ...hsmOptions }: HsmOptions, store: Store, options: SidecarOptions = {}) {
+    const logged: string[] = [];
+    const log = options.log ?? pino({ level: 'debug' }, { write: (line: string) => logged.push(line) });
+    const hsm = await startHsm(hsmOptions, log, quick, {
+      pins: new SharedPinMemory(store, () => 'key of the tests'),
+      testEntry: anyTestEntry,
+    });
+    const node = options.node ?? 'alpha-member';
+    const organization = new Organization({
+      organization: 'alpha',
+      node,
+      tokenLabel: hsmOptions.tokenLabel,
+      store,
+      hsm,
+      audit: new AuditLog({ store, node, organization: 'alpha' }),
+      log,
+      throttle: options.throttle ?? lenient,
+      ...(options.now === undefined ? {} : { now: options.now }),
+    });
+    while (!hsm.idle()) await new Promise((resolve) => setTimeout(resolve, 10));
+    return new TestSidecar(hsm, organization, logged);
+  }
+
+  /** How often the token was asked whether a PIN is right. */
+  logins(): number {
+    return this.logged.filter((line) => line.includes('logging in to token')).length;
+  }
+
+  /** How often a key was derived from a password. */
+  derivations(): number {
+    return this.logged.filter((line) => line.includes('deriving a key')).length;
+  }
+
+  async stop(): Promise<void> {
+    this.access.stop();
+    await this.hsm.stop();
+  }
+}
+
+export interface TestOrganization {
+  token: TestToken;
+  store: Store;
+  remove(): Promise<void>;
+}
+
+export async function makeTestOrganization(store?: Store): Promise<TestOrganization> {
+  const token = await makeTestToken();
+  const opened = store ?? new EmbeddedStore('memory://', pino({ level: 'silent' }));
+  await opened.whenReady();
+  return {
+    token,
+    store: opened,
+    async remove() {
+      await opened.close();
+      rmSync(token.directory, { recursive: true, force: true });
+    },
+  };
+}

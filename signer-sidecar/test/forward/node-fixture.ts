@@ -1,0 +1,104 @@
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
+import { WebSocket, WebSocketServer } from 'ws';
+
+/** A test double of a node: the one EVM of a test behind an address of its own, which can fail in the ways nodes do. */
+export class TestNode {
+  /**
+   * `swallows`: a raw transaction is answered with a hash, and is nowhere. `dies`: one is in a block, and the node gone before it answers.
+   */
+  mode: 'well' | 'hangs' | 'swallows' | 'dies' = 'well';
+  /** What it says the last block's number is, less than it is. */
+  blocksBehind = 0;
+  readonly methods: string[] = [];
+  readonly #target: string;
+  readonly #sockets = new Set<Socket>();
+  #server: Server | undefined;
+  #port = 0;
+
+  constructor(target: string) {
+    this.#target = target;
+  }
+
+  get url(): string {
+    return `http://127.0.0.1:${this.#port}`;
+  }
+
+  /** Starts, on the port it had before. */
+  async start(): Promise<void> {
+    const server = createServer((request, response) => void this.#answer(request, response));
+    const sockets = new WebSocketServer({ server });
+    sockets.on('connection', (client) => {
+      const upstream = new WebSocket(this.#target.replace('http', 'ws'));
+      const waiting: string[] = [];
+      client.on('message', (text) => {
+        if (upstream.readyState === WebSocket.OPEN) upstream.send(text.toString());
+        else waiting.push(text.toString());
+      });
+      upstream.on('open', () => waiting.splice(0).map((text) => upstream.send(text)));
+      upstream.on('message', (text) => client.send(text.toString()));
+      upstream.on('error', () => client.terminate());
+      client.on('close', () => upstream.terminate());
+    });
+    server.on('connection', (socket) => {
+      this.#sockets.add(socket);
+      socket.on('close', () => this.#sockets.delete(socket));
+    });
+    this.#port ||= await freePort();
+    server.listen(this.#port, '127.0.0.1');
+    await once(server, 'listening');
+    this.#server = server;
+  }
+
+  /** Ends as a killed process does. */
+  kill(): void {
+    this.#server?.close();
+    for (const socket of this.#sockets) socket.resetAndDestroy();
+    this.#server = undefined;
+  }
+
+  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const chunks: Buffer[] = [];
+    try {
+      for await (const chunk of request) chunks.push(chunk as Buffer);
+    } catch {
+      return;
+    }
+    const body = JSON.parse(Buffer.concat(chunks).toString());
+    const calls: { id: unknown; method: string; params: unknown[] }[] = Array.isArray(body) ? body : [body];
+    this.methods.push(...calls.map(({ method }) => method));
+    if (this.mode === 'hangs') return;
+    const answers = await Promise.all(calls.map((call) => this.#one(call)));
+    if (this.mode === 'dies' && calls.some(({ method }) => method === 'eth_sendRawTransaction')) {
+      await Promise.all(answers.map((answer) => this.#mined((answer as { result: string }).result)));
+      this.kill();
+      return;
+    }
+    response.writeHead(200, { 'content-type': 'application/json' });
+    response.end(JSON.stringify(Array.isArray(body) ? answers : answers[0]));
+  }
+
+  async #mined(hash: string): Promise<void> {
+    const call = { id: 1, method: 'eth_getTransactionReceipt', params: [hash] };
+    while (!((await this.#one(call)) as { result?: object | null }).result) await sleep(100);
+  }
+
+  async #one(call: { id: unknown; method: string; params: unknown[] }): Promise<unknown> {
+    if (this.mode === 'swallows' && call.method === 'eth_sendRawTransaction') {
+      return { jsonrpc: '2.0', id: call.id, result: `0x${'00'.repeat(32)}` };
+    }
+    const answer = await fetch(this.#target, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ ...call, jsonrpc: '2.0' }),
+    });
+    const reply = (await answer.json()) as { result?: { number?: string } };
+    if (this.blocksBehind > 0 && call.method === 'eth_getBlockByNumber' && reply.result?.number) {
+      reply.result.number = `0x${Math.max(Number(reply.result.number) - this.blocksBehind, 0).toString(16)}`;
+    }
+    return reply;
+  }
+}

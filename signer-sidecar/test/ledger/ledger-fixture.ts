@@ -1,0 +1,129 @@
+/** A chain under the test's control, an observer of it, and what it wrote. For tests only. */
+import { pino } from 'pino';
+import { Registry } from 'prom-client';
+import { type ChainClient, Upstream } from '../../src/adapters/geth/upstream.ts';
+import type { Store } from '../../src/adapters/store/store.ts';
+import { Members } from '../../src/domain/ledger/members.ts';
+import { LedgerMetrics } from '../../src/domain/ledger/metrics.ts';
+import { Observer } from '../../src/domain/ledger/observer.ts';
+import type { ObserverOptions } from '../../src/domain/ledger/observer-parts.ts';
+import { LedgerStore } from '../../src/domain/ledger/store.ts';
+import { TestChain } from '../gateway/door-fixture.ts';
+
+export const silent = pino({ level: 'silent' });
+
+/** anvil that mines when told to, with any account as sender. */
+export class ManualChain {
+  readonly anvil: TestChain;
+  readonly client: Upstream;
+
+  private constructor(anvil: TestChain) {
+    this.anvil = anvil;
+    this.client = new Upstream(anvil.url, { connections: 4 });
+  }
+
+  static async start(): Promise<ManualChain> {
+    const chain = new ManualChain(await TestChain.start('istanbul', ['--auto-impersonate']));
+    await chain.anvil.rpc('evm_setIntervalMining', [0]);
+    return chain;
+  }
+
+  /** Account number `index`. */
+  static account(index: number): string {
+    return `0x${(index + 0xa000).toString(16).padStart(40, '0')}`;
+  }
+
+  /** @param to null: the data creates a contract */
+  async send(from: string, to: string | null, data = '0x'): Promise<string> {
+    const transaction = { from, data, gas: '0x100000', gasPrice: '0x0', ...(to === null ? {} : { to }) };
+    return (await this.anvil.rpc('eth_sendTransaction', [transaction])) as string;
+  }
+
+  async mine(blocks = 1): Promise<void> {
+    await this.anvil.rpc('anvil_mine', [`0x${blocks.toString(16)}`, '0x1']);
+  }
+
+  async head(): Promise<number> {
+    return Number(await this.anvil.rpc('eth_blockNumber'));
+  }
+
+  async stop(): Promise<void> {
+    await this.client.close();
+    await this.anvil.stop();
+  }
+}
+
+/** Creates a contract of one byte. */
+export const CREATE = '0x600160005360016000f3';
+/** Reverts, so that nothing is created. */
+export const REVERT = '0x60006000fd';
+
+export interface TestObserver {
+  observer: Observer;
+  registry: Registry;
+  lines: Record<string, unknown>[];
+  texts: string[];
+  /** Turns until nothing is left to do. */
+  settle(): Promise<void>;
+  metric(name: string, labels?: Record<string, string>): Promise<number | undefined>;
+}
+
+export function observe(
+  chain: ChainClient,
+  store: Store,
+  options: Partial<ObserverOptions> & {
+    holder?: string;
+    chainKey?: string;
+    now?: () => number;
+    members?: Members;
+  } = {},
+): TestObserver {
+  const registry = new Registry();
+  const texts: string[] = [];
+  const lines: Record<string, unknown>[] = [];
+  const { holder = 'node-0/1', chainKey = 'chain', now, members = new Members(undefined, silent), ...rest } = options;
+  const observer = new Observer({
+    chain,
+    store: new LedgerStore(store),
+    output: {
+      write: async (written) => {
+        texts.push(...written);
+        lines.push(...written.map((line) => JSON.parse(line)));
+      },
+    },
+    metrics: new LedgerMetrics(registry, members),
+    members,
+    heads: { next: (milliseconds) => new Promise((resolve) => setTimeout(resolve, Math.min(milliseconds, 50))) },
+    consortium: 'demo',
+    organization: 'alpha',
+    node: holder.split('/')[0]!,
+    holder,
+    chainKey,
+    log: silent,
+    options: { retryMs: 50, lookMs: 50, ...rest },
+    ...(now === undefined ? {} : { now }),
+  });
+  return {
+    observer,
+    registry,
+    lines,
+    texts,
+    settle: async () => {
+      while (await observer.turn());
+    },
+    metric: (name, labels = {}) => metricOf(registry, name, labels),
+  };
+}
+
+/** The sum of a metric's series that have these labels; undefined: there is none. */
+export async function metricOf(
+  registry: Registry,
+  name: string,
+  labels: Record<string, string>,
+): Promise<number | undefined> {
+  const found = (await registry.getMetricsAsJSON()).find((metric) => metric.name === name);
+  const values = (found?.values ?? []).filter(({ labels: has }) =>
+    Object.entries(labels).every(([label, value]) => (has as Record<string, unknown>)[label] === value),
+  );
+  return values.length === 0 ? undefined : values.reduce((sum, { value }) => sum + value, 0);
+}

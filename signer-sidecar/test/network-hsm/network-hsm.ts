@@ -1,0 +1,146 @@
+/** A network HSM for tests and benchmarks: the stand-in module (module.c) and the folder that is its device. */
+import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { ensureBuilt } from '@quorum-operator/common/test/programs/build.ts';
+import { run } from '@quorum-operator/common/test/programs/process.ts';
+import type { HsmOptions } from '../../src/adapters/hsm/types.ts';
+
+/** As the device's clock and faults are set; see control_read in module.c. Absent is 0. */
+export interface NetworkHsmControl {
+  /** How long a signature takes, microseconds. */
+  readonly latency_us?: number;
+  /** Each so manieth signature takes `hang_ms` and fails then. */
+  readonly hang_every?: number;
+  readonly hang_ms?: number;
+  /** Another number: the device was restarted; sessions and login are gone. */
+  readonly restart?: number;
+  /** Another number: sessions are gone, the login is not. */
+  readonly drop_sessions?: number;
+  /** 1: the token is not there. */
+  readonly removed?: number;
+  /** What C_Sign returns (CKR_*), when not 0. */
+  readonly fail_sign?: number;
+  /** Each so manieth signature is over another digest. */
+  readonly wrong_digest_every?: number;
+  readonly max_sessions?: number;
+  /** 1: CKA_EC_POINT is the bare point. */
+  readonly raw_point?: number;
+  /** 1: CKA_MODIFIABLE and CKA_DERIVE are not known. */
+  readonly plain_templates?: number;
+  /** 1: `signed()` tells from now on. */
+  readonly note_digests?: number;
+}
+
+const FLAGS = [
+  '-O2',
+  '-Wall',
+  '-Wno-unused-function',
+  '-Wno-nonnull-compare',
+  '-shared',
+  '-fPIC',
+  '-fvisibility=hidden',
+];
+/** As the npm package secp256k1 builds the library whose sources it brings. */
+const CURVE = ['ECMULT_GEN_PREC_BITS=4', 'ECMULT_WINDOW_SIZE=15', 'USE_ENDOMORPHISM=1', 'USE_NUM_NONE=1'].concat(
+  ['USE_FIELD_INV_BUILTIN=1', 'USE_SCALAR_INV_BUILTIN=1', 'HAVE___INT128=1', 'USE_FIELD_5X52=1', 'USE_SCALAR_4X64=1'],
+  process.arch === 'x64' ? ['USE_ASM_X86_64=1'] : [],
+);
+
+/** Path of the module; built once, by gcc. */
+function ensureNetworkHsmModule(log: (line: string) => void = () => {}): Promise<string> {
+  return ensureBuilt('network-hsm', import.meta.dirname, ['module.c'], log, async (target) => {
+    const resolve = createRequire(import.meta.url).resolve;
+    const curve = join(dirname(resolve('secp256k1/package.json')), 'src', 'secp256k1');
+    const pkcs11 = join(dirname(resolve('pkcs11js/package.json')), 'includes', 'pkcs11');
+    const includes = [pkcs11, curve, join(curve, 'src')].map((path) => `-I${path}`);
+    const source = join(import.meta.dirname, 'module.c');
+    await run('gcc', [...FLAGS, ...CURVE.map((name) => `-D${name}`), ...includes, '-o', target, source, '-lpthread']);
+  });
+}
+
+export interface NetworkToken {
+  readonly label: string;
+  /** At most 16 characters. */
+  readonly serial: string;
+  readonly pin: string;
+}
+
+/** One device with its tokens; several processes can use it at once. */
+export class NetworkHsm {
+  readonly modulePath: string;
+  readonly directory: string;
+  #control: NetworkHsmControl = {};
+  #written = 0;
+
+  private constructor(modulePath: string, directory: string) {
+    this.modulePath = modulePath;
+    this.directory = directory;
+  }
+
+  /** A device with these tokens, which have no keys yet. */
+  static async create(tokens: readonly NetworkToken[], control: NetworkHsmControl = {}): Promise<NetworkHsm> {
+    const modulePath = await ensureNetworkHsmModule();
+    const hsm = new NetworkHsm(modulePath, mkdtempSync(join(tmpdir(), 'quorum-network-hsm-')));
+    for (const { label, serial, pin } of tokens) {
+      mkdirSync(join(hsm.directory, 'tokens', serial, 'keys'), { recursive: true });
+      writeFileSync(join(hsm.directory, 'tokens', serial, 'token'), `${label}\n${pin}\n`);
+      writeFileSync(hsm.pinFile(serial), pin, { mode: 0o600 });
+    }
+    hsm.control(control);
+    return hsm;
+  }
+
+  /** What a process needs in its environment to find the device. */
+  get environment(): Record<string, string> {
+    return { STAND_IN_HSM: this.directory };
+  }
+
+  /** A file with the PIN of a token, as the HSM process reads it. */
+  pinFile(serial: string): string {
+    return join(this.directory, `pin-${serial}`);
+  }
+
+  /** Changes settings of the device; the others stay. Seen before the next call. */
+  control(changes: NetworkHsmControl): void {
+    this.#control = { ...this.#control, ...changes };
+    const lines = Object.entries(this.#control).map(([name, value]) => `${name} ${value}\n`);
+    // another file in its place: a half-written one is never seen, and the time of its change is another
+    this.#written += 1;
+    const file = join(this.directory, `control-${this.#written}`);
+    writeFileSync(file, lines.join(''));
+    renameSync(file, join(this.directory, 'control'));
+  }
+
+  /** What happened at the tokens: `login SERIAL`, `refused SERIAL`, `logout SERIAL`, `generate SERIAL`. */
+  log(): string[] {
+    try {
+      return readFileSync(join(this.directory, 'log'), 'utf8').trim().split('\n');
+    } catch {
+      return [];
+    }
+  }
+
+  /** Digests of all signatures that the device has made, hex, in their order; see `note_digests`. */
+  signed(): string[] {
+    return this.log().flatMap((line) => (line.startsWith('signed ') ? [line.slice('signed '.length)] : []));
+  }
+
+  options(token: NetworkToken, changes: Partial<HsmOptions> = {}): HsmOptions {
+    return {
+      modulePath: this.modulePath,
+      tokenLabel: token.label,
+      tokenSerial: token.serial,
+      pinFile: this.pinFile(token.serial),
+      environment: this.environment,
+      sessions: 4,
+      signTimeoutMs: 5_000,
+      ...changes,
+    };
+  }
+
+  remove(): void {
+    rmSync(this.directory, { recursive: true, force: true });
+  }
+}

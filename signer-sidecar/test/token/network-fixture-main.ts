@@ -1,0 +1,18 @@
+/** Entry of network-fixture.ts: a request on stdin, the keys on stdout. */
+import { text } from 'node:stream/consumers';
+import type { WantedKey } from '@quorum-operator/common/contracts/token-file.ts';
+import { findSlot, login, openModule } from '../../src/adapters/hsm/module.ts';
+import { ensureKeys } from '../../src/domain/token/ensure-keys.ts';
+
+interface Request {
+  modulePath: string;
+  token: { label: string; serial: string };
+  pin: string;
+  keys: WantedKey[];
+}
+
+const { modulePath, token, pin, keys } = JSON.parse(await text(process.stdin)) as Request;
+const module = openModule(modulePath);
+const session = login(await findSlot(module, token, 1), pin);
+console.log(JSON.stringify(ensureKeys(session, keys, [], false).keys));
+module.finalize();

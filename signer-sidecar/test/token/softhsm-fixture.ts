@@ -1,0 +1,68 @@
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { TokenFile } from '@quorum-operator/common/contracts/token-file.ts';
+import { KeyGenMechanism, KeyType, NamedCurve, ObjectClass, type Session } from 'graphene-pk11';
+import type { HsmOptions } from '../../src/adapters/hsm/types.ts';
+import { createTokens } from '../../src/domain/token/create.ts';
+
+/** The module of the Debian package softhsm2; the same path in the images. */
+export const SOFTHSM_MODULE = '/usr/lib/softhsm/libsofthsm2.so';
+
+export interface TestToken {
+  readonly options: HsmOptions & { readonly pinFile: string };
+  readonly record: TokenFile;
+  readonly pinFile: string;
+  readonly directory: string;
+}
+
+/**
+ * Makes real SoftHSM tokens in a temporary folder, packed as the token Job packs them, with options that open the
+ * account token. For tests only: the PIN is written to a file beside it.
+ */
+export async function makeTestToken(keys: readonly string[] = ['default'], pin = '48151623'): Promise<TestToken> {
+  const directory = mkdtempSync(join(tmpdir(), 'quorum-token-'));
+  const { archive, record } = await createTokens(
+    SOFTHSM_MODULE,
+    join(directory, 'made'),
+    'officer-0815',
+    { label: 'accounts', pin: () => pin, keys: keys.map((name) => ({ name, label: name })) },
+    { label: 'service', pin: () => 'service-4711', keys: [{ name: 'service', label: 'service' }], sealing: true },
+  );
+  const archiveFile = join(directory, 'token.tar.gz');
+  const pinFile = join(directory, 'account-pin');
+  writeFileSync(archiveFile, archive, { mode: 0o600 });
+  writeFileSync(pinFile, `${pin}\n`, { mode: 0o600 });
+  return {
+    record,
+    pinFile,
+    directory,
+    options: {
+      modulePath: SOFTHSM_MODULE,
+      tokenLabel: record.label,
+      tokenSerial: record.serial,
+      pinFile,
+      sessions: 4,
+      signTimeoutMs: 5_000,
+      softhsm: { archiveFile, directory: join(directory, 'unpacked') },
+    },
+  };
+}
+
+/** Takes all keys that sign out of a token. */
+export function removeKeys(session: Session): void {
+  for (const kind of [ObjectClass.PRIVATE_KEY, ObjectClass.PUBLIC_KEY]) {
+    for (const one of [...session.find({ class: kind, keyType: KeyType.EC })]) one.destroy();
+  }
+}
+
+/** A key as a program makes it that does not ask for more: it may leave the token. */
+export function makeLooseKey(session: Session, label: string, id: Buffer = Buffer.from('another')): void {
+  const common = { token: true, label, id, keyType: KeyType.EC };
+  const curve = NamedCurve.getByName('secp256k1').value;
+  session.generateKeyPair(
+    KeyGenMechanism.EC,
+    { ...common, class: ObjectClass.PUBLIC_KEY, paramsEC: curve, verify: true },
+    { ...common, class: ObjectClass.PRIVATE_KEY, private: true, sensitive: false, extractable: true, sign: true },
+  );
+}

@@ -1,0 +1,137 @@
+/**
+ * One run in a process of its own, so that its CPU time is its alone: `worker-main.ts WAY URL DATABASE`. WAY `bare` fetches and parses
+ * blocks and receipts as the observer asks for them and does nothing with them, `blocks` does so without receipts, `observer` is the
+ * real thing with Postgres and a log. Prints one line of JSON.
+ */
+import { createWriteStream } from 'node:fs';
+import type { DatabaseConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import { ChainedLog } from '@quorum-operator/common/formats/logs/chain.ts';
+import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
+import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
+import { Members } from '@quorum-operator/signer-sidecar/domain/ledger/members.ts';
+import { LedgerMetrics } from '@quorum-operator/signer-sidecar/domain/ledger/metrics.ts';
+import { Observer } from '@quorum-operator/signer-sidecar/domain/ledger/observer.ts';
+import { BlockReader, hexOf } from '@quorum-operator/signer-sidecar/domain/ledger/reader.ts';
+import { LedgerStore } from '@quorum-operator/signer-sidecar/domain/ledger/store.ts';
+import { pino } from 'pino';
+import { Registry } from 'prom-client';
+
+export interface WorkerResult {
+  blocks: number;
+  transactions: number;
+  cpuSeconds: number;
+  seconds: number;
+  /** Of the heap after a collection, at a third of the way and at the end; MiB. */
+  heapMib: [number, number];
+  /** Farthest that the newest block taken in was behind the node's head once the head was followed. */
+  headLag: number;
+}
+
+const [way, url, database, limit] = process.argv.slice(2) as [string, string, string, string?];
+const chain = new Upstream(url, { connections: 4 });
+const reader = new BlockReader(chain);
+const log = pino({ level: 'silent' });
+
+const heap = () => {
+  (globalThis as { gc?: () => void }).gc?.();
+  return process.memoryUsage().heapUsed / 2 ** 20;
+};
+
+async function bare(top: number): Promise<{ blocks: number; transactions: number }> {
+  let [blocks, transactions] = [0, 0];
+  while (blocks <= top) {
+    const full = await reader.read(blocks, Math.min(top, blocks + 99), 2_000);
+    blocks += full.length;
+    for (const { receipts } of full) transactions += receipts.length;
+  }
+  return { blocks, transactions };
+}
+
+async function blocksOnly(top: number): Promise<{ blocks: number; transactions: number }> {
+  let [blocks, transactions] = [0, 0];
+  while (blocks <= top) {
+    const numbers = Array.from({ length: Math.min(4, top - blocks + 1) }, (_, index) => blocks + index);
+    const answers = await chain.batch(
+      numbers.map((number) => ({ method: 'eth_getBlockByNumber', params: [hexOf(number), true] })),
+    );
+    for (const answer of answers)
+      transactions += (answer as { result: { transactions: unknown[] } }).result.transactions.length;
+    blocks += numbers.length;
+  }
+  return { blocks, transactions };
+}
+
+async function observe(
+  top: number,
+  mark: (part: number) => void,
+): Promise<{ blocks: number; transactions: number; headLag: number }> {
+  const store = new PostgresStore(JSON.parse(database) as Extract<DatabaseConfig, { kind: 'postgres' }>, log);
+  await store.whenReady();
+  await store.query('SELECT 1');
+  begin(); // an observer runs for months: its start is not counted
+  const registry = new Registry();
+  const members = new Members(undefined, log);
+  const observer = new Observer({
+    chain,
+    store: new LedgerStore(store),
+    output: new ChainedLog(createWriteStream('/dev/null'), 'bench').output,
+    metrics: new LedgerMetrics(registry, members),
+    members,
+    heads: { next: () => new Promise((resolve) => setTimeout(resolve, 100)) },
+    consortium: 'demo',
+    organization: 'alpha',
+    node: 'bench',
+    holder: `bench/${process.pid}`,
+    chainKey: 'bench',
+    log,
+  });
+  const value = async (name: string) => {
+    const { values } = (await registry.getSingleMetric(name)!.get()) as { values: { value: number }[] };
+    return values.reduce((sum, one) => sum + one.value, 0);
+  };
+  let headLag = 0;
+  let looked = 0;
+  for (;;) {
+    const more = await observer.turn();
+    const blocks = await value('quorum_ledger_blocks_total');
+    mark(blocks / top);
+    const filling = (await value('quorum_ledger_fill_blocks')) > 0;
+    if (filling && performance.now() - looked > 500) {
+      looked = performance.now();
+      headLag = Math.max(headLag, (await reader.head()) - (await value('quorum_ledger_block')));
+    }
+    if (!more && !filling && blocks > top) break;
+  }
+  const result = {
+    blocks: await value('quorum_ledger_blocks_total'),
+    transactions: await value('quorum_ledger_transactions_total'),
+    headLag,
+  };
+  await observer.stop();
+  await store.close();
+  return result;
+}
+
+const top = limit === undefined ? await reader.head() : Number(limit);
+let [started, before] = [performance.now(), process.cpuUsage()];
+const begin = () => {
+  [started, before] = [performance.now(), process.cpuUsage()];
+};
+begin();
+let early: number | undefined;
+const mark = (part: number) => {
+  if (early === undefined && part >= 1 / 3) early = heap();
+};
+const done =
+  way === 'observer'
+    ? await observe(top, mark)
+    : { ...(await (way === 'bare' ? bare(top) : blocksOnly(top))), headLag: 0 };
+const { user, system } = process.cpuUsage(before);
+const result: WorkerResult = {
+  ...done,
+  cpuSeconds: (user + system) / 1e6,
+  seconds: (performance.now() - started) / 1000,
+  heapMib: [early ?? heap(), heap()],
+};
+process.stdout.write(`${JSON.stringify(result)}\n`);
+process.exit(0);

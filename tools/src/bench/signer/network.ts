@@ -1,0 +1,229 @@
+import { readFileSync } from 'node:fs';
+import { findProgram, until } from '@quorum-operator/common/test/programs/process.ts';
+import { startHsm } from '@quorum-operator/signer-sidecar/adapters/hsm/client.ts';
+import { signTransaction } from '@quorum-operator/signer-sidecar/domain/accounts/sign.ts';
+import { NetworkHsm } from '@quorum-operator/signer-sidecar/test/network-hsm/network-hsm.ts';
+import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
+import { makeNetworkKeys } from '@quorum-operator/signer-sidecar/test/token/network-fixture.ts';
+import type { TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
+import { pino } from 'pino';
+import type { Bench } from '../bench.ts';
+import type { Figure } from '../figures.ts';
+import { median } from '../statistics.ts';
+import { undisturbed } from '../undisturbed.ts';
+import { type DoorWays, doorWays } from './door.ts';
+import { type OpenLoop, openLoop } from './open-loop.ts';
+import { CHAIN_ID, DATA, GAS, TO } from './transactions.ts';
+
+/** What the device takes for a signature, and how many it makes at once for us. */
+const LATENCY_MS = 5;
+const SESSIONS = 64;
+const TOKEN = { label: 'network', serial: '0001', pin: 'crypto-user:4711' };
+/** Requests a second that are asked for; a little more than the goal, so that it can be met. */
+const RATE = 5_100;
+const SECONDS = 5;
+/** Until the code is compiled in the end. */
+const WARM_SECONDS = 15;
+/** An odd number: the median of a figure is then that of a round, the middle one. */
+const ROUNDS = 5;
+/** One signature in a hundred hangs so long; its deadline passes meanwhile. */
+const HANG = { hang_every: 100, hang_ms: 1_000 };
+const DEADLINE_MS = 1_000;
+
+const name = {
+  rate: 'signer.network_hsm_per_s',
+  p50: 'signer.network_hsm_p50_ms',
+  p99: 'signer.network_hsm_p99_ms',
+  hangingRate: 'signer.network_hsm_hanging_per_s',
+  hangingRatio: 'signer.network_hsm_hanging_rate_ratio',
+  half: 'signer.network_hsm_half_load_p99_ms',
+  halfWorst: 'signer.network_hsm_half_load_p99_worst_ms',
+  https: 'signer.network_hsm_https_per_s',
+  batched: 'signer.network_hsm_batched_per_s',
+  batchedP50: 'signer.network_hsm_batched_p50_ms',
+  batchedP99: 'signer.network_hsm_batched_p99_ms',
+  httpsHalf: 'signer.network_hsm_https_half_load_p99_ms',
+  httpsHalfWorst: 'signer.network_hsm_https_half_load_p99_worst_ms',
+  derivingHalf: 'signer.network_hsm_deriving_p99_ms',
+  derivingHalfWorst: 'signer.network_hsm_deriving_p99_worst_ms',
+  derived: 'signer.network_hsm_derived_per_s',
+  growth: 'signer.memory_growth_ratio',
+  memory: 'signer.memory_mib',
+};
+
+/** The signer with a stand-in for a network HSM: what it can have under way, and what it costs to wait. */
+export const networkBench: Bench = {
+  figures: Object.values(name),
+  async missing() {
+    if ((await findProgram('gcc')) === undefined) return 'gcc is not installed';
+    if (postgresBinaries() === undefined) return 'no Postgres server is installed (Debian: apt-get install postgresql)';
+    return process.platform === 'linux' ? undefined : 'memory of other processes is read from /proc';
+  },
+  async run(log) {
+    const device = await NetworkHsm.create([TOKEN], { latency_us: LATENCY_MS * 1000 });
+    try {
+      const keys = await makeNetworkKeys(device, TOKEN, ['default']);
+      const { options } = { options: device.options(TOKEN, { sessions: SESSIONS, signTimeoutMs: DEADLINE_MS }) };
+      const pinFile = device.pinFile(TOKEN.serial);
+      const record = { version: 1 as const, ...TOKEN, keys, service: { ...TOKEN, keys: [] } };
+      const token: TestToken = { options: { ...options, pinFile }, record, pinFile, directory: device.directory };
+      return [...(await inProcess(device, token, log)), ...(await atTheDoor(device, token, log))];
+    } finally {
+      device.remove();
+    }
+  },
+};
+
+/** Whole transactions through the HSM client and its process, sent at a fixed rate. */
+async function inProcess(device: NetworkHsm, token: TestToken, log: (line: string) => void): Promise<Figure[]> {
+  const hsm = await startHsm(token.options, pino({ level: 'silent' }));
+  try {
+    await until(() => hsm.ready(), { timeoutMs: 60_000, what: 'the HSM process' });
+    const { id: keyId, address } = hsm.keys()[0]!;
+    const account = { name: 'default', keyId, address: address.toLowerCase() };
+    const body = { type: 0 as const, chainId: CHAIN_ID, gas: GAS, gasPrice: 0n, to: TO, value: 0n, data: DATA };
+    const one = (nonce: number) => signTransaction(hsm, account, body, nonce);
+    await openLoop(RATE, WARM_SECONDS, one);
+    const rounds: { full: OpenLoop; hanging: OpenLoop; half: OpenLoop }[] = [];
+    for (let round = 0; round < ROUNDS; round++) {
+      const full = await undisturbed(() => openLoop(RATE, SECONDS, one), log);
+      const half = await undisturbed(() => openLoop(RATE / 2, SECONDS, one), log);
+      device.control(HANG);
+      const hanging = await undisturbed(() => openLoop(RATE, SECONDS, one), log);
+      device.control({ hang_every: 0 });
+      await openLoop(RATE / 4, 1, one);
+      rounds.push({ full, half, hanging });
+      log(`network HSM: round ${round + 1} of ${ROUNDS}: ${text(full)}; hanging ${text(hanging)}; half ${text(half)}`);
+    }
+    const over = (value: (round: (typeof rounds)[number]) => number) => median(rounds.map(value));
+    return [
+      { name: name.rate, value: over(({ full }) => full.goodPerSecond), goal: { comparison: '>=', value: 5_000 } },
+      { name: name.p50, value: over(({ full }) => full.p50) },
+      { name: name.p99, value: over(({ full }) => full.p99), goal: { comparison: '<=', value: 30 } },
+      { name: name.hangingRate, value: over(({ hanging }) => hanging.goodPerSecond) },
+      {
+        name: name.hangingRatio,
+        value: over(({ full, hanging }) => hanging.goodPerSecond / (0.99 * full.goodPerSecond)),
+        goal: { comparison: '>=', value: 0.98 },
+      },
+      ...tail(
+        name.half,
+        name.halfWorst,
+        rounds.map(({ half }) => half),
+      ),
+    ];
+  } finally {
+    await hsm.stop();
+  }
+}
+
+/** What is promised at half load: the median of the rounds. The worst of them is printed beside it. */
+function tail(middle: string, worst: string, rounds: readonly OpenLoop[]): Figure[] {
+  const values = rounds.map(({ p99 }) => p99);
+  return [
+    { name: middle, value: median(values), goal: { comparison: '<=', value: 3 * LATENCY_MS + 10 } },
+    { name: worst, value: Math.max(...values) },
+  ];
+}
+
+const text = ({ goodPerSecond, failed, p50, p99, late99 }: OpenLoop) =>
+  `${Math.round(goodPerSecond)}/s, p50 ${p50.toFixed(1)} ms, p99 ${p99.toFixed(1)} ms (the generator's ${late99.toFixed(1)}), ${failed} failed`;
+
+/** Calls to a request, as ethers gathers what its users ask for within 10 ms. */
+const BATCH = 20;
+/** A round at the door, as fast as it answers. */
+const DOOR_REQUESTS = 8_000;
+const WARM_UP = 50_000;
+const REQUESTS = 100_000;
+
+/** eth_signTransaction at the door, on the same device. */
+async function atTheDoor(device: NetworkHsm, token: TestToken, log: (line: string) => void): Promise<Figure[]> {
+  log('network HSM: starting the door');
+  const door = await doorWays(token);
+  try {
+    const { generator } = door;
+    await generator.closed(20_000); // its code is compiled in the end by then, too
+    await generator.open(RATE / 2, SECONDS, BATCH);
+    const rounds: { rate: number; batched: OpenLoop; half: OpenLoop; deriving: Deriving }[] = [];
+    for (let round = 0; round < ROUNDS; round++) {
+      const rate = DOOR_REQUESTS / (await undisturbed(() => generator.closed(DOOR_REQUESTS), log));
+      const batched = await undisturbed(() => generator.open(RATE, SECONDS, BATCH), log);
+      const half = await undisturbed(() => generator.open(rate / 2, SECONDS), log);
+      const deriving = await undisturbed(() => derivingAt(rate / 2, door), log);
+      rounds.push({ rate, batched, half, deriving });
+      const texts = `batched ${text(batched)}; half ${text(half)}; deriving ${text(deriving.loop)}, ${deriving.perSecond}/s derived`;
+      log(`network HSM: door, round ${round + 1} of ${ROUNDS}: ${Math.round(rate)}/s; ${texts}`);
+    }
+
+    device.control({ latency_us: 0 });
+    await generator.closed(WARM_UP);
+    await door.collect();
+    const before = residentMib(door.processes);
+    log(`network HSM: ${memory(door.processes)} after ${WARM_UP} requests`);
+    const later: number[] = [];
+    for (let done = 0; done < REQUESTS; done += REQUESTS / 4) {
+      await generator.closed(REQUESTS / 4);
+      const grown = memory(door.processes);
+      await door.collect();
+      later.push(residentMib(door.processes));
+      log(`network HSM: ${grown}, collected ${memory(door.processes)} after ${REQUESTS / 4} more`);
+    }
+    const after = later.at(-1)!;
+    const ofBatched = (value: (loop: OpenLoop) => number) => median(rounds.map(({ batched }) => value(batched)));
+    return [
+      { name: name.https, value: median(rounds.map(({ rate }) => rate)) },
+      {
+        name: name.batched,
+        value: ofBatched(({ goodPerSecond }) => goodPerSecond),
+        goal: { comparison: '>=', value: 5_000 },
+      },
+      { name: name.batchedP50, value: ofBatched(({ p50 }) => p50) },
+      { name: name.batchedP99, value: ofBatched(({ p99 }) => p99), goal: { comparison: '<=', value: 30 } },
+      ...tail(
+        name.httpsHalf,
+        name.httpsHalfWorst,
+        rounds.map(({ half }) => half),
+      ),
+      ...tail(
+        name.derivingHalf,
+        name.derivingHalfWorst,
+        rounds.map(({ deriving }) => deriving.loop),
+      ),
+      { name: name.derived, value: median(rounds.map(({ deriving }) => deriving.perSecond)) },
+      { name: name.growth, value: after / before, goal: { comparison: '<=', value: 1.1 } },
+      { name: name.memory, value: after },
+    ];
+  } finally {
+    await door.https.stop();
+  }
+}
+
+interface Deriving {
+  loop: OpenLoop;
+  perSecond: number;
+}
+
+/** Requests with an open session, while others open theirs with their passwords as fast as they are let. */
+async function derivingAt(perSecond: number, door: DoorWays): Promise<Deriving> {
+  let running = true;
+  let derived = 0;
+  const user = async () => {
+    while (running) {
+      await door.openSession().then(
+        () => derived++,
+        () => new Promise((resolve) => setTimeout(resolve, 20)), // the queue is full, or it is too soon
+      );
+    }
+  };
+  const users = Array.from({ length: 4 }, user);
+  const loop = await door.generator.open(perSecond, SECONDS);
+  running = false;
+  await Promise.all(users);
+  return { loop, perSecond: derived / SECONDS };
+}
+
+const residentOf = (pid: number) =>
+  Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024;
+/** Of all the door's processes together. */
+const residentMib = (pids: readonly number[]) => pids.map(residentOf).reduce((sum, each) => sum + each, 0);
+const memory = (pids: readonly number[]) => `${pids.map((pid) => residentOf(pid).toFixed(0)).join(' + ')} MiB`;

@@ -1,0 +1,11 @@
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import type { Log } from '@quorum-operator/common/test/programs/tools.ts';
+import { findKind } from './kind.ts';
+import { localStatus } from './local/cluster.ts';
+import { presentLocal } from './local/provider.ts';
+
+/** The kind or local cluster of this name, also one that is broken (to take it down); undefined when there is none. */
+export async function findCluster(name: string, log: Log = () => {}): Promise<Cluster | undefined> {
+  if ((await localStatus(name)).kind !== 'absent') return presentLocal(name, log);
+  return findKind(name, log);
+}

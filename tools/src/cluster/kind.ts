@@ -1,0 +1,120 @@
+import { access, mkdir, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { clusterDirectory } from '@quorum-operator/common/test/programs/cache.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { clusterCommands } from '@quorum-operator/common/test/programs/cluster-commands.ts';
+import { withLock } from '@quorum-operator/common/test/programs/lock.ts';
+import { findProgram, run } from '@quorum-operator/common/test/programs/process.ts';
+import { ensurePrograms, findTool, type Log } from '@quorum-operator/common/test/programs/tools.ts';
+
+// Clusters in Docker by kind, whose defaults are all that is needed: kindnet enforces network policies, class `standard`
+// provisions volumes. Not covered by the tests that run without Docker; kept small for that reason.
+
+/** Why kind cannot be used on this machine, or undefined when it can. */
+export async function kindObstacle(): Promise<string | undefined> {
+  if (!(await findProgram('docker'))) return 'kind needs Docker, which is not installed';
+  const answer = await run('docker', ['version', '--format', '{{.Server.Version}}'], {
+    timeoutMs: 10_000,
+    allowFailure: true,
+  }).catch((error: Error) => ({ code: 1, stdout: '', stderr: error.message }));
+  if (answer.code === 0) return undefined;
+  const reason = answer.stderr.trim().split('\n').at(-1)?.slice(0, 160);
+  return `kind needs Docker, which does not answer (${reason})`;
+}
+
+/**
+ * The cluster of this name, made if there is none: of kind's own node image, or of the one that QUORUM_KIND_NODE_IMAGE names.
+ * One whose making was interrupted is removed first: kind itself would take it for a whole one.
+ */
+export async function openKind(name: string, log: Log): Promise<Cluster> {
+  const { kind } = await ensurePrograms(['kind'], log);
+  const cluster = present(name, kind, log);
+  const directory = clusterDirectory(name);
+  const unfinished = join(directory, 'unfinished');
+  const waiting = (pid: number) => log(`waiting for process ${pid}, which works on cluster ${name}`);
+  return withLock(`${directory}.lock`, waiting, async () => {
+    if (await exists(name, kind)) {
+      if (!(await isThere(unfinished))) {
+        await mkdir(directory, { recursive: true });
+        await run(kind, ['export', 'kubeconfig', `--name=${inKind(name)}`, `--kubeconfig=${cluster.kubeconfig}`]);
+        log(`${name}: already up`);
+        return cluster;
+      }
+      log(`${name}: was not started completely; starting it anew`);
+      await remove(name, kind);
+    }
+    const image = process.env.QUORUM_KIND_NODE_IMAGE;
+    log(`${name}: creating a cluster with kind${image ? ` of ${image}` : ''} (its node image is pulled once)`);
+    await mkdir(directory, { recursive: true });
+    await writeFile(unfinished, '');
+    const create = ['create', 'cluster', `--name=${inKind(name)}`, `--kubeconfig=${cluster.kubeconfig}`, '--wait=180s'];
+    if (image) create.push(`--image=${image}`);
+    const { code, stderr } = await run(kind, create, { allowFailure: true });
+    if (code !== 0) {
+      await rm(directory, { recursive: true, force: true });
+      throw new Error(`kind made no cluster: ${reasonOf(stderr)}`);
+    }
+    await rm(unfinished);
+    return cluster;
+  });
+}
+
+/** The cluster of this name if there is one. Does not ask Docker where kind is not installed. */
+export async function findKind(name: string, log: Log): Promise<Cluster | undefined> {
+  const kind = await findTool('kind');
+  if (kind === undefined || (await kindObstacle()) || !(await exists(name, kind))) return undefined;
+  return present(name, kind, log);
+}
+
+async function exists(name: string, kind: string): Promise<boolean> {
+  return (await run(kind, ['get', 'clusters'])).stdout.split('\n').includes(inKind(name));
+}
+
+function present(name: string, kind: string, log: Log): Cluster {
+  const kubeconfig = join(clusterDirectory(name), 'kubeconfig');
+  return {
+    ...clusterCommands({ kubeconfig }, log),
+    name,
+    kind: 'kind',
+    kubeconfig,
+    async loadImages(archives) {
+      const there = await imagesOf(`${inKind(name)}-control-plane`);
+      for (const image of archives.filter((one) => !there.has(one.name))) {
+        await run(kind, ['load', 'image-archive', image.file, `--name=${inKind(name)}`]);
+      }
+    },
+    async down() {
+      await remove(name, kind);
+      log(`${name}: removed`);
+    },
+  };
+}
+
+/** Names of the images of a node, those of Docker's own registry as Docker writes them. */
+async function imagesOf(node: string): Promise<Set<string>> {
+  const { stdout } = await run('docker', ['exec', node, 'ctr', '--namespace=k8s.io', 'images', 'list', '--quiet']);
+  return new Set(stdout.split('\n').map((name) => name.replace(/^docker\.io\/(library\/)?/, '')));
+}
+
+/** kind's own words for a failure; behind them it writes all that kubeadm said, which is thousands of lines. */
+function reasonOf(stderr: string): string {
+  const reason = /^ERROR: .+/ms.exec(stderr)?.[0] ?? stderr;
+  return reason.replaceAll(/\s+/g, ' ').slice(0, 700);
+}
+
+async function remove(name: string, kind: string): Promise<void> {
+  const directory = clusterDirectory(name);
+  await run(kind, ['delete', 'cluster', `--name=${inKind(name)}`, `--kubeconfig=${join(directory, 'kubeconfig')}`]);
+  await rm(directory, { recursive: true, force: true });
+}
+
+async function isThere(file: string): Promise<boolean> {
+  return access(file).then(
+    () => true,
+    () => false,
+  );
+}
+
+function inKind(name: string): string {
+  return `quorum-operator-${name}`;
+}

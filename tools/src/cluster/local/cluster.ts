@@ -1,0 +1,155 @@
+import { rm } from 'node:fs/promises';
+import type { ImageFile } from '@quorum-operator/common/test/programs/cluster.ts';
+import { withLock } from '@quorum-operator/common/test/programs/lock.ts';
+import { end, isAlive } from '@quorum-operator/common/test/programs/process.ts';
+import type { Log } from '@quorum-operator/common/test/programs/tools.ts';
+import { hierarchies, removeCgroups } from './cgroups.ts';
+import { COMPONENTS, NODE_COMPONENTS } from './components.ts';
+import { type Images, imagesOf, loadImages } from './images.ts';
+import { furtherNodes, type Layout, layout } from './layout.ts';
+import { firstProcess } from './namespaces.ts';
+import { componentAlive } from './runner.ts';
+import { type ClusterState, readState, unregister } from './state.ts';
+import { start } from './up.ts';
+
+export type LocalStatus =
+  | { kind: 'absent' }
+  | { kind: 'running'; state: ClusterState; paths: Layout; dead: string[] }
+  /** Something is left of it: a start that was interrupted, or a machine that restarted. */
+  | { kind: 'broken'; paths: Layout };
+
+/** Why a local cluster cannot run on this machine, or undefined when it can. */
+export function localObstacle(): string | undefined {
+  if (process.platform !== 'linux') return 'a local cluster needs Linux';
+  if (process.getuid?.() !== 0) return 'a local cluster needs root';
+  return undefined;
+}
+
+export async function localStatus(name: string): Promise<LocalStatus> {
+  const paths = layout(name);
+  const state = await readState(paths.state);
+  if (!state) return { kind: 'absent' };
+  if (!state.ready || !isAlive(state.anchor)) return { kind: 'broken', paths };
+  const dead: string[] = [];
+  for (const component of COMPONENTS) {
+    if (!(await componentAlive(paths, state.anchor, component))) dead.push(component);
+  }
+  for (const node of furtherNodes(paths, state.nodes - 1)) {
+    for (const component of NODE_COMPONENTS) {
+      if (!(await componentAlive(node, state.anchor, component))) dead.push(`${component} of ${node.node}`);
+    }
+  }
+  return { kind: 'running', state, paths, dead };
+}
+
+/** What a cluster is that does not run yet. */
+export interface LocalOptions {
+  /** Default 1. */
+  readonly nodes?: number | undefined;
+  /** Images that all of its nodes have from the start: loaded once, and shared. */
+  readonly images?: readonly ImageFile[] | undefined;
+}
+
+/**
+ * Starts the cluster, or finds it running. What is left of a broken one is removed first.
+ * Throws when one runs with another number of nodes than was asked for: it is somebody's.
+ */
+export async function localUp(name: string, log: Log, { nodes, images = [] }: LocalOptions = {}): Promise<Layout> {
+  const paths = layout(name);
+  const waiting = (pid: number) => log(`waiting for process ${pid}, which works on cluster ${name}`);
+  return withLock(`${paths.directory}.lock`, waiting, async () => {
+    const status = await localStatus(name);
+    if (status.kind === 'running' && status.dead.length === 0) {
+      const has = status.state.nodes;
+      if (nodes !== undefined && nodes !== has) {
+        throw new Error(
+          `cluster ${name} runs with ${has} node(s), not ${nodes}: take it down first, or choose another name`,
+        );
+      }
+      log(`${name}: already up`);
+      return paths;
+    }
+    if (status.kind !== 'absent') {
+      const why = status.kind === 'running' ? `${status.dead.join(', ')} ended` : 'was not started completely';
+      log(`${name}: ${why}; starting it anew`);
+      await remove(paths);
+    }
+    try {
+      await start(name, nodes ?? 1, images, log);
+    } catch (error) {
+      // The logs stay for whoever reads the message; the next up or down removes them.
+      await stop(paths);
+      throw error;
+    }
+    return paths;
+  });
+}
+
+/** Ends every process of the cluster and removes all of it. Nothing happens when there is none. */
+export async function localDown(name: string, log: Log): Promise<void> {
+  const paths = layout(name);
+  await withLock(
+    `${paths.directory}.lock`,
+    () => {},
+    async () => {
+      if ((await localStatus(name)).kind === 'absent') return;
+      await remove(paths);
+      log(`${name}: removed`);
+    },
+  );
+}
+
+/** `ctr images` at each node. */
+async function imagesOfNodes(state: ClusterState): Promise<Images[]> {
+  const further = furtherNodes(layout(state.name), state.nodes - 1);
+  return [undefined, ...(await Promise.all(further.map(firstProcess)))].map((first) => imagesOf(state.anchor, first));
+}
+
+/** Imports docker-archive tarballs into the containerd of each node, except those whose name it has. */
+export async function localLoadImages(state: ClusterState, archives: readonly ImageFile[]): Promise<void> {
+  for (const images of await imagesOfNodes(state)) await loadImages(images, archives);
+}
+
+/**
+ * Makes loaded images usable by their digests, as those are that came from a registry. Returns `<name>:<tag>@<digest>` of each.
+ * @throws Error when an image is not there, or another one on another node
+ */
+export async function localPinImages(state: ClusterState, names: readonly string[]): Promise<Map<string, string>> {
+  const pinned = new Map<string, string>();
+  for (const images of await imagesOfNodes(state)) {
+    const digests = new Map(
+      (await images('list')).split('\n').map((line) => {
+        const [name = '', , digest = ''] = line.split(/\s+/);
+        return [name, digest] as const;
+      }),
+    );
+    for (const name of names) {
+      const digest = digests.get(name);
+      const full = `${name}@${digest}`;
+      if (digest === undefined || (pinned.get(name) ?? full) !== full) {
+        throw new Error(`image ${name} is not on every node, or not the same: ${digest}, ${pinned.get(name)}`);
+      }
+      pinned.set(name, full);
+      await images('tag', '--force', name, `${name.replace(/:[^:/]*$/, '')}@${digest}`);
+    }
+  }
+  return pinned;
+}
+
+async function remove(paths: Layout): Promise<void> {
+  await stop(paths);
+  await rm(paths.directory, { recursive: true, force: true, maxRetries: 5, retryDelay: 100 });
+}
+
+/** Ends the first process of the pid namespace; the kernel ends the rest and takes mounts and network with them. */
+async function stop(paths: Layout): Promise<void> {
+  const state = await readState(paths.state);
+  if (state) {
+    await end(state.anchor);
+    await end(state.maker);
+  }
+  for (const { cgroup } of [paths, ...furtherNodes(paths, (state?.nodes ?? 1) - 1)]) {
+    await removeCgroups(await hierarchies(), cgroup);
+  }
+  await unregister(paths.name);
+}

@@ -1,0 +1,69 @@
+import { createHash } from 'node:crypto';
+import { access, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { cacheDirectory } from '@quorum-operator/common/test/programs/cache.ts';
+import type { ImageFile } from '@quorum-operator/common/test/programs/cluster.ts';
+import { type ProcessIdentity, run } from '@quorum-operator/common/test/programs/process.ts';
+import { writeImageArchive } from '../image-archive.ts';
+import { CONTAINERD_SOCKET, type NodeLayout, PAUSE_IMAGE } from './layout.ts';
+import { ENVIRONMENT, inside } from './namespaces.ts';
+
+/**
+ * Archive of the image that holds a pod's namespaces, made once from the machine's catatonit, which waits and reaps
+ * orphans: what is needed where containers share the process namespace.
+ */
+export async function pauseImage(catatonit: string): Promise<string> {
+  const hash = createHash('sha256')
+    .update(await readFile(catatonit))
+    .digest('hex');
+  const file = join(cacheDirectory(), 'images', `pause-${hash.slice(0, 12)}.tar`);
+  const there = await access(file).then(
+    () => true,
+    () => false,
+  );
+  if (!there) {
+    await writeImageArchive(file, {
+      name: PAUSE_IMAGE,
+      entries: [{ path: 'pause', file: catatonit, mode: 0o755 }],
+      entrypoint: ['/pause', '-P'],
+    });
+  }
+  return file;
+}
+
+/** Runs `ctr images` with these arguments at the containerd of one node, and returns what it writes. */
+export type Images = (...args: string[]) => Promise<string>;
+
+/** `first` is the number of the first process of a further node; see namespaces.ts. */
+export function imagesOf(anchor: ProcessIdentity, first?: number): Images {
+  return async (...args) => {
+    const ctr = ['ctr', '--address', CONTAINERD_SOCKET, '--namespace', 'k8s.io', 'images', ...args];
+    const [command, ...rest] = [...inside(anchor, first), ...ctr];
+    return (await run(command!, rest, { env: ENVIRONMENT, timeoutMs: 300_000 })).stdout;
+  };
+}
+
+/** Imports docker-archive tarballs, except those whose name is there. */
+export async function loadImages(images: Images, archives: readonly ImageFile[]): Promise<void> {
+  const present = new Set((await images('list', '--quiet')).split('\n'));
+  for (const { name, file } of archives) {
+    if (!present.has(name)) await images('import', file);
+  }
+}
+
+/** Files of containerd that it changes; all others it only makes and removes. */
+export const DATABASES = [
+  'io.containerd.metadata.v1.bolt/meta.db',
+  'io.containerd.snapshotter.v1.overlayfs/metadata.db',
+];
+
+/**
+ * Gives a node the images of another, in a moment and on no further disk: layers and content are the same files, which nobody ever writes to. Neither
+ * containerd may run meanwhile, and none of their containers.
+ */
+export async function shareImages(from: NodeLayout, to: NodeLayout): Promise<void> {
+  await run('cp', ['--archive', '--link', `${from.containerd}/.`, to.containerd]);
+  for (const file of DATABASES) {
+    await run('cp', ['--remove-destination', join(from.containerd, file), join(to.containerd, file)]);
+  }
+}

@@ -1,0 +1,57 @@
+import { execFile } from 'node:child_process';
+import { mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { end, findProgram, type ProcessIdentity } from '@quorum-operator/common/test/programs/process.ts';
+import { expect, test } from 'vitest';
+import { furtherNodes, layout } from './layout.ts';
+import { inside, linkNodes, prepareNetwork, startAnchor, startNodeNamespaces } from './namespaces.ts';
+
+const [unshare, catatonit, ip] = await Promise.all(['unshare', 'catatonit', 'ip'].map((name) => findProgram(name)));
+const possible = process.getuid?.() === 0 && unshare && catatonit && ip;
+
+test.skipIf(!possible)(
+  'nodes (root, catatonit): each has a network of its own, reaches each other and its pods, and ends with the first',
+  async () => {
+    const folder = await mkdtemp(join(tmpdir(), 'nodes-'));
+    const paths = layout('nodes-test');
+    const further = furtherNodes(paths, 2).map((node) => ({ ...node, pids: join(folder, `${node.index}`) }));
+    const started: ProcessIdentity[] = [];
+    try {
+      const programs = { unshare: unshare!, catatonit: catatonit! };
+      const anchor = await startAnchor(programs, join(folder, 'log'), async (maker) => void started.push(maker));
+      started.unshift(anchor);
+      await prepareNetwork(anchor, paths.address);
+      const all: { node: typeof paths | (typeof further)[0]; first: number | undefined }[] = [
+        { node: paths, first: undefined },
+      ];
+      for (const node of further) {
+        await mkdir(node.pids);
+        const first = await startNodeNamespaces(anchor, node);
+        await prepareNetwork(anchor, node.address, first);
+        for (const other of all) await linkNodes(anchor, other, { node, first });
+        all.push({ node, first });
+      }
+      const at = async (place: number, ...command: string[]) => {
+        const [program, ...args] = [...inside(anchor, all[place]!.first), ...command];
+        return (await promisify(execFile)(program!, args)).stdout;
+      };
+      for (const [from, { node }] of all.entries()) {
+        for (const other of all.filter((one) => one.node !== node)) {
+          const pod = other.node.podRange.replace('0/24', '9');
+          expect(await at(from, 'ip', 'route', 'get', pod)).toContain(`via ${other.node.address} dev to-node`);
+          expect(await at(from, 'ip', 'route', 'get', other.node.address)).toContain(`src ${node.address}`);
+        }
+      }
+      // a packet gets there and back: only who is there refuses a connection, and a node does not forward for others
+      const refused = `exec 3<>/dev/tcp/${further[1]!.address}/9 2>&1`;
+      await expect(at(1, 'bash', '-c', refused)).rejects.toThrow(/Connection refused/);
+      await end(anchor);
+      await expect(at(1, 'true')).rejects.toThrow();
+    } finally {
+      for (const one of started) await end(one);
+      await rm(folder, { recursive: true, force: true });
+    }
+  },
+);

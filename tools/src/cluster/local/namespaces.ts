@@ -1,0 +1,197 @@
+import { spawn } from 'node:child_process';
+import { closeSync, openSync } from 'node:fs';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { POLICY_QUEUE } from '@quorum-operator/common/test/programs/policy-queue.ts';
+import {
+  identify,
+  type ProcessIdentity,
+  run,
+  searchPath,
+  until,
+} from '@quorum-operator/common/test/programs/process.ts';
+import type { Hierarchies } from './cgroups.ts';
+import { type Layout, NETWORK, type NodeLayout } from './layout.ts';
+
+/** Long-lived programs get no more of the starter's environment than this: it may hold secrets. */
+export const ENVIRONMENT = { PATH: searchPath(), HOME: '/root' };
+
+/**
+ * Starts the first process of new mount, pid, network, host name and IPC namespaces. It reaps orphans and does nothing
+ * else; everything of the cluster lives in its namespaces and ends with it. `onMaker` is called before that, with the
+ * process that makes the namespaces: ending it ends the first one, too.
+ */
+export async function startAnchor(
+  programs: { unshare: string; catatonit: string },
+  logFile: string,
+  onMaker: (maker: ProcessIdentity) => Promise<void>,
+): Promise<ProcessIdentity> {
+  const log = openSync(logFile, 'a');
+  const namespaces = ['--mount', '--pid', '--net', '--uts', '--ipc', '--mount-proc', '--propagation', 'slave'];
+  const child = spawn(programs.unshare, [...namespaces, '--fork', '--kill-child', '--', programs.catatonit, '-P'], {
+    detached: true, // a session of its own: it outlives the command that started it
+    stdio: ['ignore', log, log],
+    env: ENVIRONMENT,
+  });
+  closeSync(log);
+  const maker = child.pid === undefined ? undefined : identify(child.pid);
+  child.unref();
+  if (maker) await onMaker(maker);
+  let anchor: ProcessIdentity | undefined;
+  await until(
+    async () => {
+      if (!maker || !identify(maker.pid)) throw new Error((await readFile(logFile, 'utf8')).trim());
+      const children = await readFile(`/proc/${maker.pid}/task/${maker.pid}/children`, 'utf8');
+      const pid = Number(children.trim());
+      if (!pid || (await readFile(`/proc/${pid}/comm`, 'utf8')).trim() !== basename(programs.catatonit)) return false;
+      anchor = identify(pid);
+      return anchor !== undefined;
+    },
+    { timeoutMs: 5_000, everyMs: 10, what: 'new namespaces (root is needed)' },
+  );
+  return anchor!;
+}
+
+/**
+ * The beginning of a command line that runs the rest inside a cluster: on its first node, or on the further one whose first
+ * process has the number `first` in the cluster's pid namespace.
+ */
+export function inside(anchor: ProcessIdentity, first?: number): string[] {
+  const enter = ['nsenter', '--target', `${anchor.pid}`, '--mount', '--pid', '--net', '--uts', '--ipc', '--'];
+  if (first === undefined) return enter;
+  return [...enter, 'nsenter', '--target', `${first}`, '--mount', '--net', '--uts', '--ipc', '--'];
+}
+
+async function runInside(place: string[], args: string[], input?: string): Promise<void> {
+  const [command, ...rest] = [...place, ...args];
+  await run(command!, rest, { env: ENVIRONMENT, timeoutMs: 20_000, ...(input !== undefined && { input }) });
+}
+
+const firstFile = (node: NodeLayout) => join(node.pids, 'first');
+
+/** Number of the first process of a further node, in the cluster's pid namespace. */
+export async function firstProcess(node: NodeLayout): Promise<number> {
+  return Number((await readFile(firstFile(node), 'utf8')).trim());
+}
+
+/**
+ * Starts the first process of a further node: mount, network, host name and IPC namespaces of its own, in the pid namespace
+ * of the cluster, with which it ends. Returns its number there. Nothing that is mounted on a node is seen on another.
+ */
+export async function startNodeNamespaces(anchor: ProcessIdentity, node: NodeLayout): Promise<number> {
+  const namespaces = ['unshare', '--mount', '--net', '--uts', '--ipc', '--propagation', 'private'];
+  const start = ['setsid', '--fork', 'sh', '-c', 'echo $$ > "$0"; exec "$@" >/dev/null 2>&1', firstFile(node)];
+  await runInside(inside(anchor), [...start, ...namespaces, 'sleep', 'infinity']);
+  let pid = 0;
+  await until(
+    async () => {
+      pid = await firstProcess(node).catch(() => 0);
+      const name = await readFile(`/proc/${anchor.pid}/root/proc/${pid}/comm`, 'utf8').catch(() => '');
+      return pid > 0 && name.trim() === 'sleep';
+    },
+    { timeoutMs: 5_000, everyMs: 10, what: `namespaces of ${node.node}` },
+  );
+  return pid;
+}
+
+/**
+ * Three kernel settings that the kubelet insists on are the machine's, not a namespace's. It is shown files with the
+ * values it wants; the machine keeps its own.
+ */
+const SHOWN_SETTINGS = { 'vm/overcommit_memory': '1', 'kernel/panic': '10', 'kernel/panic_on_oops': '1' };
+
+/** Mounts that only the cluster sees. */
+export async function prepareMounts(anchor: ProcessIdentity, paths: Layout, cgroups: Hierarchies): Promise<void> {
+  const mount = (...args: string[]) => runInside(inside(anchor), ['mount', ...args]);
+  await prepareNodeMounts(anchor, paths);
+  await mount('-t', 'tmpfs', '-o', 'mode=700', 'tmpfs', paths.etcd);
+  if (cgroups.version === 1 && cgroups.hybrid) {
+    // Otherwise runc also makes cgroups in the unified hierarchy, outside of ours.
+    await runInside(inside(anchor), ['umount', cgroups.hybrid]);
+  }
+  for (const [setting, value] of Object.entries(SHOWN_SETTINGS)) {
+    const file = join(paths.sysctl, basename(setting));
+    await mkdir(paths.sysctl, { recursive: true });
+    await writeFile(file, `${value}\n`);
+    await mount('--bind', file, `/proc/sys/${setting}`);
+  }
+}
+
+/** Mounts that only one node sees. */
+export async function prepareNodeMounts(anchor: ProcessIdentity, node: NodeLayout, first?: number): Promise<void> {
+  const place = inside(anchor, first);
+  const mount = (...args: string[]) => runInside(place, ['mount', ...args]);
+  await runInside(place, ['hostname', node.node]);
+  await mount('--make-rshared', '/'); // container runtimes pass mounts on to pods
+  for (const path of ['/run/netns', '/run/containerd']) {
+    await mount('-t', 'tmpfs', '-o', 'mode=755', 'tmpfs', path);
+  }
+  await mount('--make-rshared', '/run/netns');
+  await mount('--bind', node.cni, '/var/lib/cni');
+  await mount('--bind', node.varLog, '/var/log');
+  await mount('--bind', node.kubelet, '/var/lib/kubelet');
+  await mount('--make-rshared', '/var/lib/kubelet');
+}
+
+/** Interfaces and routes of a node. The network has no way out: what is not in the cluster is unreachable. */
+export async function prepareNetwork(anchor: ProcessIdentity, address: string, first?: number): Promise<void> {
+  const commands = [
+    'link set lo up',
+    // The node's address sits on one end of a pair, since a kernel may lack dummy devices.
+    'link add node0 type veth peer name node0p',
+    'link set node0p up',
+    `addr add ${address}/24 dev node0`,
+    'link set node0 up',
+    `route add ${NETWORK.services} dev node0`, // service addresses need a route before they are rewritten
+    'route add unreachable default',
+  ];
+  await runInside(inside(anchor, first), ['ip', '-batch', '-'], `${commands.join('\n')}\n`);
+  await runInside(inside(anchor, first), ['tee', '/proc/sys/net/ipv4/ip_forward'], '1\n');
+}
+
+interface PlacedNode {
+  readonly node: NodeLayout;
+  readonly first: number | undefined;
+}
+
+/**
+ * A cable between two nodes, and the way to the other's pods on it. Each pair has its own, since a kernel may lack bridges, and
+ * so that no third node forwards, and judges, what is not for it.
+ */
+export async function linkNodes(anchor: ProcessIdentity, one: PlacedNode, other: Required<PlacedNode>): Promise<void> {
+  const cable = `link add ${interfaceTo(other.node)} type veth peer name ${interfaceTo(one.node)} netns ${other.first}`;
+  const ip = (at: PlacedNode, lines: string[]) =>
+    runInside(inside(anchor, at.first), ['ip', '-batch', '-'], `${lines.join('\n')}\n`);
+  await ip(one, [cable, ...wayTo(one.node, other.node)]);
+  await ip(other, wayTo(other.node, one.node));
+}
+
+const interfaceTo = ({ index }: NodeLayout) => `to-node${index + 1}`;
+
+function wayTo(from: NodeLayout, to: NodeLayout): string[] {
+  const device = interfaceTo(to);
+  return [
+    `addr add ${from.address} peer ${to.address} dev ${device}`,
+    `link set ${device} up`,
+    `route add ${to.podRange} via ${to.address} dev ${device}`,
+  ];
+}
+
+/**
+ * Sends the first packet of each connection from or to a pod to the network policy agent. The agent can make such
+ * rules itself only where the kernel has the nftables queue expression; the older target is everywhere. Packets wait
+ * for a verdict, so nothing passes while the agent is not there. The node's own (root's: probes, API server) do pass.
+ */
+export async function divertPolicyTraffic(anchor: ProcessIdentity, first?: number): Promise<void> {
+  const queue = `-j NFQUEUE --queue-num ${POLICY_QUEUE}`;
+  const rules = [
+    '*mangle',
+    '-A POSTROUTING -m conntrack --ctstate ESTABLISHED,RELATED -j RETURN',
+    '-A POSTROUTING -m owner --uid-owner 0 -j RETURN',
+    `-A POSTROUTING -s ${NETWORK.pods} ${queue}`,
+    `-A POSTROUTING -d ${NETWORK.pods} ${queue}`,
+    `-A INPUT -s ${NETWORK.pods} -m conntrack --ctstate NEW ${queue}`,
+    'COMMIT',
+  ];
+  await runInside(inside(anchor, first), ['iptables-nft-restore', '--noflush'], `${rules.join('\n')}\n`);
+}

@@ -1,0 +1,97 @@
+import { spawn } from 'node:child_process';
+import { closeSync, openSync } from 'node:fs';
+import { readFile, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { isAlive, type ProcessIdentity, run, until } from '@quorum-operator/common/test/programs/process.ts';
+import { CONTAINERD_SOCKET, type NodeLayout } from './layout.ts';
+import { ENVIRONMENT, inside } from './namespaces.ts';
+
+/** Starts the components of one node in its namespaces, and waits for them. */
+export class Runner<Component extends string> {
+  readonly #paths: NodeLayout;
+  readonly #anchor: ProcessIdentity;
+  readonly #command: (component: Component) => string[];
+  readonly #place: string[];
+
+  /** `first` is the number of the first process of a further node; see namespaces.ts. */
+  constructor(
+    paths: NodeLayout,
+    anchor: ProcessIdentity,
+    command: (component: Component) => string[],
+    first: number | undefined,
+  ) {
+    this.#paths = paths;
+    this.#anchor = anchor;
+    this.#command = command;
+    this.#place = inside(anchor, first);
+  }
+
+  /** Starts a component in a session of its own, its number there written to a file. */
+  async spawn(component: Component, listener?: number): Promise<void> {
+    const log = openSync(join(this.#paths.logs, `${component}.log`), 'a');
+    const [program, ...rest] = [
+      ...this.#place,
+      ...['setsid', '--fork', 'sh', '-c', 'echo $$ > "$0"; exec "$@"'],
+      join(this.#paths.pids, component),
+      ...this.#command(component),
+    ];
+    const child = spawn(program!, rest, {
+      stdio: ['ignore', log, log, ...(listener === undefined ? [] : [listener])],
+      env: ENVIRONMENT,
+    });
+    const code = await new Promise((resolve, reject) => {
+      child.on('error', reject);
+      child.on('exit', resolve);
+    });
+    closeSync(log);
+    if (code !== 0) throw new Error(`${component} could not be started: ${await this.#lastWords(component)}`);
+  }
+
+  /** Ends a component, and waits until it is gone. */
+  async stop(component: Component): Promise<void> {
+    const file = join(this.#paths.pids, component);
+    const [command, ...rest] = [...this.#place, 'sh', '-c', 'kill "$(cat "$0")"', file];
+    await run(command!, rest, { env: ENVIRONMENT });
+    const gone = async () => !(await componentAlive(this.#paths, this.#anchor, component));
+    await until(gone, { timeoutMs: 20_000, what: `end of ${component}` });
+    await rm(file); // whoever is spawned next is not taken for the one that ended
+  }
+
+  /** Waits until something of a component is ready; its death ends the waiting at once. */
+  async wait(component: Component, timeoutMs: number, ready: () => Promise<boolean>): Promise<void> {
+    let dead = false;
+    try {
+      await until(
+        async () => {
+          dead = !(await componentAlive(this.#paths, this.#anchor, component));
+          return dead || ready();
+        },
+        { timeoutMs, everyMs: 100, what: component },
+      );
+    } catch (error) {
+      throw new Error(`${(error as Error).message}:\n${await this.#lastWords(component)}`);
+    }
+    if (dead) throw new Error(`${component} ended:\n${await this.#lastWords(component)}`);
+  }
+
+  /** Runs ctr at the node's runtime. @throws CommandError, also while the runtime is not there yet */
+  async ctr(program: string, ...args: string[]): Promise<boolean> {
+    const [command, ...rest] = [...this.#place, program, '--address', CONTAINERD_SOCKET, ...args];
+    return (await run(command!, rest, { env: ENVIRONMENT, timeoutMs: 30_000 })).code === 0;
+  }
+
+  async #lastWords(component: Component): Promise<string> {
+    const file = join(this.#paths.logs, `${component}.log`);
+    const text = await readFile(file, 'utf8').catch(() => '');
+    return [...text.trim().split('\n').slice(-8), `(all of it: ${file})`].join('\n');
+  }
+}
+
+/** Whether a component that was started still runs; its pid is one of the cluster's own pid namespace. */
+export async function componentAlive(paths: NodeLayout, anchor: ProcessIdentity, component: string): Promise<boolean> {
+  if (!isAlive(anchor)) return false;
+  const pid = await readFile(join(paths.pids, component), 'utf8').catch(() => '');
+  if (!pid.trim()) return true; // being started this moment
+  const stat = await readFile(`/proc/${anchor.pid}/root/proc/${pid.trim()}/stat`, 'utf8').catch(() => '');
+  return stat !== '';
+}

@@ -1,0 +1,206 @@
+import { readFile, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Rest, restOf } from '@quorum-operator/common/test/api-server/rest.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { run } from '@quorum-operator/common/test/programs/process.ts';
+import { type Log, snapshotCrds } from '@quorum-operator/common/test/programs/tools.ts';
+import { PROVISIONER } from './layout.ts';
+import { provision, type VolumePlace } from './provision.ts';
+import { copyStill } from './still-copy.ts';
+import { type Claim, PROVISIONED_BY, volumeName } from './volumes.ts';
+
+const API = '/apis/snapshot.storage.k8s.io/v1';
+const CLASS = 'local-snapshots';
+
+interface Snapshot {
+  metadata: { name: string; namespace: string; uid: string; deletionTimestamp?: string };
+  spec: { volumeSnapshotClassName?: string; source: { persistentVolumeClaimName?: string } };
+  status?: { readyToUse?: boolean };
+}
+
+interface Content {
+  metadata: { name: string };
+  spec: { driver: string; deletionPolicy: string; volumeSnapshotRef: { uid: string } };
+}
+
+interface SourceVolume {
+  metadata: { name: string; annotations?: Record<string, string> };
+  spec: { capacity: { storage: string } };
+}
+
+/**
+ * A stand-in for a CSI driver that takes snapshots, and for the controllers beside one (external-snapshotter, external-provisioner), with their real CRDs. A snapshot
+ * of a volume of a local cluster is a copy of its folder, as a kill would leave it. It works in the process that opened it, while that wants it: a cluster
+ * where nobody does has nothing of it.
+ */
+export class SnapshotDriver {
+  readonly #cluster: Pick<Cluster, 'kubectl'>;
+  readonly #rest: Rest;
+  readonly #place: VolumePlace;
+  readonly #log: Log;
+  readonly #closed = new AbortController();
+  #loop: Promise<void> = Promise.resolve();
+
+  private constructor(cluster: Pick<Cluster, 'kubectl'>, rest: Rest, place: VolumePlace, log: Log) {
+    this.#cluster = cluster;
+    this.#rest = rest;
+    this.#place = place;
+    this.#log = log;
+  }
+
+  /** @param place of a local cluster: its layout */
+  static async open(
+    cluster: Pick<Cluster, 'kubectl' | 'kubeconfig'>,
+    place: VolumePlace,
+    log: Log,
+  ): Promise<SnapshotDriver> {
+    const files = (await snapshotCrds()).map((file) => `--filename=${file}`);
+    await cluster.kubectl(['apply', '--server-side', '--force-conflicts', ...files]);
+    await cluster.kubectl(['wait', '--for=condition=Established', '--timeout=60s', ...files], { timeoutMs: 70_000 });
+    const driver = new SnapshotDriver(cluster, restOf(await readFile(cluster.kubeconfig, 'utf8')), place, log);
+    await driver.#rest.apply(`${API}/volumesnapshotclasses/${CLASS}`, {
+      apiVersion: 'snapshot.storage.k8s.io/v1',
+      kind: 'VolumeSnapshotClass',
+      metadata: { name: CLASS, annotations: { 'snapshot.storage.kubernetes.io/is-default-class': 'true' } },
+      driver: PROVISIONER,
+      deletionPolicy: 'Delete',
+    });
+    driver.#loop = driver.#run();
+    return driver;
+  }
+
+  /** Takes all snapshots away, and their kinds. Volumes that were made of them stay. */
+  async close(): Promise<void> {
+    this.#closed.abort();
+    await this.#loop;
+    this.#rest.close();
+    const files = (await snapshotCrds()).map((file) => `--filename=${file}`);
+    await this.#cluster.kubectl(['delete', '--ignore-not-found', '--timeout=60s', ...files], { timeoutMs: 70_000 });
+    await rm(this.#folder(), { recursive: true, force: true });
+  }
+
+  /** Folder of a snapshot, or of all. */
+  #folder(uid = ''): string {
+    return join(dirname(this.#place.volumes), 'snapshots', uid);
+  }
+
+  /** Looks at everything each time, so that whatever failed is tried again. */
+  async #run(): Promise<void> {
+    let told = '';
+    while (!this.#closed.signal.aborted) {
+      const failure = await this.#round().then(
+        () => '',
+        (error: Error) => error.message,
+      );
+      if (failure !== '' && failure !== told) this.#log(`snapshots: ${failure}`);
+      told = failure;
+      await sleep(500);
+    }
+  }
+
+  async #round(): Promise<void> {
+    // In this order no content is taken for that of a snapshot which is gone.
+    const contents = await this.#list<Content>(`${API}/volumesnapshotcontents`);
+    const snapshots = await this.#list<Snapshot>(`${API}/volumesnapshots`);
+    for (const content of contents) await this.#reclaim(content, snapshots);
+    for (const snapshot of snapshots) {
+      const { status, spec } = snapshot;
+      if (status?.readyToUse || (spec.volumeSnapshotClassName ?? CLASS) !== CLASS) continue;
+      await this.#take(snapshot).catch(async (error: Error) => {
+        await this.#tell(snapshot, { readyToUse: false, error: { message: error.message } });
+        throw error;
+      });
+    }
+    for (const claim of await this.#list<Claim>('/api/v1/persistentvolumeclaims'))
+      await this.#restore(claim, snapshots);
+  }
+
+  async #take(snapshot: Snapshot): Promise<void> {
+    const { name, namespace, uid } = snapshot.metadata;
+    const source = snapshot.spec.source.persistentVolumeClaimName;
+    const claim = await this.#get<Claim>(`/api/v1/namespaces/${namespace}/persistentvolumeclaims/${source}`);
+    if (!claim.spec.volumeName) throw new Error(`claim ${source} has no volume yet`);
+    const volume = await this.#get<SourceVolume>(`/api/v1/persistentvolumes/${claim.spec.volumeName}`);
+    if (volume.metadata.annotations?.[PROVISIONED_BY] !== PROVISIONER)
+      throw new Error(`volume ${volume.metadata.name} is of another driver`);
+    const { deletionPolicy } = await this.#get<{ deletionPolicy: string }>(`${API}/volumesnapshotclasses/${CLASS}`);
+
+    const began = performance.now();
+    await rm(this.#folder(uid), { recursive: true, force: true }); // of an attempt that came to no end
+    const creationTime = new Date().toISOString();
+    await copyStill(join(this.#place.volumes, volume.metadata.name), this.#folder(uid));
+    const content = `snapcontent-${uid}`;
+    await this.#rest.apply(`${API}/volumesnapshotcontents/${content}`, {
+      apiVersion: 'snapshot.storage.k8s.io/v1',
+      kind: 'VolumeSnapshotContent',
+      metadata: { name: content },
+      spec: {
+        driver: PROVISIONER,
+        deletionPolicy,
+        source: { volumeHandle: volume.metadata.name },
+        volumeSnapshotClassName: CLASS,
+        volumeSnapshotRef: { kind: 'VolumeSnapshot', namespace, name, uid },
+      },
+    });
+    await this.#patchStatus(`${API}/volumesnapshotcontents/${content}`, { snapshotHandle: uid, readyToUse: true });
+    await this.#tell(snapshot, {
+      boundVolumeSnapshotContentName: content,
+      creationTime,
+      readyToUse: true,
+      restoreSize: volume.spec.capacity.storage,
+      error: null,
+    });
+    this.#log(`snapshots: ${namespace}/${name} of ${source} in ${Math.round(performance.now() - began)} ms`);
+  }
+
+  /** A claim that asks for a volume of a snapshot gets one that begins as a copy of it. */
+  async #restore(claim: Claim, snapshots: readonly Snapshot[]): Promise<void> {
+    const { dataSource, volumeName: bound } = claim.spec;
+    if (bound || dataSource?.kind !== 'VolumeSnapshot') return;
+    const { namespace } = claim.metadata;
+    const from = snapshots.find(
+      ({ metadata, status }) =>
+        status?.readyToUse && metadata.namespace === namespace && metadata.name === dataSource.name,
+    );
+    if (!from) return;
+    // A pod may write to it already, before its claim says that it is bound.
+    const made = await this.#rest.request('GET', `/api/v1/persistentvolumes/${volumeName(claim)}`);
+    if (made.status !== 404) return;
+    const copy = `${this.#folder(from.metadata.uid)}/.`;
+    const what = await provision(this.#rest, claim, this.#place, async (folder) => {
+      await run('cp', ['-a', copy, folder]);
+    });
+    if (what) this.#log(`snapshots: made ${what} of ${dataSource.name}`);
+  }
+
+  /** What is left of a snapshot that is gone, where its policy lets it go. */
+  async #reclaim({ metadata, spec }: Content, snapshots: readonly Snapshot[]): Promise<void> {
+    const { driver, deletionPolicy, volumeSnapshotRef } = spec;
+    if (driver !== PROVISIONER || deletionPolicy !== 'Delete') return;
+    if (snapshots.some((snapshot) => snapshot.metadata.uid === volumeSnapshotRef.uid)) return;
+    await rm(this.#folder(volumeSnapshotRef.uid), { recursive: true, force: true });
+    await this.#rest.request('DELETE', `${API}/volumesnapshotcontents/${metadata.name}`);
+  }
+
+  #tell({ metadata }: Snapshot, status: object): Promise<void> {
+    return this.#patchStatus(`${API}/namespaces/${metadata.namespace}/volumesnapshots/${metadata.name}`, status);
+  }
+
+  async #patchStatus(path: string, status: object): Promise<void> {
+    const options = { body: { status }, contentType: 'application/merge-patch+json' };
+    const reply = await this.#rest.request('PATCH', `${path}/status`, options);
+    // a snapshot may be deleted while it is taken
+    if (reply.status >= 300 && reply.status !== 404) throw new Error(`${path}: ${reply.status} ${reply.text}`);
+  }
+
+  async #list<T>(path: string): Promise<T[]> {
+    return (await this.#get<{ items: T[] }>(path)).items;
+  }
+
+  async #get<T>(path: string): Promise<T> {
+    const reply = await this.#rest.request('GET', path);
+    if (reply.status !== 200) throw new Error(`${path}: ${reply.status} ${reply.text.slice(0, 300)}`);
+    return reply.json() as T;
+  }
+}

@@ -1,0 +1,79 @@
+import { readFile, rm } from 'node:fs/promises';
+import { type Rest, restOf } from '@quorum-operator/common/test/api-server/rest.ts';
+import { provision } from './provision.ts';
+import { type Claim, reclaimable, type Volume } from './volumes.ts';
+
+/**
+ * Makes a volume for each claim of our storage classes, and removes it when its claim is gone and its reclaim policy
+ * says so. Arguments: kubeconfig, folder of the volumes, name of the node.
+ */
+class Provisioner {
+  readonly #rest: Rest;
+  readonly #volumes: string;
+  readonly #node: string;
+
+  constructor(rest: Rest, volumes: string, node: string) {
+    this.#rest = rest;
+    this.#volumes = volumes;
+    this.#node = node;
+  }
+
+  run(): void {
+    void this.#follow('/api/v1/persistentvolumeclaims', (claim: Claim) => this.#provision(claim));
+    void this.#follow('/api/v1/persistentvolumes', (volume: Volume) => this.#reclaim(volume));
+  }
+
+  /**
+   * Everything that there is, then what changes, from the version of that list on. Without a version the API server first waits until its cache has
+   * seen the last write of all, which with an older etcd it never hears of: it ends the watch after three seconds. Whatever fails is tried again by
+   * beginning anew: the API server may be too busy to answer, and no further event would come.
+   */
+  async #follow<T>(path: string, handle: (object: T) => Promise<void>): Promise<never> {
+    for (;;) {
+      const again = new AbortController();
+      try {
+        const list = await this.#rest.request('GET', path);
+        if (list.status !== 200) throw new Error(`list: status ${list.status}`);
+        const { items, metadata } = list.json() as { items: T[]; metadata: { resourceVersion: string } };
+        for (const object of items) await handle(object);
+        let queue = Promise.resolve();
+        const failed = (error: Error) => {
+          say(`${path}: ${error.message}`);
+          again.abort();
+        };
+        const onEvent = ({ type, object }: { type: string; object: T }) => {
+          if (type !== 'ADDED' && type !== 'MODIFIED') return;
+          queue = queue.then(() => (again.signal.aborted ? undefined : handle(object))).catch(failed);
+        };
+        const query = `watch=1&timeoutSeconds=600&resourceVersion=${metadata.resourceVersion}`;
+        await this.#rest.watch(`${path}?${query}`, onEvent, again.signal);
+      } catch (error) {
+        if (!again.signal.aborted) say(`${path}: ${(error as Error).message}`);
+      }
+      await new Promise((resolve) => setTimeout(resolve, 500));
+    }
+  }
+
+  async #provision(claim: Claim): Promise<void> {
+    // An empty volume is none that was asked for: see snapshots.ts.
+    if (claim.spec.dataSource) return;
+    const made = await provision(this.#rest, claim, { volumes: this.#volumes, node: this.#node });
+    if (made) say(`made ${made}`);
+  }
+
+  async #reclaim(volume: Volume): Promise<void> {
+    const folder = reclaimable(volume, this.#volumes);
+    if (!folder) return;
+    await rm(folder, { recursive: true, force: true });
+    const reply = await this.#rest.request('DELETE', `/api/v1/persistentvolumes/${volume.metadata.name}`);
+    if (reply.status >= 300 && reply.status !== 404) throw new Error(`delete ${volume.metadata.name}: ${reply.status}`);
+    say(`removed ${volume.metadata.name}`);
+  }
+}
+
+function say(line: string): void {
+  process.stderr.write(`${new Date().toISOString()} ${line}\n`);
+}
+
+const [file = '', volumes = '', node = ''] = process.argv.slice(2);
+new Provisioner(restOf(await readFile(file, 'utf8')), volumes, node).run();

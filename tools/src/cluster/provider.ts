@@ -1,0 +1,48 @@
+import type { Cluster, OpenOptions } from '@quorum-operator/common/test/programs/cluster.ts';
+import { findCluster } from './find.ts';
+import { givenCluster } from './given.ts';
+import { kindObstacle, openKind } from './kind.ts';
+import { localObstacle } from './local/cluster.ts';
+import { openLocal } from './local/provider.ts';
+
+/** Why a cluster of either kind cannot be had on this machine; undefined where it can. */
+type Obstacles = Readonly<Record<'kind' | 'local', () => Promise<string | undefined>>>;
+
+const obstaclesHere: Obstacles = { kind: kindObstacle, local: async () => localObstacle() };
+
+/** With what a cluster can be made here: what is preferred, else the other one; or all that stands in the way. */
+export async function possibleProvider(
+  prefer: 'kind' | 'local',
+  obstacles: Obstacles = obstaclesHere,
+): Promise<{ readonly kind: 'kind' | 'local' } | { readonly why: string }> {
+  return firstPossible(prefer === 'local' ? ['local', 'kind'] : ['kind', 'local'], obstacles);
+}
+
+async function firstPossible(order: readonly ('kind' | 'local')[], obstacles: Obstacles) {
+  const found: string[] = [];
+  for (const kind of order) {
+    const obstacle = await obstacles[kind]();
+    if (obstacle === undefined) return { kind };
+    found.push(obstacle);
+  }
+  return { why: found.join('; ') };
+}
+
+/**
+ * The cluster that is given; else the one of this name that runs already; else a new one: with kind where Docker
+ * answers, or a local one as root on Linux. Throws one line that says what is missing for each.
+ */
+export async function openCluster(options: OpenOptions): Promise<Cluster> {
+  if (options.context !== undefined || options.kubeconfig !== undefined) return givenCluster(options);
+  const running = await findCluster(options.name, options.log);
+  const possible = running
+    ? await firstPossible([running.kind === 'kind' ? 'kind' : 'local'], obstaclesHere)
+    : await possibleProvider(options.prefer ?? 'kind');
+  if ('why' in possible) {
+    throw new Error(
+      `no cluster: ${possible.why}. Name an existing one by its context, start Docker, or run as root on Linux`,
+    );
+  }
+  const { name, log } = options;
+  return possible.kind === 'kind' ? openKind(name, log) : openLocal(name, log, options);
+}

@@ -1,0 +1,23 @@
+/** `node tools/src/generate/openapi.ts` writes docs/reference/signer-openapi.json. */
+import { writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { credentialRoutes } from '@quorum-operator/signer-sidecar/domain/credentials/routes.ts';
+import { openApiDocument } from '@quorum-operator/signer-sidecar/server/gateway/openapi.ts';
+import { reportRoutes } from '@quorum-operator/signer-sidecar/server/gateway/rest-reports.ts';
+import { ticketRoutes } from '@quorum-operator/signer-sidecar/server/gateway/rest-tickets.ts';
+import { signerRoutes } from '@quorum-operator/signer-sidecar/server/gateway/routes.ts';
+
+export const OPENAPI_FILE = join(
+  dirname(fileURLToPath(import.meta.url)),
+  '../../../docs/reference/signer-openapi.json',
+);
+
+/** The document as a text; the routes describe themselves, nothing behind them is needed. */
+export function openApiText(): string {
+  const nothing = {} as never;
+  const more = [...credentialRoutes(nothing), ...ticketRoutes(nothing), ...reportRoutes(nothing, '', nothing)];
+  return `${JSON.stringify(openApiDocument(signerRoutes(nothing, more)), null, 2)}\n`;
+}
+
+if (process.argv[1] === fileURLToPath(import.meta.url)) writeFileSync(OPENAPI_FILE, openApiText());

@@ -1,0 +1,305 @@
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { consensusDefaults } from '@quorum-operator/common/api/consortium.ts';
+import { createGenesis } from '@quorum-operator/common/ethereum/genesis.ts';
+import { generateNodeKey, type NodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
+import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
+import { firstRunFlags } from '@quorum-operator/operator/controllers/quorum-node/build/geth-containers.ts';
+import { gethFlags } from '@quorum-operator/operator/controllers/quorum-node/build/geth-flags.ts';
+
+export const CHAIN_ID = 83210;
+
+/** One real GoQuorum on loopback. */
+export interface LocalNode {
+  readonly key: NodeKey;
+  readonly folder: string;
+  readonly peerPort: number;
+  readonly httpPort: number;
+  readonly wsPort: number;
+  readonly metricsPort: number;
+  process?: ChildProcess;
+}
+
+export interface LocalNetworkOptions {
+  readonly validators: number;
+  /** Nodes that are no validators, after the validators in `nodes`. Default 0. */
+  readonly members?: number;
+  /** Seconds; `uncapped` leaves the cap out of the genesis, as networks of others do. Default: that of new networks. */
+  readonly maxRequestTimeoutSeconds?: number | 'uncapped';
+  /** Value of --miner.recommit in place of ours. */
+  readonly recommit?: string;
+  /** Default Archive. */
+  readonly gcMode?: 'Archive' | 'Full';
+  /** Default QBFT. */
+  readonly algorithm?: 'QBFT' | 'IBFT';
+  /** Default: that of new networks. */
+  readonly epochLength?: number;
+  /** Keys of the first nodes. Default: new ones, as the operator makes them. */
+  readonly keys?: readonly NodeKey[];
+  /**
+   * The first run that the operator's pods make on an empty volume. It changes nothing where all keys sort alike, as those that the operator makes do: default
+   * false.
+   */
+  readonly firstRun?: boolean;
+  /** Keys, genesis and lists of peers as an operator gave them, by index of the node; hosts in enodes are replaced. */
+  readonly given?: {
+    readonly keys: readonly NodeKey[];
+    genesis(index: number): string;
+    staticNodes(index: number): readonly string[];
+    permissionedNodes(index: number): readonly string[];
+  };
+  /** Of every node: URL, and the folder with ca.crt, tls.crt and tls.key. */
+  readonly transactionManager?: { readonly url: string; readonly folder: string };
+  /** In place of `transactionManager`: one per member, by index among the members. Validators then have none. */
+  readonly memberTesseras?: readonly { readonly url: string; readonly folder: string }[];
+  /** `genesis.create.privacyEnhancements`. */
+  readonly privacyEnhancements?: boolean;
+  /** A key store with an account that geth unlocks, as no node of ours ever has one: to show what geth does with it. */
+  readonly unlocked?: { readonly keystore: string; readonly address: string; readonly passwordFile: string };
+  /** One node runs Raft at this port in place of QBFT, as no node of ours ever does. */
+  readonly raftPort?: number;
+}
+
+/**
+ * The genesis and the arguments that the operator makes, given to a real GoQuorum without a cluster in between:
+ * validators as processes on loopback. Only ports and paths are replaced.
+ */
+export class LocalNetwork {
+  readonly nodes: readonly LocalNode[];
+  readonly #binary: string;
+  readonly #folder: string;
+  readonly #options: LocalNetworkOptions;
+
+  private constructor(binary: string, folder: string, nodes: readonly LocalNode[], options: LocalNetworkOptions) {
+    this.#options = options;
+    this.#binary = binary;
+    this.#folder = folder;
+    this.nodes = nodes;
+  }
+
+  /** The nodes of the genesis. */
+  get validators(): readonly LocalNode[] {
+    return this.nodes.slice(0, this.#options.validators);
+  }
+
+  /** Makes keys and genesis, initialises and starts all nodes. */
+  static async start(binary: string, options: LocalNetworkOptions): Promise<LocalNetwork> {
+    const { validators, members = 0, maxRequestTimeoutSeconds } = options;
+    const folder = mkdtempSync(join(tmpdir(), 'goquorum-network-'));
+    const nodes: LocalNode[] = [];
+    for (let index = 0; index < validators + members; index++) {
+      const own = join(folder, index < validators ? `validator-${index}` : `member-${index - validators}`);
+      mkdirSync(join(own, 'empty-keystore'), { recursive: true });
+      const [peerPort, httpPort] = [await freePort(), await freePort()];
+      const [wsPort, metricsPort] = [await freePort(), await freePort()];
+      nodes.push({
+        key: (options.given?.keys ?? options.keys)?.[index] ?? generateNodeKey(),
+        folder: own,
+        peerPort,
+        httpPort,
+        wsPort,
+        metricsPort,
+      });
+    }
+    const network = new LocalNetwork(binary, folder, nodes, options);
+    const genesis = createGenesis({
+      ...consensusDefaults,
+      chainId: CHAIN_ID,
+      algorithm: options.algorithm ?? 'QBFT',
+      epochLength: options.epochLength ?? consensusDefaults.epochLength,
+      ...(typeof maxRequestTimeoutSeconds === 'number' && { maxRequestTimeoutSeconds }),
+      gasLimit: '60000000',
+      alloc: {},
+      privacy: true,
+      privacyEnhancements: options.privacyEnhancements,
+      validators: network.validators.map(({ key }) => key.address),
+      createdAt: '2026-01-01T00:00:00Z',
+    });
+    const capped = maxRequestTimeoutSeconds === 'uncapped' ? withoutCap(genesis.json) : genesis.json;
+    const json = options.raftPort === undefined ? capped : forRaft(capped);
+    for (const node of nodes) {
+      network.#prepare(node, options.given?.genesis(nodes.indexOf(node)) ?? json);
+      await network.run(node);
+    }
+    return network;
+  }
+
+  #prepare(node: LocalNode, genesis: string): void {
+    const { given, raftPort } = this.#options;
+    const index = this.nodes.indexOf(node);
+    const query = `discport=0${raftPort === undefined ? '' : `&raftport=${raftPort}`}`;
+    const here = this.nodes.map(({ key, peerPort }) => `enode://${key.publicKey}@127.0.0.1:${peerPort}?${query}`);
+    // Of the enodes that were given the identity counts; the host is that of a Service.
+    const local = (enodes: readonly string[]) =>
+      here.filter((enode) => enodes.some((one) => one.includes(enode.slice(8, 8 + 128))));
+    writeFileSync(join(node.folder, 'nodekey'), node.key.nodekey, { mode: 0o400 });
+    const lists = {
+      'static-nodes.json': given ? local(given.staticNodes(index)) : here,
+      'permissioned-nodes.json': given ? local(given.permissionedNodes(index)) : here,
+    };
+    for (const [file, enodes] of Object.entries(lists)) writeFileSync(join(node.folder, file), JSON.stringify(enodes));
+    const refusal = this.initialise(node, genesis);
+    if (refusal !== undefined) throw new Error(`geth init: ${refusal}`);
+    if (this.#options.firstRun) this.firstRun(node);
+  }
+
+  /** The genesis that a node was given last. */
+  genesis(node: LocalNode): string {
+    return readFileSync(join(node.folder, 'genesis.json'), 'utf8');
+  }
+
+  /**
+   * `geth init` on a node that does not run, as its pod does before each start.
+   * @returns the words with which geth refuses.
+   */
+  initialise(node: LocalNode, genesis: string): string | undefined {
+    const file = join(node.folder, 'genesis.json');
+    writeFileSync(file, genesis);
+    const { status, stderr } = spawnSync(this.#binary, ['--datadir', node.folder, 'init', file], {
+      env: { PRIVATE_CONFIG: 'ignore', PATH: process.env.PATH },
+      encoding: 'utf8',
+    });
+    return status === 0 ? undefined : (/^Fatal: (.*)$/m.exec(stderr)?.[1] ?? `exit code ${status}`);
+  }
+
+  /** What follows the first `geth init` of a pod. */
+  firstRun(node: LocalNode): void {
+    const { status, stderr } = spawnSync(this.#binary, firstRunFlags(node.folder, CHAIN_ID), {
+      env: { PRIVATE_CONFIG: 'ignore', PATH: process.env.PATH },
+      encoding: 'utf8',
+    });
+    if (status !== 0) throw new Error(`first run: exit code ${status}: ${stderr}`);
+  }
+
+  /**
+   * Starts a node that does not run.
+   * @param without flags to leave out, to show what happens then
+   */
+  async run(node: LocalNode, without: readonly string[] = []): Promise<void> {
+    const log = openSync(join(node.folder, 'geth.log'), 'a');
+    const { validators, memberTesseras } = this.#options;
+    const transactionManager =
+      memberTesseras?.[this.nodes.indexOf(node) - validators] ?? this.#options.transactionManager;
+    const options = { ...this.#options, ...(transactionManager && { transactionManager }) };
+    const flags = (await localFlags(node, options)).filter((flag) => !without.includes(flag));
+    node.process = spawn(this.#binary, flags, {
+      stdio: ['ignore', log, log],
+      env: { ...(transactionManager ? {} : { PRIVATE_CONFIG: 'ignore' }), PATH: process.env.PATH },
+    });
+  }
+
+  /** @returns the exit code, null when the signal ended it. */
+  async stop(node: LocalNode, signal: NodeJS.Signals): Promise<number | null> {
+    const child = node.process;
+    if (child === undefined || child.exitCode !== null || child.signalCode !== null) return child?.exitCode ?? null;
+    const ended = new Promise<number | null>((resolve) => child.once('exit', (code) => resolve(code)));
+    child.kill(signal);
+    return ended;
+  }
+
+  async call<T>(node: LocalNode, method: string, params: readonly unknown[] = []): Promise<T> {
+    const response = await fetch(`http://127.0.0.1:${node.httpPort}`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ jsonrpc: '2.0', id: 1, method, params }),
+    });
+    const { result, error } = (await response.json()) as { result: T; error?: { message: string } };
+    if (error !== undefined) throw new Error(`${method}: ${error.message}`);
+    return result;
+  }
+
+  async blockNumber(node: LocalNode): Promise<number> {
+    return Number(await this.call<string>(node, 'eth_blockNumber'));
+  }
+
+  /** Waits until something holds; errors of a node that is not up yet count as "not yet". */
+  async until(what: string, seconds: number, holds: () => Promise<boolean>): Promise<void> {
+    const deadline = performance.now() + seconds * 1000;
+    while (performance.now() < deadline) {
+      if (await holds().catch(() => false)) return;
+      await sleep(250);
+    }
+    const log = readFileSync(join(this.nodes[0]!.folder, 'geth.log'), 'utf8').split('\n').slice(-15);
+    throw new Error(`not within ${seconds} s: ${what}\n${await this.standing()}\n${log.join('\n')}`);
+  }
+
+  /** Head, peers and proposals of each node, for the message of a test that failed. */
+  async standing(): Promise<string> {
+    const lines = this.nodes.map(async (node, index) => {
+      try {
+        const calls = ['eth_blockNumber', 'net_peerCount', 'istanbul_candidates', 'istanbul_getValidators'];
+        const answers = await Promise.all(calls.map((method) => this.call(node, method)));
+        return `${index} ${node.key.address}: ${answers.map((answer) => JSON.stringify(answer)).join(' ')}`;
+      } catch {
+        return `${index} ${node.key.address}: does not answer`;
+      }
+    });
+    return (await Promise.all(lines)).join('\n');
+  }
+
+  /** Ends all processes and removes their files. */
+  async remove(): Promise<void> {
+    await Promise.all(this.nodes.map((node) => this.stop(node, 'SIGKILL')));
+    rmSync(this.#folder, { recursive: true, force: true });
+  }
+}
+
+/** Replaces what is the same in every pod but must differ between processes of one machine. */
+async function localFlags(
+  node: LocalNode,
+  { transactionManager, unlocked, recommit, gcMode, raftPort }: LocalNetworkOptions,
+): Promise<string[]> {
+  const replaced: Record<string, string> = {
+    '--datadir': node.folder,
+    '--keystore': unlocked?.keystore ?? join(node.folder, 'empty-keystore'),
+    '--nodekey': join(node.folder, 'nodekey'),
+    '--port': String(node.peerPort),
+    '--http.port': String(node.httpPort),
+    '--ws.port': String(node.wsPort),
+    '--metrics.port': String(node.metricsPort),
+    ...(recommit ? { '--miner.recommit': recommit } : {}),
+    ...(transactionManager
+      ? {
+          '--ptm.tls.rootca': join(transactionManager.folder, 'ca.crt'),
+          '--ptm.tls.clientcert': join(transactionManager.folder, 'tls.crt'),
+          '--ptm.tls.clientkey': join(transactionManager.folder, 'tls.key'),
+        }
+      : {}),
+  };
+  const flags = gethFlags({
+    chainId: CHAIN_ID,
+    gasLimit: '60000000',
+    verbosity: 3,
+    gcMode,
+    transactionManagerUrl: transactionManager?.url,
+    extraArgs: [
+      ...(unlocked
+        ? ['--allow-insecure-unlock', '--unlock', unlocked.address, '--password', unlocked.passwordFile]
+        : []),
+      ...(raftPort === undefined
+        ? []
+        : [
+            ...['--raft', '--raftport', String(raftPort), '--raftlogdir', node.folder],
+            ...['--miner.etherbase', node.key.address],
+          ]),
+    ],
+  });
+  return flags.map((flag, index) => replaced[flags[index - 1] ?? ''] ?? flag);
+}
+
+function withoutCap(json: string): string {
+  const genesis = JSON.parse(json) as { config: { qbft: Record<string, unknown> } };
+  const cap = Object.keys(genesis.config.qbft).find((key) => key.toLowerCase() === 'maxrequesttimeoutseconds');
+  if (cap) delete genesis.config.qbft[cap];
+  return JSON.stringify(genesis);
+}
+
+/** GoQuorum runs Raft with a genesis that names no other consensus. */
+function forRaft(json: string): string {
+  const { config, ...genesis } = JSON.parse(json) as { config: Record<string, unknown> };
+  const { qbft: _, ibft: __, istanbul: ___, ...rest } = config;
+  return JSON.stringify({ ...genesis, config: rest });
+}

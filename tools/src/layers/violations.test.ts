@@ -1,0 +1,56 @@
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join, relative } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { PACKAGES } from './rules.ts';
+import { importViolations } from './violations.ts';
+
+/** The rules broken by a repository of these imports, each written `file > file` or `file > package specifier`. */
+async function brokenBy(imports: string[]) {
+  const root = mkdtempSync(join(tmpdir(), 'layers-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const append = (file: string, text: string) => {
+    mkdirSync(dirname(join(root, file)), { recursive: true });
+    writeFileSync(join(root, file), text, { flag: 'a' });
+  };
+  mkdirSync(join(root, 'node_modules/@quorum-operator'), { recursive: true });
+  for (const name of PACKAGES) {
+    append(`${name}/package.json`, JSON.stringify({ exports: { './open.ts': './src/open.ts' } }));
+    for (const file of ['open', 'closed']) append(`${name}/src/${file}.ts`, '');
+    symlinkSync(join(root, name), join(root, 'node_modules/@quorum-operator', name));
+  }
+  for (const [from, to] of imports.map((line) => line.split(' > ') as [string, string])) {
+    const isFile = !/^(@|node:)/.test(to);
+    if (isFile) append(to, '');
+    append(from, isFile ? `import type { X } from './${relative(dirname(from), to)}';\n` : `import '${to}';\n`);
+  }
+  return (await importViolations(root)).map((violation) => violation.split(':')[0]);
+}
+
+const O = 'operator/src';
+
+test.each([
+  [[], [`${O}/controllers/a/x.ts > ${O}/domain/y.ts`, `${O}/domain/y.ts > @quorum-operator/common/open.ts`]],
+  [
+    [],
+    [
+      `${O}/domain/y.test.ts > ${O}/controllers/a/x.ts`,
+      `${O}/domain/y.test.ts > @quorum-operator/signer-sidecar/open.ts`,
+    ],
+  ],
+  [['operator-layers'], [`${O}/domain/y.ts > ${O}/controllers/a/x.ts`]],
+  [['operator-layers'], [`${O}/main.ts > ${O}/misc/x.ts`]],
+  [['signer-sidecar-layers'], ['signer-sidecar/src/adapters/a.ts > signer-sidecar/src/server/b.ts']],
+  [['independent-controllers'], [`${O}/controllers/a/x.ts > ${O}/controllers/b/x.ts`]],
+  [['package-order'], ['common/src/a.test.ts > @quorum-operator/tools/open.ts']],
+  [['no-path-to-package'], ['cli/src/a.ts > common/src/open.ts']],
+  [['declared-exports'], ['cli/src/a.ts > @quorum-operator/common/closed.ts']],
+  [['product-without-tests'], ['cli/src/a.ts > cli/test/fixture.ts']],
+  [['sidecar-by-contract'], ['cli/src/a.ts > @quorum-operator/signer-sidecar/open.ts']],
+  [['generic-runtime'], [`${O}/runtime/a.ts > @quorum-operator/common/open.ts`]],
+  [['pure-decisions'], [`${O}/controllers/a/decide.ts > node:fs`]],
+  [['no-file-cycle'], ['cli/src/a.test.ts > cli/test/b.ts', 'cli/test/b.ts > cli/src/a.test.ts']],
+  [['no-folder-cycle'], ['cli/src/a/x.ts > cli/src/b/in/x.ts', 'cli/src/b/out/y.ts > cli/src/a/y.ts']],
+])('reports %j for %j', async (rules, imports) => {
+  expect(await brokenBy(imports)).toEqual(rules);
+});

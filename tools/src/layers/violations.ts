@@ -1,0 +1,28 @@
+import { cruise, type ICruiseResult } from 'dependency-cruiser';
+import { folderCycles, type Import } from './folder-cycles.ts';
+import { forbidden, PACKAGES } from './rules.ts';
+
+/** One message for each import under `baseDir` that breaks a rule. */
+export async function importViolations(baseDir: string): Promise<string[]> {
+  const { output } = await cruise(
+    PACKAGES,
+    {
+      baseDir,
+      validate: true,
+      ruleSet: { forbidden },
+      tsPreCompilationDeps: true,
+      skipAnalysisNotInRules: true,
+      exclude: 'node_modules|^scripts/',
+    },
+    { exportsFields: ['exports'], conditionNames: ['import', 'node', 'default'] },
+  );
+  const { modules, summary } = output as ICruiseResult;
+  const imports = modules
+    .filter(({ source }) => !source.endsWith('.test.ts'))
+    .flatMap(({ source, dependencies }) => dependencies.map(({ resolved }): Import => [source, resolved]));
+  const advice = (name: string): string => forbidden.find((rule) => rule.name === name)?.comment ?? '';
+  return [
+    ...summary.violations.map(({ from, to, rule }) => `${rule.name}: ${from} → ${to}. ${advice(rule.name)}`),
+    ...folderCycles(imports).map((cycle) => `no-folder-cycle: ${cycle.map((step) => step.join(' → ')).join(', ')}`),
+  ];
+}

@@ -1,0 +1,72 @@
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { stringify } from 'yaml';
+import { alerts } from './alerts.ts';
+import type { Case } from './cases/case.ts';
+import { cases } from './cases.ts';
+import { generatedFiles, repository } from './generate.ts';
+import { ruleFile, runbookOf } from './rules.ts';
+
+const promtool = spawnSync('promtool', ['--version']).status === 0;
+
+test('what is generated is what is there; node tools/src/monitoring/generate.ts writes it', () => {
+  for (const [path, content] of generatedFiles()) {
+    expect(existsSync(join(repository, path)), path).toBe(true);
+    expect(readFileSync(join(repository, path), 'utf8'), path).toBe(content);
+  }
+  const pages = readdirSync(join(repository, 'docs/runbooks/alerts'));
+  expect(pages.sort()).toEqual(alerts.map(({ name }) => `${name}.md`).sort());
+});
+
+test('every alert has a case, a severity, words that name who it is about, and a page whose links lead somewhere', () => {
+  expect(Object.keys(cases).sort()).toEqual(alerts.map(({ name }) => name).sort());
+  for (const { name, summary } of alerts) {
+    expect(summary, name).toMatch(/\{\{ \$labels\.|%WHERE%/);
+    const page = readFileSync(join(repository, runbookOf(name)), 'utf8');
+    for (const [, target] of page.matchAll(/\]\(([^)]+\.md)\)/g)) {
+      expect(existsSync(join(repository, 'docs/runbooks/alerts', target!)), `${name}: ${target}`).toBe(true);
+    }
+  }
+});
+
+/** One test file of promtool: the case fires with exactly these words, and is quiet under the other series. */
+function unitTests(name: string, { fires, firesToo, quiet, at, labels, summary }: Case): object[] {
+  const alert = alerts.find((one) => one.name === name)!;
+  const series = (of: Case['fires']) => Object.entries(of).map(([one, values]) => ({ series: one, values }));
+  const annotations = { summary, description: alert.means, runbook_url: runbookOf(name) };
+  const expected = [{ exp_labels: { severity: alert.severity, ...labels }, exp_annotations: annotations }];
+  const rule = (exp_alerts: object[]) => [{ eval_time: at, alertname: name, exp_alerts }];
+  return [
+    ...[fires, firesToo].flatMap((one) =>
+      one ? [{ interval: '15s', input_series: series(one), alert_rule_test: rule(expected) }] : [],
+    ),
+    { interval: '15s', input_series: series(quiet), alert_rule_test: rule([]) },
+  ];
+}
+
+test.skipIf(!promtool)(
+  'promtool: each alert fires when it should, says what it should, and is quiet when it should be',
+  () => {
+    const folder = mkdtempSync(join(tmpdir(), 'promtool-'));
+    try {
+      writeFileSync(join(folder, 'alerts.yaml'), ruleFile());
+      const check = spawnSync('promtool', ['check', 'rules', 'alerts.yaml'], { cwd: folder, encoding: 'utf8' });
+      expect(check.status, check.stdout + check.stderr).toBe(0);
+      const tests = Object.entries(cases).flatMap(([name, one]) => unitTests(name, one));
+      writeFileSync(
+        join(folder, 'tests.yaml'),
+        stringify(
+          { rule_files: ['alerts.yaml'], evaluation_interval: '15s', tests },
+          { lineWidth: 0, aliasDuplicateObjects: false },
+        ),
+      );
+      const run = spawnSync('promtool', ['test', 'rules', 'tests.yaml'], { cwd: folder, encoding: 'utf8' });
+      expect(run.status, run.stdout + run.stderr).toBe(0);
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
+  },
+);

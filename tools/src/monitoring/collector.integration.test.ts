@@ -1,0 +1,215 @@
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Manifest } from '@quorum-operator/common/test/api-server/api-client.ts';
+import { describe, expect, test } from 'vitest';
+import { parse } from 'yaml';
+import { CHART, findHelm, helm, REQUIRED, render, set } from '../chart/helm.ts';
+import { findLua } from '../chart/lua.ts';
+
+const collector = (kind: string, sink: string, more: string[] = []) => [
+  '--set',
+  `logging.collector.kind=${kind}`,
+  '--set',
+  `logging.collector.sink=${sink}`,
+  ...more,
+];
+const endpoints: Record<string, string[]> = {
+  loki: ['--set', 'logging.collector.endpoint=https://loki.example:3100'],
+  elasticsearch: ['--set', 'logging.collector.endpoint=https://es.example:9200'],
+  s3: ['--set', 'logging.collector.bucket=logs', '--set', 'logging.collector.region=eu-1'],
+  file: [],
+};
+const sinks = Object.keys(endpoints);
+const configOf = (manifests: Manifest[]) => {
+  const map = manifests.find(({ kind, metadata }) => kind === 'ConfigMap' && metadata.name === 'quorum-collector');
+  const [[name, text]] = Object.entries(map.data) as [[string, string]];
+  return { name, config: parse(text) };
+};
+
+/** Options of the components, by their manuals: neither collector is a package of the distribution, so this stands in for their own check. */
+const vector: Record<string, readonly string[]> = {
+  loki: ['inputs', 'type', 'endpoint', 'encoding', 'out_of_order_action', 'labels', 'buffer'],
+  elasticsearch: ['inputs', 'type', 'endpoints', 'mode', 'data_stream', 'buffer'],
+  aws_s3: [
+    'inputs',
+    'type',
+    'bucket',
+    'region',
+    'endpoint',
+    'key_prefix',
+    'compression',
+    'framing',
+    'encoding',
+    'buffer',
+  ],
+  file: ['inputs', 'type', 'path', 'encoding'],
+};
+
+describe.skipIf(findHelm() === undefined)('collector configuration in the chart, with helm', () => {
+  test('is off by default, and says what it lacks', async () => {
+    expect((await render()).filter(({ metadata }) => metadata.name === 'quorum-collector')).toEqual([]);
+    for (const [sink, what] of [
+      ['loki', 'endpoint'],
+      ['elasticsearch', 'endpoint'],
+      ['s3', 'bucket'],
+    ] as const) {
+      const result = await helm(['template', 'quorum-operator', CHART, ...set(REQUIRED), ...collector('Vector', sink)]);
+      expect(result.stderr).toContain(`logging.collector.${what} must be set`);
+    }
+  });
+
+  test.each(sinks)('Vector to %s: known options, buffered on disk, acknowledged, lines as they were', async (sink) => {
+    const { name, config } = configOf(await render({ args: collector('Vector', sink, endpoints[sink]) }));
+    expect(name).toBe('vector.yaml');
+    expect(Object.keys(config).sort()).toEqual(['acknowledgements', 'data_dir', 'sinks', 'sources', 'transforms']);
+    expect(config.acknowledgements).toEqual({ enabled: true });
+    expect(config.transforms.named.source).toContain('quorum-operator.io/organization');
+    expect(config.transforms.named.inputs).toEqual(Object.keys(config.sources));
+    expect(config.sources).toMatchObject({
+      pods: { extra_label_selector: 'app.kubernetes.io/managed-by=quorum-operator' },
+      operator: { extra_label_selector: 'app.kubernetes.io/name=quorum-operator' },
+    });
+    const { out } = config.sinks;
+    expect(vector[out.type]).toEqual(expect.arrayContaining(Object.keys(out)));
+    expect(out.inputs).toEqual(['named']);
+    if (sink !== 'file') expect(out.buffer).toEqual({ type: 'disk', max_size: 1073741824, when_full: 'block' });
+    if (sink === 'loki') expect(out.labels.organization).toBe('{{ organization }}');
+    if (sink === 'file')
+      expect(out.path).toBe('/var/lib/quorum-logs/{{ organization }}/{{ member }}/{{ container }}/%Y-%m-%d.log');
+  });
+
+  test.each(sinks)('Fluent Bit to %s: buffered on disk, tried again without end', async (sink) => {
+    const { name, config } = configOf(await render({ args: collector('FluentBit', sink, endpoints[sink]) }));
+    expect(name).toBe('fluent-bit.yaml');
+    const [input] = config.pipeline.inputs;
+    expect(input).toMatchObject({ 'storage.type': 'filesystem', 'multiline.parser': 'cri' });
+    const [output] = config.pipeline.outputs;
+    expect(output).toMatchObject({ retry_limit: 'no_limits', 'storage.total_limit_size': '1024M' });
+    if (sink === 'loki') expect(output).toMatchObject({ host: 'loki.example', port: 3100, drop_single_key: 'raw' });
+    expect(config.pipeline.filters.map(({ name: filter }: Manifest) => filter)).toEqual(['kubernetes', 'lua']);
+  });
+
+  test('a store that is compatible with S3 is one by its URL; without one it is AWS', async () => {
+    const endpoint = 'https://s3.example';
+    for (const [kind, find] of [
+      ['Vector', (config: Manifest) => config.sinks.out],
+      ['FluentBit', (config: Manifest) => config.pipeline.outputs[0]],
+      ['OpenTelemetry', (config: Manifest) => config.exporters.awss3.s3uploader],
+    ] as const) {
+      const own = ['--set', `logging.collector.endpoint=${endpoint}`];
+      const given = configOf(await render({ args: collector(kind, 's3', [...endpoints.s3!, ...own]) }));
+      expect(find(given.config)).toMatchObject({ endpoint, region: 'eu-1' });
+      expect(find(configOf(await render({ args: collector(kind, 's3', endpoints.s3) })).config)).not.toHaveProperty(
+        'endpoint',
+      );
+    }
+  });
+
+  // What it says is tried by a real one: otelcol.test.ts.
+  test.each(sinks)('OpenTelemetry to %s: buffered on disk, tried again without end', async (sink) => {
+    const { name, config } = configOf(await render({ args: collector('OpenTelemetry', sink, endpoints[sink]) }));
+    expect(name).toBe('otelcol.yaml');
+    expect(config.receivers.file_log).toMatchObject({
+      storage: 'file_storage',
+      retry_on_failure: { max_elapsed_time: 0 },
+    });
+    const [[exporter, options]] = Object.entries(config.exporters) as [[string, Manifest]];
+    expect(config.service.pipelines.logs.exporters).toEqual([exporter]);
+    if (sink === 'file') expect(options.rotation).toBeDefined();
+    else expect(options.sending_queue).toMatchObject({ storage: 'file_storage', queue_size: 1073741824 });
+  });
+
+  test('the export is a CronJob under restricted, with the key from a Secret, and asks for what it lacks', async () => {
+    const claims = ['logsClaim=logs', 'backupClaim=backup', 'keySecret=seal'].flatMap((value) => [
+      '--set',
+      `logging.export.${value}`,
+    ]);
+    const manifests = await render({ args: ['--set', 'logging.export.enabled=true', ...claims] });
+    const { spec } = manifests.find(({ kind }) => kind === 'CronJob');
+    expect(spec.concurrencyPolicy).toBe('Forbid');
+    const pod = spec.jobTemplate.spec.template.spec;
+    expect(pod).toMatchObject({ automountServiceAccountToken: false, securityContext: { runAsNonRoot: true } });
+    expect(pod.containers[0].securityContext).toMatchObject({
+      readOnlyRootFilesystem: true,
+      allowPrivilegeEscalation: false,
+    });
+    const map = manifests.find(({ metadata }) => metadata.name === 'quorum-log-export' && metadata);
+    expect(JSON.parse(map.data['export.json'])).toEqual({
+      logs: '/logs',
+      backup: '/backup',
+      keyFile: '/etc/quorum/seal/seal.key',
+      retentionDays: 400,
+    });
+    const result = await helm([
+      'template',
+      'quorum-operator',
+      CHART,
+      ...set(REQUIRED),
+      '--set',
+      'logging.export.enabled=true',
+    ]);
+    expect(result.stderr).toContain('logging.export.logsClaim must be set');
+  });
+});
+
+test.skipIf(findLua() === undefined)(
+  'Fluent Bit’s script, run by a real Lua: whose line, which program and level, and the line as it was',
+  () => {
+    const folder = mkdtempSync(join(tmpdir(), 'collector-'));
+    const run = (line: string, labels: Record<string, string>, container: string): string[] => {
+      const quoted = (text: string) => `[==[${text}]==]`;
+      const table = Object.entries(labels)
+        .map(([name, value]) => `[${JSON.stringify(name)}] = ${JSON.stringify(value)}`)
+        .join(', ');
+      writeFileSync(
+        join(folder, 'run.lua'),
+        `${readFileSync(join(CHART, 'files/collector/named.lua'), 'utf8')}
+local code, at, r = named("t", 0, { log = ${quoted(line)} .. "\\n", kubernetes = { container_name = ${JSON.stringify(container)}, labels = { ${table} } } })
+print(code); if code == 1 then print(string.format("%.3f", at)) end
+print(r.consortium or ""); print(r.organization or ""); print(r.member or ""); print(r.program or ""); print(r.level or ""); print(r.message or "")`,
+      );
+      return execFileSync(findLua()!, [join(folder, 'run.lua')], { encoding: 'utf8' })
+        .trimEnd()
+        .split('\n');
+    };
+    try {
+      const ours = {
+        'app.kubernetes.io/managed-by': 'quorum-operator',
+        'quorum-operator.io/consortium': 'demo',
+        'quorum-operator.io/organization': 'alpha',
+        'app.kubernetes.io/instance': 'alpha-member',
+      };
+      const ledger =
+        '{"level":30,"time":"2026-01-01T00:00:00.000Z","program":"ledger","event":"block","chain":{"writer":"a/b","sequence":1,"previous":"00"}}';
+      const who = ['demo', 'alpha', 'alpha-member'];
+      expect(run(ledger, ours, 'door')).toEqual(['1', '1767225600.000', ...who, 'ledger', 'info', ledger]);
+      for (const time of ['2024-02-29T23:59:59.123Z', '2100-03-01T00:00:00.000Z', '1999-12-31T12:30:00.500Z']) {
+        const [, at] = run(ledger.replace('2026-01-01T00:00:00.000Z', time), ours, 'door');
+        expect(Number(at)).toBe(Date.parse(time) / 1000);
+      }
+      const geth = '{"lvl":"warn","msg":"Round change","t":"2026-01-01T00:00:00Z"}';
+      expect(run(geth, ours, 'geth')).toEqual(['1', '1767225600.000', ...who, 'geth', 'warn', geth]);
+      expect(run('{"lvl":"eror"}', ours, 'geth').slice(-2)).toEqual(['error', '{"lvl":"eror"}']);
+      const tessera = '2026-01-01 00:00:00.000 [main] INFO  c.q.t.Launcher - started';
+      expect(run(tessera, ours, 'tessera')).toEqual(['2', ...who, 'tessera', 'info', tessera]);
+      const helm = { 'app.kubernetes.io/managed-by': 'Helm', 'app.kubernetes.io/instance': 'release' };
+      const operator = { ...helm, 'app.kubernetes.io/name': 'quorum-operator' };
+      const own = '{"level":40,"time":"2026-01-01T00:00:00.000Z","program":"quorum-operator"}';
+      expect(run(own, operator, 'operator')).toEqual([
+        '1',
+        '1767225600.000',
+        '',
+        '',
+        'release',
+        'quorum-operator',
+        'warn',
+        own,
+      ]);
+      expect(run('{"level":30}', helm, 'x')[0]).toBe('-1');
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
+  },
+);

@@ -1,0 +1,38 @@
+/**
+ * A real OpenTelemetry Collector, for the chart's configuration: built of its modules, as the official images are. That takes minutes, so
+ * the nightly run builds it, and every run uses it where it is in the cache.
+ */
+import { existsSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { builtPath, ensureGoProgram, GO_MODULE } from '@quorum-operator/common/test/programs/build.ts';
+import { cacheDirectory } from '@quorum-operator/common/test/programs/cache.ts';
+import type { ImageFile } from '@quorum-operator/common/test/programs/cluster.ts';
+import { findProgram } from '@quorum-operator/common/test/programs/process.ts';
+import { writeImageArchive } from '../../cluster/image-archive.ts';
+
+const NAME = 'otelcol';
+const SOURCE = join(import.meta.dirname, 'otelcol');
+const FILES = ['main.go', 'pods.go'];
+
+/** Whether this run has it. */
+export async function hasCollector(): Promise<boolean> {
+  if (existsSync(await builtPath(NAME, SOURCE, [...FILES, ...GO_MODULE]))) return true;
+  return process.env.QUORUM_NIGHTLY === '1' && (await findProgram('go')) !== undefined;
+}
+
+export function ensureCollector(log: (line: string) => void): Promise<string> {
+  return ensureGoProgram(NAME, SOURCE, FILES, log);
+}
+
+/** An image with the program and nothing else, as the official one. */
+export async function collectorImage(log: (line: string) => void): Promise<ImageFile> {
+  const program = await ensureCollector(log);
+  const tag = basename(dirname(program)).slice(`${NAME}-`.length);
+  const name = `quorum-operator.local/fixture-${NAME}:${tag}`;
+  const file = join(cacheDirectory(), 'images', `fixture-${NAME}-${tag}.tar`);
+  if (!existsSync(file)) {
+    const entries = [{ path: NAME, file: program, mode: 0o755 }];
+    await writeImageArchive(file, { name, entries, entrypoint: [`/${NAME}`] });
+  }
+  return { name, file };
+}

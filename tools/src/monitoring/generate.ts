@@ -1,0 +1,29 @@
+/** `node tools/src/monitoring/generate.ts`: writes rule file, runbook pages, docs/alerts.md and dashboards; a test compares them with what is there. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { alerts } from './alerts.ts';
+import { dashboards } from './dashboards.ts';
+import { alertsPage, ruleFile, runbookOf, runbookPage } from './rules.ts';
+
+export const repository = join(dirname(fileURLToPath(import.meta.url)), '..', '..', '..');
+
+/** Path in the repository to content. */
+export function generatedFiles(): Map<string, string> {
+  const files = new Map([
+    ['charts/quorum-operator/files/alerts.yaml', ruleFile()],
+    ['docs/alerts.md', alertsPage()],
+  ]);
+  for (const alert of alerts) files.set(runbookOf(alert.name), runbookPage(alert));
+  for (const { uid, ...rest } of dashboards) {
+    files.set(`charts/quorum-operator/files/dashboards/${uid}.json`, `${JSON.stringify({ uid, ...rest }, null, 2)}\n`);
+  }
+  return files;
+}
+
+if (process.argv[1] === fileURLToPath(import.meta.url)) {
+  for (const [path, content] of generatedFiles()) {
+    mkdirSync(dirname(join(repository, path)), { recursive: true });
+    writeFileSync(join(repository, path), content);
+  }
+}

@@ -1,0 +1,170 @@
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { KubeMetrics } from '@quorum-operator/common/kube/metrics.ts';
+import { backupMetrics } from '@quorum-operator/operator/controllers/backup/metrics.ts';
+import { checklistMetrics } from '@quorum-operator/operator/controllers/checklist/metrics.ts';
+import { transitionMetrics } from '@quorum-operator/operator/controllers/consortium/transitions/metrics.ts';
+import { resourceMetrics } from '@quorum-operator/operator/domain/monitoring/resource-metrics.ts';
+import { certificateMetrics } from '@quorum-operator/operator/domain/pki/metrics.ts';
+import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
+import { openCredentials } from '@quorum-operator/signer-sidecar/domain/credentials/open.ts';
+import { startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { stateMetrics, tesseraMetrics, upMetric } from '@quorum-operator/signer-sidecar/server/companion/metrics.ts';
+import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
+import { TestPki, testConfig, testSigner } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import { pino } from 'pino';
+import type { Registry } from 'prom-client';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { LocalNetwork } from '../goquorum/local-network.ts';
+import { alerts } from './alerts.ts';
+import { dashboards } from './dashboards.ts';
+import { gethLater, gethMetrics, otherMetrics, scrapeLabels, usesOf } from './known-metrics.ts';
+
+const log = pino({ level: 'silent' });
+/** Of Tessera’s own metrics, which are known by a pattern. */
+const patternLabels = ['tessera', '__name__'];
+/** Metric, as it is written to Prometheus, to its labels. */
+const known = new Map<string, readonly string[]>();
+
+function learn(registry: Registry): void {
+  for (const metric of registry.getMetricsAsArray() as unknown as {
+    name: string;
+    type: string;
+    labelNames: string[];
+  }[]) {
+    known.set(metric.name, metric.labelNames);
+    if (metric.type !== 'histogram') continue;
+    known.set(`${metric.name}_bucket`, [...metric.labelNames, 'le']);
+    for (const part of ['sum', 'count']) known.set(`${metric.name}_${part}`, metric.labelNames);
+  }
+}
+
+beforeAll(async () => {
+  const operator = new KubeMetrics();
+  operator.collectProcessMetrics();
+  certificateMetrics(operator.registry, { secrets: () => [], others: () => [] });
+  resourceMetrics(operator.registry, { resources: () => [], pods: () => [] });
+  backupMetrics(operator.registry, () => []);
+  checklistMetrics(operator.registry, new Map());
+  transitionMetrics(operator.registry, () => []);
+  learn(operator.registry);
+  const pki = await TestPki.create();
+  const hsm = new MemoryHsm(9);
+  const signer = testSigner(hsm.account, { policiesFile: '/none' });
+  const door = await startDoor(
+    testConfig(pki, { upstream: { http: 'http://127.0.0.1:1', ws: 'ws://127.0.0.1:1' }, signer }),
+    log,
+    {
+      hsm,
+      store: new EmbeddedStore('memory://', log),
+    },
+  );
+  // made where users' passwords open the token, which the HSM of this test has not
+  const parts = { node: {}, signer, store: {}, hsm: {}, audit: {}, metrics: door.metrics, log };
+  openCredentials(parts as unknown as Parameters<typeof openCredentials>[0]).stop();
+  learn(door.metrics.registry);
+  await door.stop();
+  pki.remove();
+  const labels = { consortium: 'demo', organization: 'alpha', tessera: 't' };
+  const state = stateMetrics({ ready: true, database: 'reachable' }, labels);
+  const lines = ['AverageTime_ms 1.2', 'RequestCount 7', 'RequestRate_requestsPerSeconds 0.1'];
+  const own = tesseraMetrics(lines.map((line) => `tessera_P2P_GET_upCheck_${line}`).join('\n'), labels);
+  for (const [, name] of (upMetric(true, labels) + state + own).matchAll(/^# TYPE (\S+)/gm)) {
+    known.set(name!, Object.keys(labels));
+  }
+  known.set('quorum_tessera_peer_up', [...Object.keys(labels), 'peer']);
+  for (const name of gethMetrics) known.set(name, []);
+  for (const [name, names] of Object.entries(otherMetrics)) known.set(name, names);
+});
+
+/** What is wrong with an expression, in words. */
+function faults(expression: string): string[] {
+  return usesOf(expression).flatMap(({ metric, labels }) => {
+    const pattern = /^~(.*)$/.exec(metric)?.[1];
+    const name =
+      pattern === undefined ? metric : [...known.keys()].find((one) => new RegExp(`^(?:${pattern})$`).test(one));
+    const has = known.get(name ?? '');
+    if (has === undefined) return [`there is no metric ${metric}`];
+    const may = new Set([...has, ...scrapeLabels, ...(pattern === undefined ? [] : patternLabels)]);
+    return labels.filter((label) => !may.has(label)).map((label) => `${metric} has no label ${label}`);
+  });
+}
+
+test('every query of every dashboard asks for metrics and labels that there are', () => {
+  for (const { title, panels, templating } of dashboards) {
+    for (const panel of panels as { title: string; targets: { expr: string; legendFormat: string }[] }[]) {
+      for (const { expr, legendFormat } of panel.targets) {
+        expect(faults(expr), `${title} / ${panel.title}: ${expr}`).toEqual([]);
+        const uses = usesOf(expr);
+        for (const [, label] of legendFormat.matchAll(/\{\{(\w+)\}\}/g)) {
+          const may = uses.flatMap(({ metric }) => [...(known.get(metric) ?? patternLabels), ...scrapeLabels]);
+          expect(may, `${title} / ${panel.title}: legend ${label}`).toContain(label);
+        }
+      }
+    }
+    const variables = templating.list.flatMap((one) =>
+      'query' in one && typeof one.query === 'object' ? [one.query] : [],
+    );
+    for (const { query } of variables as { query: string }[]) {
+      expect(faults(/^label_values\((.*), \w+\)$/.exec(query)![1]!), query).toEqual([]);
+    }
+  }
+});
+
+test('every alert asks for metrics and labels that there are', () => {
+  for (const { name, expr, summary } of alerts) {
+    expect(faults(expr), `${name}: ${expr}`).toEqual([]);
+    const may = usesOf(expr).flatMap(({ metric }) => [...known.get(metric)!, ...scrapeLabels]);
+    for (const [, label] of summary.matchAll(/\$labels\.(\w+)/g)) expect(may, `${name}: ${label}`).toContain(label);
+  }
+});
+
+test('a name that is not there is found', () => {
+  expect(faults('max by (tessera) ({__name__=~"tessera_.+_sum",tessera="a"})')).toEqual([
+    'there is no metric ~tessera_.+_sum',
+  ]);
+  expect(faults('{__name__=~"tessera_.+_average_time_ms",colour="red"}')).toEqual([
+    '~tessera_.+_average_time_ms has no label colour',
+  ]);
+  expect(faults('sum by (colour) (rate(quorum_node_blocks{consortium="a"}[5m])) > 0')).toEqual([
+    'there is no metric quorum_node_blocks',
+  ]);
+  expect(faults('quorum_node_block{colour="red"}')).toEqual(['quorum_node_block has no label colour']);
+  expect(faults('sum by (colour) (quorum_node_block)')).toEqual(['quorum_node_block has no label colour']);
+  expect(faults('away{job="x"}')).toEqual(['there is no metric away']);
+});
+
+const promtool = spawnSync('promtool', ['--version']).status === 0;
+
+test.skipIf(!promtool)('promtool: the queries of dashboards are PromQL', () => {
+  const rules = dashboards.flatMap(({ uid, panels }) =>
+    (panels as { targets: { expr: string }[] }[]).flatMap(({ targets }) =>
+      targets.map(({ expr }) => ({ record: `a:${uid.replaceAll('-', '_')}`, expr })),
+    ),
+  );
+  const file = JSON.stringify({ groups: rules.map((rule, index) => ({ name: `g${index}`, rules: [rule] })) });
+  const path = join(mkdtempSync(join(tmpdir(), 'promtool-')), 'queries.yaml');
+  writeFileSync(path, file);
+  const check = spawnSync('promtool', ['check', 'rules', '--lint=none', path], { encoding: 'utf8' });
+  rmSync(dirname(path), { recursive: true });
+  expect(check.status, check.stdout + check.stderr).toBe(0);
+});
+
+const binary = process.env.GOQUORUM_BIN;
+
+describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
+  test('has the metrics that are said to be its own', async () => {
+    const network = await LocalNetwork.start(binary as string, { validators: 1 });
+    try {
+      const [node] = network.nodes as [(typeof network.nodes)[0]];
+      await network.until('block 2', 60, async () => (await network.blockNumber(node)) >= 2);
+      const text = await (await fetch(`http://127.0.0.1:${node.metricsPort}/debug/metrics/prometheus`)).text();
+      const names = new Set([...text.matchAll(/^# TYPE (\S+)/gm)].map(([, name]) => name!));
+      for (const name of gethMetrics) if (!gethLater.includes(name)) expect(names, name).toContain(name);
+    } finally {
+      await network.remove();
+    }
+  });
+});

@@ -1,0 +1,239 @@
+/** The chart's configuration for the OpenTelemetry Collector, by a collector that is built of its modules (../../fixtures/collector/otelcol.ts). */
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { gunzipSync } from 'node:zlib';
+import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
+import { run } from '@quorum-operator/common/test/programs/process.ts';
+import { programForTests } from '@quorum-operator/common/test/programs-fixture.ts';
+import { afterAll, describe, expect, test } from 'vitest';
+import { parse, stringify } from 'yaml';
+import { findHelm, render } from '../chart/helm.ts';
+import { ensureCollector, hasCollector } from './collector/otelcol.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'otelcol-'));
+/** Of the store that is compatible with S3, for this test only. */
+const KEYS = ['tester', 'of-this-test-only'] as const;
+const env = {
+  ...process.env,
+  KUBE_NODE_NAME: 'machine',
+  AWS_ACCESS_KEY_ID: KEYS[0],
+  AWS_SECRET_ACCESS_KEY: KEYS[1],
+};
+afterAll(() => rmSync(folder, { recursive: true }));
+
+/** The configuration as the chart makes it, in a file. */
+async function configuration(sink: string, ...more: string[]): Promise<string> {
+  const values = ['kind=OpenTelemetry', `sink=${sink}`, ...more].flatMap((one) => [
+    '--set',
+    `logging.collector.${one}`,
+  ]);
+  const map = (await render({ args: values })).find(({ metadata }) => metadata.name === 'quorum-collector');
+  const file = join(folder, `${sink}.yaml`);
+  writeFileSync(file, map.data['otelcol.yaml']);
+  return file;
+}
+
+/** The configuration with folders of its own, and without the processor that asks the API server for the pods' labels. */
+async function runnable(place: string, sink: string, ...more: string[]): Promise<string> {
+  const config = parse(readFileSync(await configuration(sink, ...more), 'utf8'));
+  config.extensions.file_storage.directory = join(place, 'buffer');
+  const { file_log: source } = config.receivers;
+  source.include = source.include.map((path: string) => path.replace('/var/log', place));
+  config.service.pipelines.logs.processors.shift();
+  if (sink === 'loki') Object.assign(config.exporters.otlp_http, { encoding: 'json', compression: 'none' });
+  if (sink === 's3') config.exporters.awss3.sending_queue.batch.flush_timeout = '1s';
+  const file = `${place}.yaml`;
+  writeFileSync(file, stringify(config));
+  return file;
+}
+
+/** Writes what a container said, as the container runtime does. */
+function put(place: string, container: string, name: string, lines: readonly string[]): void {
+  const pod = 'demo-alpha_alpha-member-0_0b46ad8f-7a3c-4c0e-9a54-0a7a7e0c2d11';
+  mkdirSync(join(place, 'pods', pod, container), { recursive: true });
+  const text = lines.map((line) => `2026-02-01T00:00:00.5Z stdout ${line}\n`).join('');
+  writeFileSync(join(place, 'pods', pod, container, name), text);
+}
+
+/** Runs a collector until this is done, and kills it. */
+async function running(config: string, look: () => Promise<unknown>): Promise<void> {
+  const args = ['--config', config, '--feature-gates=stanza.synchronousLogEmitter'];
+  const collector = spawn(await ensureCollector(() => {}), args, { env, stdio: 'ignore' });
+  const ended = once(collector, 'exit');
+  try {
+    await look();
+  } finally {
+    collector.kill('SIGKILL');
+    await ended;
+  }
+}
+
+interface Attribute {
+  key: string;
+  value: { stringValue: string };
+}
+
+interface Written {
+  resourceLogs: {
+    resource: { attributes: Attribute[] };
+    scopeLogs: { logRecords: { timeUnixNano: string; attributes?: Attribute[]; body: { stringValue: string } }[] }[];
+  }[];
+}
+
+/** Each line that the sink file has, with what was added to it. */
+function linesOf(file: string) {
+  return existsSync(file) ? linesIn(readFileSync(file, 'utf8').split('\n').slice(0, -1)) : [];
+}
+
+/** @param batches requests in OTLP's JSON */
+function linesIn(batches: readonly string[]) {
+  return batches.flatMap((batch) =>
+    (JSON.parse(batch) as Written).resourceLogs.flatMap(({ resource, scopeLogs }) => {
+      return scopeLogs.flatMap(({ logRecords }) =>
+        logRecords.map(({ timeUnixNano, attributes = [], body }) => {
+          const { container, program, level } = Object.fromEntries(
+            [...resource.attributes, ...attributes].map(({ key, value }) => [key, value.stringValue]),
+          );
+          const time = new Date(Number(BigInt(timeUnixNano) / 1_000_000n)).toISOString();
+          return { container, program, level, time, line: body.stringValue };
+        }),
+      );
+    }),
+  );
+}
+
+describe.skipIf(findHelm() === undefined || !(await hasCollector()))(
+  'OpenTelemetry Collector (QUORUM_NIGHTLY=1, Go; or in the cache)',
+  () => {
+    test.each([['loki', 'endpoint=https://loki.example:3100'], ['s3', 'bucket=logs', 'region=eu-1'], ['file']])(
+      'takes the configuration for %s',
+      async (sink, ...more) => {
+        const program = await ensureCollector(() => {});
+        const { stderr } = await run(program, ['validate', '--config', await configuration(sink, ...more)], { env });
+        expect(stderr).toBe('');
+      },
+      1_800_000,
+    );
+
+    test('sends what it had read when it was killed, though the file is gone', async () => {
+      let ready = false;
+      const refused: string[] = [];
+      const received: string[] = [];
+      const server = createServer(async (request, response) => {
+        const body = await text(request);
+        (ready ? received : refused).push(body);
+        response.writeHead(ready ? 200 : 503).end();
+      }).listen(0, '127.0.0.1');
+      await once(server, 'listening');
+      const { port } = server.address() as AddressInfo;
+      const place = join(folder, 'unsent');
+      const file = await runnable(place, 'loki', `endpoint=http://127.0.0.1:${port}`);
+      put(place, 'door', '0.log', ['F {"level":30,"msg":"one"}']);
+      const one = '\\"msg\\":\\"one\\"';
+      try {
+        // what is sent is in the buffer on disk before
+        await running(file, () => expect.poll(() => refused.join(), { timeout: 30_000 }).toContain(one));
+        rmSync(join(place, 'pods'), { recursive: true });
+        ready = true;
+        await running(file, () => expect.poll(() => received.join(), { timeout: 30_000 }).toContain(one));
+      } finally {
+        server.close();
+      }
+    }, 90_000);
+
+    test('writes to a bucket of a real server that is compatible with S3 (versitygw), as the chart says', async ({
+      skip,
+    }) => {
+      const versitygw = await programForTests('versitygw');
+      if (versitygw === undefined) return skip('no versitygw');
+      const place = join(folder, 'bucket');
+      const stored = join(place, 'stored');
+      mkdirSync(join(stored, 'logs'), { recursive: true });
+      mkdirSync(join(place, 'meta'));
+      const port = await freePort();
+      const server = spawn(
+        versitygw,
+        ['--port', `127.0.0.1:${port}`, '--quiet', 'posix', '--sidecar', join(place, 'meta'), stored],
+        { env: { ROOT_ACCESS_KEY: KEYS[0], ROOT_SECRET_KEY: KEYS[1] }, stdio: 'ignore' },
+      );
+      const ended = once(server, 'exit');
+      const written = () => {
+        const files = readdirSync(join(stored, 'logs'), { recursive: true, encoding: 'utf8' });
+        const objects = files.filter((name) => /^quorum\/\d{4}-\d\d-\d\d\/.*\.json\.gz$/.test(name));
+        return linesIn(objects.map((name) => gunzipSync(readFileSync(join(stored, 'logs', name))).toString()));
+      };
+      try {
+        const values = [`endpoint=http://127.0.0.1:${port}`, 'bucket=logs', 'region=us-east-1'];
+        const file = await runnable(place, 's3', ...values);
+        put(place, 'door', '0.log', ['F {"level":40,"msg":"one"}', 'F {"level":30,"msg":"two"}']);
+        await running(file, () => expect.poll(() => written().length, { timeout: 60_000 }).toBe(2));
+        expect(
+          written()
+            .map(({ container, level, line }) => `${container} ${level} ${line}`)
+            .sort(),
+        ).toEqual(['door info {"level":30,"msg":"two"}', 'door warn {"level":40,"msg":"one"}']);
+      } finally {
+        server.kill();
+        await ended;
+      }
+    }, 300_000);
+
+    test('leaves lines in their order, which their chain of hashes is in, when programs take turns', async () => {
+      const place = join(folder, 'turns');
+      const file = await runnable(place, 'file', `directory=${place}/out`);
+      const said = Array.from({ length: 12 }, (_, index) => {
+        const program = index % 2 === 0 ? 'door' : 'ledger';
+        return JSON.stringify({ level: index % 3 === 0 ? 40 : 30, program, msg: `${index}` });
+      });
+      put(
+        place,
+        'door',
+        '0.log',
+        said.map((line) => `F ${line}`),
+      );
+      await running(file, async () => {
+        const out = () => linesOf(join(place, 'out', 'machine.json')).map(({ line }) => line);
+        await expect.poll(() => out().length, { timeout: 30_000 }).toBe(said.length);
+        expect(out()).toEqual(said);
+      });
+    }, 60_000);
+
+    test('says of each line which program, level and time, leaves it as it was, and begins with what was rotated away', async () => {
+      const place = join(folder, 'lines');
+      const file = await runnable(place, 'file', `directory=${place}/out`);
+      const ledger =
+        '{"level":30,"time":"2026-01-01T00:00:00.123Z","program":"ledger","event":"block","text":"é\\u001b <"} ';
+      const geth = '{"lvl":"eror","msg":"Round change","t":"2026-01-01T00:00:00Z"}';
+      const tessera = '2026-01-01 00:00:00.000 [main] ERROR c.q.t.Launcher - failed';
+      const postgres = '2026-01-01 00:00:00.000 UTC [1] LOG:  ready';
+      put(place, 'door', '0.log.20260101-000000', ['F {"level":60}']);
+      put(place, 'door', '0.log', [`P ${ledger.slice(0, 40)}`, `F ${ledger.slice(40)}`]);
+      put(place, 'geth', '0.log', [`F ${geth}`]);
+      put(place, 'tessera', '0.log', [`F ${tessera}`, 'F [1,2]']);
+      put(place, 'postgres', '0.log', [`F ${postgres}`]);
+
+      const seen = '2026-02-01T00:00:00.500Z';
+      await running(file, async () => {
+        const out = () => linesOf(join(place, 'out', 'machine.json'));
+        await expect.poll(() => out().length, { timeout: 30_000 }).toBe(6);
+        expect(out()).toEqual(
+          expect.arrayContaining([
+            { container: 'door', program: 'ledger', level: 'info', time: '2026-01-01T00:00:00.123Z', line: ledger },
+            { container: 'geth', program: 'geth', level: 'error', time: '2026-01-01T00:00:00.000Z', line: geth },
+            { container: 'tessera', program: 'tessera', level: 'error', time: seen, line: tessera },
+            { container: 'tessera', program: 'tessera', level: 'info', time: seen, line: '[1,2]' },
+            { container: 'postgres', program: 'postgres', level: 'info', time: seen, line: postgres },
+          ]),
+        );
+        expect(out()[0]).toMatchObject({ container: 'door', level: 'fatal', line: '{"level":60}' });
+      });
+    }, 60_000);
+  },
+);

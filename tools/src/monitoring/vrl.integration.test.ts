@@ -1,0 +1,75 @@
+/**
+ * Vector's program of the chart, by the compiler that Vector itself has (its crate vrl; Vector as a whole is no crate). Building it takes
+ * minutes, so it is built in the nightly run, and used wherever it is in the cache.
+ */
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { builtPath, ensureBuilt } from '@quorum-operator/common/test/programs/build.ts';
+import { findProgram, run, searchPath } from '@quorum-operator/common/test/programs/process.ts';
+import { expect, test } from 'vitest';
+import { CHART } from '../chart/helm.ts';
+
+const SOURCE = join(import.meta.dirname, 'vrl');
+const FILES = ['src/main.rs', 'Cargo.toml', 'Cargo.lock'];
+const isThere = existsSync(await builtPath('vrl', SOURCE, FILES));
+const canBuild = process.env.QUORUM_NIGHTLY !== undefined && (await findProgram('cargo')) !== undefined;
+
+async function vrl(): Promise<string> {
+  return ensureBuilt(
+    'vrl',
+    SOURCE,
+    FILES,
+    () => {},
+    async (target) => {
+      const folder = join(dirname(target), 'target');
+      const env = { ...process.env, PATH: searchPath() };
+      await run('cargo', ['build', '--locked', '--target-dir', folder], { cwd: SOURCE, env });
+      await run('cp', [join(folder, 'debug', 'quorum-operator-vrl'), target]);
+      await run('rm', ['-rf', folder]);
+    },
+  );
+}
+
+const labels = {
+  'quorum-operator.io/consortium': 'demo',
+  'quorum-operator.io/organization': 'alpha',
+  'app.kubernetes.io/instance': 'alpha-member',
+};
+const event = (message: string, container: string) => ({
+  message,
+  timestamp: '2026-02-01T00:00:00Z',
+  kubernetes: { pod_labels: labels, container_name: container },
+});
+
+test.skipIf(!isThere && !canBuild)(
+  'VRL (QUORUM_NIGHTLY=1, cargo): Vector’s program compiles, and says whose line it is, which program, level and time',
+  async () => {
+    const ledger = '{"level":30,"time":"2026-01-01T00:00:00.123Z","program":"ledger","event":"block"}';
+    const geth = '{"lvl":"warn","msg":"Round change","t":"2026-01-01T00:00:00Z"}';
+    const events = [
+      event(ledger, 'door'),
+      event(geth, 'geth'),
+      event('{"lvl":"eror"}', 'geth'),
+      event('2026-01-01 00:00:00.000 [main] ERROR c.q.t.Launcher - failed', 'tessera'),
+      event('[1,2]', 'other'),
+      { message: '{"level":60}', timestamp: '2026-02-01T00:00:00Z', kubernetes: {} },
+    ];
+    const input = events.map((one) => JSON.stringify(one)).join('\n');
+    const { stdout, stderr } = await run(await vrl(), [join(CHART, 'files/collector/named.vrl')], { input });
+    expect(stderr).toBe('');
+    const made = stdout
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line));
+    const who = { consortium: 'demo', organization: 'alpha', member: 'alpha-member' };
+    const at = '2026-01-01T00:00:00Z';
+    expect(made[0]).toMatchObject({ ...who, program: 'ledger', level: 'info', message: ledger });
+    expect(Date.parse(made[0].timestamp)).toBe(Date.parse('2026-01-01T00:00:00.123Z'));
+    expect(made[1]).toMatchObject({ ...who, program: 'geth', level: 'warn', message: geth, timestamp: at });
+    expect(made[2]).toMatchObject({ program: 'geth', level: 'error' });
+    expect(made[3]).toMatchObject({ ...who, program: 'tessera', level: 'error', timestamp: '2026-02-01T00:00:00Z' });
+    expect(made[4]).toMatchObject({ ...who, program: 'other', level: 'info', message: '[1,2]' });
+    expect(made[5]).toMatchObject({ consortium: '', organization: '', member: '', level: 'fatal' });
+  },
+  1_800_000,
+);

@@ -1,0 +1,145 @@
+import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { findProgram } from '@quorum-operator/common/test/programs/process.ts';
+import { canProvide, hasGo, programPath } from '@quorum-operator/common/test/programs/tools.ts';
+import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
+import { SOFTHSM_MODULE } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
+import { findHelm } from '../chart/helm.ts';
+import { findLua } from '../chart/lua.ts';
+import { localObstacle } from '../cluster/local/cluster.ts';
+import { possibleProvider } from '../cluster/provider.ts';
+import type { Project } from './projects.ts';
+import type { Need } from './skips.ts';
+
+export interface Selection {
+  readonly projects: readonly Project[];
+  /** Whether the command line names files. */
+  readonly named: boolean;
+}
+
+const { env } = process;
+const isNightly = (): boolean => env.QUORUM_NIGHTLY === '1';
+
+function inPath(...programs: string[]): () => Promise<boolean> {
+  return async () => (await Promise.all(programs.map(findProgram))).every(Boolean);
+}
+
+async function hasCluster(): Promise<boolean> {
+  const possible = await possibleProvider('local');
+  return 'kind' in possible && (possible.kind === 'local' || canProvide('kind', 'kubectl', 'helm'));
+}
+
+/** Every accepted reason for a skip. A skip is reported under the first absent need that covers it. */
+export function needsOf({ projects, named }: Selection): Need[] {
+  return [
+    { name: 'the nightly run (QUORUM_NIGHTLY=1)', present: isNightly, titles: /QUORUM_NIGHTLY|\(nightly\b/ },
+    { name: 'real GoQuorum (GOQUORUM_BIN)', present: () => Boolean(env.GOQUORUM_BIN), titles: /GOQUORUM_BIN/ },
+    { name: 'real Tessera (TESSERA_BIN)', present: () => Boolean(env.TESSERA_BIN), titles: /TESSERA_BIN/ },
+    { name: 'the H2 database (H2_JAR)', present: () => Boolean(env.H2_JAR), titles: /H2_JAR/ },
+    {
+      name: 'HashiCorp Vault (the nightly run builds it)',
+      present: () => isNightly() || existsSync(programPath('vault')),
+      titles: /out of a vault|vault-isolated|a vault that refuses/,
+    },
+    {
+      name: 'a run of all scenarios',
+      present: () => !named || !projects.includes('e2e'),
+      titles: /are granted to no more than is used/,
+    },
+    {
+      name: 'a cluster (root on Linux, or Docker with kind, kubectl and helm)',
+      present: () => !projects.includes('e2e') || hasCluster(),
+      blocks: ['e2e'],
+    },
+    {
+      name: 'a local cluster (root on Linux, and not QUORUM_E2E_PROVIDER=kind)',
+      present: () => localObstacle() === undefined && env.QUORUM_E2E_PROVIDER !== 'kind',
+      files: ['e2e/scenarios/'],
+    },
+    {
+      name: 'root with permission to mount',
+      present: () => process.getuid?.() === 0 && spawnSync('unshare', ['--mount', 'true']).status === 0,
+      files: [
+        'e2e/src/checklist/processes.integration.test.ts',
+        'tools/src/cluster/local/namespaces.integration.test.ts',
+        'e2e/src/goquorum/faults.integration.test.ts',
+        'operator/src/controllers/hsm-signer/build/postgres.integration.test.ts',
+        'signer-sidecar/src/domain/backup/prove.integration.test.ts',
+        'signer-sidecar/src/server/evidence/evidence.integration.test.ts',
+      ],
+    },
+    {
+      name: 'Linux on x86-64',
+      present: () => process.platform === 'linux' && process.arch === 'x64',
+      files: [
+        'tools/src/cluster/local/still-copy.integration.test.ts',
+        'e2e/src/goquorum/faults.integration.test.ts',
+        'operator/src/domain/workload/hardened-command.integration.test.ts',
+        'signer-sidecar/src/adapters/sealing/kdf.integration.test.ts',
+      ],
+    },
+    { name: 'etcd', apt: 'etcd-server', present: inPath('etcd'), blocks: ['api'] },
+    {
+      name: 'kube-apiserver and kubectl (from micromamba or Go)',
+      present: () => canProvide('kube-apiserver', 'kubectl'),
+      blocks: ['api'],
+    },
+    {
+      name: 'SoftHSM',
+      apt: 'softhsm2',
+      present: () => existsSync(SOFTHSM_MODULE),
+      titles: /SoftHSM/,
+      blocks: ['integration', 'operator/src/controllers/hsm-signer/hsm-signer.api.test.ts'],
+    },
+    {
+      name: 'OpenSSL',
+      apt: 'openssl',
+      present: inPath('openssl'),
+      blocks: ['integration', 'common/src/kube/client.api.test.ts'],
+    },
+    {
+      name: 'Postgres',
+      apt: 'postgresql',
+      present: () => postgresBinaries() !== undefined,
+      titles: /Postgres/,
+      files: [
+        'e2e/src/checklist/tessera.integration.test.ts',
+        'e2e/src/signer/big-run.integration.test.ts',
+        'e2e/src/signer/crash.integration.test.ts',
+        'operator/src/controllers/hsm-signer/build/postgres.integration.test.ts',
+        'signer-sidecar/src/programs/load-database.integration.test.ts',
+        'signer-sidecar/src/domain/credentials/canary.integration.test.ts',
+        'signer-sidecar/src/server/gateway/drain.integration.test.ts',
+        'signer-sidecar/src/server/gateway/process.integration.test.ts',
+        'signer-sidecar/src/domain/signing/transfers/transfers.integration.test.ts',
+      ],
+      blocks: [
+        'signer-sidecar/src/domain/audit/verify-stored.integration.test.ts',
+        'signer-sidecar/src/domain/credentials/credentials.integration.test.ts',
+        'signer-sidecar/src/domain/credentials/repeated-password.integration.test.ts',
+        'signer-sidecar/src/adapters/store/postgres-client.integration.test.ts',
+        'signer-sidecar/src/adapters/store/postgres.integration.test.ts',
+        'signer-sidecar/src/domain/unsealing/without-database.integration.test.ts',
+      ],
+    },
+    { name: 'pkcs11-tool', apt: 'opensc', present: inPath('pkcs11-tool'), titles: /pkcs11-tool/ },
+    { name: 'Lua 5.1', apt: 'lua5.1', present: () => findLua() !== undefined, titles: /\bLua\b/ },
+    { name: 'Prometheus', apt: 'prometheus', present: inPath('promtool'), titles: /promtool|Prometheus/ },
+    { name: 'catatonit', apt: 'catatonit', present: inPath('catatonit'), titles: /catatonit/ },
+    { name: 'ip', apt: 'iproute2', present: inPath('ip'), titles: /catatonit/ },
+    { name: 'gcc', apt: 'gcc', present: inPath('gcc'), titles: /\bgcc\b/, files: ['e2e/fixtures/remote-hsm/'] },
+    {
+      name: 'helm (from PATH, micromamba or Go)',
+      present: () => findHelm() !== undefined || canProvide('helm'),
+      titles: /with helm|OpenTelemetry Collector/,
+    },
+    { name: 'Go 1.24 or newer', present: hasGo, titles: /\bGo\b|a real cert-manager|the age tool|versitygw/ },
+    {
+      name: 'a JDK',
+      present: inPath('java', 'javac', 'jcmd', 'keytool'),
+      titles: /keytool|the options of the JVM/,
+    },
+    { name: 'cargo', present: inPath('cargo'), titles: /\bcargo\b/ },
+    { name: 'sysdig', present: inPath('sysdig'), titles: /sysdig/ },
+  ];
+}

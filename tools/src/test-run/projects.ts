@@ -1,0 +1,32 @@
+import { availableParallelism } from 'node:os';
+
+const PACKAGES = '{common,operator,signer-sidecar,cli,tools,e2e}';
+/** Needs a cluster of its own, and the cores that the other scenarios' cluster would take. */
+const PRODUCTION = 'e2e/scenarios/production.e2e.test.ts';
+
+const files = (include: string, ...exclude: string[]): { include: string[]; exclude: string[] } => ({
+  include: [include],
+  exclude: ['**/node_modules/**', ...exclude],
+});
+
+/** The files of each vitest project, in the order in which `npm test` runs the projects. */
+export const PROJECTS = {
+  unit: files(`${PACKAGES}/**/*.test.ts`, '**/*.{integration,api,e2e}.test.ts'),
+  integration: files(`${PACKAGES}/**/*.integration.test.ts`),
+  api: files(`${PACKAGES}/**/*.api.test.ts`),
+  e2e: files('e2e/scenarios/**/*.e2e.test.ts', PRODUCTION),
+  production: files(PRODUCTION),
+};
+
+export type Project = keyof typeof PROJECTS;
+
+const CORES = availableParallelism();
+
+/** Unit tests only compute. Integration tests also wait. API tests mostly wait, and each worker has its own API server. */
+export const WORKERS: Readonly<Record<Project, number>> = {
+  unit: CORES,
+  integration: CORES + 2,
+  api: Math.min(CORES + 2, 8),
+  e2e: 1,
+  production: 1,
+};
