@@ -20,6 +20,9 @@ export async function importViolations(baseDir: string): Promise<string[]> {
   const imports = modules
     .filter(({ source }) => !source.endsWith('.test.ts'))
     .flatMap(({ source, dependencies }) => dependencies.map(({ resolved }): Import => [source, resolved]));
+  // dependency-cruiser finds no imports, and reports no error, when it cannot start the TypeScript parser.
+  if (modules.every(({ dependencies }) => dependencies.length === 0))
+    throw new Error(`No imports were read in ${baseDir}.`);
   const advice = (name: string): string => forbidden.find((rule) => rule.name === name)?.comment ?? '';
   return [
     ...summary.violations.map(({ from, to, rule }) => `${rule.name}: ${from} → ${to}. ${advice(rule.name)}`),

@@ -1,5 +1,5 @@
 import type { Evidence, ProcessEvidence } from '@quorum-operator/common/contracts/evidence.ts';
-import { AGE, fail, listed, pass, read, type Verdict } from '../control.ts';
+import { fail, listed, pass, read, type Verdict } from '../control.ts';
 import type { NodeSeen, ReplicaSeen } from '../observations.ts';
 import { podsOf, type WithPods } from '../transient.ts';
 
@@ -105,13 +105,3 @@ export function hasFlag(command: readonly string[], flag: string): boolean {
 export function flagsLike(command: readonly string[], pattern: RegExp): string[] {
   return command.filter((part) => pattern.test(part)).map((part) => part.split('=')[0]!);
 }
-
-/** Value of a flag, `--flag value` or `--flag=value`. */
-export function flagValue(command: readonly string[], flag: string): string | undefined {
-  const index = command.indexOf(flag);
-  if (index >= 0) return command[index + 1];
-  return command.find((part) => part.startsWith(`${flag}=`))?.slice(flag.length + 1);
-}
-
-/** How long looks at doors count. */
-export const LOOK = AGE.look;
