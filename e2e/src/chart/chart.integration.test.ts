@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { kindDefinitions, reportDefinitions } from '@quorum-operator/common/api/crd.ts';
 import type { Manifest } from '@quorum-operator/common/test/api-server/api-client.ts';
+import { goldenDiff } from '@quorum-operator/common/test/golden-diff.ts';
 import { CLUSTER_WIDE, PER_NAMESPACE } from '@quorum-operator/operator/domain/informers.ts';
 import { CHART, findHelm, helm, REQUIRED, render, renderText, set } from '@quorum-operator/tools/chart/helm.ts';
 import { rightsOf, rightsPage } from '@quorum-operator/tools/generate/rights.ts';
@@ -34,7 +35,7 @@ describe.skipIf(findHelm() === undefined)('chart, with helm', () => {
 
   test('full values render what they did', async () => {
     const text = withoutCrds(await renderText({ args: full }));
-    await expect(text).toMatchFileSnapshot(join(golden, 'full.yaml'));
+    await expect(goldenDiff(withoutCrds(await renderText()), text)).toMatchFileSnapshot(join(golden, 'full.diff'));
   });
 
   test('CRDs are templates that stay when the chart goes', async () => {

@@ -1,7 +1,7 @@
 /**
  * 64 users, two sidecars as processes, one account whose key is in SoftHSM, 5,000 transactions; one sidecar is killed in the
  * middle, and after that either of them at random moments. All are mined once, no nonce is left out, the audit log verifies.
- * crash.test.ts kills at each step, with an HSM in memory that tells what it signed.
+ * crash.integration.test.ts kills at each step, with an HSM in memory that tells what it signed.
  */
 
 import { type ChildProcess, spawn } from 'node:child_process';

@@ -15,39 +15,19 @@ import { parseAllDocuments } from 'yaml';
 const GOLDEN = join(import.meta.dirname, '../../../operator/test/golden/tessera-node');
 const hasJava = ['java', 'javac', 'jcmd'].every((program) => spawnSync(program, ['-version']).error === undefined);
 
-interface Container {
-  name: string;
-  command?: string[];
-  env?: { name: string; value?: string }[];
-}
+const golden = (name: string) => readFileSync(join(GOLDEN, name), 'utf8');
 
-/** Containers of the pods in the golden manifests. */
-function generatedContainers(): Container[] {
-  return readdirSync(GOLDEN).flatMap((name) =>
-    parseAllDocuments(readFileSync(join(GOLDEN, name), 'utf8'))
-      .map((document) => document.toJS() as { spec?: { template?: { spec: { containers: Container[] } } } } | null)
-      .flatMap((manifest) => manifest?.spec?.template?.spec.containers ?? []),
-  );
-}
-
-/** The script that starts Tessera where it needs no vault, with java in its place. */
+/** The script that starts Tessera without a vault, with java in its place. */
 function generatedScript(): string {
-  const scripts = generatedContainers().flatMap(({ name, command }) =>
-    name === 'tessera' ? (command?.[2] ?? []) : [],
-  );
-  const script = scripts.find((text) => !text.includes('/vault/'))!;
+  const { containers } = parseAllDocuments(golden('embedded.yaml')).at(-1)!.toJS().spec.template.spec;
+  const script: string = containers.find(({ name }: { name: string }) => name === 'tessera').command[2];
   expect(script).toContain('exec /tessera/bin/tessera "$@"');
   return script.replace('exec /tessera/bin/tessera', 'exec java');
 }
 
-/**
- * What the operator writes into the container's environment, by its golden manifests: the launcher makes arguments of it. Settings of
- * the log, which are a file of Tessera's, are left out.
- */
+/** JAVA_OPTS in the golden manifests, without the logging settings, which name a file of Tessera. All variants agree on them. */
 function generatedOptions(): string[] {
-  const found = generatedContainers()
-    .flatMap(({ env }) => env ?? [])
-    .flatMap(({ name: variable, value }) => (variable === 'JAVA_OPTS' && value ? [value] : []));
+  const found = readdirSync(GOLDEN).flatMap((name) => golden(name).match(/(?<=value: )-XX:.*/g) ?? []);
   const options = found.map((value) => value.replace(/ -Dlogback\.\S+/, ''));
   expect(new Set(options).size).toBe(1);
   return options[0]!.split(' ');

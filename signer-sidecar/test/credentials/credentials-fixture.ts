@@ -21,7 +21,7 @@ import { makeTestToken, type TestToken } from '../token/softhsm-fixture.ts';
 export const TEST_PIN = '48151623';
 export const ISSUER = 'https://login.alpha.example';
 
-/** Passwords cost as little as tests can bear; the full count is tried through doors (door.test.ts). */
+/** Passwords cost as little as tests can bear; the full count is tried through doors (door.integration.test.ts). */
 const quick: Partial<HsmTuning> = {
   restartFirstMs: 20,
   restartMaxMs: 100,

@@ -107,7 +107,7 @@ describe.skipIf(findHelm() === undefined)('collector configuration in the chart,
     }
   });
 
-  // What it says is tried by a real one: otelcol.test.ts.
+  // What it says is tried by a real one: otelcol.integration.test.ts.
   test.each(sinks)('OpenTelemetry to %s: buffered on disk, tried again without end', async (sink) => {
     const { name, config } = configOf(await render({ args: collector('OpenTelemetry', sink, endpoints[sink]) }));
     expect(name).toBe('otelcol.yaml');

@@ -1,4 +1,4 @@
-/** The chart's configuration for the OpenTelemetry Collector, by a collector that is built of its modules (../../fixtures/collector/otelcol.ts). */
+/** The chart's configuration for the OpenTelemetry Collector, by a collector that is built of its modules (../../collector/otelcol.ts). */
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,5 +1,6 @@
 import { doorConfigSchema } from '@quorum-operator/common/contracts/door-config.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { goldenDiff } from '@quorum-operator/common/test/golden-diff.ts';
 import { describe, expect, it } from 'vitest';
 import {
   demoConsortium,
@@ -57,7 +58,7 @@ const segmented = demoConsortium({
   ),
 });
 
-/** One fixture a feature; each name is a file in golden/. */
+/** One fixture per feature. The first has a complete golden file; the others have a diff against it. */
 const fixtures: Record<string, NodeObservation> = {
   validator: observe(),
   'member-with-tessera-and-signer': observe({
@@ -174,9 +175,10 @@ describe.each(Object.entries(fixtures))('%s', (name, observation) => {
   it('has nothing in its way', () => expect(decide(observation)).toEqual([]));
 
   it('gets these manifests', async () => {
-    await expect(goldenText(manifests(observation))).toMatchFileSnapshot(
-      `../../../test/golden/quorum-node/${name}.yaml`,
-    );
+    const [base, text] = [goldenText(manifests(fixtures.validator!)), goldenText(manifests(observation))];
+    const file = `../../../test/golden/quorum-node/${name}`;
+    if (name === 'validator') await expect(text).toMatchFileSnapshot(`${file}.yaml`);
+    else await expect(goldenDiff(base, text)).toMatchFileSnapshot(`${file}.diff`);
   });
 
   it('gets a configuration that the door accepts as it is', () => {

@@ -2,6 +2,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import { companionConfigSchema } from '@quorum-operator/common/contracts/companion-config.ts';
 import { tesseraKeysConfigSchema } from '@quorum-operator/common/contracts/tessera-keys-config.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { goldenDiff } from '@quorum-operator/common/test/golden-diff.ts';
 import { describe, expect, it } from 'vitest';
 import { demoConsortium, externalService } from '../../../test/quorum-node/testing.ts';
 import {
@@ -98,7 +99,7 @@ const withEcho = demoConsortium({
   ],
 });
 
-/** One fixture a feature; each name is a file in golden/. */
+/** One fixture per feature. The first has a complete golden file; the others have a diff against it. */
 const fixtures: Record<string, TesseraObservation> = {
   embedded: observe(),
   'two-keys-and-remote-members': observe({
@@ -214,9 +215,10 @@ describe.each(Object.entries(fixtures))('%s', (name, observation) => {
   it('has nothing in its way', () => expect(decide(observation)).toEqual([]));
 
   it('gets these manifests', async () => {
-    await expect(goldenText(manifests(observation))).toMatchFileSnapshot(
-      `../../../test/golden/tessera-node/${name}.yaml`,
-    );
+    const [base, text] = [goldenText(manifests(fixtures.embedded!)), goldenText(manifests(observation))];
+    const file = `../../../test/golden/tessera-node/${name}`;
+    if (name === 'embedded') await expect(text).toMatchFileSnapshot(`${file}.yaml`);
+    else await expect(goldenDiff(base, text)).toMatchFileSnapshot(`${file}.diff`);
   });
 
   it('gets a configuration of documented fields alone', () => {

@@ -8,7 +8,7 @@ import { suspectImage } from './failed-images.ts';
 import type { TesseraObservation } from './observation.ts';
 import { mayServeBeside } from './payloads.ts';
 
-export { failedImages, type OtherManager } from './failed-images.ts';
+export { failedImages } from './failed-images.ts';
 
 export type Rollout =
   | { readonly kind: 'none' }

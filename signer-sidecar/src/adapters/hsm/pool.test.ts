@@ -9,7 +9,7 @@ import { SigningPool } from './pool.ts';
 import { spareSessions } from './sessions.ts';
 import { finishSignature } from './signature.ts';
 
-/** A library in memory whose faults the tests choose; SoftHSM itself is tried in client.test.ts. */
+/** A library in memory whose faults the tests choose; SoftHSM itself is tried in client.integration.test.ts. */
 class FakeLibrary {
   readonly secret = randomBytes(32);
   readonly publicKey = Buffer.from(secp256k1.publicKeyCreate(this.secret, false));

@@ -2,6 +2,7 @@ import { tokenConfigSchema } from '@quorum-operator/common/contracts/token-confi
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { expect, it } from 'vitest';
 import { signer } from '../../../../test/hsm-signer/fixtures.ts';
+import { goldenText } from '../../../../test/workload/golden.ts';
 import { modulePlan } from '../../../domain/gateway/module.ts';
 import { keyOpeningUrl } from '../../../domain/gateway/signer.ts';
 import { frameOf } from '../frame.ts';
@@ -75,9 +76,7 @@ const manifests: Record<string, KubeObject[]> = {
 };
 
 it.each(Object.entries(manifests))('%s: the manifests are as reviewed', async (name, objects) => {
-  await expect(`${JSON.stringify(objects, null, 2)}\n`).toMatchFileSnapshot(
-    `../../../../test/golden/hsm-signer/${name}.json`,
-  );
+  await expect(goldenText(objects)).toMatchFileSnapshot(`../../../../test/golden/hsm-signer/${name}.yaml`);
 });
 
 it("the Job's configuration is one that the Job takes", () => {

@@ -10,6 +10,7 @@ import {
   organizations,
   quorumNode,
 } from '../../../../test/quorum-node/testing.ts';
+import { goldenText } from '../../../../test/workload/golden.ts';
 import { carriedSigner } from '../../quorum-node/observation.ts';
 import { accessOf, doorPlanOf, frameOf as nodeFrameOf, podPlanOf } from '../../quorum-node/plan.ts';
 import { signerService } from '../build/service.ts';
@@ -78,11 +79,9 @@ const deployment = (status: object): KubeObject => ({
 
 describe('a signer with pods of its own', () => {
   it('gets these manifests', async () => {
-    const objects = manifests(placed());
-    const [secret] = objects.filter(({ kind }) => kind === 'Secret');
-    const decoded = JSON.parse(Buffer.from(secret!.data['door.json'], 'base64').toString('utf8'));
-    const text = JSON.stringify([...objects, { decoded }], null, 2);
-    await expect(`${text}\n`).toMatchFileSnapshot('../../../../test/golden/hsm-signer/deployment.json');
+    await expect(goldenText(manifests(placed()))).toMatchFileSnapshot(
+      '../../../../test/golden/hsm-signer/deployment.yaml',
+    );
   });
 
   it('has a configuration that the door accepts: it signs, and has no node', () => {

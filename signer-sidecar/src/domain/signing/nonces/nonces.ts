@@ -31,7 +31,7 @@ import {
   type Waiting,
 } from './nonce-batch.ts';
 
-export type { NonceRequest, PreparedTransaction, StoredTransaction } from './nonce-batch.ts';
+export type { NonceRequest, StoredTransaction } from './nonce-batch.ts';
 
 const MAX_BATCH = 64;
 const FLOOR_TTL_MS = 1_000;
