@@ -15,8 +15,8 @@ import { type Authority, createAuthority, issueCertificate } from '@quorum-opera
 import { savedAs, unlockedKeyFile } from '@quorum-operator/common/test/key-file-fixture.ts';
 import pino from 'pino';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { decryptProperty, encryptProperty } from '../domain/unsealing/jasypt.ts';
-import { provideKeys } from './tessera-keys.ts';
+import { decryptProperty, encryptProperty } from './jasypt.ts';
+import { provideKeys } from './provide-keys.ts';
 
 const rsa = generateKeyPairSync('rsa', { modulusLength: 3072 });
 const sealingKey = rsa.publicKey.export({ type: 'spki', format: 'pem' }).toString();

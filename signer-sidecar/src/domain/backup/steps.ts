@@ -1,0 +1,196 @@
+/** The four steps of a backup Job: copy, write, unpack and prove. */
+import { createHash } from 'node:crypto';
+import { createWriteStream, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { generateX25519Identity, identityToRecipient } from 'age-encryption';
+import type { BackupConfig, BackupStep } from '../../../../common/src/contracts/backup-config.ts';
+import { ARCHIVE_FILE, writeArchive } from '../../../../common/src/formats/backup/archive.ts';
+import {
+  CHAIN_FILE,
+  copyChain,
+  judgeTrial,
+  readCopy,
+  unpackChain,
+} from '../../../../common/src/formats/backup/chain.ts';
+import { type Destination, readManifest, store, storedOf } from '../../../../common/src/formats/backup/destination.ts';
+import { AccessDeniedError, BackupError, type Outcome } from '../../../../common/src/formats/backup/failure.ts';
+import { MANIFEST_FILE, type Manifest, VERIFIED_FILE } from '../../../../common/src/formats/backup/manifest.ts';
+import { judgeDatabase, unpackDatabases } from './embedded.ts';
+import { prove } from './prove.ts';
+import { prune } from './prune.ts';
+import { backupFiles, doorsAnswer } from './sources.ts';
+
+const IDENTITY = 'identity';
+
+/** Names that the operator is told of: its status holds so many. */
+const MAX_TOLD = 30;
+
+/** A node that was stopped for the copy has so long to come back. */
+const DOORS_BACK_MS = 600_000;
+
+export const steps: Readonly<
+  Record<BackupStep, (config: BackupConfig, destination: Destination) => Promise<Outcome | undefined>>
+> = { copy, write, unpack, prove: tryRestore };
+
+/** The recipients and, for the trial, a key that exists in this pod's memory alone; whoever comes first makes it. */
+async function recipientsOf({ recipients, restoreTest, proofDirectory }: BackupConfig): Promise<string[]> {
+  if (!restoreTest) return [...recipients];
+  const file = join(proofDirectory, IDENTITY);
+  // the container that copies chain data has the user id of geth, and shares the pod's group with the others
+  if (!existsSync(file)) writeFileSync(file, await generateX25519Identity(), { mode: 0o640 });
+  return [...recipients, await identityToRecipient(readFileSync(file, 'utf8'))];
+}
+
+export async function copy(config: BackupConfig): Promise<undefined> {
+  mkdirSync(config.spoolDirectory, { recursive: true });
+  await copyChain(config.chain!, await recipientsOf(config), config.spoolDirectory, new Date(config.time)).catch(
+    spoolFailure,
+  );
+  return undefined;
+}
+
+export async function unpack(config: BackupConfig, destination: Destination): Promise<undefined> {
+  const identity = readFileSync(join(config.proofDirectory, IDENTITY), 'utf8');
+  const managers = config.embedded.map(({ name }) => name);
+  if (managers.length > 0) {
+    const databases = await destination.read(`${config.name}/${ARCHIVE_FILE}`);
+    await unpackDatabases(databases, managers, [identity], config.scratchDirectory);
+  }
+  if (!config.chain) return undefined;
+  const { chain } = await readManifest(destination, config.name);
+  if (!chain) throw new BackupError('RestoreFailed', `backup ${config.name} holds no chain data`);
+  const archive = await destination.read(`${config.name}/${chain.file}`);
+  await unpackChain(archive, chain, [identity], config.chain.trialDirectory);
+  return undefined;
+}
+
+export async function write(config: BackupConfig, destination: Destination): Promise<undefined> {
+  const recipients = await recipientsOf(config);
+  // the node that was stopped for the copy may be the one whose door is asked now
+  if (config.chain) await doorsAnswer(config.signers, DOORS_BACK_MS);
+  mkdirSync(config.spoolDirectory, { recursive: true });
+  const spool = join(config.spoolDirectory, ARCHIVE_FILE);
+  const hash = createHash('sha256');
+  let size = 0;
+  const contents = new Set<string>();
+  const files = async function* () {
+    for await (const file of backupFiles(config)) {
+      contents.add(file.content);
+      yield file;
+    }
+  };
+  await pipeline(
+    writeArchive(files(), recipients, new Date(config.time)),
+    async function* (source) {
+      for await (const chunk of source) {
+        hash.update(chunk);
+        size += chunk.length;
+        yield chunk;
+      }
+    },
+    createWriteStream(spool, { mode: 0o600 }),
+  ).catch(spoolFailure);
+  const { snapshot } = config;
+  const manifest: Manifest = {
+    format: 1,
+    name: config.name,
+    backup: `${config.backup.namespace}/${config.backup.name}`,
+    consortium: config.consortium,
+    organization: config.organization,
+    network: config.network,
+    time: config.time,
+    archive: { file: ARCHIVE_FILE, size, sha256: hash.digest('hex') },
+    recipients: config.recipients,
+    contents: [...contents, ...(config.chain ? ['ChainData'] : []), ...(snapshot?.shown ? [snapshot.shown] : [])],
+    restoreTest: config.restoreTest,
+    ...(snapshot ? { snapshot: { name: snapshot.name, node: snapshot.node, unopened: snapshot.unopened } } : {}),
+    ...(config.chain ? { chain: readCopy(config.spoolDirectory) } : {}),
+  };
+  const chain = join(config.spoolDirectory, CHAIN_FILE);
+  await store(destination, manifest, spool, chain);
+  // for the last container, if the credentials may not read
+  if (!config.restoreTest) writeFileSync(join(config.proofDirectory, MANIFEST_FILE), JSON.stringify(manifest));
+  rmSync(spool);
+  rmSync(chain, { force: true });
+  return undefined;
+}
+
+function spoolFailure(error: NodeJS.ErrnoException): never {
+  if (error.code !== 'ENOSPC') throw error;
+  throw new BackupError(
+    'BackupFailed',
+    "the machine's disk is full: the encrypted archive did not fit while it was made",
+  );
+}
+
+/** The manifest as stored. Without a restore test, credentials that may only write are enough. */
+async function readBack(config: BackupConfig, destination: Destination): Promise<Manifest> {
+  try {
+    return await readManifest(destination, config.name);
+  } catch (error) {
+    if (!(error instanceof AccessDeniedError)) throw error;
+    if (config.restoreTest) throw new AccessDeniedError(`the restore test needs permission to read: ${error.message}`);
+    return JSON.parse(readFileSync(join(config.proofDirectory, MANIFEST_FILE), 'utf8')) as Manifest;
+  }
+}
+
+/** Reads back what was written, tries it, and only then lets go of what is too old. */
+async function tryRestore(config: BackupConfig, destination: Destination): Promise<Outcome> {
+  const manifest = await readBack(config, destination);
+  let restoreTriedAt: string | undefined;
+  let { contents } = manifest;
+  if (config.restoreTest) {
+    const identityFile = join(config.proofDirectory, IDENTITY);
+    const identity = readFileSync(identityFile, 'utf8');
+    for (const { name } of config.embedded) await judgeDatabase(config.scratchDirectory, name);
+    const archive = await destination.read(`${config.name}/${ARCHIVE_FILE}`);
+    await prove(archive, manifest, identity, config);
+    if (manifest.chain && config.chain) {
+      const shown = judgeTrial(config.chain.trialDirectory, manifest.chain);
+      contents = contents.map((content) => (content === 'ChainData' ? shown : content));
+    }
+    restoreTriedAt = new Date().toISOString();
+    await destination.putText(`${config.name}/${VERIFIED_FILE}`, `${JSON.stringify({ restoreTriedAt })}\n`);
+  }
+  const { kept, snapshots, failure } = await prune(destination, config, storedOf(manifest, config.restoreTest));
+  const { size, sha256 } = manifest.archive;
+  const { snapshot } = manifest;
+  const untried = snapshot?.unopened && `VolumeSnapshot ${snapshot.name} of ${snapshot.node}: ${snapshot.unopened}`;
+  const outcome: Success = {
+    ok: true,
+    backup: {
+      name: manifest.name,
+      time: manifest.time,
+      size,
+      sha256,
+      verified: restoreTriedAt !== undefined && !untried,
+      ...(restoreTriedAt ? { restoreTriedAt } : {}),
+      ...(untried ? { untried } : {}),
+      contents,
+    },
+    kept: kept.map(({ name, verified }) => ({ name, verified })),
+    ...(snapshots.length > 0 ? { snapshots } : {}),
+    ...(failure === undefined ? {} : { retentionFailure: failure }),
+  };
+  return fitted(outcome, messageBytes(config));
+}
+
+type Success = Extract<Outcome, { ok: true }>;
+
+/**
+ * Bytes that the termination message may have: the kubelet divides 12 KiB equally among a pod's containers, and cuts off the rest.
+ * The pod has up to five, and one per embedded database.
+ */
+function messageBytes({ embedded }: BackupConfig): number {
+  return Math.floor(12_288 / (5 + embedded.length));
+}
+
+/** Names only as many of the kept backups as fit: the operator cannot read a message that was cut off. */
+function fitted(outcome: Success, bytes: number): Success {
+  const { kept } = outcome;
+  for (let count = Math.min(kept.length, MAX_TOLD); ; count -= 1) {
+    const shorter = count < kept.length ? { ...outcome, kept: kept.slice(0, count), keptCount: kept.length } : outcome;
+    if (count <= 1 || Buffer.byteLength(JSON.stringify(shorter)) <= bytes) return shorter;
+  }
+}

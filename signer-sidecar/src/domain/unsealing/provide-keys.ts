@@ -1,0 +1,152 @@
+/** Writes Tessera's key files to memory before it starts. */
+import { randomBytes } from 'node:crypto';
+import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Logger } from 'pino';
+import type { TesseraKeysConfig } from '../../../../common/src/contracts/tessera-keys-config.ts';
+import { parsePrivateKey } from '../../../../common/src/formats/key-file.ts';
+import { publicKeyOf, type SealedKey, sealedKeySchema } from '../../../../common/src/formats/sealed-key.ts';
+import { askDoors, DoorsAwayError, KeyRefusedError } from './doors.ts';
+import { encryptProperty } from './jasypt.ts';
+
+/** Why the keys are not there, in a word for programs: what the container ends with begins with it. */
+export type KeysProblem =
+  | 'KeyRefused'
+  | 'DoorsAway'
+  | 'KeyMissing'
+  | 'KeyInvalid'
+  | 'CredentialsMissing'
+  | 'NotWritten';
+
+/** Nothing of a key is in its text. */
+export class KeysError extends Error {
+  override name = 'KeysError';
+  readonly problem: KeysProblem;
+
+  constructor(problem: KeysProblem, message: string, cause?: unknown) {
+    super(`${problem}: ${message}`, cause === undefined ? undefined : { cause });
+    this.problem = problem;
+  }
+}
+
+/** Writes keys, and configuration and master secret where they are asked for. @throws KeysError */
+export async function provideKeys(config: TesseraKeysConfig, log: Logger): Promise<void> {
+  const until = performance.now() + config.patienceSeconds * 1_000;
+  ensureFolder(config.directory);
+  for (const key of config.keys) {
+    const privateKey = key.source === 'hsmSealed' ? await unsealed(config, key, until, log) : given(key);
+    try {
+      write(join(config.directory, `${key.name}.key`), keyFile(privateKey));
+      write(join(config.directory, `${key.name}.pub`), Buffer.from(key.publicKey));
+    } finally {
+      privateKey.fill(0);
+    }
+    log.info({ name: key.name, publicKey: key.publicKey, source: key.source }, 'the key is in memory');
+  }
+  if (config.credentials !== undefined) writeCredentials(config.credentials, log);
+}
+
+function ensureFolder(directory: string): void {
+  try {
+    mkdirSync(directory, { recursive: true });
+  } catch (error) {
+    throw new KeysError('NotWritten', `${directory} cannot be made (${(error as NodeJS.ErrnoException).code})`);
+  }
+}
+
+type Key = TesseraKeysConfig['keys'][number];
+
+async function unsealed(
+  { node, tls }: TesseraKeysConfig,
+  key: Extract<Key, { source: 'hsmSealed' }>,
+  until: number,
+  log: Logger,
+): Promise<Buffer> {
+  if (tls === undefined) throw new KeysError('KeyInvalid', 'tls is not configured, and sealed keys need it');
+  const sealed = readSealed(key);
+  if (sealed.publicKey !== key.publicKey) {
+    throw new KeysError('KeyInvalid', `${key.sealedFile} holds another key than ${key.publicKey}`);
+  }
+  try {
+    return await askDoors(key.doors, sealed, { node, tls, log, until });
+  } catch (error) {
+    const { message } = error as Error;
+    if (error instanceof KeyRefusedError) throw new KeysError('KeyRefused', message, error);
+    if (error instanceof DoorsAwayError) throw new KeysError('DoorsAway', message, error);
+    throw error;
+  }
+}
+
+function readSealed({ sealedFile }: Extract<Key, { source: 'hsmSealed' }>): SealedKey {
+  let input: unknown;
+  try {
+    input = JSON.parse(readKeyFile(sealedFile).toString('utf8'));
+  } catch (error) {
+    if (error instanceof KeysError) throw error;
+    throw new KeysError('KeyInvalid', `${sealedFile} is not JSON`);
+  }
+  const parsed = sealedKeySchema.safeParse(input);
+  if (parsed.success) return parsed.data;
+  const fields = [...new Set(parsed.error.issues.map((issue) => issue.path.join('.') || issue.code))];
+  throw new KeysError('KeyInvalid', `${sealedFile} is no sealed key: ${fields.join(', ')}`);
+}
+
+function given({ privateKeyFile, publicKey }: Extract<Key, { source: 'secretRef' }>): Buffer {
+  const text = readKeyFile(privateKeyFile);
+  let key: Buffer;
+  try {
+    key = parsePrivateKey(text, privateKeyFile);
+  } catch (error) {
+    throw new KeysError('KeyInvalid', (error as Error).message);
+  } finally {
+    text.fill(0);
+  }
+  if (publicKeyOf(key) === publicKey) return key;
+  throw new KeysError('KeyInvalid', `${privateKeyFile} is not the private key of ${publicKey}`);
+}
+
+function readKeyFile(file: string): Buffer {
+  try {
+    return readFileSync(file);
+  } catch (error) {
+    throw new KeysError('KeyMissing', `${file} cannot be read (${(error as NodeJS.ErrnoException).code})`);
+  }
+}
+
+/** Tessera's format of a key file without a password: it lies in memory, and its encryption would need one beside it. */
+function keyFile(privateKey: Buffer): Buffer {
+  return Buffer.from(JSON.stringify({ type: 'unlocked', data: { bytes: privateKey.toString('base64') } }));
+}
+
+function writeCredentials(credentials: NonNullable<TesseraKeysConfig['credentials']>, log: Logger): void {
+  const { templateFile, passwordFile, configFile, masterSecretFile } = credentials;
+  let password: string;
+  try {
+    // a password may end in anything but a line's end, which editors add
+    password = readFileSync(passwordFile, 'utf8').replace(/\r?\n$/, '');
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    throw new KeysError('CredentialsMissing', `${passwordFile} cannot be read (${code})`);
+  }
+  if (password === '') throw new KeysError('CredentialsMissing', `${passwordFile} is empty`);
+  const template = JSON.parse(readFileSync(templateFile, 'utf8')) as { jdbc?: Record<string, unknown> };
+  if (template.jdbc === undefined) throw new KeysError('CredentialsMissing', `${templateFile} has no jdbc`);
+  const secret = randomBytes(32).toString('base64url');
+  template.jdbc.password = encryptProperty(password, secret);
+  write(masterSecretFile, Buffer.from(secret));
+  write(configFile, Buffer.from(JSON.stringify(template)));
+  log.info({ configFile }, 'the configuration is in memory, its password encrypted');
+}
+
+/** A file that was left by a start before is replaced; group: Tessera's, which is the volume's. */
+function write(file: string, content: Buffer): void {
+  try {
+    rmSync(file, { force: true });
+    writeFileSync(file, content, { mode: 0o440, flag: 'wx' });
+    chmodSync(file, 0o440);
+  } catch (error) {
+    throw new KeysError('NotWritten', `${file} cannot be written (${(error as NodeJS.ErrnoException).code})`);
+  } finally {
+    content.fill(0);
+  }
+}
