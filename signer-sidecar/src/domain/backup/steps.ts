@@ -3,19 +3,19 @@ import { createHash } from 'node:crypto';
 import { createWriteStream, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { generateX25519Identity, identityToRecipient } from 'age-encryption';
-import type { BackupConfig, BackupStep } from '../../../../common/src/contracts/backup-config.ts';
-import { ARCHIVE_FILE, writeArchive } from '../../../../common/src/formats/backup/archive.ts';
+import type { BackupConfig, BackupStep } from '@quorum-operator/common/contracts/backup-config.ts';
+import { ARCHIVE_FILE, writeArchive } from '@quorum-operator/common/formats/backup/archive.ts';
 import {
   CHAIN_FILE,
   copyChain,
   judgeTrial,
   readCopy,
   unpackChain,
-} from '../../../../common/src/formats/backup/chain.ts';
-import { type Destination, readManifest, store, storedOf } from '../../../../common/src/formats/backup/destination.ts';
-import { AccessDeniedError, BackupError, type Outcome } from '../../../../common/src/formats/backup/failure.ts';
-import { MANIFEST_FILE, type Manifest, VERIFIED_FILE } from '../../../../common/src/formats/backup/manifest.ts';
+} from '@quorum-operator/common/formats/backup/chain.ts';
+import { type Destination, readManifest, store, storedOf } from '@quorum-operator/common/formats/backup/destination.ts';
+import { AccessDeniedError, BackupError, type Outcome } from '@quorum-operator/common/formats/backup/failure.ts';
+import { MANIFEST_FILE, type Manifest, VERIFIED_FILE } from '@quorum-operator/common/formats/backup/manifest.ts';
+import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { judgeDatabase, unpackDatabases } from './embedded.ts';
 import { prove } from './prove.ts';
 import { prune } from './prune.ts';

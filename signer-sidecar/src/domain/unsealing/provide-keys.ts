@@ -2,10 +2,10 @@
 import { randomBytes } from 'node:crypto';
 import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { TesseraKeysConfig } from '@quorum-operator/common/contracts/tessera-keys-config.ts';
+import { parsePrivateKey } from '@quorum-operator/common/formats/key-file.ts';
+import { publicKeyOf, type SealedKey, sealedKeySchema } from '@quorum-operator/common/formats/sealed-key.ts';
 import type { Logger } from 'pino';
-import type { TesseraKeysConfig } from '../../../../common/src/contracts/tessera-keys-config.ts';
-import { parsePrivateKey } from '../../../../common/src/formats/key-file.ts';
-import { publicKeyOf, type SealedKey, sealedKeySchema } from '../../../../common/src/formats/sealed-key.ts';
 import { askDoors, DoorsAwayError, KeyRefusedError } from './doors.ts';
 import { encryptProperty } from './jasypt.ts';
 
