@@ -26,7 +26,7 @@ import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import type { Parts } from '@quorum-operator/tools/demo/parts.ts';
 import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
 import { type Issuer, USER_SCOPE } from '@quorum-operator/tools/demo/users.ts';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import type { Attempt } from '../fixtures/client/stream.ts';
 import { BackupPlace } from '../src/scenario/backup-place.ts';
@@ -85,7 +85,8 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
   async function tenMoreAreAcknowledged(): Promise<void> {
     const { length } = await attempts();
     const latest = async (): Promise<Attempt[]> => (await attempts()).slice(length).slice(-10);
-    await expect.poll(latest, PATIENT).toMatchObject(Array(10).fill({ hash: expect.any(String) }));
+    const acknowledged = Array(10).fill({ hash: expect.any(String) });
+    await vi.waitFor(async () => expect(await latest()).toMatchObject(acknowledged), PATIENT);
   }
 
   /** Unfinished pods that have one of the release's images. */
