@@ -50,7 +50,9 @@ export function tallyOf(report: VitestReport, absent: readonly Need[], root: str
         return { failed: [`${name}: skipped, but no need in tools/src/test-run/needs.ts is absent for it`] };
       });
       const isBroken = fileStatus === 'failed' && !tests.some(({ failed }) => failed !== undefined);
-      return isBroken ? [...tests, { failed: [`${file}: ${beginning(message)}`] }] : tests;
+      return isBroken
+        ? [...tests, { failed: [`${file}: ${beginning(message || 'a hook failed, see above')}`] }]
+        : tests;
     }),
   );
 }
