@@ -206,7 +206,8 @@ describe.skipIf(!hasCluster())('the checklist of the example on a real cluster',
     const broken = await report();
     expect(BROKEN.flatMap((wanted) => late(broken, [wanted], since.get(wanted.id)!))).toEqual([]);
     const events = await kubectl('get', 'events', '-A', '--field-selector', 'reason=ControlFailed', '-o', 'json');
-    expect(events).toContain('host.hardened: a debug container was added to the pod');
+    // If the operator sees more than ten of the faults in one pass, it reports them in one event.
+    expect(events).toMatch(/host\.hardened(: a debug container was added to the pod| from Pass to Fail)/);
 
     await regionOf(region);
     await applyManifests(cluster, [rules(ALERTS)]);

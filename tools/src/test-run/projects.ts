@@ -22,11 +22,11 @@ export type Project = keyof typeof PROJECTS;
 
 const CORES = availableParallelism();
 
-/** Unit tests only compute. Integration tests also wait. API tests mostly wait, and each worker has its own API server. */
+/** Integration and API tests also wait, so they get one extra worker. More only add load. Each API worker has its own server. */
 export const WORKERS: Readonly<Record<Project, number>> = {
   unit: CORES,
-  integration: CORES + 2,
-  api: Math.min(CORES + 2, 8),
+  integration: CORES + 1,
+  api: Math.min(CORES + 1, 8),
   e2e: 1,
   production: 1,
 };

@@ -204,7 +204,8 @@ describe('a process that dies or hangs', () => {
   it('recovers when the token files vanish, since each start unpacks them afresh', async () => {
     const hsm = await startReady({}, { ...quick, healthIntervalMs: 200 });
     rmSync(`${token.options.softhsm!.directory}/tokens`, { recursive: true });
-    await vi.waitFor(() => expect(logged.join('')).toMatch(/HSM process ended/), 30_000);
+    // The process crashes or reports a lost session, depending on which call finds the files missing.
+    await vi.waitFor(() => expect(logged.join('')).toMatch(/HSM process (ended|failed)[\s\S]*HSM ready/), 30_000);
     await vi.waitFor(() => expect(hsm.ready()).toBe(true), 30_000);
     await expectGood(hsm, randomBytes(32));
   });
