@@ -232,7 +232,8 @@ describe.skipIf(binary === undefined)('private payloads at a real GoQuorum (GOQU
     const { contractAddress, status, gasUsed } = (await ask('eth_getTransactionReceipt', [result])).result;
     expect([status, gasUsed]).toEqual(['0x1', '0x0']);
     expect(BigInt((await ask('eth_call', [{ to: contractAddress }, 'latest'])).result)).toBe(42n);
-    await until(async () => (await transactionById(store, result))?.transaction.state === 'mined');
+    // A private outcome is stored after the transaction is marked as mined.
+    await until(async () => (await transactionById(store, result))?.transaction.receipt !== undefined);
     const view = (await transactionById(store, result))!;
     expect(view.owner.subject).toBe('alice');
     expect(view.transaction).toMatchObject({ private: true, receipt: { status: 'success', gasUsed: 0 } });
