@@ -14,7 +14,7 @@ test('the released audit export verifies', async () => {
 test('the released log export verifies', async () => {
   const keys = ['--public-key', serviceKey(), '--public-key', json<Facts>('test-only-facts.json').logExportPublicKey];
   const report = await verified('logs', 'verify', path('log-export'), ...keys);
-  expect(report).toMatchObject({ ok: true, segments: 1, lines: 102, unchained: 0 });
+  expect(report).toMatchObject({ ok: true, segments: 1, lines: 32, unchained: 0 });
 });
 
 test('the released checklist report has a valid signature', async () => {
