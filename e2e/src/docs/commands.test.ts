@@ -1,10 +1,10 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
+import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 
-const repository = join(import.meta.dirname, '..', '..', '..');
 const read = (file: string): string => readFileSync(join(repository, file), 'utf8');
 const find = (...patterns: string[]): string[] =>
   globSync(patterns, { cwd: repository }).filter((file) => !file.endsWith('.test.ts'));

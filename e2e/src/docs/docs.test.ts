@@ -1,9 +1,9 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { kindDefinitions } from '@quorum-operator/common/api/crd.ts';
+import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { describe, expect, test } from 'vitest';
 
-const repository = join(import.meta.dirname, '..', '..', '..');
 const docs = join(repository, 'docs');
 const pages = readdirSync(docs, { recursive: true, encoding: 'utf8' })
   .filter((file) => file.endsWith('.md'))

@@ -1,12 +1,13 @@
 import { join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { ensureSystemPrograms } from '@quorum-operator/common/test/programs/system-programs.ts';
 import { type BuiltImage, buildImages, type ImageTarget } from '../images/build.ts';
 import { pushImages } from '../images/push.ts';
 import type { Output } from './output.ts';
 import { type Parts, saveOfficial } from './parts.ts';
 
-export const REPOSITORY = join(import.meta.dirname, '..', '..', '..');
+export const REPOSITORY = repository;
 export const OPERATOR_NAMESPACE = 'quorum-system';
 export const EXAMPLE = join(REPOSITORY, 'examples', 'consortium.yaml');
 

@@ -2,13 +2,12 @@ import { createHash } from 'node:crypto';
 import { cp, link, mkdir, mkdtemp, readdir, readFile, rename, rm, stat, unlink, utimes } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { withLock } from '@quorum-operator/common/test/programs/lock.ts';
+import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { type Bases, prepareBases } from './bases.ts';
 import { type Engine, findEngine, run } from './engine.ts';
 import { unfitNative } from './native.ts';
 
-const ROOT = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../../..');
 export const REPOSITORY = 'quorum-operator.local';
 const KEPT_ARCHIVES = 3;
 
@@ -145,7 +144,7 @@ async function buildOne({ engine, bases, context, target, image, file, log }: On
     if (!(await engine.exists(image))) {
       await engine.build({
         context,
-        dockerfile: path.join(ROOT, 'Dockerfile'),
+        dockerfile: path.join(repository, 'Dockerfile'),
         target,
         image,
         args: { ...bases.args, PROGRAMS: 'from-context' },
@@ -167,7 +166,7 @@ async function fillContext(context: string, targets: ImageTarget[], binaries: Bi
   const programs = targets.filter((target) => TARGETS[target].program);
   await mkdir(path.join(context, 'dist'));
   if (programs.length > 0) {
-    const script = path.join(ROOT, 'scripts/bundle.mjs');
+    const script = path.join(repository, 'scripts/bundle.mjs');
     const output = await run(process.execPath, [script, '--out', path.join(context, 'dist'), ...programs]).catch(
       (e) => {
         throw new Error(`images: ${(e as Error).message}`);
@@ -183,7 +182,7 @@ async function fillContext(context: string, targets: ImageTarget[], binaries: Bi
     const copy = path.join(context, file);
     await mkdir(path.dirname(copy), { recursive: true });
     const around = Object.values(AROUND).find((one) => one.file === file);
-    if (!around) await cp(path.join(ROOT, file), copy);
+    if (!around) await cp(path.join(repository, file), copy);
     else await linkOrCopy(binaries[around.option] as string, copy, around.what);
   }
 }
@@ -197,7 +196,7 @@ async function linkOrCopy(from: string, to: string, what: string): Promise<void>
 /** Hash of everything that a target is made of: its files, its stages in the Dockerfile, its base. */
 async function contentTag(context: string, target: ImageTarget, fingerprint: string): Promise<string> {
   const hash = createHash('sha256').update(`${fingerprint}\n`);
-  hash.update(await readFile(path.join(ROOT, 'Dockerfile')));
+  hash.update(await readFile(path.join(repository, 'Dockerfile')));
   const { program, files } = TARGETS[target];
   const roots: string[] = [...(program ? [`dist/${target}`] : []), ...files];
   for (const root of roots) {

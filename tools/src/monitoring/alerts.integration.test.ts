@@ -2,12 +2,13 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { alerts } from './alerts.ts';
 import type { Case } from './cases/case.ts';
 import { cases } from './cases.ts';
-import { generatedFiles, repository } from './generate.ts';
+import { generatedFiles } from './generate.ts';
 import { ruleFile, runbookOf } from './rules.ts';
 
 const promtool = spawnSync('promtool', ['--version']).status === 0;

@@ -1,12 +1,12 @@
 /** `node tools/src/monitoring/generate.ts`: writes rule file, runbook pages, docs/alerts.md and dashboards; a test compares them with what is there. */
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { alerts } from './alerts.ts';
 import { dashboards } from './dashboards.ts';
 import { alertsPage, ruleFile, runbookOf, runbookPage } from './rules.ts';
-
-export const repository = join(dirname(fileURLToPath(import.meta.url)), '..', '..', '..');
 
 /** Path in the repository to content. */
 export function generatedFiles(): Map<string, string> {
