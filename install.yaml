@@ -453,7 +453,7 @@ spec:
                   maximum: 4503599627370476
                   x-kubernetes-validations:
                     - rule: self != 1
-                      message: "chainId must not be 1, the Ethereum main network: a transaction signed here could be replayed there; choose a number of your own"
+                      message: "chainId must not be 1, the Ethereum main network: a transaction signed here could be replayed there; choose an unused chain ID"
                 networkId:
                   description: Network ID (--networkid). Peers with different IDs reject each other. Defaults to chainId.
                   type: integer
@@ -609,10 +609,10 @@ spec:
                               pattern: ^[-._a-zA-Z0-9]+$
                       x-kubernetes-validations:
                         - rule: has(self.genesis) != has(self.configMapRef)
-                          message: "must have exactly one source of the genesis: write either genesis or configMapRef"
+                          message: "must have exactly one source of the genesis: set either genesis or configMapRef"
                   x-kubernetes-validations:
                     - rule: has(self.create) != has(self.__import__)
-                      message: "must have exactly one of create and import: write create: {} for a new network, import for a running one"
+                      message: "must have exactly one of create and import: set create: {} for a new network, or import for an existing one"
                     - rule: "!has(self.create) || self.create.privacy || !has(self.create.privacyEnhancements) || !self.create.privacyEnhancements"
                       message: "create.privacyEnhancements requires private transactions: remove it, or set create.privacy to true"
                 geth:
@@ -734,9 +734,9 @@ spec:
                       - rule: self.requestTimeoutSeconds > self.blockPeriodSeconds
                         message: "transitions[].requestTimeoutSeconds must be more than blockPeriodSeconds: otherwise each round times out before its block is due"
                       - rule: self.maxRequestTimeoutSeconds >= 5 * self.requestTimeoutSeconds
-                        message: "transitions[].maxRequestTimeoutSeconds must be at least five times requestTimeoutSeconds: below that, validators that lost each other may never meet in one round again"
+                        message: "transitions[].maxRequestTimeoutSeconds must be at least five times requestTimeoutSeconds: with a lower cap, validators may never reach the same round after a partition"
                       - rule: "!has(self.emptyBlockPeriodSeconds) || self.emptyBlockPeriodSeconds <= self.requestTimeoutSeconds"
-                        message: "transitions[].emptyBlockPeriodSeconds must not exceed requestTimeoutSeconds: an idle proposer would be voted out each round and the chain could halt; leave it out"
+                        message: "transitions[].emptyBlockPeriodSeconds must not exceed requestTimeoutSeconds: each round would time out on an idle chain, which can halt it. Lower or remove the field"
                 validators:
                   description: The desired validator set. A new genesis starts with these validators. Later changes are applied by validator votes.
                   type: array
@@ -774,7 +774,7 @@ spec:
                         pattern: ^enode:\/\/[0-9a-fA-F]{128}@[0-9a-zA-Z_.:[\]-]{1,253}:[0-9]{1,5}(\?(discport|raftport)=[0-9]{1,5}(&(discport|raftport)=[0-9]{1,5})?)?$
                     x-kubernetes-validations:
                       - rule: has(self.node) != has(self.address) && has(self.address) == has(self.enode)
-                        message: must be either {organization, node} for a node hosted here or {organization, address, enode} for a remote one
+                        message: must be either {organization, node} for a hosted node or {organization, address, enode} for a remote one
                 organizations:
                   description: The members of the consortium.
                   type: array
@@ -802,10 +802,10 @@ spec:
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                         x-kubernetes-validations:
                           - rule: self == oldSelf
-                            message: "namespace cannot be changed: keys and data live there; add a new organization instead"
+                            message: "namespace cannot be changed: the namespace holds keys and data. Add a new organization instead"
                             reason: FieldValueForbidden
                           - rule: "!self.startsWith('kube-') && self != 'default'"
-                            message: "namespace must belong to the organization alone: write a name other than default and kube-*"
+                            message: "namespace must belong to the organization alone: use a name other than default and kube-*"
                       hosted:
                         description: Whether this cluster runs the nodes of the organization.
                         type: boolean
@@ -898,18 +898,18 @@ spec:
                             maxLength: 65536
                     x-kubernetes-validations:
                       - rule: self.hosted != has(self.remote)
-                        message: "must have remote exactly when hosted is false: remote says how to reach an organization that runs elsewhere"
+                        message: "must have remote exactly when hosted is false: remote holds the addresses of an organization outside this cluster"
                       - rule: self.hosted || !has(self.__namespace__)
-                        message: "namespace is for organizations hosted here: remove it, or write hosted: true"
+                        message: "namespace applies only to hosted organizations: remove it, or set hosted: true"
                       - rule: has(self.__namespace__) == has(oldSelf.__namespace__)
-                        message: "namespace can be neither added nor removed: keys and data live there; add a new organization instead"
+                        message: "namespace can be neither added nor removed: the namespace holds keys and data. Add a new organization instead"
                         reason: FieldValueForbidden
                       - rule: "!has(self.transactionManagers) || self.transactionManagers == 'Shared' || self.hosted"
-                        message: "transactionManagers is for organizations hosted here: remove it, or write hosted: true"
+                        message: "transactionManagers applies only to hosted organizations: remove it, or set hosted: true"
                       - rule: "!has(self.transactionManagers) || self.transactionManagers == 'Shared' || (has(self.__namespace__) ? size(self.__namespace__) <= 55 : size(self.name) <= 22)"
-                        message: "transactionManagers: Namespace makes namespace <namespace>-tessera: write a namespace of 55 characters at most"
+                        message: "transactionManagers: Namespace creates the namespace <namespace>-tessera: use a namespace of 55 characters at most"
                       - rule: "!has(oldSelf.transactionManagers) || oldSelf.transactionManagers == 'Shared' || (has(self.transactionManagers) && self.transactionManagers == 'Namespace')"
-                        message: "transactionManagers: Namespace cannot be taken back: keys live in that namespace, and authorities are changed with it; TesseraNodes with segment: Shared are declared beside it"
+                        message: "transactionManagers: Namespace cannot be reverted: that namespace holds keys and takes part in CA rotation. To run a TesseraNode in the main namespace, set its segment to Shared"
                         reason: FieldValueForbidden
                 discovery:
                   description: How nodes find their peers. Static (default) uses peer lists. Enabled uses the discovery protocol. Immutable.
@@ -920,7 +920,7 @@ spec:
                   default: Static
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "discovery cannot be changed: it is agreed on once for the consortium"
+                      message: "discovery cannot be changed: all members agree on it when the consortium is created"
                       reason: FieldValueForbidden
                 issuerRef:
                   description: A cert-manager issuer that signs certificates instead of the organizations' own CAs.
@@ -989,7 +989,7 @@ spec:
                           pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$
                       x-kubernetes-validations:
                         - rule: "!has(self.date) || !has(self.expires) || self.expires > self.date"
-                          message: "expires must be later than date: write until which day it holds; it fails the checklist from the day after"
+                          message: "expires must be later than date: set it to the last day of validity"
                     governance:
                       description: Governance.
                       type: object
@@ -1028,7 +1028,7 @@ spec:
                           pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$
                       x-kubernetes-validations:
                         - rule: "!has(self.date) || !has(self.expires) || self.expires > self.date"
-                          message: "expires must be later than date: write until which day it holds; it fails the checklist from the day after"
+                          message: "expires must be later than date: set it to the last day of validity"
                     intellectualProperty:
                       description: Ownership of intellectual property.
                       type: object
@@ -1067,7 +1067,7 @@ spec:
                           pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$
                       x-kubernetes-validations:
                         - rule: "!has(self.date) || !has(self.expires) || self.expires > self.date"
-                          message: "expires must be later than date: write until which day it holds; it fails the checklist from the day after"
+                          message: "expires must be later than date: set it to the last day of validity"
                     liability:
                       description: Liability.
                       type: object
@@ -1106,7 +1106,7 @@ spec:
                           pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$
                       x-kubernetes-validations:
                         - rule: "!has(self.date) || !has(self.expires) || self.expires > self.date"
-                          message: "expires must be later than date: write until which day it holds; it fails the checklist from the day after"
+                          message: "expires must be later than date: set it to the last day of validity"
                     memberships:
                       description: Memberships.
                       type: object
@@ -1145,7 +1145,7 @@ spec:
                           pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$
                       x-kubernetes-validations:
                         - rule: "!has(self.date) || !has(self.expires) || self.expires > self.date"
-                          message: "expires must be later than date: write until which day it holds; it fails the checklist from the day after"
+                          message: "expires must be later than date: set it to the last day of validity"
                     activities:
                       description: Activities.
                       type: object
@@ -1184,7 +1184,7 @@ spec:
                           pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$
                       x-kubernetes-validations:
                         - rule: "!has(self.date) || !has(self.expires) || self.expires > self.date"
-                          message: "expires must be later than date: write until which day it holds; it fails the checklist from the day after"
+                          message: "expires must be later than date: set it to the last day of validity"
                 attestations:
                   description: Attestations for controls that the operator cannot check. The operator warns 30 days before an attestation expires. After it expires, its control fails.
                   type: array
@@ -1251,7 +1251,7 @@ spec:
                         pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$
                     x-kubernetes-validations:
                       - rule: self.expires > self.date
-                        message: "expires must be later than date: write until which day it holds; it fails the checklist from the day after"
+                        message: "expires must be later than date: set it to the last day of validity"
                 rollout:
                   description: Rollout settings for all nodes of the consortium.
                   type: object
@@ -1264,37 +1264,37 @@ spec:
                   type: boolean
               x-kubernetes-validations:
                 - rule: "!has(self.transitions) || self.transitions.filter(t, has(t.algorithm)).size() <= (self.consensus.algorithm == 'IBFT' ? 1 : 0)"
-                  message: "transitions[].algorithm is for one change of an IBFT network to QBFT: leave it out where consensus.algorithm is not IBFT, and write it once"
+                  message: "transitions[].algorithm switches an IBFT network to QBFT: set it in at most one entry, and only if consensus.algorithm is IBFT"
                 - rule: "!has(self.transitions) || self.consensus.algorithm != 'Raft'"
-                  message: "transitions are for QBFT and IBFT: Raft has none of these settings"
+                  message: "transitions require QBFT or IBFT: remove them from a Raft network"
                 - rule: "!has(self.transitions) || self.transitions.all(t, !has(t.confirmedBy) || t.confirmedBy.all(c, self.organizations.exists(o, o.name == c && !o.hosted)))"
-                  message: "transitions[].confirmedBy must name organizations that run elsewhere: the nodes of those hosted here are asked by the operator"
+                  message: "transitions[].confirmedBy must name remote organizations: the operator checks the nodes of hosted organizations itself"
                 - rule: "!has(oldSelf.transitions) || oldSelf.transitions.size() == 0 || (has(self.transitions) && self.transitions.size() > 0)"
-                  message: "transitions cannot become empty: nodes that had one refuse to start without any; to take a future one back, write the settings of today into it"
+                  message: "transitions cannot become empty: a node that had a transition does not start without one. To cancel a future transition, give it the current settings"
                 - rule: has(self.genesis.__import__) || !has(self.geth) || (!has(self.geth.blockPeriodSeconds) && !has(self.geth.requestTimeoutSeconds))
                   message: "geth.blockPeriodSeconds and geth.requestTimeoutSeconds apply only to an imported genesis: set them in consensus, or change them with transitions"
                 - rule: self.consensus.algorithm != 'Raft' || (self.environment == 'Development' && self.organizations.size() == 1)
-                  message: "consensus.algorithm must be QBFT or IBFT: Raft lets a single faulty organization rewrite the chain, so it is for one organization in environment Development only"
+                  message: "consensus.algorithm must be QBFT or IBFT: Raft lets a single faulty organization rewrite the chain, so it is allowed only with one organization in environment Development"
                 - rule: self.environment == 'Development' || has(self.genesis.__import__) || self.validators.size() >= 4
-                  message: "validators must be at least 4 outside environment Development: with fewer no fault is tolerated (n >= 3f + 1)"
+                  message: "validators must be at least 4 outside environment Development: a smaller network tolerates no failure (n >= 3f + 1)"
                 - rule: self.environment == 'Development' || has(self.genesis.__import__) || self.organizations.all(o, self.validators.filter(v, v.organization == o.name).size() <= (self.validators.size() - 1) / 3)
                   message: "validators must be spread: no organization may hold more than f = floor((n - 1) / 3) of them outside environment Development, or it alone could halt the chain"
                 - rule: self.validators.all(v, self.organizations.exists(o, o.name == v.organization))
                   message: validators[].organization must name an entry of organizations
                 - rule: self.validators.all(v, self.organizations.all(o, o.name != v.organization || o.hosted == has(v.node)))
-                  message: validators of an organization hosted here must be {organization, node}, those of a remote one {organization, address, enode}
+                  message: validators must be {organization, node} for a hosted organization, and {organization, address, enode} for a remote organization
                 - rule: "self.validators.all(v, self.validators.exists_one(w, w.organization == v.organization && (has(v.node) ? has(w.node) && w.node == v.node : has(w.address) && has(v.address) && w.address == v.address)))"
                   message: validators must not name the same node twice
                 - rule: self.organizations.all(o, !has(o.__namespace__) || self.organizations.exists_one(p, has(p.__namespace__) && p.__namespace__ == o.__namespace__))
-                  message: "organizations must not share a namespace: give each one of its own"
+                  message: "organizations must not share a namespace: use one namespace per organization"
                 - rule: "!has(self.attestations) || self.attestations.all(a, a.subject == '' || self.organizations.exists(o, o.name == a.subject))"
                   message: attestations[].subject must name an entry of organizations, or be left out for the whole consortium
                 - rule: has(self.genesis.__import__) || self.consensus.maxRequestTimeoutSeconds >= 5 * self.consensus.requestTimeoutSeconds
-                  message: "consensus.maxRequestTimeoutSeconds must be at least five times requestTimeoutSeconds: below that, validators that lost each other may never meet in one round again"
+                  message: "consensus.maxRequestTimeoutSeconds must be at least five times requestTimeoutSeconds: with a lower cap, validators may never reach the same round after a partition"
                 - rule: has(self.genesis.__import__) || self.consensus.requestTimeoutSeconds > self.consensus.blockPeriodSeconds
                   message: "consensus.requestTimeoutSeconds must be more than blockPeriodSeconds: otherwise each round times out before its block is due"
                 - rule: has(self.genesis.__import__) || !has(self.consensus.emptyBlockPeriodSeconds) || self.consensus.emptyBlockPeriodSeconds <= self.consensus.requestTimeoutSeconds
-                  message: "consensus.emptyBlockPeriodSeconds must not exceed requestTimeoutSeconds: an idle proposer would be voted out each round and the chain could halt; leave it out"
+                  message: "consensus.emptyBlockPeriodSeconds must not exceed requestTimeoutSeconds: each round would time out on an idle chain, which can halt it. Lower or remove the field"
             status:
               description: Last observed state of the Consortium. Written by the operator.
               type: object
@@ -1719,19 +1719,19 @@ spec:
                 observedGeneration: -1
           x-kubernetes-validations:
             - rule: self.metadata.name.size() <= 32 && !self.metadata.name.contains('.')
-              message: "metadata.name must be a DNS label of at most 32 characters: names of child objects are made from it"
+              message: "metadata.name must be a DNS label of at most 32 characters: it is the prefix of the names of child objects"
             - rule: (has(self.spec.transitions) == has(oldSelf.spec.transitions) && (!has(self.spec.transitions) || self.spec.transitions == oldSelf.spec.transitions)) || !has(oldSelf.status) || !has(oldSelf.status.transitions) || oldSelf.status.transitions.all(t, !t.passed || (has(self.spec.transitions) && self.spec.transitions.exists(s, s.block == t.block && s.blockPeriodSeconds == t.blockPeriodSeconds && s.requestTimeoutSeconds == t.requestTimeoutSeconds && s.maxRequestTimeoutSeconds == t.maxRequestTimeoutSeconds && has(s.emptyBlockPeriodSeconds) == has(t.emptyBlockPeriodSeconds) && (!has(s.emptyBlockPeriodSeconds) || s.emptyBlockPeriodSeconds == t.emptyBlockPeriodSeconds) && has(s.epochLength) == has(t.epochLength) && (!has(s.epochLength) || s.epochLength == t.epochLength) && has(s.algorithm) == has(t.algorithm) && (!has(s.algorithm) || s.algorithm == t.algorithm))))
-              message: "transitions whose block has passed cannot be changed or removed: blocks were made by them; leave them as status.transitions shows them, and add another one for a future block"
+              message: "transitions whose block has passed cannot be changed or removed: existing blocks depend on them. Restore the entries from status.transitions, and add a new entry for a future block"
             - rule: self.spec.chainId == oldSelf.spec.chainId || (has(self.spec.genesis.__import__) && has(oldSelf.spec.genesis.__import__) && (!has(oldSelf.status) || !has(oldSelf.status.genesis) || (!has(oldSelf.status.genesis.inUse) && !has(oldSelf.status.genesis.hash))))
-              message: "chainId cannot be changed: it defines the genesis, and only an import that no node has started on can be corrected; a network with another genesis is a new Consortium"
+              message: "chainId cannot be changed: it defines the genesis. An imported genesis can be corrected until the first node starts. Otherwise, create a new Consortium"
               reason: FieldValueForbidden
               fieldPath: .spec.chainId
             - rule: self.spec.consensus == oldSelf.spec.consensus || (has(self.spec.genesis.__import__) && has(oldSelf.spec.genesis.__import__) && (!has(oldSelf.status) || !has(oldSelf.status.genesis) || (!has(oldSelf.status.genesis.inUse) && !has(oldSelf.status.genesis.hash))))
-              message: "consensus cannot be changed: it defines the genesis, and only an import that no node has started on can be corrected; a network with another genesis is a new Consortium"
+              message: "consensus cannot be changed: it defines the genesis. An imported genesis can be corrected until the first node starts. Otherwise, create a new Consortium"
               reason: FieldValueForbidden
               fieldPath: .spec.consensus
             - rule: self.spec.genesis == oldSelf.spec.genesis || (has(self.spec.genesis.__import__) && has(oldSelf.spec.genesis.__import__) && (!has(oldSelf.status) || !has(oldSelf.status.genesis) || (!has(oldSelf.status.genesis.inUse) && !has(oldSelf.status.genesis.hash))))
-              message: "genesis cannot be changed: it defines the genesis, and only an import that no node has started on can be corrected; a network with another genesis is a new Consortium"
+              message: "genesis cannot be changed: it defines the genesis. An imported genesis can be corrected until the first node starts. Otherwise, create a new Consortium"
               reason: FieldValueForbidden
               fieldPath: .spec.genesis
 ---
@@ -2105,7 +2105,7 @@ spec:
                             maxLength: 1024
                         x-kubernetes-validations:
                           - rule: "!self.name.matches('^(LD_|NODE_|UV_|PATH$|SOFTHSM2_CONF$)')"
-                            message: "name must not begin with LD_, NODE_ or UV_, nor be PATH or SOFTHSM2_CONF: these steer the process itself"
+                            message: "name must not begin with LD_, NODE_ or UV_, nor be PATH or SOFTHSM2_CONF: these variables control the process itself"
                     egress:
                       description: Network addresses of the HSM. NetworkPolicies allow the module to connect to these addresses and no others.
                       type: array
@@ -2168,7 +2168,7 @@ spec:
                       pattern: ^[ -~]+$
                       x-kubernetes-validations:
                         - rule: self == oldSelf
-                          message: "token.label cannot be changed: the keys live in that token; create another HsmSigner for another token"
+                          message: "token.label cannot be changed: that token holds the keys. Create a new HsmSigner to use another token"
                           reason: FieldValueForbidden
                     serial:
                       description: Serial number of the original token. Required if two tokens have the same label. Not allowed with SoftHSM. To move to another device, use `replacements`.
@@ -2178,7 +2178,7 @@ spec:
                       pattern: ^[ -~]+$
                       x-kubernetes-validations:
                         - rule: self == oldSelf
-                          message: "token.serial cannot be changed: the keys live in that token; create another HsmSigner for another token"
+                          message: "token.serial cannot be changed: that token holds the keys. Create a new HsmSigner to use another token"
                           reason: FieldValueForbidden
                     service:
                       description: The service token, which signs audit log checkpoints. It is a separate token, or the same token with another user. Its PIN is `service-pin`.
@@ -2238,10 +2238,10 @@ spec:
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                   x-kubernetes-validations:
                     - rule: has(self.label) == has(oldSelf.label)
-                      message: "label can be neither added nor removed: the keys live in that token; create another HsmSigner for another token"
+                      message: "label can be neither added nor removed: that token holds the keys. Create a new HsmSigner to use another token"
                       reason: FieldValueForbidden
                     - rule: has(self.serial) == has(oldSelf.serial)
-                      message: "serial can be neither added nor removed: the keys live in that token; create another HsmSigner for another token"
+                      message: "serial can be neither added nor removed: that token holds the keys. Create a new HsmSigner to use another token"
                       reason: FieldValueForbidden
                 keys:
                   description: Accounts of the organization, one key each. The key of a new entry is generated in the token, unless the entry sets `imported`.
@@ -2483,10 +2483,10 @@ spec:
                                 pattern: ^(rpc:\/\/((\*|[a-zA-Z][a-zA-Z0-9]*)([_.](\*|[a-zA-Z][a-zA-Z0-9_]*)?)?|[_.](\*|[a-zA-Z][a-zA-Z0-9_]*))|signer:admin|ledger:admin)$
                           x-kubernetes-validations:
                             - rule: has(self.subjects) || has(self.groups) || has(self.roles)
-                              message: "must say who gets the scopes: set subjects, groups or roles"
+                              message: "must select who gets the scopes: set subjects, groups or roles"
                     x-kubernetes-validations:
                       - rule: "(has(self.jwks) ? 1 : 0) + (has(self.jwksConfigMapRef) ? 1 : 0) + (has(self.discovery) ? 1 : 0) + (has(self.jwksUri) ? 1 : 0) + (has(self.kubernetes) ? 1 : 0) == 1"
-                        message: "must have exactly one source of keys: write either jwks or jwksConfigMapRef, or one of discovery, jwksUri and kubernetes"
+                        message: "must have exactly one source of keys: set either jwks or jwksConfigMapRef, or one of discovery, jwksUri and kubernetes"
                       - rule: "!has(self.discovery) || self.issuer.startsWith('https://')"
                         message: discovery needs an issuer that begins with https://; for another issuer, set jwksUri
                       - rule: "!has(self.caConfigMapRef) || has(self.discovery) || has(self.jwksUri)"
@@ -2694,7 +2694,7 @@ spec:
                               pattern: ^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$
                           x-kubernetes-validations:
                             - rule: self.from != self.to
-                              message: 'from and to must differ: for the whole day write from "00:00" and to "24:00", or leave both out'
+                              message: 'from and to must differ: for the whole day, use from: "00:00" and to: "24:00", or omit both'
                       timeZone:
                         description: Time zone for hours and for the daily limits, for example Europe/Berlin.
                         type: string
@@ -2704,11 +2704,11 @@ spec:
                         pattern: ^[A-Za-z][A-Za-z0-9_+-]*(\/[A-Za-z0-9_+-]+)*$
                     x-kubernetes-validations:
                       - rule: "has(self.everyone) ? !has(self.users) && !has(self.roles) : has(self.users) || has(self.roles)"
-                        message: "must say whom it allows something to: write users, roles or both, or write everyone: true alone"
+                        message: "must select who it applies to: set users, roles or both, or only everyone: true"
                       - rule: "!has(self.verifyingContracts) || 'eth_signTypedData_v4' in self.methods"
-                        message: "verifyingContracts is about typed data: write eth_signTypedData_v4 into methods, or leave it out"
+                        message: "verifyingContracts applies only to typed data: add eth_signTypedData_v4 to methods, or remove the field"
                       - rule: self.methods.exists(m, m in ['eth_sendTransaction', 'eth_signTransaction']) || !(has(self.receivers) || has(self.selectors) || has(self.maxValuePerTransaction) || has(self.maxValuePerDay) || has(self.maxValuePerUserAndDay) || self.contractCreation || self.privateTransactions)
-                        message: "receivers, selectors, values, contractCreation and privateTransactions are about transactions: write eth_sendTransaction into methods, or leave them out"
+                        message: "receivers, selectors, values, contractCreation and privateTransactions apply only to transactions: add eth_sendTransaction to methods, or remove these fields"
                 sessions:
                   description: Signing sessions. A user opens a session with their password, then signs without sending the password again.
                   type: object
@@ -2765,7 +2765,7 @@ spec:
                                     - multipleOf: 1
                               x-kubernetes-validations:
                                 - rule: "(type(self) == string ? quantity(self) : quantity('0').add(int(self))).compareTo((type(oldSelf) == string ? quantity(oldSelf) : quantity('0').add(int(oldSelf)))) >= 0"
-                                  message: "size must not shrink: volumes only grow; keep the old size or write a larger one"
+                                  message: "size must not shrink: volumes only grow; keep the current size or increase it"
                             storageClassName:
                               description: StorageClass of the volume. Defaults to the cluster's default StorageClass.
                               type: string
@@ -2795,7 +2795,7 @@ spec:
                           maxLength: 253
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-zA-Z0-9]([-a-zA-Z0-9.]*[a-zA-Z0-9])?$')
-                              message: "host must be a host name alone, not a connection string: port, name and user have fields of their own, and the password belongs in the Secret of passwordSecretRef"
+                              message: "host must be a host name, not a connection string: port, name and user are separate fields, and the password belongs in the Secret of passwordSecretRef"
                         port:
                           description: TCP port.
                           type: integer
@@ -2890,12 +2890,12 @@ spec:
                             maxLength: 63
                           x-kubernetes-validations:
                             - rule: self.size() > 0
-                              message: "podLabels must hold a label: without any they would mean every pod of the namespace"
+                              message: "podLabels must have at least one label: an empty selector matches every pod in the namespace"
                       x-kubernetes-validations:
                         - rule: "!has(self.podLabels) || self.host.matches('^[^./:]+[.][^./:]+[.]svc([.][^/:]+)?$')"
-                          message: "podLabels are for a server in this cluster: write host as its Service, <service>.<namespace>.svc, or leave podLabels out"
+                          message: "podLabels apply only to a server in this cluster: set host to <service>.<namespace>.svc, or remove podLabels"
                         - rule: has(self.passwordSecretRef) != has(self.certificate)
-                          message: "must authenticate in exactly one way: write either certificate or passwordSecretRef"
+                          message: "must authenticate in exactly one way: set either certificate or passwordSecretRef"
                     embedded:
                       description: An embedded Postgres on the node's volume, for a signer that only one node uses.
                       type: object
@@ -3258,21 +3258,21 @@ spec:
                   default: Retain
               x-kubernetes-validations:
                 - rule: self.environment == 'Development' || (has(self.module) && has(self.module.image))
-                  message: "module.image must be set: only environment Development has a default image; write <registry>/<name>:<tag>@sha256:<digest>"
+                  message: "module.image must be set: only environment Development has a default image; use <registry>/<name>:<tag>@sha256:<digest>"
                   reason: FieldValueRequired
                 - rule: self.environment == 'Development' || !(has(self.module) && has(self.module.image)) || self.module.image.contains('@sha256:')
-                  message: "module.image must be pinned by digest outside environment Development: write <registry>/<name>:<tag>@sha256:<digest>"
+                  message: "module.image must be pinned by digest outside environment Development: use <registry>/<name>:<tag>@sha256:<digest>"
                 - rule: self.environment == 'Development' || !self.module.path.contains('softhsm')
-                  message: "module.path must lead to your HSM's PKCS#11 library: SoftHSM keeps keys in files, so it is for environment Development"
+                  message: "module.path must be the PKCS#11 library of your HSM: SoftHSM stores keys in files, so it is allowed only in environment Development"
                 - rule: "!self.module.path.contains('softhsm') || !has(self.token.serial)"
-                  message: "token.serial is for tokens that there are already: SoftHSM chooses the serials of those that are made here"
+                  message: "token.serial applies only to existing tokens: remove it, because SoftHSM assigns the serials of the tokens that the operator creates"
                 - rule: "!self.module.path.contains('softhsm') || !has(self.token.replacements)"
-                  message: "token.replacements is for devices: a SoftHSM token is restored with its Secret and keeps its serial"
+                  message: "token.replacements does not apply to SoftHSM: a SoftHSM token is restored with its Secret and keeps its serial"
                 - rule: self.module.path.contains('softhsm') || has(self.module.image)
-                  message: "module.image must name the image that holds module.path: there is a default for SoftHSM only"
+                  message: "module.image must name the image that holds module.path: only SoftHSM has a default image"
                   reason: FieldValueRequired
                 - rule: self.module.path.contains('softhsm') || has(self.token.pinSecretRef)
-                  message: "token.pinSecretRef must be set for a module other than SoftHSM: name a Secret with keys service-pin and account-pin, the PINs that the HSM knows"
+                  message: "token.pinSecretRef must be set for a module other than SoftHSM: name a Secret that holds the HSM PINs in the keys service-pin and account-pin"
                   reason: FieldValueRequired
                 - rule: self.environment == 'Development' || has(self.token.pinSecretRef)
                   message: "token.pinSecretRef must be set outside environment Development: name a Secret with keys service-pin and account-pin"
@@ -3280,14 +3280,14 @@ spec:
                 - rule: self.placement == 'Sidecar' || !has(self.database.embedded)
                   message: "placement Deployment needs database.postgres (or database.provision in Development): its pods share accounts and nonces"
                 - rule: self.environment == 'Development' || !has(self.database.provision)
-                  message: "database.provision is for environment Development: write database.postgres and name a server that is replicated and backed up"
+                  message: "database.provision is allowed only in environment Development: set database.postgres to a server that is replicated and backed up"
                 - rule: self.environment == 'Development' || !has(self.database.postgres) || has(self.database.postgres.cidrs) || self.database.postgres.host.matches('^([0-9]{1,3}([.][0-9]{1,3}){3}|[^./:]+[.][^./:]+[.]svc([.][^/:]+)?)$')
-                  message: "database.postgres.cidrs must be set outside environment Development for a host outside the cluster: a NetworkPolicy knows no names, and would open the port to every address; write the address ranges of the server"
+                  message: "database.postgres.cidrs must be set outside environment Development for a host outside the cluster: a NetworkPolicy cannot match a host name and would allow every address. List the address ranges of the server"
                   reason: FieldValueRequired
                 - rule: self.environment == 'Development' || !has(self.module.daemon) || !has(self.module.daemon.image) || self.module.daemon.image.contains('@sha256:')
-                  message: "module.daemon.image must be pinned by digest outside environment Development: write <registry>/<name>:<tag>@sha256:<digest>"
+                  message: "module.daemon.image must be pinned by digest outside environment Development: use <registry>/<name>:<tag>@sha256:<digest>"
                 - rule: "!has(self.module.daemon) || !has(self.module.config) || !has(self.module.config.secretRef) || !has(self.token.pinSecretRef) || self.module.config.secretRef.name != self.token.pinSecretRef.name"
-                  message: "module.config.secretRef must not be the Secret of token.pinSecretRef, because the daemon mounts it: keep the PINs in a Secret of their own"
+                  message: "module.config.secretRef must not be the Secret of token.pinSecretRef, because the daemon mounts it: keep the PINs in a separate Secret"
                 - rule: self.policies.all(p, p.accounts.all(a, a == '*' || self.keys.exists(k, k.name == a)))
                   message: policies[].accounts must name entries of spec.keys, or "*" for all accounts
             status:
@@ -3755,7 +3755,7 @@ spec:
                 observedGeneration: -1
           x-kubernetes-validations:
             - rule: self.metadata.name.size() <= 40 && !self.metadata.name.contains('.')
-              message: "metadata.name must be a DNS label of at most 40 characters: names of child objects are made from it"
+              message: "metadata.name must be a DNS label of at most 40 characters: it is the prefix of the names of child objects"
 ---
 # Source: quorum-operator/templates/crds/quorumbackups.yaml
 # Generated by `npm run generate` from common/src/api. Do not edit.
@@ -3892,7 +3892,7 @@ spec:
                   maxLength: 100
                   x-kubernetes-validations:
                     - rule: self.matches('^(@(hourly|daily|weekly|monthly)|[-0-9*,/]+ [-0-9*,/]+ [-0-9*,/]+ [-0-9*,/]+ [-0-9*,/]+)$')
-                      message: schedule must have five fields (minute hour day month weekday) of digits, *, -, / and commas, or be @hourly, @daily, @weekly or @monthly; "0 3 * * *" is every night at three, UTC
+                      message: schedule must have five fields (minute hour day month weekday) of digits, *, -, / and commas, or be @hourly, @daily, @weekly or @monthly; "0 3 * * *" runs daily at 03:00 UTC
                 recipients:
                   description: age public keys that backups are encrypted to. Any one of the matching identities (private keys) decrypts a backup. Keep the identities outside the cluster.
                   type: array
@@ -3905,7 +3905,7 @@ spec:
                     maxLength: 128
                     x-kubernetes-validations:
                       - rule: "!self.upperAscii().startsWith('AGE-SECRET-KEY-')"
-                        message: "recipients holds an identity, which is the secret half: keep it off the cluster, make a new pair since this one was shown, and write its public half (age1…, as age-keygen -y prints it)"
+                        message: "recipients contains a private age key, which is now exposed: generate a new key pair, keep the private key outside the cluster, and list the public key (age1…, printed by age-keygen -y)"
                       - rule: self.upperAscii().startsWith('AGE-SECRET-KEY-') || self.matches('^age1[02-9ac-hj-np-z]{58}$')
                         message: "recipients must hold age public keys: age1 and 58 characters, as age-keygen prints them"
                 destination:
@@ -3938,9 +3938,9 @@ spec:
                           maxLength: 512
                           x-kubernetes-validations:
                             - rule: self.startsWith('https://')
-                              message: "endpoint must begin with https://: a backup is not sent in the open; a server with a certificate of your own authority is named by caBundle"
+                              message: "endpoint must begin with https://: backups are sent only over TLS. For a server with a private CA, set caBundle"
                             - rule: "!self.startsWith('https://') || self.matches('^https://[a-zA-Z0-9.-]+(:[0-9]{1,5})?/?$')"
-                              message: "endpoint must be the URL of the server alone: bucket and prefix have fields of their own"
+                              message: "endpoint must be a URL without a path: bucket and prefix are separate fields"
                         bucket:
                           description: Name of the bucket, which must exist.
                           type: string
@@ -4027,7 +4027,7 @@ spec:
                           message: s3 must have exactly one of credentialsSecretRef (access keys) and webIdentity (a role)
                   x-kubernetes-validations:
                     - rule: has(self.volume) != has(self.s3)
-                      message: "destination must be exactly one of volume and s3: make a second QuorumBackup for a second place"
+                      message: "destination must be exactly one of volume and s3: create another QuorumBackup for a second destination"
                 retention:
                   description: Retention policy. The last verified backup is never deleted.
                   type: object
@@ -4412,7 +4412,7 @@ spec:
                       optionalOldSelf: true
                       message: "requests.memory must not exceed limits.memory: lower the request or raise the limit"
                     - rule: "!has(self.limits) || !has(self.limits.memory) || (type(self.limits.memory) == string ? quantity(self.limits.memory) : quantity('0').add(int(self.limits.memory))).compareTo(quantity('1Gi')) >= 0"
-                      message: "limits.memory must be at least 1Gi: the trial of a restore takes 768Mi besides the largest database, which it loads into memory"
+                      message: "limits.memory must be at least 1Gi: the restore test needs 768Mi plus the size of the largest database, which it loads into memory"
                 suspend:
                   description: Suspends new backups while true. Existing backups are kept.
                   type: boolean
@@ -4742,7 +4742,7 @@ spec:
                 observedGeneration: -1
           x-kubernetes-validations:
             - rule: self.metadata.name.size() <= 40 && !self.metadata.name.contains('.')
-              message: "metadata.name must be a DNS label of at most 40 characters: names of child objects are made from it"
+              message: "metadata.name must be a DNS label of at most 40 characters: it is the prefix of the names of child objects"
 ---
 # Source: quorum-operator/templates/crds/quorumnodes.yaml
 # Generated by `npm run generate` from common/src/api. Do not edit.
@@ -5150,10 +5150,10 @@ spec:
                                     pattern: ^(rpc:\/\/((\*|[a-zA-Z][a-zA-Z0-9]*)([_.](\*|[a-zA-Z][a-zA-Z0-9_]*)?)?|[_.](\*|[a-zA-Z][a-zA-Z0-9_]*))|signer:admin|ledger:admin)$
                               x-kubernetes-validations:
                                 - rule: has(self.subjects) || has(self.groups) || has(self.roles)
-                                  message: "must say who gets the scopes: set subjects, groups or roles"
+                                  message: "must select who gets the scopes: set subjects, groups or roles"
                         x-kubernetes-validations:
                           - rule: "(has(self.jwks) ? 1 : 0) + (has(self.jwksConfigMapRef) ? 1 : 0) + (has(self.discovery) ? 1 : 0) + (has(self.jwksUri) ? 1 : 0) + (has(self.kubernetes) ? 1 : 0) == 1"
-                            message: "must have exactly one source of keys: write either jwks or jwksConfigMapRef, or one of discovery, jwksUri and kubernetes"
+                            message: "must have exactly one source of keys: set either jwks or jwksConfigMapRef, or one of discovery, jwksUri and kubernetes"
                           - rule: "!has(self.discovery) || self.issuer.startsWith('https://')"
                             message: discovery needs an issuer that begins with https://; for another issuer, set jwksUri
                           - rule: "!has(self.caConfigMapRef) || has(self.discovery) || has(self.jwksUri)"
@@ -5296,7 +5296,7 @@ spec:
                             - multipleOf: 1
                       x-kubernetes-validations:
                         - rule: "(type(self) == string ? quantity(self) : quantity('0').add(int(self))).compareTo((type(oldSelf) == string ? quantity(oldSelf) : quantity('0').add(int(oldSelf)))) >= 0"
-                          message: "size must not shrink: volumes only grow; keep the old size or write a larger one"
+                          message: "size must not shrink: volumes only grow; keep the current size or increase it"
                     storageClassName:
                       description: StorageClass of the volume. Defaults to the cluster's default StorageClass.
                       type: string
@@ -5341,7 +5341,7 @@ spec:
                       default: InPlace
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "adopt cannot be changed: the data was taken over once; create a new resource"
+                      message: "adopt cannot be changed: a node adopts data only once. Create a new resource"
                       reason: FieldValueForbidden
                 resources:
                   description: CPU and memory of the main container.
@@ -5696,7 +5696,7 @@ spec:
                     maxLength: 256
                     x-kubernetes-validations:
                       - rule: self.matches('^--[a-z0-9][-a-z0-9.]*(=[^ ]*)?$') && !self.matches('^--(unlock|password|keystore|allow-insecure|personal|signer|usb|nousb|pcsc|plugins|account-plugin|raft|http|ws|rpc|graphql|ipc|noipc|authrpc|js|exec|preload|dev|config|datadir|nodekey|bootnodes|nodiscover|discovery|v5disc|netrestrict|nat|port|mine|miner|istanbul|permissioned|ptm|qlight|multitenancy|revertreason|immutabilitythreshold|emitcheckpoints|privacymarker|metrics|pprof|verbosity|vmodule|log|networkid|gcmode|syncmode|override|vm|allow)')
-                        message: "must be one safe flag as --name or --name=value: flags on unlocking, personal, plugins, raft, http, ws, ipc, discovery, keys and mining are refused; what they do is set by fields of this resource or by the Consortium"
+                        message: "must be one safe flag as --name or --name=value: flags for unlocking, personal, plugins, raft, http, ws, ipc, discovery, keys and mining are not allowed. Use the fields of this resource or of the Consortium"
                 deletionPolicy:
                   description: What happens to keys and volumes when this resource is deleted. Retain (default) keeps them. Delete destroys them permanently.
                   type: string
@@ -5709,17 +5709,17 @@ spec:
                   type: boolean
               x-kubernetes-validations:
                 - rule: has(self.adopt) == has(oldSelf.adopt)
-                  message: "adopt can be neither added nor removed: a node takes data over when it starts for the first time; create a new resource"
+                  message: "adopt can be neither added nor removed: a node adopts data only at its first start. Create a new resource"
                   reason: FieldValueForbidden
                 - rule: self.environment == 'Development' || (has(self.image))
-                  message: "image must be set: only environment Development has a default image; write <registry>/<name>:<tag>@sha256:<digest>"
+                  message: "image must be set: only environment Development has a default image; use <registry>/<name>:<tag>@sha256:<digest>"
                   reason: FieldValueRequired
                 - rule: self.environment == 'Development' || !(has(self.image)) || self.image.contains('@sha256:')
-                  message: "image must be pinned by digest outside environment Development: write <registry>/<name>:<tag>@sha256:<digest>"
+                  message: "image must be pinned by digest outside environment Development: use <registry>/<name>:<tag>@sha256:<digest>"
                 - rule: self.role == 'Member' || !has(self.tesseraRef)
-                  message: "tesseraRef must be left out of a Validator: a node whose transaction manager is gone stops itself, so validators carry none; use a Member"
+                  message: "tesseraRef must not be set on a Validator: GoQuorum exits when its Tessera is unavailable. Use a Member"
                 - rule: self.environment == 'Development' || self.role == 'Member' || self.gcMode != 'Full'
-                  message: "gcMode must be Archive for a Validator outside environment Development: in mode Full recent state is in memory only, and when a quorum of validators is killed at once, blocks that were final are replaced by others; leave gcMode out, or use a Member"
+                  message: "gcMode must be Archive for a Validator outside environment Development: Full keeps recent state only in memory, so final blocks can be lost if a quorum of validators is killed at once. Remove gcMode, or use a Member"
                 - rule: self.role == 'Member' || !has(self.rpc.tracing) || !self.rpc.tracing.enabled
                   message: "rpc.tracing must not be enabled on a Validator: traces compete with consensus for CPU and memory; use a Member"
             status:
@@ -6080,7 +6080,7 @@ spec:
                 observedGeneration: -1
           x-kubernetes-validations:
             - rule: self.metadata.name.size() <= 40 && !self.metadata.name.contains('.')
-              message: "metadata.name must be a DNS label of at most 40 characters: names of child objects are made from it"
+              message: "metadata.name must be a DNS label of at most 40 characters: it is the prefix of the names of child objects"
 ---
 # Source: quorum-operator/templates/crds/tesseranodes.yaml
 # Generated by `npm run generate` from common/src/api. Do not edit.
@@ -6229,7 +6229,7 @@ spec:
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                         x-kubernetes-validations:
                           - rule: "!self.matches('-g[0-9]+$')"
-                            message: "name must not end in -g and a number: that is how the keys are called that rotation makes of it"
+                            message: "name must not end in -g and a number: that suffix is reserved for rotated keys"
                       secretRef:
                         description: A key stored unencrypted in a Secret. Development only.
                         type: object
@@ -6409,7 +6409,7 @@ spec:
                                     pattern: ^[-._a-zA-Z0-9]+$
                             x-kubernetes-validations:
                               - rule: "!has(self.keyStoreRef) || has(self.trustStoreRef)"
-                                message: "keyStoreRef needs trustStoreRef: without it Tessera shows the vault no certificate"
+                                message: "keyStoreRef needs trustStoreRef: without it, Tessera presents no client certificate to the vault"
                           azure:
                             description: Azure Key Vault.
                             type: object
@@ -6463,7 +6463,7 @@ spec:
                                     pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             x-kubernetes-validations:
                               - rule: has(self.privateKeyVersion) == has(self.publicKeyVersion)
-                                message: "privateKeyVersion and publicKeyVersion go together: write both or neither"
+                                message: privateKeyVersion and publicKeyVersion must be set together, or both omitted
                           aws:
                             description: AWS Secrets Manager.
                             type: object
@@ -6523,10 +6523,10 @@ spec:
                               pattern: ^[0-9a-fA-F.:]+\/[0-9]{1,3}$
                         x-kubernetes-validations:
                           - rule: "[has(self.hashicorp), has(self.azure), has(self.aws)].filter(kind, kind).size() == 1"
-                            message: "must name exactly one vault: write one of hashicorp, azure and aws"
+                            message: "must name exactly one vault: set one of hashicorp, azure and aws"
                     x-kubernetes-validations:
                       - rule: "[has(self.secretRef), has(self.hsmSealed), has(self.vault)].filter(source, source).size() == 1"
-                        message: "must have exactly one source: write one of secretRef, hsmSealed and vault"
+                        message: "must have exactly one source: set one of secretRef, hsmSealed and vault"
                 keyRotation:
                   description: Rotates HSM-sealed keys on a schedule. Old keys are kept for decryption.
                   type: object
@@ -6561,7 +6561,7 @@ spec:
                           maxLength: 253
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-zA-Z0-9]([-a-zA-Z0-9.]*[a-zA-Z0-9])?$')
-                              message: "host must be a host name alone, not a connection string: port, name and user have fields of their own, and the password belongs in the Secret of passwordSecretRef"
+                              message: "host must be a host name, not a connection string: port, name and user are separate fields, and the password belongs in the Secret of passwordSecretRef"
                         port:
                           description: TCP port.
                           type: integer
@@ -6656,12 +6656,12 @@ spec:
                             maxLength: 63
                           x-kubernetes-validations:
                             - rule: self.size() > 0
-                              message: "podLabels must hold a label: without any they would mean every pod of the namespace"
+                              message: "podLabels must have at least one label: an empty selector matches every pod in the namespace"
                       x-kubernetes-validations:
                         - rule: "!has(self.podLabels) || self.host.matches('^[^./:]+[.][^./:]+[.]svc([.][^/:]+)?$')"
-                          message: "podLabels are for a server in this cluster: write host as its Service, <service>.<namespace>.svc, or leave podLabels out"
+                          message: "podLabels apply only to a server in this cluster: set host to <service>.<namespace>.svc, or remove podLabels"
                         - rule: has(self.passwordSecretRef) != has(self.certificate)
-                          message: "must authenticate in exactly one way: write either certificate or passwordSecretRef"
+                          message: "must authenticate in exactly one way: set either certificate or passwordSecretRef"
                     clusterRef:
                       description: A CloudNativePG Cluster. Tessera uses the Cluster's Service, CA and owner Secret, and connects with verify-full.
                       type: object
@@ -6729,7 +6729,7 @@ spec:
                     - rule: "[has(self.embedded), has(self.postgres), has(self.clusterRef)].filter(kind, kind).size() == 1"
                       message: must have exactly one of embedded, postgres and clusterRef
                     - rule: has(self.embedded) == has(oldSelf.embedded)
-                      message: "embedded can be neither added nor removed: the payloads are on its volume, and another database would have none of them; create another TesseraNode"
+                      message: "embedded can be neither added nor removed: a different database would not contain the existing payloads. Create a new TesseraNode"
                       reason: FieldValueForbidden
                 exposure:
                   description: Exposes this transaction manager to peers outside the cluster. Only the CIDR ranges of the Consortium's remote organizations may connect.
@@ -6812,7 +6812,7 @@ spec:
                             - multipleOf: 1
                       x-kubernetes-validations:
                         - rule: "(type(self) == string ? quantity(self) : quantity('0').add(int(self))).compareTo((type(oldSelf) == string ? quantity(oldSelf) : quantity('0').add(int(oldSelf)))) >= 0"
-                          message: "size must not shrink: volumes only grow; keep the old size or write a larger one"
+                          message: "size must not shrink: volumes only grow; keep the current size or increase it"
                     storageClassName:
                       description: StorageClass of the volume. Defaults to the cluster's default StorageClass.
                       type: string
@@ -7144,25 +7144,25 @@ spec:
                   default: Retain
               x-kubernetes-validations:
                 - rule: self.environment == 'Development' || (has(self.image))
-                  message: "image must be set: only environment Development has a default image; write <registry>/<name>:<tag>@sha256:<digest>"
+                  message: "image must be set: only environment Development has a default image; use <registry>/<name>:<tag>@sha256:<digest>"
                   reason: FieldValueRequired
                 - rule: self.environment == 'Development' || !(has(self.image)) || self.image.contains('@sha256:')
-                  message: "image must be pinned by digest outside environment Development: write <registry>/<name>:<tag>@sha256:<digest>"
+                  message: "image must be pinned by digest outside environment Development: use <registry>/<name>:<tag>@sha256:<digest>"
                 - rule: self.environment == 'Development' || !has(self.database.embedded)
-                  message: "database.embedded is for environment Development: write database.postgres with a certificate"
+                  message: "database.embedded is allowed only in environment Development: set database.postgres with a certificate"
                 - rule: self.environment == 'Development' || self.keys.all(k, !has(k.secretRef))
-                  message: "keys[].secretRef keeps a private key in a plain Secret, so it is for environment Development: write hsmSealed or vault"
+                  message: "keys[].secretRef stores an unencrypted private key, so it is allowed only in environment Development: use hsmSealed or vault"
                 - rule: self.replicas == 1 || !has(self.database.embedded)
-                  message: "replicas: 2 needs a database that both share: write database.postgres or database.clusterRef"
+                  message: "replicas: 2 requires a shared database: set database.postgres or database.clusterRef"
                 - rule: self.environment == 'Development' || has(self.database.embedded) || has(self.database.driver)
-                  message: "database.driver must be set outside environment Development: Tessera's image has no driver for Postgres; name an image by digest that holds it"
+                  message: "database.driver must be set outside environment Development: Tessera's image has no driver for Postgres; set an image that contains one, pinned by digest"
                 - rule: self.environment == 'Development' || !has(self.database.driver) || self.database.driver.image.contains('@sha256:')
-                  message: "database.driver.image must be pinned by digest outside environment Development: write <registry>/<name>:<tag>@sha256:<digest>"
+                  message: "database.driver.image must be pinned by digest outside environment Development: use <registry>/<name>:<tag>@sha256:<digest>"
                 - rule: self.environment == 'Development' || !has(self.database.postgres) || has(self.database.postgres.cidrs) || self.database.postgres.host.matches('^([0-9]{1,3}([.][0-9]{1,3}){3}|[^./:]+[.][^./:]+[.]svc([.][^/:]+)?)$')
-                  message: "database.postgres.cidrs must be set outside environment Development for a host outside the cluster: a NetworkPolicy knows no names, and would open the port to every address; write the address ranges of the server"
+                  message: "database.postgres.cidrs must be set outside environment Development for a host outside the cluster: a NetworkPolicy cannot match a host name and would allow every address. List the address ranges of the server"
                   reason: FieldValueRequired
                 - rule: "self.environment == 'Development' || self.keys.all(k, !has(k.vault) || has(k.vault.cidrs) || (has(k.vault.hashicorp) ? k.vault.hashicorp.url : has(k.vault.azure) ? k.vault.azure.url : k.vault.aws.endpoint).matches('^https://([0-9]{1,3}([.][0-9]{1,3}){3}|[^./:]+[.][^./:]+[.]svc([.][^/:]+)?)(:[0-9]+)?(/.*)?$'))"
-                  message: "keys[].vault.cidrs must be set outside environment Development for a vault outside the cluster: a NetworkPolicy knows no names, and would open the port to every address; write the address ranges of the vault"
+                  message: "keys[].vault.cidrs must be set outside environment Development for a vault outside the cluster: a NetworkPolicy cannot match a host name and would allow every address. List the address ranges of the vault"
                   reason: FieldValueRequired
             status:
               description: Last observed state of the TesseraNode. Written by the operator.
@@ -7536,11 +7536,10 @@ spec:
                 observedGeneration: -1
           x-kubernetes-validations:
             - rule: self.metadata.name.size() <= 40 && !self.metadata.name.contains('.')
-              message: "metadata.name must be a DNS label of at most 40 characters: names of child objects are made from it"
+              message: "metadata.name must be a DNS label of at most 40 characters: it is the prefix of the names of child objects"
 ---
 # Source: quorum-operator/templates/cluster-role.yaml
-# What the operator may do in the whole cluster. It reads no Secret and writes nothing in a namespace until that namespace
-# binds quorum-operator-organization.
+# Cluster-wide permissions. The operator can read Secrets and manage workloads only in namespaces that bind quorum-operator-organization.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -7551,66 +7550,66 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     helm.sh/chart: "quorum-operator-0.2.0"
 rules:
-  # Follows the resources of its five kinds. It never writes their spec: no create, update or delete.
+  # Watches its custom resources. It cannot create or delete them.
   - apiGroups: [quorum-operator.io]
     resources: [consortiums, quorumnodes, tesseranodes, hsmsigners, quorumbackups]
     verbs: [get, list, watch]
-  # Keeps a deleted validator until the network has voted it out, by a finalizer. RBAC cannot say "finalizers only"; the admission
-  # policy quorum-operator-own-resources does.
+  # Sets the finalizer that keeps a deleted validator until it is voted out. The admission policy quorum-operator-own-resources
+  # denies any other change.
   - apiGroups: [quorum-operator.io]
     resources: [quorumnodes]
     verbs: [patch]
-  # Reports what it observed.
+  # Updates status.
   - apiGroups: [quorum-operator.io]
     resources: [consortiums/status, quorumnodes/status, tesseranodes/status, hsmsigners/status, quorumbackups/status]
     verbs: [patch]
-  # Children name their resource as owner; clusters that check owner references ask for this right.
+  # Sets owner references on child objects. The OwnerReferencesPermissionEnforcement admission plugin requires this permission.
   - apiGroups: [quorum-operator.io]
     resources: [consortiums/finalizers, quorumnodes/finalizers, tesseranodes/finalizers, hsmsigners/finalizers, quorumbackups/finalizers]
     verbs: [update]
-  # Makes or adopts an organization's namespace and sets its Pod Security labels and no-prune annotations. Never deletes one. The admission policy
-  # quorum-operator-namespaces refuses to touch a namespace that does not carry the organization label.
+  # Creates or adopts an organization's namespace, and sets its Pod Security labels and no-prune annotations. The admission policy
+  # quorum-operator-namespaces denies changes to namespaces without the organization label.
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get, list, watch, create, patch]
-  # Sees which Kubernetes nodes are cordoned, tainted for removal or being deleted, and their region and zone.
+  # Reads which Kubernetes nodes are cordoned, tainted for removal or being deleted, and their region and zone.
   - apiGroups: [""]
     resources: [nodes]
     verbs: [list, watch]
-  # Gives itself rights in those namespaces. The admission policy quorum-operator-role-bindings confines where, to whom and to which role.
+  # Binds its role in organizations' namespaces. The admission policy quorum-operator-role-bindings restricts the namespace, subject and role.
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [rolebindings]
     verbs: [get, create, patch]
-  # The only ClusterRole that it may give itself.
+  # The only ClusterRole that the operator can bind to itself.
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [clusterroles]
     resourceNames: [quorum-operator-organization]
     verbs: [bind]
-  # Keeps the checklist of each Consortium as a report. It goes with its Consortium.
+  # Writes one ChecklistReport per Consortium. The report is garbage-collected with its Consortium.
   - apiGroups: [quorum-operator.io]
     resources: [checklistreports]
     verbs: [get, create, patch]
-  # Sees in which region the volumes are that ledger pods use.
+  # Reads the region of the volumes that ledger pods use.
   - apiGroups: [""]
     resources: [persistentvolumes]
     verbs: [get]
-  # Sees that somebody changes who reaches a vault in this cluster, whose namespace is its owner's: connections to it are then tried at once.
+  # Detects NetworkPolicy changes in the namespace of an in-cluster vault, and then repeats the checklist's network probe.
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
     verbs: [list]
-  # Asks for a way around the rule on remote management, to see that it is refused. No machine has this name, so that it leads nowhere
-  # where it is not.
+  # Checks that the admission policy denies nodes/proxy. No Kubernetes node has this name, so the permission gives no access
+  # even if the policy is missing.
   - apiGroups: [""]
     resources: [nodes/proxy]
     resourceNames: [checklist-probe.quorum-operator.io]
     verbs: [get]
-  # Says why, in `kubectl describe`. Events on a Consortium, which has no namespace, are in namespace default.
+  # Records events. A Consortium is cluster-scoped, so its events are in the default namespace.
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
 ---
 # Source: quorum-operator/templates/organization-role.yaml
-# What the operator may do in an organization's namespace, by a RoleBinding there and nowhere else.
+# Permissions in an organization's namespace. They are granted only by a RoleBinding in that namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -7621,21 +7620,21 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     helm.sh/chart: "quorum-operator-0.2.0"
 rules:
-  # Node keys, certificates, tokens and configurations. Deletes configurations that no pod names any more, and keys only
-  # with deletionPolicy Delete. Looks through all for private keys of transaction managers that were left in the clear.
+  # Manages node keys, certificates, tokens and configurations. Deletes unused configurations, and keys only
+  # with deletionPolicy Delete. Scans Secrets for unencrypted Tessera private keys.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, list, watch, create, patch, delete]
-  # Genesis, member directory, CA bundles, lists of peers; reads the users' JWK Sets. Looks for private keys here, too.
+  # Manages the genesis, member directory, CA bundles and peer lists. Reads JWK Sets, and scans ConfigMaps for private keys.
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [get, list, watch, create, patch, delete]
-  # Stable addresses of nodes, managers, signers and databases.
+  # Manages the Services of nodes, Tessera, signers and databases.
   - apiGroups: [""]
     resources: [services]
     verbs: [get, list, watch, create, patch, delete]
-  # Observes pods and restarts them one at a time; workloads never restart by themselves (OnDelete). Annotates a pod whose list of
-  # peers changed, upon which the kubelet refreshes the mounted list at once.
+  # Watches pods, and restarts them one at a time (the update strategy is OnDelete). Annotates a pod when its peer list
+  # changes, so that the kubelet refreshes the mounted file immediately.
   - apiGroups: [""]
     resources: [pods]
     verbs: [list, watch, patch, delete]
@@ -7643,34 +7642,34 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [list]
-  # Asks for an exec that must be refused, to see that it is. No pod has this name, and nobody but the operator makes pods here, so
-  # that it leads nowhere where it is not.
+  # Checks that the admission policy denies exec. The operator creates no pod with this name, so the permission gives no access
+  # to ledger pods even if the policy is missing.
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames: [checklist-probe.quorum-operator.io]
     verbs: [get]
-  # Volumes of embedded databases; grows volumes and annotates them against pruning. It deletes none: with deletionPolicy Delete they go
-  # with their StatefulSet.
+  # Creates the volumes of embedded databases, expands volumes and annotates them against pruning. With deletionPolicy Delete, Kubernetes
+  # deletes them with their StatefulSet.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [get, list, watch, create, patch]
-  # Bounds of what an organization uses.
+  # Limits the resources that an organization uses.
   - apiGroups: [""]
     resources: [resourcequotas, limitranges]
     verbs: [get, list, watch, create, patch]
-  # The nodes themselves. What has an owner goes with it, by the garbage collector.
+  # Runs nodes, Tessera and databases. The garbage collector deletes a StatefulSet with its owner.
   - apiGroups: [apps]
     resources: [statefulsets]
     verbs: [list, watch, create, patch]
-  # Signers with pods of their own (placement Deployment).
+  # Runs signers with placement Deployment.
   - apiGroups: [apps]
     resources: [deployments]
     verbs: [list, watch, create, patch, delete]
-  # Which configurations a roll-back could still need.
+  # Finds the configurations that a rollback could still need.
   - apiGroups: [apps]
     resources: [controllerrevisions]
     verbs: [list]
-  # Chain data in backups, where a QuorumBackup asks for it: a snapshot of a node's volume, and its end when no backup names it.
+  # Snapshots a node's volume for a QuorumBackup that includes chain data, and deletes snapshots that no backup references.
   - apiGroups: [snapshot.storage.k8s.io]
     resources: [volumesnapshots]
     verbs: [list, create, delete]
@@ -7678,11 +7677,11 @@ rules:
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [get, list, watch, create, delete]
-  # Default deny, and who may talk to whom.
+  # Manages the default-deny policy and the policies that allow traffic.
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
     verbs: [get, list, watch, create, patch, delete]
-  # Keeps a drain from stopping more nodes than the consensus bears.
+  # Keeps a drain from stopping more nodes than consensus tolerates.
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [list, watch, create, patch]
@@ -7690,19 +7689,19 @@ rules:
   - apiGroups: [""]
     resources: [serviceaccounts]
     verbs: [list, watch, create, patch, delete]
-  # The right of that Job to write its one Secret. RBAC lets nobody give more than he has.
+  # Lets the token Job write its Secret. RBAC prevents the operator from granting permissions that it does not hold.
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [roles]
     verbs: [list, watch, create, patch, delete]
-  # What gives it to that Job. Here is also the binding by which the operator has the rights of this page.
+  # Binds that Role to the token Job, and maintains the operator's own RoleBinding in the namespace.
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [rolebindings]
     verbs: [get, list, watch, create, patch, delete]
-  # Asks cert-manager for certificates where the Consortium names an issuer. No right to approve or sign requests.
+  # Requests certificates from cert-manager if the Consortium names an issuer. The operator cannot approve or sign requests.
   - apiGroups: [cert-manager.io]
     resources: [certificates]
     verbs: [get, create, patch]
-  # Asks for one to be issued again at once, as cmctl does.
+  # Triggers a renewal, as cmctl renew does.
   - apiGroups: [cert-manager.io]
     resources: [certificates/status]
     verbs: [patch]
@@ -7727,7 +7726,7 @@ subjects:
     namespace: quorum-system
 ---
 # Source: quorum-operator/templates/role.yaml
-# What the operator may do in its own namespace.
+# Permissions in the operator's own namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -7739,31 +7738,30 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     helm.sh/chart: "quorum-operator-0.2.0"
 rules:
-  # Makes the Secrets of the next rule. A right to create cannot be narrowed by name.
+  # Creates the Secrets of the next rule. RBAC cannot restrict create by name.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]
-  # Its own certificate authority and client certificate; no other Secret here.
+  # The operator's CA and client certificate.
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [quorum-operator-ca, quorum-operator-client-tls]
     verbs: [get, patch]
-  # The pod that tries connections which nobody listed: a Job every ten minutes, and when a network policy changes. It ends within
-  # seconds, and is taken away.
+  # Runs the checklist's network probe every ten minutes and when a NetworkPolicy changes. The Job is deleted when it finishes.
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [create, delete]
-  # What that pod found out, from its status. A right to list cannot be narrowed by name.
+  # Reads the result of the network probe from its pod's status.
   - apiGroups: [""]
     resources: [pods]
     verbs: [list]
-  # Sees which alerts Prometheus is given.
+  # Checks which alert rules are installed.
   - apiGroups: [monitoring.coreos.com]
     resources: [prometheusrules]
     resourceNames: [quorum]
     verbs: [get]
-  # Leader election, and the roll-out lock of each consortium (rollout-<consortium>): makes, takes and releases leases. Their names
-  # depend on those of Consortiums, which a rule cannot say.
+  # Leader election, and one rollout lock per Consortium (rollout-<consortium>). The names depend on the Consortiums,
+  # so the rule cannot list them.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create, get, patch]
@@ -7785,7 +7783,7 @@ rules:
     resources: [endpointslices]
     resourceNames: [kubernetes]
     verbs: [get]
-  # The address of its Service, for the same.
+  # The address of the API server's Service, for the same NetworkPolicy.
   - apiGroups: [""]
     resources: [services]
     resourceNames: [kubernetes]
@@ -8297,17 +8295,17 @@ spec:
         has(namespaceObject.metadata.labels) && "quorum-operator.io/organization" in namespaceObject.metadata.labels
       reason: Forbidden
       messageExpression: >-
-        "the operator may make RoleBindings only in namespaces of organizations; " + request.namespace +
+        "the operator may create RoleBindings only in namespaces of organizations; " + request.namespace +
         " does not carry the label quorum-operator.io/organization, which a cluster administrator sets"
     - expression: >-
         object.roleRef.kind == "ClusterRole" ? object.roleRef.name == "quorum-operator-organization" : object.roleRef.name.endsWith("-token")
       reason: Forbidden
-      message: the operator may bind only ClusterRole quorum-operator-organization and Roles of token Jobs (name ending in -token); other bindings are made by a cluster administrator
+      message: the operator may bind only ClusterRole quorum-operator-organization and Roles of token Jobs (name ending in -token); a cluster administrator must create other bindings
     - expression: >-
         has(object.subjects) && object.subjects.all(s, s.kind == "ServiceAccount" &&
         (object.roleRef.kind == "ClusterRole" ? s.name == "quorum-operator" && s.namespace == "quorum-system" : s.name.endsWith("-token") && s.namespace == request.namespace))
       reason: Forbidden
-      message: the operator may bind quorum-operator-organization to its own ServiceAccount, and a Role of a token Job to the ServiceAccount of that Job (name ending in -token, same namespace); other bindings are made by a cluster administrator
+      message: the operator may bind quorum-operator-organization to its own ServiceAccount, and a Role of a token Job to the ServiceAccount of that Job (name ending in -token, same namespace); a cluster administrator must create other bindings
 ---
 # Source: quorum-operator/templates/policy-operator.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -8343,7 +8341,7 @@ spec:
     - expression: >-
         !(object.metadata.name in ["default", "quorum-system"]) && !object.metadata.name.startsWith("kube-")
       reason: Forbidden
-      message: namespaces of the system and of the operator itself cannot belong to an organization; name another one in the Consortium
+      message: system namespaces and the operator's namespace cannot belong to an organization; set another namespace in the Consortium
 ---
 # Source: quorum-operator/templates/policy-operator.yaml
 # The operator follows what people declare and never declares anything itself: whoever took it over could neither change a node's
@@ -8384,14 +8382,14 @@ spec:
   validations:
     - expression: object.spec == oldObject.spec
       reason: Forbidden
-      message: the operator never changes spec; people declare, the operator reports in status
+      message: the operator may not change spec; only users may
     - expression: variables.labels == variables.oldLabels && variables.annotations == variables.oldAnnotations
       reason: Forbidden
-      message: the operator never changes labels or annotations of its resources; words such as quorum-operator.io/confirm-removal are said by people
+      message: the operator may not change labels or annotations of its custom resources; only users may set annotations such as quorum-operator.io/confirm-removal
     - expression: >-
         variables.finalizers.filter(f, f != "quorum-operator.io/vote-out") == variables.oldFinalizers.filter(f, f != "quorum-operator.io/vote-out")
       reason: Forbidden
-      message: the operator sets and removes only its own finalizer, quorum-operator.io/vote-out
+      message: the operator may set and remove only its own finalizer, quorum-operator.io/vote-out
 ---
 # Source: quorum-operator/templates/policy-organization.yaml
 # What runs in an organization's namespace is what the operator made. An application of the organization may run there too if its pods say that they
@@ -8488,44 +8486,44 @@ spec:
         ("quorum-operator.io/client" in variables.labels && variables.labels["quorum-operator.io/client"] == "true")
       reason: Forbidden
       messageExpression: >-
-        "in the namespace of an organization (" + request.namespace + ") only the operator creates workloads. An application of the organization that uses its nodes carries label quorum-operator.io/client: \"true\" in its pods; anything else belongs in another namespace. In an emergency a member of group quorum-operator:break-glass may, after saying why and until when on the namespace: annotations quorum-operator.io/break-glass-reason, -until and -by (docs/security-model.md)."
+        "in the namespace of an organization (" + request.namespace + ") only the operator creates workloads. To run a client application here, give its pods the label quorum-operator.io/client: \"true\". Run other workloads in another namespace. In an emergency, a member of group quorum-operator:break-glass can get access by annotating the namespace with quorum-operator.io/break-glass-reason, -until and -by (see docs/security-model.md)."
     - expression: >-
         variables.ours || variables.unchanged || !variables.labels.exists(key, key.startsWith("quorum-operator.io/") &&
         key != "quorum-operator.io/client" || key == "app.kubernetes.io/managed-by" && variables.labels[key] == "quorum-operator")
       reason: Forbidden
       message: >-
-        a client's pods carry no label by which Services and policies of the ledger choose pods: quorum-operator.io/* (but quorum-operator.io/client) and
-        app.kubernetes.io/managed-by quorum-operator
+        client pods must not have labels that select ledger pods. Remove quorum-operator.io/* (except quorum-operator.io/client) and
+        app.kubernetes.io/managed-by=quorum-operator
     - expression: >-
         variables.ours || variables.unchanged || !has(variables.pod.serviceAccountName) || !variables.pod.serviceAccountName.endsWith("-token")
       reason: Forbidden
-      message: a client's pods do not run under the ServiceAccount of a token Job or a backup (name ending in -token), which reads an organization's keys or backups
+      message: client pods must not use the ServiceAccount of a token Job or a backup (name ending in -token), because it can read keys or backups. Use another ServiceAccount
     - expression: >-
         variables.ours || variables.unchanged || !variables.secrets.exists(names, names.split(",").exists(name,
         name == "organization-ca" || name.matches("-(nodekey|pin|token|keys|sealed|tls|postgres|database|credentials|nodes-ca)(-g[0-9]+)?$|-config-[0-9a-f]{8}$")))
       reason: Forbidden
       message: >-
-        a client's pods use no Secret of the ledger: organization-ca, and names ending in -nodekey, -pin, -token, -keys, -sealed, -tls, -postgres, -database, -credentials or -nodes-ca (with -g<number>
-        behind it, too), or in -config-<8 hex digits>. The authority that clients trust is ConfigMap organization-ca; a client's own certificate goes into a Secret of another name
+        client pods must not use the ledger's Secrets: organization-ca, and names ending in -nodekey, -pin, -token, -keys, -sealed, -tls, -postgres, -database, -credentials or -nodes-ca (optionally followed by
+        -g<number>), or in -config-<8 hex digits>. Read the CA certificate from ConfigMap organization-ca, and give your own Secrets other names
     - expression: >-
         variables.ours || variables.unchanged || !variables.claims.exists(name, name.matches("^data-.+-[0-9]+$|-signer-database$"))
       reason: Forbidden
       message: >-
-        a client's pods mount no volume of the ledger, where chain data, private state and databases are: claims called data-<name>-<number> or <name>-signer-database.
-        Mount a claim of another name
+        client pods must not mount the ledger's volumes, which hold chain data, private state and databases: claims named data-<name>-<number> or <name>-signer-database.
+        Use a claim with another name
     - expression: >-
         variables.ours || variables.unchanged || !variables.claimTemplates.exists(name, name == "data" || name.startsWith("data-"))
       reason: Forbidden
       message: >-
-        a client's StatefulSet has no volumeClaimTemplate called data or data-<name>: its pods would take the volume of a ledger's node that is called like it, also of one that is gone.
-        Give the template another name
+        a client StatefulSet must not have a volumeClaimTemplate named data or data-<name>: its pods could mount the volume of an existing or deleted node with the same name.
+        Rename the template
     # Also not to controllers of the system: a HorizontalPodAutoscaler of anybody works through one.
     - expression: >-
         object.kind != "Scale" || variables.operator || variables.breakGlass || variables.excepted || object.spec == oldObject.spec ||
         !(has(oldObject.status.selector) && oldObject.status.selector.contains("quorum-operator.io/component"))
       reason: Forbidden
       messageExpression: >-
-        request.resource.resource + " " + request.name + " in " + request.namespace + " is the operator's, and nobody else scales it: a second pod of a node would run with the same key, and without one the node is down. Change the resource that it is made for, and take away a HorizontalPodAutoscaler that names it. In an emergency a member of group quorum-operator:break-glass may, after saying why and until when on the namespace: annotations quorum-operator.io/break-glass-reason, -until and -by (docs/security-model.md)."
+        request.resource.resource + " " + request.name + " in " + request.namespace + " is managed by the operator and cannot be scaled: a second replica of a node would use the same key, and zero replicas would stop it. Change the custom resource instead, and remove any HorizontalPodAutoscaler that targets it. In an emergency, a member of group quorum-operator:break-glass can get access by annotating the namespace with quorum-operator.io/break-glass-reason, -until and -by (see docs/security-model.md)."
   auditAnnotations:
     - key: break-glass
       valueExpression: variables.used
@@ -8626,20 +8624,20 @@ spec:
     - expression: variables.ours || !(request.operation in ["UPDATE", "DELETE"]) || !variables.guarded || variables.harmless
       reason: Forbidden
       messageExpression: >-
-        request.resource.resource + " " + variables.before.metadata.name + " in " + request.namespace + " is the operator's, and nobody else edits or deletes it: change the resource that it is made for. In an emergency a member of group quorum-operator:break-glass may, after saying why and until when on the namespace: annotations quorum-operator.io/break-glass-reason, -until and -by (docs/security-model.md)."
+        request.resource.resource + " " + variables.before.metadata.name + " in " + request.namespace + " is managed by the operator and cannot be edited or deleted. Change the custom resource instead. In an emergency, a member of group quorum-operator:break-glass can get access by annotating the namespace with quorum-operator.io/break-glass-reason, -until and -by (see docs/security-model.md)."
     - expression: >-
         variables.ours || request.resource.resource != "networkpolicies" || request.operation == "DELETE" || variables.guarded || variables.clientPolicy || variables.dnsPolicy
       reason: Forbidden
       messageExpression: >-
-        "NetworkPolicies of one namespace add up, so one more can open what the operator has closed: in " + request.namespace + " others make them only for their own pods (podSelector.matchLabels with quorum-operator.io/client: \"true\", or with cnpg.io/cluster for a database), or for DNS alone (egress to ports 53 and 5353 of pods, private ranges or single addresses; or set the Helm value networkPolicy.dns). In an emergency a member of group quorum-operator:break-glass may, after saying why and until when on the namespace: annotations quorum-operator.io/break-glass-reason, -until and -by (docs/security-model.md)."
+        "NetworkPolicies are additive, so a new one could allow traffic that the operator denies. In " + request.namespace + " you can create them only for your own pods (podSelector.matchLabels with quorum-operator.io/client: \"true\", or with cnpg.io/cluster for a database), or for DNS only (egress to ports 53 and 5353 of pods, private ranges or single addresses; or set the Helm value networkPolicy.dns). In an emergency, a member of group quorum-operator:break-glass can get access by annotating the namespace with quorum-operator.io/break-glass-reason, -until and -by (see docs/security-model.md)."
     - expression: variables.ours || request.resource.resource != "networkpolicies" || request.operation != "CREATE" || !variables.guarded
       reason: Forbidden
-      message: a NetworkPolicy labelled app.kubernetes.io/managed-by quorum-operator is made by the operator alone
+      message: only the operator can create a NetworkPolicy with the label app.kubernetes.io/managed-by=quorum-operator
     # Also not to controllers of the system, which make the claims of pods and StatefulSets.
     - expression: variables.operator || variables.breakGlass || request.resource.resource != "persistentvolumeclaims" || !variables.guarded
       reason: Forbidden
       messageExpression: >-
-        "claim " + object.spec.dataSourceRef.name + " in " + request.namespace + " is a volume of the ledger, with chain data, private state or a database, and nobody else copies it: back it up with a QuorumBackup. In an emergency a member of group quorum-operator:break-glass may, after saying why and until when on the namespace: annotations quorum-operator.io/break-glass-reason, -until and -by (docs/security-model.md)."
+        "claim " + object.spec.dataSourceRef.name + " in " + request.namespace + " holds chain data, private state or a database and cannot be cloned. Use a QuorumBackup instead. In an emergency, a member of group quorum-operator:break-glass can get access by annotating the namespace with quorum-operator.io/break-glass-reason, -until and -by (see docs/security-model.md)."
   auditAnnotations:
     - key: break-glass
       valueExpression: >-
@@ -8701,7 +8699,7 @@ spec:
     - expression: variables.operator || variables.system || variables.breakGlass || variables.unchanged
       reason: Forbidden
       messageExpression: >-
-        request.resource.resource + "." + request.resource.group + " can open what the operator has closed, so in " + request.namespace + " nobody else makes or edits them. Write a NetworkPolicy of networking.k8s.io for the pods of a client (podSelector.matchLabels with quorum-operator.io/client: \"true\"). In an emergency a member of group quorum-operator:break-glass may, after saying why and until when on the namespace: annotations quorum-operator.io/break-glass-reason, -until and -by (docs/security-model.md)."
+        request.resource.resource + "." + request.resource.group + " cannot be created or edited in " + request.namespace + ", because they could allow traffic that the operator denies. Use a networking.k8s.io NetworkPolicy for client pods (podSelector.matchLabels with quorum-operator.io/client: \"true\"). In an emergency, a member of group quorum-operator:break-glass can get access by annotating the namespace with quorum-operator.io/break-glass-reason, -until and -by (see docs/security-model.md)."
   auditAnnotations:
     - key: break-glass
       valueExpression: variables.used
@@ -8745,7 +8743,7 @@ spec:
     - expression: variables.loose.size() == 0
       reason: Forbidden
       messageExpression: >-
-        "images in namespace " + request.namespace + ", which is not of environment Development, are named by digest (<registry>/<name>:<tag>@sha256:<digest>); these are not: " + variables.loose.join(", ")
+        "images in namespace " + request.namespace + " must be pinned by digest (<registry>/<name>:<tag>@sha256:<digest>), because its environment is not Development. Not pinned: " + variables.loose.join(", ")
 ---
 # Source: quorum-operator/templates/policy-organization.yaml
 # A finalizer keeps a validator until the others have voted it out. Deletion in the foreground takes what it owns first, its pod and perhaps its volume,
@@ -8775,7 +8773,7 @@ spec:
         !("quorum-operator.io/vote-out" in oldObject.metadata.?finalizers.orValue([]))
       reason: Forbidden
       messageExpression: >-
-        "validator " + oldObject.metadata.name + " in " + request.namespace + " is not deleted in the foreground: Kubernetes would end its pod before the others have voted it out. Delete it in the background. With kubectl, leave --cascade=foreground out; with Argo CD, set PrunePropagationPolicy=background in syncOptions, and before you delete a whole application, give it the finalizer resources-finalizer.argocd.argoproj.io/background"
+        "validator " + oldObject.metadata.name + " in " + request.namespace + " cannot be deleted in the foreground: Kubernetes would stop its pod before it is voted out. Use background deletion. With kubectl, omit --cascade=foreground. With Argo CD, set PrunePropagationPolicy=background in syncOptions, and before you delete a whole application, give it the finalizer resources-finalizer.argocd.argoproj.io/background"
 ---
 # Source: quorum-operator/templates/policy-remote-management.yaml
 # No remote management of ledger pods: who could exec into a node, or open a debug container beside it, could read keys.
@@ -8833,7 +8831,7 @@ spec:
       reason: Forbidden
       messageExpression: >-
         request.resource.resource + "/" + request.subResource + " is refused in the namespace of an organization (" + request.namespace +
-        "): no remote management of ledger pods. Logs, metrics and status say what a pod does. In an emergency a member of group quorum-operator:break-glass may, after saying why and until when on the namespace: annotations quorum-operator.io/break-glass-reason, -until and -by (docs/security-model.md)."
+        "): no remote management of ledger pods. Use logs, metrics and status to inspect a pod. In an emergency, a member of group quorum-operator:break-glass can get access by annotating the namespace with quorum-operator.io/break-glass-reason, -until and -by (see docs/security-model.md)."
   auditAnnotations:
     - key: break-glass
       valueExpression: variables.used
@@ -8889,15 +8887,15 @@ spec:
         variables.labels["quorum-operator.io/organization"] == oldObject.metadata.labels["quorum-operator.io/organization"])
       reason: Forbidden
       messageExpression: >-
-        "label quorum-operator.io/organization cannot be changed or removed: the rules for ledger pods in namespace " + object.metadata.name +
-        " hang on it. Delete the namespace when the organization is gone. In an emergency a member of group quorum-operator:break-glass may, after saying why and until when on the namespace: annotations quorum-operator.io/break-glass-reason, -until and -by (docs/security-model.md)."
+        "label quorum-operator.io/organization cannot be changed or removed: the admission policies for namespace " + object.metadata.name +
+        " depend on it. To remove the organization, delete the namespace. In an emergency, a member of group quorum-operator:break-glass can get access by annotating the namespace with quorum-operator.io/break-glass-reason, -until and -by (see docs/security-model.md)."
     # With an owner that does not exist the garbage collector deletes it, and all keys with it.
     - expression: >-
         variables.breakGlass || variables.operator ||
         object.metadata.?ownerReferences.orValue([]).all(owner, oldObject.metadata.?ownerReferences.orValue([]).exists(before, before.uid == owner.uid))
       reason: Forbidden
       messageExpression: >-
-        "namespace " + object.metadata.name + " gets no owner: it would be deleted together with it, and the organization's keys and chain data with the namespace"
+        "namespace " + object.metadata.name + " cannot have an owner reference: deleting the owner would delete the namespace with the organization's keys and chain data"
     # Of an adopted namespace an administrator sets the first labels himself; those that the operator has set are its own.
     - expression: >-
         variables.breakGlass || variables.operator || oldObject.metadata.labels.all(key,
@@ -8905,29 +8903,29 @@ spec:
         (key in variables.labels && variables.labels[key] == oldObject.metadata.labels[key]))
       reason: Forbidden
       messageExpression: >-
-        "the labels of namespace " + object.metadata.name + " by which the operator knows and hardens it (quorum-operator.io/*, pod-security.kubernetes.io/*) cannot be changed or removed, and the operator puts them back. In an emergency a member of group quorum-operator:break-glass may, after saying why and until when on the namespace: annotations quorum-operator.io/break-glass-reason, -until and -by (docs/security-model.md)."
+        "the labels that the operator manages on namespace " + object.metadata.name + " (quorum-operator.io/*, pod-security.kubernetes.io/*) cannot be changed or removed. In an emergency, a member of group quorum-operator:break-glass can get access by annotating the namespace with quorum-operator.io/break-glass-reason, -until and -by (see docs/security-model.md)."
     - expression: variables.inGroup || !variables.saysMore
       reason: Forbidden
-      message: "an emergency is declared by members of group quorum-operator:break-glass alone (annotations quorum-operator.io/break-glass-*)"
+      message: "only members of group quorum-operator:break-glass can declare an emergency (annotations quorum-operator.io/break-glass-*)"
     - expression: variables.inGroup || variables.operator || !variables.saysLess
       reason: Forbidden
-      message: "an emergency is ended by members of group quorum-operator:break-glass, or by the operator when its time is over"
+      message: "only members of group quorum-operator:break-glass can end an emergency before it expires"
     - expression: >-
         !variables.saysMore || ("quorum-operator.io/break-glass-until" in variables.said &&
         variables.said["quorum-operator.io/break-glass-until"].matches("^20[0-9]{2}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]Z$"))
       reason: Invalid
-      message: quorum-operator.io/break-glass-until must say until when, in UTC and at most eight hours ahead, for example 2026-01-31T12:00:00Z
+      message: quorum-operator.io/break-glass-until must be a UTC time at most eight hours ahead, for example 2026-01-31T12:00:00Z
     - expression: >-
         !variables.saysMore || ("quorum-operator.io/break-glass-reason" in variables.said &&
         variables.said["quorum-operator.io/break-glass-reason"].matches("\\S.{8,}\\S"))
       reason: Invalid
-      message: quorum-operator.io/break-glass-reason must say why, in ten characters or more, for example the number and the words of the incident
+      message: quorum-operator.io/break-glass-reason must have at least ten characters, for example the number and title of the incident
     - expression: >-
         !variables.saysMore || ("quorum-operator.io/break-glass-by" in variables.said &&
         variables.said["quorum-operator.io/break-glass-by"] == request.userInfo.username)
       reason: Invalid
       messageExpression: >-
-        "quorum-operator.io/break-glass-by must be you, " + request.userInfo.username + ": an emergency is declared in one's own name"
+        "quorum-operator.io/break-glass-by must be your own user name, " + request.userInfo.username
   auditAnnotations:
     - key: break-glass
       valueExpression: >-

@@ -89,7 +89,7 @@ spec:
                   maximum: 4503599627370476
                   x-kubernetes-validations:
                     - rule: self != 1
-                      message: "chainId must not be 1, the Ethereum main network: a transaction signed here could be replayed there; choose a number of your own"
+                      message: "chainId must not be 1, the Ethereum main network: a transaction signed here could be replayed there; choose an unused chain ID"
                 networkId:
                   description: Network ID (--networkid). Peers with different IDs reject each other. Defaults to chainId.
                   type: integer
@@ -245,10 +245,10 @@ spec:
                               pattern: ^[-._a-zA-Z0-9]+$
                       x-kubernetes-validations:
                         - rule: has(self.genesis) != has(self.configMapRef)
-                          message: "must have exactly one source of the genesis: write either genesis or configMapRef"
+                          message: "must have exactly one source of the genesis: set either genesis or configMapRef"
                   x-kubernetes-validations:
                     - rule: has(self.create) != has(self.__import__)
-                      message: "must have exactly one of create and import: write create: {} for a new network, import for a running one"
+                      message: "must have exactly one of create and import: set create: {} for a new network, or import for an existing one"
                     - rule: "!has(self.create) || self.create.privacy || !has(self.create.privacyEnhancements) || !self.create.privacyEnhancements"
                       message: "create.privacyEnhancements requires private transactions: remove it, or set create.privacy to true"
                 geth:
@@ -370,9 +370,9 @@ spec:
                       - rule: self.requestTimeoutSeconds > self.blockPeriodSeconds
                         message: "transitions[].requestTimeoutSeconds must be more than blockPeriodSeconds: otherwise each round times out before its block is due"
                       - rule: self.maxRequestTimeoutSeconds >= 5 * self.requestTimeoutSeconds
-                        message: "transitions[].maxRequestTimeoutSeconds must be at least five times requestTimeoutSeconds: below that, validators that lost each other may never meet in one round again"
+                        message: "transitions[].maxRequestTimeoutSeconds must be at least five times requestTimeoutSeconds: with a lower cap, validators may never reach the same round after a partition"
                       - rule: "!has(self.emptyBlockPeriodSeconds) || self.emptyBlockPeriodSeconds <= self.requestTimeoutSeconds"
-                        message: "transitions[].emptyBlockPeriodSeconds must not exceed requestTimeoutSeconds: an idle proposer would be voted out each round and the chain could halt; leave it out"
+                        message: "transitions[].emptyBlockPeriodSeconds must not exceed requestTimeoutSeconds: each round would time out on an idle chain, which can halt it. Lower or remove the field"
                 validators:
                   description: The desired validator set. A new genesis starts with these validators. Later changes are applied by validator votes.
                   type: array
@@ -410,7 +410,7 @@ spec:
                         pattern: ^enode:\/\/[0-9a-fA-F]{128}@[0-9a-zA-Z_.:[\]-]{1,253}:[0-9]{1,5}(\?(discport|raftport)=[0-9]{1,5}(&(discport|raftport)=[0-9]{1,5})?)?$
                     x-kubernetes-validations:
                       - rule: has(self.node) != has(self.address) && has(self.address) == has(self.enode)
-                        message: must be either {organization, node} for a node hosted here or {organization, address, enode} for a remote one
+                        message: must be either {organization, node} for a hosted node or {organization, address, enode} for a remote one
                 organizations:
                   description: The members of the consortium.
                   type: array
@@ -438,10 +438,10 @@ spec:
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                         x-kubernetes-validations:
                           - rule: self == oldSelf
-                            message: "namespace cannot be changed: keys and data live there; add a new organization instead"
+                            message: "namespace cannot be changed: the namespace holds keys and data. Add a new organization instead"
                             reason: FieldValueForbidden
                           - rule: "!self.startsWith('kube-') && self != 'default'"
-                            message: "namespace must belong to the organization alone: write a name other than default and kube-*"
+                            message: "namespace must belong to the organization alone: use a name other than default and kube-*"
                       hosted:
                         description: Whether this cluster runs the nodes of the organization.
                         type: boolean
@@ -534,18 +534,18 @@ spec:
                             maxLength: 65536
                     x-kubernetes-validations:
                       - rule: self.hosted != has(self.remote)
-                        message: "must have remote exactly when hosted is false: remote says how to reach an organization that runs elsewhere"
+                        message: "must have remote exactly when hosted is false: remote holds the addresses of an organization outside this cluster"
                       - rule: self.hosted || !has(self.__namespace__)
-                        message: "namespace is for organizations hosted here: remove it, or write hosted: true"
+                        message: "namespace applies only to hosted organizations: remove it, or set hosted: true"
                       - rule: has(self.__namespace__) == has(oldSelf.__namespace__)
-                        message: "namespace can be neither added nor removed: keys and data live there; add a new organization instead"
+                        message: "namespace can be neither added nor removed: the namespace holds keys and data. Add a new organization instead"
                         reason: FieldValueForbidden
                       - rule: "!has(self.transactionManagers) || self.transactionManagers == 'Shared' || self.hosted"
-                        message: "transactionManagers is for organizations hosted here: remove it, or write hosted: true"
+                        message: "transactionManagers applies only to hosted organizations: remove it, or set hosted: true"
                       - rule: "!has(self.transactionManagers) || self.transactionManagers == 'Shared' || (has(self.__namespace__) ? size(self.__namespace__) <= 55 : size(self.name) <= 22)"
-                        message: "transactionManagers: Namespace makes namespace <namespace>-tessera: write a namespace of 55 characters at most"
+                        message: "transactionManagers: Namespace creates the namespace <namespace>-tessera: use a namespace of 55 characters at most"
                       - rule: "!has(oldSelf.transactionManagers) || oldSelf.transactionManagers == 'Shared' || (has(self.transactionManagers) && self.transactionManagers == 'Namespace')"
-                        message: "transactionManagers: Namespace cannot be taken back: keys live in that namespace, and authorities are changed with it; TesseraNodes with segment: Shared are declared beside it"
+                        message: "transactionManagers: Namespace cannot be reverted: that namespace holds keys and takes part in CA rotation. To run a TesseraNode in the main namespace, set its segment to Shared"
                         reason: FieldValueForbidden
                 discovery:
                   description: How nodes find their peers. Static (default) uses peer lists. Enabled uses the discovery protocol. Immutable.
@@ -556,7 +556,7 @@ spec:
                   default: Static
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "discovery cannot be changed: it is agreed on once for the consortium"
+                      message: "discovery cannot be changed: all members agree on it when the consortium is created"
                       reason: FieldValueForbidden
                 issuerRef:
                   description: A cert-manager issuer that signs certificates instead of the organizations' own CAs.
@@ -625,7 +625,7 @@ spec:
                           pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$
                       x-kubernetes-validations:
                         - rule: "!has(self.date) || !has(self.expires) || self.expires > self.date"
-                          message: "expires must be later than date: write until which day it holds; it fails the checklist from the day after"
+                          message: "expires must be later than date: set it to the last day of validity"
                     governance:
                       description: Governance.
                       type: object
@@ -664,7 +664,7 @@ spec:
                           pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$
                       x-kubernetes-validations:
                         - rule: "!has(self.date) || !has(self.expires) || self.expires > self.date"
-                          message: "expires must be later than date: write until which day it holds; it fails the checklist from the day after"
+                          message: "expires must be later than date: set it to the last day of validity"
                     intellectualProperty:
                       description: Ownership of intellectual property.
                       type: object
@@ -703,7 +703,7 @@ spec:
                           pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$
                       x-kubernetes-validations:
                         - rule: "!has(self.date) || !has(self.expires) || self.expires > self.date"
-                          message: "expires must be later than date: write until which day it holds; it fails the checklist from the day after"
+                          message: "expires must be later than date: set it to the last day of validity"
                     liability:
                       description: Liability.
                       type: object
@@ -742,7 +742,7 @@ spec:
                           pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$
                       x-kubernetes-validations:
                         - rule: "!has(self.date) || !has(self.expires) || self.expires > self.date"
-                          message: "expires must be later than date: write until which day it holds; it fails the checklist from the day after"
+                          message: "expires must be later than date: set it to the last day of validity"
                     memberships:
                       description: Memberships.
                       type: object
@@ -781,7 +781,7 @@ spec:
                           pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$
                       x-kubernetes-validations:
                         - rule: "!has(self.date) || !has(self.expires) || self.expires > self.date"
-                          message: "expires must be later than date: write until which day it holds; it fails the checklist from the day after"
+                          message: "expires must be later than date: set it to the last day of validity"
                     activities:
                       description: Activities.
                       type: object
@@ -820,7 +820,7 @@ spec:
                           pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$
                       x-kubernetes-validations:
                         - rule: "!has(self.date) || !has(self.expires) || self.expires > self.date"
-                          message: "expires must be later than date: write until which day it holds; it fails the checklist from the day after"
+                          message: "expires must be later than date: set it to the last day of validity"
                 attestations:
                   description: Attestations for controls that the operator cannot check. The operator warns 30 days before an attestation expires. After it expires, its control fails.
                   type: array
@@ -887,7 +887,7 @@ spec:
                         pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$
                     x-kubernetes-validations:
                       - rule: self.expires > self.date
-                        message: "expires must be later than date: write until which day it holds; it fails the checklist from the day after"
+                        message: "expires must be later than date: set it to the last day of validity"
                 rollout:
                   description: Rollout settings for all nodes of the consortium.
                   type: object
@@ -900,37 +900,37 @@ spec:
                   type: boolean
               x-kubernetes-validations:
                 - rule: "!has(self.transitions) || self.transitions.filter(t, has(t.algorithm)).size() <= (self.consensus.algorithm == 'IBFT' ? 1 : 0)"
-                  message: "transitions[].algorithm is for one change of an IBFT network to QBFT: leave it out where consensus.algorithm is not IBFT, and write it once"
+                  message: "transitions[].algorithm switches an IBFT network to QBFT: set it in at most one entry, and only if consensus.algorithm is IBFT"
                 - rule: "!has(self.transitions) || self.consensus.algorithm != 'Raft'"
-                  message: "transitions are for QBFT and IBFT: Raft has none of these settings"
+                  message: "transitions require QBFT or IBFT: remove them from a Raft network"
                 - rule: "!has(self.transitions) || self.transitions.all(t, !has(t.confirmedBy) || t.confirmedBy.all(c, self.organizations.exists(o, o.name == c && !o.hosted)))"
-                  message: "transitions[].confirmedBy must name organizations that run elsewhere: the nodes of those hosted here are asked by the operator"
+                  message: "transitions[].confirmedBy must name remote organizations: the operator checks the nodes of hosted organizations itself"
                 - rule: "!has(oldSelf.transitions) || oldSelf.transitions.size() == 0 || (has(self.transitions) && self.transitions.size() > 0)"
-                  message: "transitions cannot become empty: nodes that had one refuse to start without any; to take a future one back, write the settings of today into it"
+                  message: "transitions cannot become empty: a node that had a transition does not start without one. To cancel a future transition, give it the current settings"
                 - rule: has(self.genesis.__import__) || !has(self.geth) || (!has(self.geth.blockPeriodSeconds) && !has(self.geth.requestTimeoutSeconds))
                   message: "geth.blockPeriodSeconds and geth.requestTimeoutSeconds apply only to an imported genesis: set them in consensus, or change them with transitions"
                 - rule: self.consensus.algorithm != 'Raft' || (self.environment == 'Development' && self.organizations.size() == 1)
-                  message: "consensus.algorithm must be QBFT or IBFT: Raft lets a single faulty organization rewrite the chain, so it is for one organization in environment Development only"
+                  message: "consensus.algorithm must be QBFT or IBFT: Raft lets a single faulty organization rewrite the chain, so it is allowed only with one organization in environment Development"
                 - rule: self.environment == 'Development' || has(self.genesis.__import__) || self.validators.size() >= 4
-                  message: "validators must be at least 4 outside environment Development: with fewer no fault is tolerated (n >= 3f + 1)"
+                  message: "validators must be at least 4 outside environment Development: a smaller network tolerates no failure (n >= 3f + 1)"
                 - rule: self.environment == 'Development' || has(self.genesis.__import__) || self.organizations.all(o, self.validators.filter(v, v.organization == o.name).size() <= (self.validators.size() - 1) / 3)
                   message: "validators must be spread: no organization may hold more than f = floor((n - 1) / 3) of them outside environment Development, or it alone could halt the chain"
                 - rule: self.validators.all(v, self.organizations.exists(o, o.name == v.organization))
                   message: validators[].organization must name an entry of organizations
                 - rule: self.validators.all(v, self.organizations.all(o, o.name != v.organization || o.hosted == has(v.node)))
-                  message: validators of an organization hosted here must be {organization, node}, those of a remote one {organization, address, enode}
+                  message: validators must be {organization, node} for a hosted organization, and {organization, address, enode} for a remote organization
                 - rule: "self.validators.all(v, self.validators.exists_one(w, w.organization == v.organization && (has(v.node) ? has(w.node) && w.node == v.node : has(w.address) && has(v.address) && w.address == v.address)))"
                   message: validators must not name the same node twice
                 - rule: self.organizations.all(o, !has(o.__namespace__) || self.organizations.exists_one(p, has(p.__namespace__) && p.__namespace__ == o.__namespace__))
-                  message: "organizations must not share a namespace: give each one of its own"
+                  message: "organizations must not share a namespace: use one namespace per organization"
                 - rule: "!has(self.attestations) || self.attestations.all(a, a.subject == '' || self.organizations.exists(o, o.name == a.subject))"
                   message: attestations[].subject must name an entry of organizations, or be left out for the whole consortium
                 - rule: has(self.genesis.__import__) || self.consensus.maxRequestTimeoutSeconds >= 5 * self.consensus.requestTimeoutSeconds
-                  message: "consensus.maxRequestTimeoutSeconds must be at least five times requestTimeoutSeconds: below that, validators that lost each other may never meet in one round again"
+                  message: "consensus.maxRequestTimeoutSeconds must be at least five times requestTimeoutSeconds: with a lower cap, validators may never reach the same round after a partition"
                 - rule: has(self.genesis.__import__) || self.consensus.requestTimeoutSeconds > self.consensus.blockPeriodSeconds
                   message: "consensus.requestTimeoutSeconds must be more than blockPeriodSeconds: otherwise each round times out before its block is due"
                 - rule: has(self.genesis.__import__) || !has(self.consensus.emptyBlockPeriodSeconds) || self.consensus.emptyBlockPeriodSeconds <= self.consensus.requestTimeoutSeconds
-                  message: "consensus.emptyBlockPeriodSeconds must not exceed requestTimeoutSeconds: an idle proposer would be voted out each round and the chain could halt; leave it out"
+                  message: "consensus.emptyBlockPeriodSeconds must not exceed requestTimeoutSeconds: each round would time out on an idle chain, which can halt it. Lower or remove the field"
             status:
               description: Last observed state of the Consortium. Written by the operator.
               type: object
@@ -1355,18 +1355,18 @@ spec:
                 observedGeneration: -1
           x-kubernetes-validations:
             - rule: self.metadata.name.size() <= 32 && !self.metadata.name.contains('.')
-              message: "metadata.name must be a DNS label of at most 32 characters: names of child objects are made from it"
+              message: "metadata.name must be a DNS label of at most 32 characters: it is the prefix of the names of child objects"
             - rule: (has(self.spec.transitions) == has(oldSelf.spec.transitions) && (!has(self.spec.transitions) || self.spec.transitions == oldSelf.spec.transitions)) || !has(oldSelf.status) || !has(oldSelf.status.transitions) || oldSelf.status.transitions.all(t, !t.passed || (has(self.spec.transitions) && self.spec.transitions.exists(s, s.block == t.block && s.blockPeriodSeconds == t.blockPeriodSeconds && s.requestTimeoutSeconds == t.requestTimeoutSeconds && s.maxRequestTimeoutSeconds == t.maxRequestTimeoutSeconds && has(s.emptyBlockPeriodSeconds) == has(t.emptyBlockPeriodSeconds) && (!has(s.emptyBlockPeriodSeconds) || s.emptyBlockPeriodSeconds == t.emptyBlockPeriodSeconds) && has(s.epochLength) == has(t.epochLength) && (!has(s.epochLength) || s.epochLength == t.epochLength) && has(s.algorithm) == has(t.algorithm) && (!has(s.algorithm) || s.algorithm == t.algorithm))))
-              message: "transitions whose block has passed cannot be changed or removed: blocks were made by them; leave them as status.transitions shows them, and add another one for a future block"
+              message: "transitions whose block has passed cannot be changed or removed: existing blocks depend on them. Restore the entries from status.transitions, and add a new entry for a future block"
             - rule: self.spec.chainId == oldSelf.spec.chainId || (has(self.spec.genesis.__import__) && has(oldSelf.spec.genesis.__import__) && (!has(oldSelf.status) || !has(oldSelf.status.genesis) || (!has(oldSelf.status.genesis.inUse) && !has(oldSelf.status.genesis.hash))))
-              message: "chainId cannot be changed: it defines the genesis, and only an import that no node has started on can be corrected; a network with another genesis is a new Consortium"
+              message: "chainId cannot be changed: it defines the genesis. An imported genesis can be corrected until the first node starts. Otherwise, create a new Consortium"
               reason: FieldValueForbidden
               fieldPath: .spec.chainId
             - rule: self.spec.consensus == oldSelf.spec.consensus || (has(self.spec.genesis.__import__) && has(oldSelf.spec.genesis.__import__) && (!has(oldSelf.status) || !has(oldSelf.status.genesis) || (!has(oldSelf.status.genesis.inUse) && !has(oldSelf.status.genesis.hash))))
-              message: "consensus cannot be changed: it defines the genesis, and only an import that no node has started on can be corrected; a network with another genesis is a new Consortium"
+              message: "consensus cannot be changed: it defines the genesis. An imported genesis can be corrected until the first node starts. Otherwise, create a new Consortium"
               reason: FieldValueForbidden
               fieldPath: .spec.consensus
             - rule: self.spec.genesis == oldSelf.spec.genesis || (has(self.spec.genesis.__import__) && has(oldSelf.spec.genesis.__import__) && (!has(oldSelf.status) || !has(oldSelf.status.genesis) || (!has(oldSelf.status.genesis.inUse) && !has(oldSelf.status.genesis.hash))))
-              message: "genesis cannot be changed: it defines the genesis, and only an import that no node has started on can be corrected; a network with another genesis is a new Consortium"
+              message: "genesis cannot be changed: it defines the genesis. An imported genesis can be corrected until the first node starts. Otherwise, create a new Consortium"
               reason: FieldValueForbidden
               fieldPath: .spec.genesis

@@ -135,7 +135,7 @@ spec:
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                         x-kubernetes-validations:
                           - rule: "!self.matches('-g[0-9]+$')"
-                            message: "name must not end in -g and a number: that is how the keys are called that rotation makes of it"
+                            message: "name must not end in -g and a number: that suffix is reserved for rotated keys"
                       secretRef:
                         description: A key stored unencrypted in a Secret. Development only.
                         type: object
@@ -315,7 +315,7 @@ spec:
                                     pattern: ^[-._a-zA-Z0-9]+$
                             x-kubernetes-validations:
                               - rule: "!has(self.keyStoreRef) || has(self.trustStoreRef)"
-                                message: "keyStoreRef needs trustStoreRef: without it Tessera shows the vault no certificate"
+                                message: "keyStoreRef needs trustStoreRef: without it, Tessera presents no client certificate to the vault"
                           azure:
                             description: Azure Key Vault.
                             type: object
@@ -369,7 +369,7 @@ spec:
                                     pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             x-kubernetes-validations:
                               - rule: has(self.privateKeyVersion) == has(self.publicKeyVersion)
-                                message: "privateKeyVersion and publicKeyVersion go together: write both or neither"
+                                message: privateKeyVersion and publicKeyVersion must be set together, or both omitted
                           aws:
                             description: AWS Secrets Manager.
                             type: object
@@ -429,10 +429,10 @@ spec:
                               pattern: ^[0-9a-fA-F.:]+\/[0-9]{1,3}$
                         x-kubernetes-validations:
                           - rule: "[has(self.hashicorp), has(self.azure), has(self.aws)].filter(kind, kind).size() == 1"
-                            message: "must name exactly one vault: write one of hashicorp, azure and aws"
+                            message: "must name exactly one vault: set one of hashicorp, azure and aws"
                     x-kubernetes-validations:
                       - rule: "[has(self.secretRef), has(self.hsmSealed), has(self.vault)].filter(source, source).size() == 1"
-                        message: "must have exactly one source: write one of secretRef, hsmSealed and vault"
+                        message: "must have exactly one source: set one of secretRef, hsmSealed and vault"
                 keyRotation:
                   description: Rotates HSM-sealed keys on a schedule. Old keys are kept for decryption.
                   type: object
@@ -467,7 +467,7 @@ spec:
                           maxLength: 253
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-zA-Z0-9]([-a-zA-Z0-9.]*[a-zA-Z0-9])?$')
-                              message: "host must be a host name alone, not a connection string: port, name and user have fields of their own, and the password belongs in the Secret of passwordSecretRef"
+                              message: "host must be a host name, not a connection string: port, name and user are separate fields, and the password belongs in the Secret of passwordSecretRef"
                         port:
                           description: TCP port.
                           type: integer
@@ -562,12 +562,12 @@ spec:
                             maxLength: 63
                           x-kubernetes-validations:
                             - rule: self.size() > 0
-                              message: "podLabels must hold a label: without any they would mean every pod of the namespace"
+                              message: "podLabels must have at least one label: an empty selector matches every pod in the namespace"
                       x-kubernetes-validations:
                         - rule: "!has(self.podLabels) || self.host.matches('^[^./:]+[.][^./:]+[.]svc([.][^/:]+)?$')"
-                          message: "podLabels are for a server in this cluster: write host as its Service, <service>.<namespace>.svc, or leave podLabels out"
+                          message: "podLabels apply only to a server in this cluster: set host to <service>.<namespace>.svc, or remove podLabels"
                         - rule: has(self.passwordSecretRef) != has(self.certificate)
-                          message: "must authenticate in exactly one way: write either certificate or passwordSecretRef"
+                          message: "must authenticate in exactly one way: set either certificate or passwordSecretRef"
                     clusterRef:
                       description: A CloudNativePG Cluster. Tessera uses the Cluster's Service, CA and owner Secret, and connects with verify-full.
                       type: object
@@ -635,7 +635,7 @@ spec:
                     - rule: "[has(self.embedded), has(self.postgres), has(self.clusterRef)].filter(kind, kind).size() == 1"
                       message: must have exactly one of embedded, postgres and clusterRef
                     - rule: has(self.embedded) == has(oldSelf.embedded)
-                      message: "embedded can be neither added nor removed: the payloads are on its volume, and another database would have none of them; create another TesseraNode"
+                      message: "embedded can be neither added nor removed: a different database would not contain the existing payloads. Create a new TesseraNode"
                       reason: FieldValueForbidden
                 exposure:
                   description: Exposes this transaction manager to peers outside the cluster. Only the CIDR ranges of the Consortium's remote organizations may connect.
@@ -718,7 +718,7 @@ spec:
                             - multipleOf: 1
                       x-kubernetes-validations:
                         - rule: "(type(self) == string ? quantity(self) : quantity('0').add(int(self))).compareTo((type(oldSelf) == string ? quantity(oldSelf) : quantity('0').add(int(oldSelf)))) >= 0"
-                          message: "size must not shrink: volumes only grow; keep the old size or write a larger one"
+                          message: "size must not shrink: volumes only grow; keep the current size or increase it"
                     storageClassName:
                       description: StorageClass of the volume. Defaults to the cluster's default StorageClass.
                       type: string
@@ -1050,25 +1050,25 @@ spec:
                   default: Retain
               x-kubernetes-validations:
                 - rule: self.environment == 'Development' || (has(self.image))
-                  message: "image must be set: only environment Development has a default image; write <registry>/<name>:<tag>@sha256:<digest>"
+                  message: "image must be set: only environment Development has a default image; use <registry>/<name>:<tag>@sha256:<digest>"
                   reason: FieldValueRequired
                 - rule: self.environment == 'Development' || !(has(self.image)) || self.image.contains('@sha256:')
-                  message: "image must be pinned by digest outside environment Development: write <registry>/<name>:<tag>@sha256:<digest>"
+                  message: "image must be pinned by digest outside environment Development: use <registry>/<name>:<tag>@sha256:<digest>"
                 - rule: self.environment == 'Development' || !has(self.database.embedded)
-                  message: "database.embedded is for environment Development: write database.postgres with a certificate"
+                  message: "database.embedded is allowed only in environment Development: set database.postgres with a certificate"
                 - rule: self.environment == 'Development' || self.keys.all(k, !has(k.secretRef))
-                  message: "keys[].secretRef keeps a private key in a plain Secret, so it is for environment Development: write hsmSealed or vault"
+                  message: "keys[].secretRef stores an unencrypted private key, so it is allowed only in environment Development: use hsmSealed or vault"
                 - rule: self.replicas == 1 || !has(self.database.embedded)
-                  message: "replicas: 2 needs a database that both share: write database.postgres or database.clusterRef"
+                  message: "replicas: 2 requires a shared database: set database.postgres or database.clusterRef"
                 - rule: self.environment == 'Development' || has(self.database.embedded) || has(self.database.driver)
-                  message: "database.driver must be set outside environment Development: Tessera's image has no driver for Postgres; name an image by digest that holds it"
+                  message: "database.driver must be set outside environment Development: Tessera's image has no driver for Postgres; set an image that contains one, pinned by digest"
                 - rule: self.environment == 'Development' || !has(self.database.driver) || self.database.driver.image.contains('@sha256:')
-                  message: "database.driver.image must be pinned by digest outside environment Development: write <registry>/<name>:<tag>@sha256:<digest>"
+                  message: "database.driver.image must be pinned by digest outside environment Development: use <registry>/<name>:<tag>@sha256:<digest>"
                 - rule: self.environment == 'Development' || !has(self.database.postgres) || has(self.database.postgres.cidrs) || self.database.postgres.host.matches('^([0-9]{1,3}([.][0-9]{1,3}){3}|[^./:]+[.][^./:]+[.]svc([.][^/:]+)?)$')
-                  message: "database.postgres.cidrs must be set outside environment Development for a host outside the cluster: a NetworkPolicy knows no names, and would open the port to every address; write the address ranges of the server"
+                  message: "database.postgres.cidrs must be set outside environment Development for a host outside the cluster: a NetworkPolicy cannot match a host name and would allow every address. List the address ranges of the server"
                   reason: FieldValueRequired
                 - rule: "self.environment == 'Development' || self.keys.all(k, !has(k.vault) || has(k.vault.cidrs) || (has(k.vault.hashicorp) ? k.vault.hashicorp.url : has(k.vault.azure) ? k.vault.azure.url : k.vault.aws.endpoint).matches('^https://([0-9]{1,3}([.][0-9]{1,3}){3}|[^./:]+[.][^./:]+[.]svc([.][^/:]+)?)(:[0-9]+)?(/.*)?$'))"
-                  message: "keys[].vault.cidrs must be set outside environment Development for a vault outside the cluster: a NetworkPolicy knows no names, and would open the port to every address; write the address ranges of the vault"
+                  message: "keys[].vault.cidrs must be set outside environment Development for a vault outside the cluster: a NetworkPolicy cannot match a host name and would allow every address. List the address ranges of the vault"
                   reason: FieldValueRequired
             status:
               description: Last observed state of the TesseraNode. Written by the operator.
@@ -1442,4 +1442,4 @@ spec:
                 observedGeneration: -1
           x-kubernetes-validations:
             - rule: self.metadata.name.size() <= 40 && !self.metadata.name.contains('.')
-              message: "metadata.name must be a DNS label of at most 40 characters: names of child objects are made from it"
+              message: "metadata.name must be a DNS label of at most 40 characters: it is the prefix of the names of child objects"

@@ -1,4 +1,4 @@
-# expect: those of a remote one {organization, address, enode}
+# expect: validators must be {organization, node} for a hosted organization, and {organization, address, enode} for a remote organization
 apiVersion: quorum-operator.io/v1alpha1
 kind: Consortium
 metadata:

@@ -1,4 +1,4 @@
-# expect: transactionManagers is for organizations hosted here
+# expect: transactionManagers applies only to hosted organizations: remove it, or set hosted: true
 apiVersion: quorum-operator.io/v1alpha1
 kind: Consortium
 metadata:

@@ -1,4 +1,4 @@
-# expect: write a namespace of 55 characters at most
+# expect: transactionManagers: Namespace creates the namespace <namespace>-tessera: use a namespace of 55 characters at most
 apiVersion: quorum-operator.io/v1alpha1
 kind: Consortium
 metadata:

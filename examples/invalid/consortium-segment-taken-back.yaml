@@ -1,4 +1,4 @@
-# expect: transactionManagers: Namespace cannot be taken back
+# expect: transactionManagers: Namespace cannot be reverted
 apiVersion: quorum-operator.io/v1alpha1
 kind: Consortium
 metadata:

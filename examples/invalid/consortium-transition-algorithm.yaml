@@ -1,4 +1,4 @@
-# expect: transitions[].algorithm is for one change of an IBFT network
+# expect: transitions[].algorithm switches an IBFT network to QBFT: set it in at most one entry, and only if consensus.algorithm is IBFT
 apiVersion: quorum-operator.io/v1alpha1
 kind: Consortium
 metadata:

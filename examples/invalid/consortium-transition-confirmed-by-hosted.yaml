@@ -1,4 +1,4 @@
-# expect: transitions[].confirmedBy must name organizations that run elsewhere
+# expect: transitions[].confirmedBy must name remote organizations: the operator checks the nodes of hosted organizations itself
 apiVersion: quorum-operator.io/v1alpha1
 kind: Consortium
 metadata:

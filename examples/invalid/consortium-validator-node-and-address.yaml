@@ -1,4 +1,4 @@
-# expect: must be either {organization, node} for a node hosted here
+# expect: must be either {organization, node} for a hosted node or {organization, address, enode} for a remote one
 apiVersion: quorum-operator.io/v1alpha1
 kind: Consortium
 metadata:

@@ -1,4 +1,4 @@
-# expect: podLabels must hold a label
+# expect: podLabels must have at least one label: an empty selector matches every pod in the namespace
 apiVersion: quorum-operator.io/v1alpha1
 kind: HsmSigner
 metadata:

@@ -1,4 +1,4 @@
-# expect: verifyingContracts is about typed data: write eth_signTypedData_v4 into methods, or leave it out
+# expect: verifyingContracts applies only to typed data: add eth_signTypedData_v4 to methods, or remove the field
 apiVersion: quorum-operator.io/v1alpha1
 kind: HsmSigner
 metadata:

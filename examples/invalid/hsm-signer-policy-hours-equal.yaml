@@ -1,4 +1,4 @@
-# expect: from and to must differ: for the whole day write from "00:00" and to "24:00", or leave both out
+# expect: from and to must differ: for the whole day, use from: "00:00" and to: "24:00", or omit both
 apiVersion: quorum-operator.io/v1alpha1
 kind: HsmSigner
 metadata:

@@ -1,4 +1,4 @@
-# expect: must say whom it allows something to: write users, roles or both, or write everyone: true alone
+# expect: must select who it applies to: set users, roles or both, or only everyone: true
 apiVersion: quorum-operator.io/v1alpha1
 kind: HsmSigner
 metadata:

@@ -1,4 +1,4 @@
-# expect: receivers, selectors, values, contractCreation and privateTransactions are about transactions: write eth_sendTransaction into methods, or leave them out
+# expect: receivers, selectors, values, contractCreation and privateTransactions apply only to transactions
 apiVersion: quorum-operator.io/v1alpha1
 kind: HsmSigner
 metadata:

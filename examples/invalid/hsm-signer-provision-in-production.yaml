@@ -1,4 +1,4 @@
-# expect: database.provision is for environment Development
+# expect: database.provision is allowed only in environment Development: set database.postgres to a server that is replicated and backed up
 apiVersion: quorum-operator.io/v1alpha1
 kind: HsmSigner
 metadata:

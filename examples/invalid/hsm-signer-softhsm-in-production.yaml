@@ -1,4 +1,4 @@
-# expect: module.path must lead to your HSM's PKCS#11 library
+# expect: module.path must be the PKCS#11 library of your HSM
 apiVersion: quorum-operator.io/v1alpha1
 kind: HsmSigner
 metadata:

@@ -1,4 +1,4 @@
-# expect: token.serial is for tokens that there are already
+# expect: token.serial applies only to existing tokens
 apiVersion: quorum-operator.io/v1alpha1
 kind: HsmSigner
 metadata:

@@ -1,4 +1,4 @@
-# expect: endpoint must be the URL of the server alone
+# expect: endpoint must be a URL without a path: bucket and prefix are separate fields
 apiVersion: quorum-operator.io/v1alpha1
 kind: QuorumBackup
 metadata:

@@ -1,4 +1,4 @@
-# expect: recipients holds an identity, which is the secret half
+# expect: recipients contains a private age key, which is now exposed
 apiVersion: quorum-operator.io/v1alpha1
 kind: QuorumBackup
 metadata:

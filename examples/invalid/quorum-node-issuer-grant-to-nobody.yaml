@@ -1,4 +1,4 @@
-# expect: must say who gets the scopes
+# expect: must select who gets the scopes: set subjects, groups or roles
 apiVersion: quorum-operator.io/v1alpha1
 kind: QuorumNode
 metadata:

@@ -1,4 +1,4 @@
-# expect: tesseraRef must be left out of a Validator
+# expect: tesseraRef must not be set on a Validator: GoQuorum exits when its Tessera is unavailable. Use a Member
 apiVersion: quorum-operator.io/v1alpha1
 kind: QuorumNode
 metadata:

@@ -1,4 +1,4 @@
-# expect: embedded can be neither added nor removed: the payloads are on its volume
+# expect: embedded can be neither added nor removed: a different database would not contain the existing payloads. Create a new TesseraNode
 apiVersion: quorum-operator.io/v1alpha1
 kind: TesseraNode
 metadata:

@@ -1,4 +1,4 @@
-# expect: host must be a host name alone, not a connection string
+# expect: host must be a host name, not a connection string
 apiVersion: quorum-operator.io/v1alpha1
 kind: TesseraNode
 metadata:

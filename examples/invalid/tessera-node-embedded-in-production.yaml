@@ -1,4 +1,4 @@
-# expect: database.embedded is for environment Development
+# expect: database.embedded is allowed only in environment Development: set database.postgres with a certificate
 apiVersion: quorum-operator.io/v1alpha1
 kind: TesseraNode
 metadata:

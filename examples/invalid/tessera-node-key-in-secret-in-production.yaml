@@ -1,4 +1,4 @@
-# expect: keys[].secretRef keeps a private key in a plain Secret
+# expect: keys[].secretRef stores an unencrypted private key, so it is allowed only in environment Development: use hsmSealed or vault
 apiVersion: quorum-operator.io/v1alpha1
 kind: TesseraNode
 metadata:

@@ -1,4 +1,4 @@
-# expect: keyStoreRef needs trustStoreRef: without it Tessera shows the vault no certificate
+# expect: keyStoreRef needs trustStoreRef: without it, Tessera presents no client certificate to the vault
 apiVersion: quorum-operator.io/v1alpha1
 kind: TesseraNode
 metadata:

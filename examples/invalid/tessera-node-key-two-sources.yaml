@@ -1,4 +1,4 @@
-# expect: must have exactly one source: write one of secretRef, hsmSealed and vault
+# expect: must have exactly one source: set one of secretRef, hsmSealed and vault
 apiVersion: quorum-operator.io/v1alpha1
 kind: TesseraNode
 metadata:

@@ -1,4 +1,4 @@
-# expect: privateKeyVersion and publicKeyVersion go together: write both or neither
+# expect: privateKeyVersion and publicKeyVersion must be set together, or both omitted
 apiVersion: quorum-operator.io/v1alpha1
 kind: TesseraNode
 metadata:

@@ -1,4 +1,4 @@
-# expect: podLabels are for a server in this cluster
+# expect: podLabels apply only to a server in this cluster: set host to <service>.<namespace>.svc, or remove podLabels
 apiVersion: quorum-operator.io/v1alpha1
 kind: TesseraNode
 metadata:

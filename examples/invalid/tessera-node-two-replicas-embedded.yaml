@@ -1,4 +1,4 @@
-# expect: replicas: 2 needs a database that both share
+# expect: replicas: 2 requires a shared database: set database.postgres or database.clusterRef
 apiVersion: quorum-operator.io/v1alpha1
 kind: TesseraNode
 metadata:

@@ -1,4 +1,4 @@
-# expect: must name exactly one vault: write one of hashicorp, azure and aws
+# expect: must name exactly one vault: set one of hashicorp, azure and aws
 apiVersion: quorum-operator.io/v1alpha1
 kind: TesseraNode
 metadata:

@@ -52,7 +52,7 @@ ends is the operator's work, which takes the annotations away (docs/security-mod
 {{- end }}
 
 {{- define "quorum-operator.emergency" -}}
-In an emergency a member of group {{ .Values.breakGlass.group }} may, after saying why and until when on the namespace: annotations quorum-operator.io/break-glass-reason, -until and -by (docs/security-model.md).
+In an emergency, a member of group {{ .Values.breakGlass.group }} can get access by annotating the namespace with quorum-operator.io/break-glass-reason, -until and -by (see docs/security-model.md).
 {{- end }}
 
 {{/* The value podDefaults without its empty fields, as JSON. It is absent after an upgrade with --reuse-values. */}}

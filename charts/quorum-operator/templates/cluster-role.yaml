@@ -1,5 +1,4 @@
-# What the operator may do in the whole cluster. It reads no Secret and writes nothing in a namespace until that namespace
-# binds quorum-operator-organization.
+# Cluster-wide permissions. The operator can read Secrets and manage workloads only in namespaces that bind quorum-operator-organization.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -7,42 +6,42 @@ metadata:
   labels:
     {{- include "quorum-operator.labels" . | nindent 4 }}
 rules:
-  # Follows the resources of its five kinds. It never writes their spec: no create, update or delete.
+  # Watches its custom resources. It cannot create or delete them.
   - apiGroups: [quorum-operator.io]
     resources: [consortiums, quorumnodes, tesseranodes, hsmsigners, quorumbackups]
     verbs: [get, list, watch]
-  # Keeps a deleted validator until the network has voted it out, by a finalizer. RBAC cannot say "finalizers only"; the admission
-  # policy quorum-operator-own-resources does.
+  # Sets the finalizer that keeps a deleted validator until it is voted out. The admission policy quorum-operator-own-resources
+  # denies any other change.
   - apiGroups: [quorum-operator.io]
     resources: [quorumnodes]
     verbs: [patch]
-  # Reports what it observed.
+  # Updates status.
   - apiGroups: [quorum-operator.io]
     resources: [consortiums/status, quorumnodes/status, tesseranodes/status, hsmsigners/status, quorumbackups/status]
     verbs: [patch]
-  # Children name their resource as owner; clusters that check owner references ask for this right.
+  # Sets owner references on child objects. The OwnerReferencesPermissionEnforcement admission plugin requires this permission.
   - apiGroups: [quorum-operator.io]
     resources: [consortiums/finalizers, quorumnodes/finalizers, tesseranodes/finalizers, hsmsigners/finalizers, quorumbackups/finalizers]
     verbs: [update]
-  # Makes or adopts an organization's namespace and sets its Pod Security labels and no-prune annotations. Never deletes one. The admission policy
-  # quorum-operator-namespaces refuses to touch a namespace that does not carry the organization label.
+  # Creates or adopts an organization's namespace, and sets its Pod Security labels and no-prune annotations. The admission policy
+  # quorum-operator-namespaces denies changes to namespaces without the organization label.
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get, list, watch, create, patch]
-  # Sees which Kubernetes nodes are cordoned, tainted for removal or being deleted, and their region and zone.
+  # Reads which Kubernetes nodes are cordoned, tainted for removal or being deleted, and their region and zone.
   - apiGroups: [""]
     resources: [nodes]
     verbs: [list, watch]
-  # Gives itself rights in those namespaces. The admission policy quorum-operator-role-bindings confines where, to whom and to which role.
+  # Binds its role in organizations' namespaces. The admission policy quorum-operator-role-bindings restricts the namespace, subject and role.
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [rolebindings]
     verbs: [get, create, patch]
-  # The only ClusterRole that it may give itself.
+  # The only ClusterRole that the operator can bind to itself.
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [clusterroles]
     resourceNames: [quorum-operator-organization]
     verbs: [bind]
-  # Keeps the checklist of each Consortium as a report. It goes with its Consortium.
+  # Writes one ChecklistReport per Consortium. The report is garbage-collected with its Consortium.
   - apiGroups: [quorum-operator.io]
     resources: [checklistreports]
     verbs: [get, create, patch]
@@ -57,21 +56,21 @@ rules:
     resources: [checklistreports]
     verbs: [delete]
   {{- end }}
-  # Sees in which region the volumes are that ledger pods use.
+  # Reads the region of the volumes that ledger pods use.
   - apiGroups: [""]
     resources: [persistentvolumes]
     verbs: [get]
-  # Sees that somebody changes who reaches a vault in this cluster, whose namespace is its owner's: connections to it are then tried at once.
+  # Detects NetworkPolicy changes in the namespace of an in-cluster vault, and then repeats the checklist's network probe.
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
     verbs: [list]
-  # Asks for a way around the rule on remote management, to see that it is refused. No machine has this name, so that it leads nowhere
-  # where it is not.
+  # Checks that the admission policy denies nodes/proxy. No Kubernetes node has this name, so the permission gives no access
+  # even if the policy is missing.
   - apiGroups: [""]
     resources: [nodes/proxy]
     resourceNames: [checklist-probe.quorum-operator.io]
     verbs: [get]
-  # Says why, in `kubectl describe`. Events on a Consortium, which has no namespace, are in namespace default.
+  # Records events. A Consortium is cluster-scoped, so its events are in the default namespace.
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]

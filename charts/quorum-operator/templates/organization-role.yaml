@@ -1,4 +1,4 @@
-# What the operator may do in an organization's namespace, by a RoleBinding there and nowhere else.
+# Permissions in an organization's namespace. They are granted only by a RoleBinding in that namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -6,21 +6,21 @@ metadata:
   labels:
     {{- include "quorum-operator.labels" . | nindent 4 }}
 rules:
-  # Node keys, certificates, tokens and configurations. Deletes configurations that no pod names any more, and keys only
-  # with deletionPolicy Delete. Looks through all for private keys of transaction managers that were left in the clear.
+  # Manages node keys, certificates, tokens and configurations. Deletes unused configurations, and keys only
+  # with deletionPolicy Delete. Scans Secrets for unencrypted Tessera private keys.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, list, watch, create, patch, delete]
-  # Genesis, member directory, CA bundles, lists of peers; reads the users' JWK Sets. Looks for private keys here, too.
+  # Manages the genesis, member directory, CA bundles and peer lists. Reads JWK Sets, and scans ConfigMaps for private keys.
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [get, list, watch, create, patch, delete]
-  # Stable addresses of nodes, managers, signers and databases.
+  # Manages the Services of nodes, Tessera, signers and databases.
   - apiGroups: [""]
     resources: [services]
     verbs: [get, list, watch, create, patch, delete]
-  # Observes pods and restarts them one at a time; workloads never restart by themselves (OnDelete). Annotates a pod whose list of
-  # peers changed, upon which the kubelet refreshes the mounted list at once.
+  # Watches pods, and restarts them one at a time (the update strategy is OnDelete). Annotates a pod when its peer list
+  # changes, so that the kubelet refreshes the mounted file immediately.
   - apiGroups: [""]
     resources: [pods]
     verbs: [list, watch, patch, delete]
@@ -28,34 +28,34 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [list]
-  # Asks for an exec that must be refused, to see that it is. No pod has this name, and nobody but the operator makes pods here, so
-  # that it leads nowhere where it is not.
+  # Checks that the admission policy denies exec. The operator creates no pod with this name, so the permission gives no access
+  # to ledger pods even if the policy is missing.
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames: [checklist-probe.quorum-operator.io]
     verbs: [get]
-  # Volumes of embedded databases; grows volumes and annotates them against pruning. It deletes none: with deletionPolicy Delete they go
-  # with their StatefulSet.
+  # Creates the volumes of embedded databases, expands volumes and annotates them against pruning. With deletionPolicy Delete, Kubernetes
+  # deletes them with their StatefulSet.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [get, list, watch, create, patch]
-  # Bounds of what an organization uses.
+  # Limits the resources that an organization uses.
   - apiGroups: [""]
     resources: [resourcequotas, limitranges]
     verbs: [get, list, watch, create, patch]
-  # The nodes themselves. What has an owner goes with it, by the garbage collector.
+  # Runs nodes, Tessera and databases. The garbage collector deletes a StatefulSet with its owner.
   - apiGroups: [apps]
     resources: [statefulsets]
     verbs: [list, watch, create, patch]
-  # Signers with pods of their own (placement Deployment).
+  # Runs signers with placement Deployment.
   - apiGroups: [apps]
     resources: [deployments]
     verbs: [list, watch, create, patch, delete]
-  # Which configurations a roll-back could still need.
+  # Finds the configurations that a rollback could still need.
   - apiGroups: [apps]
     resources: [controllerrevisions]
     verbs: [list]
-  # Chain data in backups, where a QuorumBackup asks for it: a snapshot of a node's volume, and its end when no backup names it.
+  # Snapshots a node's volume for a QuorumBackup that includes chain data, and deletes snapshots that no backup references.
   - apiGroups: [snapshot.storage.k8s.io]
     resources: [volumesnapshots]
     verbs: [list, create, delete]
@@ -63,11 +63,11 @@ rules:
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [get, list, watch, create, delete]
-  # Default deny, and who may talk to whom.
+  # Manages the default-deny policy and the policies that allow traffic.
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
     verbs: [get, list, watch, create, patch, delete]
-  # Keeps a drain from stopping more nodes than the consensus bears.
+  # Keeps a drain from stopping more nodes than consensus tolerates.
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [list, watch, create, patch]
@@ -75,19 +75,19 @@ rules:
   - apiGroups: [""]
     resources: [serviceaccounts]
     verbs: [list, watch, create, patch, delete]
-  # The right of that Job to write its one Secret. RBAC lets nobody give more than he has.
+  # Lets the token Job write its Secret. RBAC prevents the operator from granting permissions that it does not hold.
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [roles]
     verbs: [list, watch, create, patch, delete]
-  # What gives it to that Job. Here is also the binding by which the operator has the rights of this page.
+  # Binds that Role to the token Job, and maintains the operator's own RoleBinding in the namespace.
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [rolebindings]
     verbs: [get, list, watch, create, patch, delete]
-  # Asks cert-manager for certificates where the Consortium names an issuer. No right to approve or sign requests.
+  # Requests certificates from cert-manager if the Consortium names an issuer. The operator cannot approve or sign requests.
   - apiGroups: [cert-manager.io]
     resources: [certificates]
     verbs: [get, create, patch]
-  # Asks for one to be issued again at once, as cmctl does.
+  # Triggers a renewal, as cmctl renew does.
   - apiGroups: [cert-manager.io]
     resources: [certificates/status]
     verbs: [patch]

@@ -24,7 +24,7 @@ spec:
         has(namespaceObject.metadata.labels) && "quorum-operator.io/organization" in namespaceObject.metadata.labels
       reason: Forbidden
       messageExpression: >-
-        "the operator may make RoleBindings only in namespaces of organizations; " + request.namespace +
+        "the operator may create RoleBindings only in namespaces of organizations; " + request.namespace +
         " does not carry the label quorum-operator.io/organization, which a cluster administrator sets"
     {{- $scc := "" }}
     {{- if (.Values.openshift).enabled }}
@@ -38,12 +38,12 @@ spec:
     - expression: >-
         {{ $scc }}object.roleRef.kind == "ClusterRole" ? object.roleRef.name == "quorum-operator-organization" : object.roleRef.name.endsWith("-token")
       reason: Forbidden
-      message: the operator may bind only ClusterRole quorum-operator-organization and Roles of token Jobs (name ending in -token); other bindings are made by a cluster administrator
+      message: the operator may bind only ClusterRole quorum-operator-organization and Roles of token Jobs (name ending in -token); a cluster administrator must create other bindings
     - expression: >-
         {{ $scc }}has(object.subjects) && object.subjects.all(s, s.kind == "ServiceAccount" &&
         (object.roleRef.kind == "ClusterRole" ? s.name == "quorum-operator" && s.namespace == {{ .Release.Namespace | quote }} : s.name.endsWith("-token") && s.namespace == request.namespace))
       reason: Forbidden
-      message: the operator may bind quorum-operator-organization to its own ServiceAccount, and a Role of a token Job to the ServiceAccount of that Job (name ending in -token, same namespace); other bindings are made by a cluster administrator
+      message: the operator may bind quorum-operator-organization to its own ServiceAccount, and a Role of a token Job to the ServiceAccount of that Job (name ending in -token, same namespace); a cluster administrator must create other bindings
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -85,7 +85,7 @@ spec:
     - expression: >-
         !(object.metadata.name in ["default", {{ .Release.Namespace | quote }}]) && !object.metadata.name.startsWith("kube-")
       reason: Forbidden
-      message: namespaces of the system and of the operator itself cannot belong to an organization; name another one in the Consortium
+      message: system namespaces and the operator's namespace cannot belong to an organization; set another namespace in the Consortium
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -132,14 +132,14 @@ spec:
   validations:
     - expression: object.spec == oldObject.spec
       reason: Forbidden
-      message: the operator never changes spec; people declare, the operator reports in status
+      message: the operator may not change spec; only users may
     - expression: variables.labels == variables.oldLabels && variables.annotations == variables.oldAnnotations
       reason: Forbidden
-      message: the operator never changes labels or annotations of its resources; words such as quorum-operator.io/confirm-removal are said by people
+      message: the operator may not change labels or annotations of its custom resources; only users may set annotations such as quorum-operator.io/confirm-removal
     - expression: >-
         variables.finalizers.filter(f, f != "quorum-operator.io/vote-out") == variables.oldFinalizers.filter(f, f != "quorum-operator.io/vote-out")
       reason: Forbidden
-      message: the operator sets and removes only its own finalizer, quorum-operator.io/vote-out
+      message: the operator may set and remove only its own finalizer, quorum-operator.io/vote-out
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -71,44 +71,44 @@ spec:
         ("quorum-operator.io/client" in variables.labels && variables.labels["quorum-operator.io/client"] == "true")
       reason: Forbidden
       messageExpression: >-
-        "in the namespace of an organization (" + request.namespace + ") only the operator creates workloads. An application of the organization that uses its nodes carries label quorum-operator.io/client: \"true\" in its pods; anything else belongs in another namespace. {{ include "quorum-operator.emergency" . }}"
+        "in the namespace of an organization (" + request.namespace + ") only the operator creates workloads. To run a client application here, give its pods the label quorum-operator.io/client: \"true\". Run other workloads in another namespace. {{ include "quorum-operator.emergency" . }}"
     - expression: >-
         variables.ours || variables.unchanged || !variables.labels.exists(key, key.startsWith("quorum-operator.io/") &&
         key != "quorum-operator.io/client" || key == "app.kubernetes.io/managed-by" && variables.labels[key] == "quorum-operator")
       reason: Forbidden
       message: >-
-        a client's pods carry no label by which Services and policies of the ledger choose pods: quorum-operator.io/* (but quorum-operator.io/client) and
-        app.kubernetes.io/managed-by quorum-operator
+        client pods must not have labels that select ledger pods. Remove quorum-operator.io/* (except quorum-operator.io/client) and
+        app.kubernetes.io/managed-by=quorum-operator
     - expression: >-
         variables.ours || variables.unchanged || !has(variables.pod.serviceAccountName) || !variables.pod.serviceAccountName.endsWith("-token")
       reason: Forbidden
-      message: a client's pods do not run under the ServiceAccount of a token Job or a backup (name ending in -token), which reads an organization's keys or backups
+      message: client pods must not use the ServiceAccount of a token Job or a backup (name ending in -token), because it can read keys or backups. Use another ServiceAccount
     - expression: >-
         variables.ours || variables.unchanged || !variables.secrets.exists(names, names.split(",").exists(name,
         name == "organization-ca" || name.matches("-(nodekey|pin|token|keys|sealed|tls|postgres|database|credentials|nodes-ca)(-g[0-9]+)?$|-config-[0-9a-f]{8}$")))
       reason: Forbidden
       message: >-
-        a client's pods use no Secret of the ledger: organization-ca, and names ending in -nodekey, -pin, -token, -keys, -sealed, -tls, -postgres, -database, -credentials or -nodes-ca (with -g<number>
-        behind it, too), or in -config-<8 hex digits>. The authority that clients trust is ConfigMap organization-ca; a client's own certificate goes into a Secret of another name
+        client pods must not use the ledger's Secrets: organization-ca, and names ending in -nodekey, -pin, -token, -keys, -sealed, -tls, -postgres, -database, -credentials or -nodes-ca (optionally followed by
+        -g<number>), or in -config-<8 hex digits>. Read the CA certificate from ConfigMap organization-ca, and give your own Secrets other names
     - expression: >-
         variables.ours || variables.unchanged || !variables.claims.exists(name, name.matches({{ $claims }}))
       reason: Forbidden
       message: >-
-        a client's pods mount no volume of the ledger, where chain data, private state and databases are: claims called data-<name>-<number> or <name>-signer-database.
-        Mount a claim of another name
+        client pods must not mount the ledger's volumes, which hold chain data, private state and databases: claims named data-<name>-<number> or <name>-signer-database.
+        Use a claim with another name
     - expression: >-
         variables.ours || variables.unchanged || !variables.claimTemplates.exists(name, name == "data" || name.startsWith("data-"))
       reason: Forbidden
       message: >-
-        a client's StatefulSet has no volumeClaimTemplate called data or data-<name>: its pods would take the volume of a ledger's node that is called like it, also of one that is gone.
-        Give the template another name
+        a client StatefulSet must not have a volumeClaimTemplate named data or data-<name>: its pods could mount the volume of an existing or deleted node with the same name.
+        Rename the template
     # Also not to controllers of the system: a HorizontalPodAutoscaler of anybody works through one.
     - expression: >-
         object.kind != "Scale" || variables.operator || variables.breakGlass || variables.excepted || object.spec == oldObject.spec ||
         !(has(oldObject.status.selector) && oldObject.status.selector.contains("quorum-operator.io/component"))
       reason: Forbidden
       messageExpression: >-
-        request.resource.resource + " " + request.name + " in " + request.namespace + " is the operator's, and nobody else scales it: a second pod of a node would run with the same key, and without one the node is down. Change the resource that it is made for, and take away a HorizontalPodAutoscaler that names it. {{ include "quorum-operator.emergency" . }}"
+        request.resource.resource + " " + request.name + " in " + request.namespace + " is managed by the operator and cannot be scaled: a second replica of a node would use the same key, and zero replicas would stop it. Change the custom resource instead, and remove any HorizontalPodAutoscaler that targets it. {{ include "quorum-operator.emergency" . }}"
   auditAnnotations:
     - key: break-glass
       valueExpression: variables.used
@@ -193,20 +193,20 @@ spec:
     - expression: variables.ours || !(request.operation in ["UPDATE", "DELETE"]) || !variables.guarded || variables.harmless
       reason: Forbidden
       messageExpression: >-
-        request.resource.resource + " " + variables.before.metadata.name + " in " + request.namespace + " is the operator's, and nobody else edits or deletes it: change the resource that it is made for. {{ include "quorum-operator.emergency" . }}"
+        request.resource.resource + " " + variables.before.metadata.name + " in " + request.namespace + " is managed by the operator and cannot be edited or deleted. Change the custom resource instead. {{ include "quorum-operator.emergency" . }}"
     - expression: >-
         variables.ours || request.resource.resource != "networkpolicies" || request.operation == "DELETE" || variables.guarded || variables.clientPolicy || variables.dnsPolicy
       reason: Forbidden
       messageExpression: >-
-        "NetworkPolicies of one namespace add up, so one more can open what the operator has closed: in " + request.namespace + " others make them only for their own pods (podSelector.matchLabels with quorum-operator.io/client: \"true\", or with cnpg.io/cluster for a database), or for DNS alone (egress to ports 53 and 5353 of pods, private ranges or single addresses; or set the Helm value networkPolicy.dns). {{ include "quorum-operator.emergency" . }}"
+        "NetworkPolicies are additive, so a new one could allow traffic that the operator denies. In " + request.namespace + " you can create them only for your own pods (podSelector.matchLabels with quorum-operator.io/client: \"true\", or with cnpg.io/cluster for a database), or for DNS only (egress to ports 53 and 5353 of pods, private ranges or single addresses; or set the Helm value networkPolicy.dns). {{ include "quorum-operator.emergency" . }}"
     - expression: variables.ours || request.resource.resource != "networkpolicies" || request.operation != "CREATE" || !variables.guarded
       reason: Forbidden
-      message: a NetworkPolicy labelled app.kubernetes.io/managed-by quorum-operator is made by the operator alone
+      message: only the operator can create a NetworkPolicy with the label app.kubernetes.io/managed-by=quorum-operator
     # Also not to controllers of the system, which make the claims of pods and StatefulSets.
     - expression: variables.operator || variables.breakGlass || request.resource.resource != "persistentvolumeclaims" || !variables.guarded
       reason: Forbidden
       messageExpression: >-
-        "claim " + object.spec.dataSourceRef.name + " in " + request.namespace + " is a volume of the ledger, with chain data, private state or a database, and nobody else copies it: back it up with a QuorumBackup. {{ include "quorum-operator.emergency" . }}"
+        "claim " + object.spec.dataSourceRef.name + " in " + request.namespace + " holds chain data, private state or a database and cannot be cloned. Use a QuorumBackup instead. {{ include "quorum-operator.emergency" . }}"
   auditAnnotations:
     - key: break-glass
       valueExpression: >-
@@ -252,7 +252,7 @@ spec:
     - expression: variables.operator || variables.system || variables.breakGlass || variables.unchanged
       reason: Forbidden
       messageExpression: >-
-        request.resource.resource + "." + request.resource.group + " can open what the operator has closed, so in " + request.namespace + " nobody else makes or edits them. Write a NetworkPolicy of networking.k8s.io for the pods of a client (podSelector.matchLabels with quorum-operator.io/client: \"true\"). {{ include "quorum-operator.emergency" . }}"
+        request.resource.resource + "." + request.resource.group + " cannot be created or edited in " + request.namespace + ", because they could allow traffic that the operator denies. Use a networking.k8s.io NetworkPolicy for client pods (podSelector.matchLabels with quorum-operator.io/client: \"true\"). {{ include "quorum-operator.emergency" . }}"
   auditAnnotations:
     - key: break-glass
       valueExpression: variables.used
@@ -302,7 +302,7 @@ spec:
     - expression: variables.loose.size() == 0
       reason: Forbidden
       messageExpression: >-
-        "images in namespace " + request.namespace + ", which is not of environment Development, are named by digest (<registry>/<name>:<tag>@sha256:<digest>); these are not: " + variables.loose.join(", ")
+        "images in namespace " + request.namespace + " must be pinned by digest (<registry>/<name>:<tag>@sha256:<digest>), because its environment is not Development. Not pinned: " + variables.loose.join(", ")
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -338,7 +338,7 @@ spec:
         !("quorum-operator.io/vote-out" in oldObject.metadata.?finalizers.orValue([]))
       reason: Forbidden
       messageExpression: >-
-        "validator " + oldObject.metadata.name + " in " + request.namespace + " is not deleted in the foreground: Kubernetes would end its pod before the others have voted it out. Delete it in the background. With kubectl, leave --cascade=foreground out; with Argo CD, set PrunePropagationPolicy=background in syncOptions, and before you delete a whole application, give it the finalizer resources-finalizer.argocd.argoproj.io/background"
+        "validator " + oldObject.metadata.name + " in " + request.namespace + " cannot be deleted in the foreground: Kubernetes would stop its pod before it is voted out. Use background deletion. With kubectl, omit --cascade=foreground. With Argo CD, set PrunePropagationPolicy=background in syncOptions, and before you delete a whole application, give it the finalizer resources-finalizer.argocd.argoproj.io/background"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

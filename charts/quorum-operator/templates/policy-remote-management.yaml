@@ -30,7 +30,7 @@ spec:
       reason: Forbidden
       messageExpression: >-
         request.resource.resource + "/" + request.subResource + " is refused in the namespace of an organization (" + request.namespace +
-        "): no remote management of ledger pods. Logs, metrics and status say what a pod does. {{ include "quorum-operator.emergency" . }}"
+        "): no remote management of ledger pods. Use logs, metrics and status to inspect a pod. {{ include "quorum-operator.emergency" . }}"
   auditAnnotations:
     - key: break-glass
       valueExpression: variables.used
@@ -92,15 +92,15 @@ spec:
         variables.labels["quorum-operator.io/organization"] == oldObject.metadata.labels["quorum-operator.io/organization"])
       reason: Forbidden
       messageExpression: >-
-        "label quorum-operator.io/organization cannot be changed or removed: the rules for ledger pods in namespace " + object.metadata.name +
-        " hang on it. Delete the namespace when the organization is gone. {{ include "quorum-operator.emergency" . }}"
+        "label quorum-operator.io/organization cannot be changed or removed: the admission policies for namespace " + object.metadata.name +
+        " depend on it. To remove the organization, delete the namespace. {{ include "quorum-operator.emergency" . }}"
     # With an owner that does not exist the garbage collector deletes it, and all keys with it.
     - expression: >-
         variables.breakGlass || variables.operator ||
         object.metadata.?ownerReferences.orValue([]).all(owner, oldObject.metadata.?ownerReferences.orValue([]).exists(before, before.uid == owner.uid))
       reason: Forbidden
       messageExpression: >-
-        "namespace " + object.metadata.name + " gets no owner: it would be deleted together with it, and the organization's keys and chain data with the namespace"
+        "namespace " + object.metadata.name + " cannot have an owner reference: deleting the owner would delete the namespace with the organization's keys and chain data"
     # Of an adopted namespace an administrator sets the first labels himself; those that the operator has set are its own.
     - expression: >-
         variables.breakGlass || variables.operator || oldObject.metadata.labels.all(key,
@@ -108,29 +108,29 @@ spec:
         (key in variables.labels && variables.labels[key] == oldObject.metadata.labels[key]))
       reason: Forbidden
       messageExpression: >-
-        "the labels of namespace " + object.metadata.name + " by which the operator knows and hardens it (quorum-operator.io/*, pod-security.kubernetes.io/*) cannot be changed or removed, and the operator puts them back. {{ include "quorum-operator.emergency" . }}"
+        "the labels that the operator manages on namespace " + object.metadata.name + " (quorum-operator.io/*, pod-security.kubernetes.io/*) cannot be changed or removed. {{ include "quorum-operator.emergency" . }}"
     - expression: variables.inGroup || !variables.saysMore
       reason: Forbidden
-      message: {{ printf "an emergency is declared by members of group %s alone (annotations quorum-operator.io/break-glass-*)" .Values.breakGlass.group | quote }}
+      message: {{ printf "only members of group %s can declare an emergency (annotations quorum-operator.io/break-glass-*)" .Values.breakGlass.group | quote }}
     - expression: variables.inGroup || variables.operator || !variables.saysLess
       reason: Forbidden
-      message: {{ printf "an emergency is ended by members of group %s, or by the operator when its time is over" .Values.breakGlass.group | quote }}
+      message: {{ printf "only members of group %s can end an emergency before it expires" .Values.breakGlass.group | quote }}
     - expression: >-
         !variables.saysMore || ("quorum-operator.io/break-glass-until" in variables.said &&
         variables.said["quorum-operator.io/break-glass-until"].matches("^20[0-9]{2}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]Z$"))
       reason: Invalid
-      message: quorum-operator.io/break-glass-until must say until when, in UTC and at most eight hours ahead, for example 2026-01-31T12:00:00Z
+      message: quorum-operator.io/break-glass-until must be a UTC time at most eight hours ahead, for example 2026-01-31T12:00:00Z
     - expression: >-
         !variables.saysMore || ("quorum-operator.io/break-glass-reason" in variables.said &&
         variables.said["quorum-operator.io/break-glass-reason"].matches("\\S.{8,}\\S"))
       reason: Invalid
-      message: quorum-operator.io/break-glass-reason must say why, in ten characters or more, for example the number and the words of the incident
+      message: quorum-operator.io/break-glass-reason must have at least ten characters, for example the number and title of the incident
     - expression: >-
         !variables.saysMore || ("quorum-operator.io/break-glass-by" in variables.said &&
         variables.said["quorum-operator.io/break-glass-by"] == request.userInfo.username)
       reason: Invalid
       messageExpression: >-
-        "quorum-operator.io/break-glass-by must be you, " + request.userInfo.username + ": an emergency is declared in one's own name"
+        "quorum-operator.io/break-glass-by must be your own user name, " + request.userInfo.username
   auditAnnotations:
     - key: break-glass
       valueExpression: >-

@@ -1,4 +1,4 @@
-# What the operator may do in its own namespace.
+# Permissions in the operator's own namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -7,11 +7,11 @@ metadata:
   labels:
     {{- include "quorum-operator.labels" . | nindent 4 }}
 rules:
-  # Makes the Secrets of the next rule. A right to create cannot be narrowed by name.
+  # Creates the Secrets of the next rule. RBAC cannot restrict create by name.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]
-  # Its own certificate authority and client certificate; no other Secret here.
+  # The operator's CA and client certificate.
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [quorum-operator-ca, quorum-operator-client-tls]
@@ -22,32 +22,31 @@ rules:
     resources: [secrets]
     resourceNames: [quorum-operator-monitoring-tls]
     verbs: [get, patch]
-  # Makes the ConfigMap of the next rule. A right to create cannot be narrowed by name.
+  # Creates the ConfigMap of the next rule. RBAC cannot restrict create by name.
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [create]
-  # The authorities of all organizations, by which Prometheus knows whom it scrapes.
+  # The CAs of all organizations, which Prometheus uses to verify its targets.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [quorum-operator-monitoring-ca]
     verbs: [get, patch]
   {{- end }}
-  # The pod that tries connections which nobody listed: a Job every ten minutes, and when a network policy changes. It ends within
-  # seconds, and is taken away.
+  # Runs the checklist's network probe every ten minutes and when a NetworkPolicy changes. The Job is deleted when it finishes.
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [create, delete]
-  # What that pod found out, from its status. A right to list cannot be narrowed by name.
+  # Reads the result of the network probe from its pod's status.
   - apiGroups: [""]
     resources: [pods]
     verbs: [list]
-  # Sees which alerts Prometheus is given.
+  # Checks which alert rules are installed.
   - apiGroups: [monitoring.coreos.com]
     resources: [prometheusrules]
     resourceNames: [quorum]
     verbs: [get]
-  # Leader election, and the roll-out lock of each consortium (rollout-<consortium>): makes, takes and releases leases. Their names
-  # depend on those of Consortiums, which a rule cannot say.
+  # Leader election, and one rollout lock per Consortium (rollout-<consortium>). The names depend on the Consortiums,
+  # so the rule cannot list them.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create, get, patch]
@@ -81,7 +80,7 @@ rules:
     resources: [endpointslices]
     resourceNames: [kubernetes]
     verbs: [get]
-  # The address of its Service, for the same.
+  # The address of the API server's Service, for the same NetworkPolicy.
   - apiGroups: [""]
     resources: [services]
     resourceNames: [kubernetes]
@@ -113,7 +112,7 @@ metadata:
   labels:
     {{- include "quorum-operator.labels" $ | nindent 4 }}
 rules:
-  # Sees on which machines the sensors of the intrusion detection, or the collectors of logs, are ready.
+  # Checks which Kubernetes nodes have a ready intrusion detection sensor or log collector.
   - apiGroups: [""]
     resources: [pods]
     verbs: [list]

@@ -45,7 +45,7 @@ const recipient = rules(
   {
     rule: "!self.upperAscii().startsWith('AGE-SECRET-KEY-')",
     message:
-      'recipients holds an identity, which is the secret half: keep it off the cluster, make a new pair since this one was shown, and write its public half (age1…, as age-keygen -y prints it)',
+      'recipients contains a private age key, which is now exposed: generate a new key pair, keep the private key outside the cluster, and list the public key (age1…, printed by age-keygen -y)',
     check: (self) => !/^AGE-SECRET-KEY-/i.test(self),
   },
   {
@@ -77,12 +77,12 @@ const s3Fields = z.strictObject({
     {
       rule: "self.startsWith('https://')",
       message:
-        'endpoint must begin with https://: a backup is not sent in the open; a server with a certificate of your own authority is named by caBundle',
+        'endpoint must begin with https://: backups are sent only over TLS. For a server with a private CA, set caBundle',
       check: (self) => self.startsWith('https://'),
     },
     {
       rule: "!self.startsWith('https://') || self.matches('^https://[a-zA-Z0-9.-]+(:[0-9]{1,5})?/?$')",
-      message: 'endpoint must be the URL of the server alone: bucket and prefix have fields of their own',
+      message: 'endpoint must be a URL without a path: bucket and prefix are separate fields',
       check: (self) => !self.startsWith('https://') || /^https:\/\/[a-zA-Z0-9.-]+(:[0-9]{1,5})?\/?$/.test(self),
     },
   ).describe('HTTPS URL of Amazon S3 or an S3-compatible server, without the bucket.'),
@@ -136,7 +136,7 @@ const destination = rules(
   }),
   {
     rule: 'has(self.volume) != has(self.s3)',
-    message: 'destination must be exactly one of volume and s3: make a second QuorumBackup for a second place',
+    message: 'destination must be exactly one of volume and s3: create another QuorumBackup for a second destination',
     check: (self) => (self.volume !== undefined) !== (self.s3 !== undefined),
   },
 ).describe('Where backups are stored. A QuorumBackup deletes only files that it wrote.');
@@ -144,7 +144,7 @@ const destination = rules(
 const schedule = rules(text(100), {
   rule: "self.matches('^(@(hourly|daily|weekly|monthly)|[-0-9*,/]+ [-0-9*,/]+ [-0-9*,/]+ [-0-9*,/]+ [-0-9*,/]+)$')",
   message:
-    'schedule must have five fields (minute hour day month weekday) of digits, *, -, / and commas, or be @hourly, @daily, @weekly or @monthly; "0 3 * * *" is every night at three, UTC',
+    'schedule must have five fields (minute hour day month weekday) of digits, *, -, / and commas, or be @hourly, @daily, @weekly or @monthly; "0 3 * * *" runs daily at 03:00 UTC',
   check: (self) => CRON.test(self),
 });
 
@@ -204,7 +204,7 @@ export const quorumBackupSpec = z.strictObject({
   resources: rules(resources.unwrap(), {
     rule: `!has(self.limits) || !has(self.limits.memory) || ${celQuantity('self.limits.memory')}.compareTo(quantity('1Gi')) >= 0`,
     message:
-      'limits.memory must be at least 1Gi: the trial of a restore takes 768Mi besides the largest database, which it loads into memory',
+      'limits.memory must be at least 1Gi: the restore test needs 768Mi plus the size of the largest database, which it loads into memory',
     check: ({ limits }) => limits?.memory === undefined || parseQuantity(limits.memory)! >= parseQuantity('1Gi')!,
   })
     .optional()

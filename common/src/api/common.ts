@@ -150,13 +150,13 @@ export function imagePinned<T extends { environment: string }>(
   return [
     {
       rule: `self.environment == 'Development' || (${present})`,
-      message: `${field} must be set: only environment Development has a default image; write <registry>/<name>:<tag>@sha256:<digest>`,
+      message: `${field} must be set: only environment Development has a default image; use <registry>/<name>:<tag>@sha256:<digest>`,
       check: (self) => self.environment === 'Development' || get(self) !== undefined,
       reason: 'FieldValueRequired',
     },
     {
       rule: `self.environment == 'Development' || !(${present}) || self.${field}.contains('@sha256:')`,
-      message: `${field} must be pinned by digest outside environment Development: write <registry>/<name>:<tag>@sha256:<digest>`,
+      message: `${field} must be pinned by digest outside environment Development: use <registry>/<name>:<tag>@sha256:<digest>`,
       check: (self) => self.environment === 'Development' || (get(self)?.includes('@sha256:') ?? true),
     },
   ];
@@ -192,7 +192,7 @@ export function storage(size: string) {
     z.strictObject({
       size: rules(quantity, {
         rule: `${celQuantity('self')}.compareTo(${celQuantity('oldSelf')}) >= 0`,
-        message: 'size must not shrink: volumes only grow; keep the old size or write a larger one',
+        message: 'size must not shrink: volumes only grow; keep the current size or increase it',
       })
         .default(size)
         .describe('Size of the volume, as a Kubernetes quantity such as 10Gi. It can be increased but not decreased.'),
@@ -251,7 +251,7 @@ export const postgres = rules(
     host: rules(text(253), {
       rule: "self.matches('^[a-zA-Z0-9]([-a-zA-Z0-9.]*[a-zA-Z0-9])?$')",
       message:
-        'host must be a host name alone, not a connection string: port, name and user have fields of their own, and the password belongs in the Secret of passwordSecretRef',
+        'host must be a host name, not a connection string: port, name and user are separate fields, and the password belongs in the Secret of passwordSecretRef',
       check: (self) => /^[a-zA-Z0-9]([-a-zA-Z0-9.]*[a-zA-Z0-9])?$/.test(self),
     }).describe("Host name of the server. It must match the server's certificate (verify-full)."),
     port: integer(1, 65535).default(5432).describe('TCP port.'),
@@ -292,7 +292,7 @@ export const postgres = rules(
     ),
     podLabels: rules(matchLabels, {
       rule: 'self.size() > 0',
-      message: 'podLabels must hold a label: without any they would mean every pod of the namespace',
+      message: 'podLabels must have at least one label: an empty selector matches every pod in the namespace',
       check: (self) => Object.keys(self).length > 0,
     })
       .optional()
@@ -303,12 +303,12 @@ export const postgres = rules(
   {
     rule: `!has(self.podLabels) || self.host.matches('^${SERVICE_HOST}$')`,
     message:
-      'podLabels are for a server in this cluster: write host as its Service, <service>.<namespace>.svc, or leave podLabels out',
+      'podLabels apply only to a server in this cluster: set host to <service>.<namespace>.svc, or remove podLabels',
     check: (self) => self.podLabels === undefined || new RegExp(`^${SERVICE_HOST}$`).test(self.host),
   },
   {
     rule: 'has(self.passwordSecretRef) != has(self.certificate)',
-    message: 'must authenticate in exactly one way: write either certificate or passwordSecretRef',
+    message: 'must authenticate in exactly one way: set either certificate or passwordSecretRef',
     check: (self) => (self.passwordSecretRef !== undefined) !== (self.certificate !== undefined),
   },
 );
@@ -322,7 +322,7 @@ interface WithPostgres {
 export const databaseRanges: Rule<WithPostgres> = {
   rule: `self.environment == 'Development' || !has(self.database.postgres) || has(self.database.postgres.cidrs) || self.database.postgres.host.matches('${knownHost}')`,
   message:
-    'database.postgres.cidrs must be set outside environment Development for a host outside the cluster: a NetworkPolicy knows no names, and would open the port to every address; write the address ranges of the server',
+    'database.postgres.cidrs must be set outside environment Development for a host outside the cluster: a NetworkPolicy cannot match a host name and would allow every address. List the address ranges of the server',
   check: ({ environment, database }) =>
     environment === 'Development' ||
     !database.postgres ||

@@ -135,7 +135,7 @@ const imported = rules(
   }),
   {
     rule: 'has(self.genesis) != has(self.configMapRef)',
-    message: 'must have exactly one source of the genesis: write either genesis or configMapRef',
+    message: 'must have exactly one source of the genesis: set either genesis or configMapRef',
     check: (self) => (self.genesis !== undefined) !== (self.configMapRef !== undefined),
   },
 );
@@ -147,7 +147,8 @@ const genesis = rules(
   }),
   {
     rule: 'has(self.create) != has(self.__import__)',
-    message: 'must have exactly one of create and import: write create: {} for a new network, import for a running one',
+    message:
+      'must have exactly one of create and import: set create: {} for a new network, or import for an existing one',
     check: (self) => (self.create !== undefined) !== (self.import !== undefined),
   },
   {
@@ -166,8 +167,7 @@ const validator = rules(
   }),
   {
     rule: 'has(self.node) != has(self.address) && has(self.address) == has(self.enode)',
-    message:
-      'must be either {organization, node} for a node hosted here or {organization, address, enode} for a remote one',
+    message: 'must be either {organization, node} for a hosted node or {organization, address, enode} for a remote one',
     check: (self) =>
       (self.node !== undefined) !== (self.address !== undefined) &&
       (self.address === undefined) === (self.enode === undefined),
@@ -211,11 +211,15 @@ const SEGMENTED_LENGTH = 63 - '-tessera'.length;
 const organization = rules(
   z.strictObject({
     name: dnsLabel(ORGANIZATION_NAME_LENGTH).describe('Name of the organization.'),
-    namespace: rules(dnsLabel(), immutable('namespace', 'keys and data live there; add a new organization instead'), {
-      rule: "!self.startsWith('kube-') && self != 'default'",
-      message: 'namespace must belong to the organization alone: write a name other than default and kube-*',
-      check: (self) => !self.startsWith('kube-') && self !== 'default',
-    })
+    namespace: rules(
+      dnsLabel(),
+      immutable('namespace', 'the namespace holds keys and data. Add a new organization instead'),
+      {
+        rule: "!self.startsWith('kube-') && self != 'default'",
+        message: 'namespace must belong to the organization alone: use a name other than default and kube-*',
+        check: (self) => !self.startsWith('kube-') && self !== 'default',
+      },
+    )
       .optional()
       .describe('Namespace of a hosted organization. Defaults to <consortium>-<organization>.'),
     hosted: z.boolean().default(true).describe('Whether this cluster runs the nodes of the organization.'),
@@ -243,23 +247,23 @@ const organization = rules(
   {
     rule: 'self.hosted != has(self.remote)',
     message:
-      'must have remote exactly when hosted is false: remote says how to reach an organization that runs elsewhere',
+      'must have remote exactly when hosted is false: remote holds the addresses of an organization outside this cluster',
     check: (self) => self.hosted !== (self.remote !== undefined),
   },
   {
     rule: 'self.hosted || !has(self.__namespace__)',
-    message: 'namespace is for organizations hosted here: remove it, or write hosted: true',
+    message: 'namespace applies only to hosted organizations: remove it, or set hosted: true',
     check: (self) => self.hosted || self.namespace === undefined,
   },
-  neverAddedOrRemoved('namespace', 'keys and data live there; add a new organization instead'),
+  neverAddedOrRemoved('namespace', 'the namespace holds keys and data. Add a new organization instead'),
   {
     rule: "!has(self.transactionManagers) || self.transactionManagers == 'Shared' || self.hosted",
-    message: 'transactionManagers is for organizations hosted here: remove it, or write hosted: true',
+    message: 'transactionManagers applies only to hosted organizations: remove it, or set hosted: true',
     check: (self) => self.transactionManagers !== 'Namespace' || self.hosted,
   },
   {
     rule: `!has(self.transactionManagers) || self.transactionManagers == 'Shared' || (has(self.__namespace__) ? size(self.__namespace__) <= ${SEGMENTED_LENGTH} : size(self.name) <= ${SEGMENTED_LENGTH - CONSORTIUM_NAME_LENGTH - 1})`,
-    message: `transactionManagers: Namespace makes namespace <namespace>-tessera: write a namespace of ${SEGMENTED_LENGTH} characters at most`,
+    message: `transactionManagers: Namespace creates the namespace <namespace>-tessera: use a namespace of ${SEGMENTED_LENGTH} characters at most`,
     check: (self) =>
       self.transactionManagers !== 'Namespace' ||
       (self.namespace === undefined
@@ -269,13 +273,12 @@ const organization = rules(
   {
     rule: "!has(oldSelf.transactionManagers) || oldSelf.transactionManagers == 'Shared' || (has(self.transactionManagers) && self.transactionManagers == 'Namespace')",
     message:
-      'transactionManagers: Namespace cannot be taken back: keys live in that namespace, and authorities are changed with it; TesseraNodes with segment: Shared are declared beside it',
+      'transactionManagers: Namespace cannot be reverted: that namespace holds keys and takes part in CA rotation. To run a TesseraNode in the main namespace, set its segment to Shared',
     reason: 'FieldValueForbidden',
   },
 );
 
-const EXPIRES_AFTER_DATE =
-  'expires must be later than date: write until which day it holds; it fails the checklist from the day after';
+const EXPIRES_AFTER_DATE = 'expires must be later than date: set it to the last day of validity';
 
 const document = rules(
   z.strictObject({
@@ -348,7 +351,7 @@ const specShape = z.strictObject({
   chainId: rules(integer(1, 4_503_599_627_370_476), {
     rule: 'self != 1',
     message:
-      'chainId must not be 1, the Ethereum main network: a transaction signed here could be replayed there; choose a number of your own',
+      'chainId must not be 1, the Ethereum main network: a transaction signed here could be replayed there; choose an unused chain ID',
     check: (self) => self !== 1,
   }).describe('Chain ID of the network. Signatures of public transactions include it.'),
   networkId,
@@ -360,7 +363,10 @@ const specShape = z.strictObject({
     'The desired validator set. A new genesis starts with these validators. Later changes are applied by validator votes.',
   ),
   organizations: listMap(z.array(organization).min(1).max(64), 'name').describe('The members of the consortium.'),
-  discovery: rules(z.enum(['Static', 'Enabled']), immutable('discovery', 'it is agreed on once for the consortium'))
+  discovery: rules(
+    z.enum(['Static', 'Enabled']),
+    immutable('discovery', 'all members agree on it when the consortium is created'),
+  )
     .default('Static')
     .describe(
       'How nodes find their peers. Static (default) uses peer lists. Enabled uses the discovery protocol. Immutable.',
@@ -403,14 +409,14 @@ const specRules: Rule<Shape>[] = [
   {
     rule: "self.consensus.algorithm != 'Raft' || (self.environment == 'Development' && self.organizations.size() == 1)",
     message:
-      'consensus.algorithm must be QBFT or IBFT: Raft lets a single faulty organization rewrite the chain, so it is for one organization in environment Development only',
+      'consensus.algorithm must be QBFT or IBFT: Raft lets a single faulty organization rewrite the chain, so it is allowed only with one organization in environment Development',
     check: (self) =>
       self.consensus.algorithm !== 'Raft' || (self.environment === 'Development' && self.organizations.length === 1),
   },
   {
     rule: "self.environment == 'Development' || has(self.genesis.__import__) || self.validators.size() >= 4",
     message:
-      'validators must be at least 4 outside environment Development: with fewer no fault is tolerated (n >= 3f + 1)',
+      'validators must be at least 4 outside environment Development: a smaller network tolerates no failure (n >= 3f + 1)',
     check: (self) => relaxed(self) || self.validators.length >= 4,
   },
   {
@@ -428,7 +434,7 @@ const specRules: Rule<Shape>[] = [
   {
     rule: 'self.validators.all(v, self.organizations.all(o, o.name != v.organization || o.hosted == has(v.node)))',
     message:
-      'validators of an organization hosted here must be {organization, node}, those of a remote one {organization, address, enode}',
+      'validators must be {organization, node} for a hosted organization, and {organization, address, enode} for a remote organization',
     check: (self) =>
       self.validators.every((v) =>
         self.organizations.every((o) => o.name !== v.organization || o.hosted === (v.node !== undefined)),
@@ -444,7 +450,7 @@ const specRules: Rule<Shape>[] = [
   },
   {
     rule: 'self.organizations.all(o, !has(o.__namespace__) || self.organizations.exists_one(p, has(p.__namespace__) && p.__namespace__ == o.__namespace__))',
-    message: 'organizations must not share a namespace: give each one of its own',
+    message: 'organizations must not share a namespace: use one namespace per organization',
     check: (self) => {
       const names = self.organizations.flatMap((o) => o.namespace ?? []);
       return new Set(names).size === names.length;
@@ -461,7 +467,7 @@ const specRules: Rule<Shape>[] = [
   {
     rule: 'has(self.genesis.__import__) || self.consensus.maxRequestTimeoutSeconds >= 5 * self.consensus.requestTimeoutSeconds',
     message:
-      'consensus.maxRequestTimeoutSeconds must be at least five times requestTimeoutSeconds: below that, validators that lost each other may never meet in one round again',
+      'consensus.maxRequestTimeoutSeconds must be at least five times requestTimeoutSeconds: with a lower cap, validators may never reach the same round after a partition',
     check: (self) =>
       self.genesis.import !== undefined ||
       self.consensus.maxRequestTimeoutSeconds >= 5 * self.consensus.requestTimeoutSeconds,
@@ -476,7 +482,7 @@ const specRules: Rule<Shape>[] = [
   {
     rule: 'has(self.genesis.__import__) || !has(self.consensus.emptyBlockPeriodSeconds) || self.consensus.emptyBlockPeriodSeconds <= self.consensus.requestTimeoutSeconds',
     message:
-      'consensus.emptyBlockPeriodSeconds must not exceed requestTimeoutSeconds: an idle proposer would be voted out each round and the chain could halt; leave it out',
+      'consensus.emptyBlockPeriodSeconds must not exceed requestTimeoutSeconds: each round would time out on an idle chain, which can halt it. Lower or remove the field',
     check: (self) =>
       self.genesis.import !== undefined ||
       self.consensus.emptyBlockPeriodSeconds === undefined ||
@@ -604,7 +610,7 @@ const CORRECTABLE = [
 /** Rules over the whole object, because only its status shows whether a node has started. */
 const genesisIsFixed = ['chainId', 'consensus', 'genesis'].map((field) => ({
   rule: `self.spec.${field} == oldSelf.spec.${field} || (${CORRECTABLE})`,
-  message: `${field} cannot be changed: it defines the genesis, and only an import that no node has started on can be corrected; a network with another genesis is a new Consortium`,
+  message: `${field} cannot be changed: it defines the genesis. An imported genesis can be corrected until the first node starts. Otherwise, create a new Consortium`,
   reason: 'FieldValueForbidden',
   fieldPath: `.spec.${field}`,
 }));

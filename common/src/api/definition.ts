@@ -38,6 +38,6 @@ export interface ReportDefinition {
 export function nameRule(maxLength: number): { rule: string; message: string } {
   return {
     rule: `self.metadata.name.size() <= ${maxLength} && !self.metadata.name.contains('.')`,
-    message: `metadata.name must be a DNS label of at most ${maxLength} characters: names of child objects are made from it`,
+    message: `metadata.name must be a DNS label of at most ${maxLength} characters: it is the prefix of the names of child objects`,
   };
 }

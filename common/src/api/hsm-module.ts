@@ -28,7 +28,8 @@ const variableFields = {
 
 const variable = rules(z.strictObject(variableFields), {
   rule: "!self.name.matches('^(LD_|NODE_|UV_|PATH$|SOFTHSM2_CONF$)')",
-  message: 'name must not begin with LD_, NODE_ or UV_, nor be PATH or SOFTHSM2_CONF: these steer the process itself',
+  message:
+    'name must not begin with LD_, NODE_ or UV_, nor be PATH or SOFTHSM2_CONF: these variables control the process itself',
   check: (self) => !RESERVED.test(self.name),
 });
 
@@ -188,14 +189,14 @@ export const moduleRules: readonly Rule<SpecWithModule>[] = [
   {
     rule: "self.environment == 'Development' || !has(self.module.daemon) || !has(self.module.daemon.image) || self.module.daemon.image.contains('@sha256:')",
     message:
-      'module.daemon.image must be pinned by digest outside environment Development: write <registry>/<name>:<tag>@sha256:<digest>',
+      'module.daemon.image must be pinned by digest outside environment Development: use <registry>/<name>:<tag>@sha256:<digest>',
     check: ({ environment, module }) =>
       environment === 'Development' || (module.daemon?.image?.includes('@sha256:') ?? true),
   },
   {
     rule: '!has(self.module.daemon) || !has(self.module.config) || !has(self.module.config.secretRef) || !has(self.token.pinSecretRef) || self.module.config.secretRef.name != self.token.pinSecretRef.name',
     message:
-      'module.config.secretRef must not be the Secret of token.pinSecretRef, because the daemon mounts it: keep the PINs in a Secret of their own',
+      'module.config.secretRef must not be the Secret of token.pinSecretRef, because the daemon mounts it: keep the PINs in a separate Secret',
     check: ({ module, token }) =>
       !module.daemon || !token.pinSecretRef || module.config?.secretRef?.name !== token.pinSecretRef.name,
   },

@@ -31,7 +31,7 @@ import { policies, policyStatus } from './policies.ts';
 import { doorAccess } from './quorum-node.ts';
 import { HSMSIGNERS } from './resources.ts';
 
-const SAME_TOKEN = 'the keys live in that token; create another HsmSigner for another token';
+const SAME_TOKEN = 'that token holds the keys. Create a new HsmSigner to use another token';
 
 /** Any printable ASCII: opencryptoki's default label contains `#`. */
 const tokenLabelText = text(32).regex(/^[ -~]+$/);
@@ -202,30 +202,31 @@ export const hsmSignerSpec = rules(
   {
     rule: "self.environment == 'Development' || !self.module.path.contains('softhsm')",
     message:
-      "module.path must lead to your HSM's PKCS#11 library: SoftHSM keeps keys in files, so it is for environment Development",
+      'module.path must be the PKCS#11 library of your HSM: SoftHSM stores keys in files, so it is allowed only in environment Development',
     check: (self) => self.environment === 'Development' || !self.module.path.includes('softhsm'),
   },
   {
     rule: "!self.module.path.contains('softhsm') || !has(self.token.serial)",
     message:
-      'token.serial is for tokens that there are already: SoftHSM chooses the serials of those that are made here',
+      'token.serial applies only to existing tokens: remove it, because SoftHSM assigns the serials of the tokens that the operator creates',
     check: (self) => !self.module.path.includes('softhsm') || self.token.serial === undefined,
   },
   {
     rule: "!self.module.path.contains('softhsm') || !has(self.token.replacements)",
-    message: 'token.replacements is for devices: a SoftHSM token is restored with its Secret and keeps its serial',
+    message:
+      'token.replacements does not apply to SoftHSM: a SoftHSM token is restored with its Secret and keeps its serial',
     check: (self) => !self.module.path.includes('softhsm') || self.token.replacements === undefined,
   },
   {
     rule: "self.module.path.contains('softhsm') || has(self.module.image)",
-    message: 'module.image must name the image that holds module.path: there is a default for SoftHSM only',
+    message: 'module.image must name the image that holds module.path: only SoftHSM has a default image',
     check: (self) => self.module.path.includes('softhsm') || self.module.image !== undefined,
     reason: 'FieldValueRequired',
   },
   {
     rule: "self.module.path.contains('softhsm') || has(self.token.pinSecretRef)",
     message:
-      'token.pinSecretRef must be set for a module other than SoftHSM: name a Secret with keys service-pin and account-pin, the PINs that the HSM knows',
+      'token.pinSecretRef must be set for a module other than SoftHSM: name a Secret that holds the HSM PINs in the keys service-pin and account-pin',
     check: (self) => self.module.path.includes('softhsm') || self.token.pinSecretRef !== undefined,
     reason: 'FieldValueRequired',
   },
@@ -245,7 +246,7 @@ export const hsmSignerSpec = rules(
   {
     rule: "self.environment == 'Development' || !has(self.database.provision)",
     message:
-      'database.provision is for environment Development: write database.postgres and name a server that is replicated and backed up',
+      'database.provision is allowed only in environment Development: set database.postgres to a server that is replicated and backed up',
     check: (self) => self.environment === 'Development' || self.database.provision === undefined,
   },
   databaseRanges,

@@ -39,7 +39,7 @@ export const issuerKeyRules: Rule<IssuerKeySource>[] = [
   {
     rule: `${SOURCES.map((source) => `(has(self.${source}) ? 1 : 0)`).join(' + ')} == 1`,
     message:
-      'must have exactly one source of keys: write either jwks or jwksConfigMapRef, or one of discovery, jwksUri and kubernetes',
+      'must have exactly one source of keys: set either jwks or jwksConfigMapRef, or one of discovery, jwksUri and kubernetes',
     check: (self) => SOURCES.filter((source) => self[source] !== undefined).length === 1,
   },
   {

@@ -63,7 +63,7 @@ const window = rules(
   }),
   {
     rule: 'self.from != self.to',
-    message: 'from and to must differ: for the whole day write from "00:00" and to "24:00", or leave both out',
+    message: 'from and to must differ: for the whole day, use from: "00:00" and to: "24:00", or omit both',
     check: (self) => self.from !== self.to,
   },
 );
@@ -137,7 +137,7 @@ export const policy = rules(
   }),
   {
     rule: 'has(self.everyone) ? !has(self.users) && !has(self.roles) : has(self.users) || has(self.roles)',
-    message: 'must say whom it allows something to: write users, roles or both, or write everyone: true alone',
+    message: 'must select who it applies to: set users, roles or both, or only everyone: true',
     check: (self) =>
       self.everyone === undefined
         ? whom.some((field) => self[field] !== undefined)
@@ -145,13 +145,13 @@ export const policy = rules(
   },
   {
     rule: "!has(self.verifyingContracts) || 'eth_signTypedData_v4' in self.methods",
-    message: 'verifyingContracts is about typed data: write eth_signTypedData_v4 into methods, or leave it out',
+    message: 'verifyingContracts applies only to typed data: add eth_signTypedData_v4 to methods, or remove the field',
     check: (self) => self.verifyingContracts === undefined || self.methods.includes('eth_signTypedData_v4'),
   },
   {
     rule: "self.methods.exists(m, m in ['eth_sendTransaction', 'eth_signTransaction']) || !(has(self.receivers) || has(self.selectors) || has(self.maxValuePerTransaction) || has(self.maxValuePerDay) || has(self.maxValuePerUserAndDay) || self.contractCreation || self.privateTransactions)",
     message:
-      'receivers, selectors, values, contractCreation and privateTransactions are about transactions: write eth_sendTransaction into methods, or leave them out',
+      'receivers, selectors, values, contractCreation and privateTransactions apply only to transactions: add eth_sendTransaction to methods, or remove these fields',
     check: (self) => self.methods.some((method) => /Transaction$/.test(method)) || !saysOfTransactions(self),
   },
 );

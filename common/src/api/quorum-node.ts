@@ -102,7 +102,7 @@ const REFUSED_FLAGS =
 const argument = rules(text(256), {
   rule: `self.matches('^--[a-z0-9][-a-z0-9.]*(=[^ ]*)?$') && !self.matches('${REFUSED_FLAGS}')`,
   message:
-    'must be one safe flag as --name or --name=value: flags on unlocking, personal, plugins, raft, http, ws, ipc, discovery, keys and mining are refused; what they do is set by fields of this resource or by the Consortium',
+    'must be one safe flag as --name or --name=value: flags for unlocking, personal, plugins, raft, http, ws, ipc, discovery, keys and mining are not allowed. Use the fields of this resource or of the Consortium',
   check: (self) => /^--[a-z0-9][-a-z0-9.]*(=[^ ]*)?$/.test(self) && !new RegExp(REFUSED_FLAGS).test(self),
 });
 
@@ -147,7 +147,7 @@ const adopt = rules(
         'InPlace (default) runs the node on this volume. Copy copies the data to a new volume and does not modify this one.',
       ),
   }),
-  immutable('adopt', 'the data was taken over once; create a new resource'),
+  immutable('adopt', 'a node adopts data only once. Create a new resource'),
 ).describe(
   'Adopts the chain data of an existing node. The operator verifies that the data belongs to this network before anything writes to it. The node key goes into Secret <name>-nodekey.',
 );
@@ -198,18 +198,17 @@ const specShape = z.strictObject({
 
 export const quorumNodeSpec = rules(
   specShape,
-  neverAddedOrRemoved('adopt', 'a node takes data over when it starts for the first time; create a new resource'),
+  neverAddedOrRemoved('adopt', 'a node adopts data only at its first start. Create a new resource'),
   ...imagePinned<z.output<typeof specShape>>('image', (self) => self.image),
   {
     rule: "self.role == 'Member' || !has(self.tesseraRef)",
-    message:
-      'tesseraRef must be left out of a Validator: a node whose transaction manager is gone stops itself, so validators carry none; use a Member',
+    message: 'tesseraRef must not be set on a Validator: GoQuorum exits when its Tessera is unavailable. Use a Member',
     check: (self) => self.role === 'Member' || self.tesseraRef === undefined,
   },
   {
     rule: "self.environment == 'Development' || self.role == 'Member' || self.gcMode != 'Full'",
     message:
-      'gcMode must be Archive for a Validator outside environment Development: in mode Full recent state is in memory only, and when a quorum of validators is killed at once, blocks that were final are replaced by others; leave gcMode out, or use a Member',
+      'gcMode must be Archive for a Validator outside environment Development: Full keeps recent state only in memory, so final blocks can be lost if a quorum of validators is killed at once. Remove gcMode, or use a Member',
     check: (self) => self.environment === 'Development' || self.role === 'Member' || self.gcMode !== 'Full',
   },
   {

@@ -35,7 +35,7 @@ const sources = ['secretRef', 'hsmSealed', 'vault'] as const;
 
 export const tesseraKeyName = rules(dnsLabel(NAME_LENGTH), {
   rule: "!self.matches('-g[0-9]+$')",
-  message: 'name must not end in -g and a number: that is how the keys are called that rotation makes of it',
+  message: 'name must not end in -g and a number: that suffix is reserved for rotated keys',
   check: (self) => !/-g[0-9]+$/.test(self),
 }).describe('Name of the key. The first key of the list is the default sender.');
 
@@ -66,7 +66,7 @@ const key = rules(
   }),
   {
     rule: '[has(self.secretRef), has(self.hsmSealed), has(self.vault)].filter(source, source).size() == 1',
-    message: 'must have exactly one source: write one of secretRef, hsmSealed and vault',
+    message: 'must have exactly one source: set one of secretRef, hsmSealed and vault',
     check: (self) => sources.filter((source) => self[source] !== undefined).length === 1,
   },
 );
@@ -117,7 +117,7 @@ const database = rules(
   },
   neverAddedOrRemoved(
     'embedded',
-    'the payloads are on its volume, and another database would have none of them; create another TesseraNode',
+    'a different database would not contain the existing payloads. Create a new TesseraNode',
   ),
 ).describe('Database for private payloads.');
 
@@ -160,37 +160,37 @@ export const tesseraNodeSpec = rules(
   ...imagePinned<z.output<typeof specShape>>('image', (self) => self.image),
   {
     rule: "self.environment == 'Development' || !has(self.database.embedded)",
-    message: 'database.embedded is for environment Development: write database.postgres with a certificate',
+    message: 'database.embedded is allowed only in environment Development: set database.postgres with a certificate',
     check: (self) => self.environment === 'Development' || self.database.embedded === undefined,
   },
   {
     rule: "self.environment == 'Development' || self.keys.all(k, !has(k.secretRef))",
     message:
-      'keys[].secretRef keeps a private key in a plain Secret, so it is for environment Development: write hsmSealed or vault',
+      'keys[].secretRef stores an unencrypted private key, so it is allowed only in environment Development: use hsmSealed or vault',
     check: (self) => self.environment === 'Development' || self.keys.every((k) => k.secretRef === undefined),
   },
   {
     rule: 'self.replicas == 1 || !has(self.database.embedded)',
-    message: 'replicas: 2 needs a database that both share: write database.postgres or database.clusterRef',
+    message: 'replicas: 2 requires a shared database: set database.postgres or database.clusterRef',
     check: (self) => self.replicas === 1 || self.database.embedded === undefined,
   },
   {
     rule: "self.environment == 'Development' || has(self.database.embedded) || has(self.database.driver)",
     message:
-      "database.driver must be set outside environment Development: Tessera's image has no driver for Postgres; name an image by digest that holds it",
+      "database.driver must be set outside environment Development: Tessera's image has no driver for Postgres; set an image that contains one, pinned by digest",
     check: (self) => isDevelopment(self) || self.database.embedded !== undefined || self.database.driver !== undefined,
   },
   {
     rule: "self.environment == 'Development' || !has(self.database.driver) || self.database.driver.image.contains('@sha256:')",
     message:
-      'database.driver.image must be pinned by digest outside environment Development: write <registry>/<name>:<tag>@sha256:<digest>',
+      'database.driver.image must be pinned by digest outside environment Development: use <registry>/<name>:<tag>@sha256:<digest>',
     check: (self) => isDevelopment(self) || (self.database.driver?.image.includes('@sha256:') ?? true),
   },
   databaseRanges,
   {
     rule: `self.environment == 'Development' || self.keys.all(k, !has(k.vault) || has(k.vault.cidrs) || (has(k.vault.hashicorp) ? k.vault.hashicorp.url : has(k.vault.azure) ? k.vault.azure.url : k.vault.aws.endpoint).matches('${knownUrl}'))`,
     message:
-      'keys[].vault.cidrs must be set outside environment Development for a vault outside the cluster: a NetworkPolicy knows no names, and would open the port to every address; write the address ranges of the vault',
+      'keys[].vault.cidrs must be set outside environment Development for a vault outside the cluster: a NetworkPolicy cannot match a host name and would allow every address. List the address ranges of the vault',
     check: (self) => isDevelopment(self) || !self.keys.some(({ vault: of }) => of && vaultIsOpenToAll(of)),
     reason: 'FieldValueRequired',
   },

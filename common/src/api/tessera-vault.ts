@@ -32,7 +32,7 @@ const hashicorpFields = z.strictObject({
 
 const hashicorp = rules(hashicorpFields, {
   rule: '!has(self.keyStoreRef) || has(self.trustStoreRef)',
-  message: 'keyStoreRef needs trustStoreRef: without it Tessera shows the vault no certificate',
+  message: 'keyStoreRef needs trustStoreRef: without it, Tessera presents no client certificate to the vault',
   check: (self) => self.keyStoreRef === undefined || self.trustStoreRef !== undefined,
 });
 
@@ -47,7 +47,7 @@ const azureFields = z.strictObject({
 
 const azure = rules(azureFields, {
   rule: 'has(self.privateKeyVersion) == has(self.publicKeyVersion)',
-  message: 'privateKeyVersion and publicKeyVersion go together: write both or neither',
+  message: 'privateKeyVersion and publicKeyVersion must be set together, or both omitted',
   check: (self) => (self.privateKeyVersion === undefined) === (self.publicKeyVersion === undefined),
 });
 
@@ -77,7 +77,7 @@ export const vault = rules(
   }),
   {
     rule: '[has(self.hashicorp), has(self.azure), has(self.aws)].filter(kind, kind).size() == 1',
-    message: 'must name exactly one vault: write one of hashicorp, azure and aws',
+    message: 'must name exactly one vault: set one of hashicorp, azure and aws',
     check: (self) => kinds.filter((kind) => self[kind] !== undefined).length === 1,
   },
 );

@@ -52,7 +52,7 @@ const grant = rules(
   }),
   {
     rule: 'has(self.subjects) || has(self.groups) || has(self.roles)',
-    message: 'must say who gets the scopes: set subjects, groups or roles',
+    message: 'must select who gets the scopes: set subjects, groups or roles',
     check: ({ subjects, groups, roles }) => [subjects, groups, roles].some((list) => list !== undefined),
   },
 );

@@ -52,13 +52,13 @@ const transition = rules(
   {
     rule: 'self.maxRequestTimeoutSeconds >= 5 * self.requestTimeoutSeconds',
     message:
-      'transitions[].maxRequestTimeoutSeconds must be at least five times requestTimeoutSeconds: below that, validators that lost each other may never meet in one round again',
+      'transitions[].maxRequestTimeoutSeconds must be at least five times requestTimeoutSeconds: with a lower cap, validators may never reach the same round after a partition',
     check: (self) => self.maxRequestTimeoutSeconds >= 5 * self.requestTimeoutSeconds,
   },
   {
     rule: '!has(self.emptyBlockPeriodSeconds) || self.emptyBlockPeriodSeconds <= self.requestTimeoutSeconds',
     message:
-      'transitions[].emptyBlockPeriodSeconds must not exceed requestTimeoutSeconds: an idle proposer would be voted out each round and the chain could halt; leave it out',
+      'transitions[].emptyBlockPeriodSeconds must not exceed requestTimeoutSeconds: each round would time out on an idle chain, which can halt it. Lower or remove the field',
     check: (self) =>
       self.emptyBlockPeriodSeconds === undefined || self.emptyBlockPeriodSeconds <= self.requestTimeoutSeconds,
   },
@@ -96,19 +96,19 @@ export const transitionRules: Rule<Declaring>[] = [
   {
     rule: "!has(self.transitions) || self.transitions.filter(t, has(t.algorithm)).size() <= (self.consensus.algorithm == 'IBFT' ? 1 : 0)",
     message:
-      'transitions[].algorithm is for one change of an IBFT network to QBFT: leave it out where consensus.algorithm is not IBFT, and write it once',
+      'transitions[].algorithm switches an IBFT network to QBFT: set it in at most one entry, and only if consensus.algorithm is IBFT',
     check: ({ consensus, transitions: list = [] }) =>
       list.filter(({ algorithm }) => algorithm !== undefined).length <= (consensus.algorithm === 'IBFT' ? 1 : 0),
   },
   {
     rule: "!has(self.transitions) || self.consensus.algorithm != 'Raft'",
-    message: 'transitions are for QBFT and IBFT: Raft has none of these settings',
+    message: 'transitions require QBFT or IBFT: remove them from a Raft network',
     check: ({ consensus, transitions: list }) => list === undefined || consensus.algorithm !== 'Raft',
   },
   {
     rule: '!has(self.transitions) || self.transitions.all(t, !has(t.confirmedBy) || t.confirmedBy.all(c, self.organizations.exists(o, o.name == c && !o.hosted)))',
     message:
-      'transitions[].confirmedBy must name organizations that run elsewhere: the nodes of those hosted here are asked by the operator',
+      'transitions[].confirmedBy must name remote organizations: the operator checks the nodes of hosted organizations itself',
     check: ({ organizations, transitions: list = [] }) =>
       list.every(({ confirmedBy = [] }) =>
         confirmedBy.every((name) => organizations.some((one) => one.name === name && !one.hosted)),
@@ -117,7 +117,7 @@ export const transitionRules: Rule<Declaring>[] = [
   {
     rule: '!has(oldSelf.transitions) || oldSelf.transitions.size() == 0 || (has(self.transitions) && self.transitions.size() > 0)',
     message:
-      'transitions cannot become empty: nodes that had one refuse to start without any; to take a future one back, write the settings of today into it',
+      'transitions cannot become empty: a node that had a transition does not start without one. To cancel a future transition, give it the current settings',
   },
 ];
 
@@ -136,5 +136,5 @@ const same =
 export const passedTransitionsStay = {
   rule: `(${same}) || !has(oldSelf.status) || !has(oldSelf.status.transitions) || oldSelf.status.transitions.all(t, !t.passed || (has(self.spec.transitions) && self.spec.transitions.exists(s, ${kept})))`,
   message:
-    'transitions whose block has passed cannot be changed or removed: blocks were made by them; leave them as status.transitions shows them, and add another one for a future block',
+    'transitions whose block has passed cannot be changed or removed: existing blocks depend on them. Restore the entries from status.transitions, and add a new entry for a future block',
 };

@@ -145,7 +145,7 @@ export function readBackupConfig(path: string): BackupConfig {
   const parsed = backupConfigSchema.safeParse(JSON.parse(readFileSync(path, 'utf8')));
   if (parsed.success) return parsed.data;
   const problems = parsed.error.issues.map((issue) => `${issue.path.join('.')}: ${issue.message}`);
-  throw new Error(`${path} is not a valid configuration of a backup: ${problems.join('; ')}`);
+  throw new Error(`${path} is not a valid backup configuration: ${problems.join('; ')}`);
 }
 
 export type BackupStep = 'copy' | 'write' | 'unpack' | 'prove';

@@ -54,5 +54,5 @@ export function readCompanionConfig(path: string): CompanionConfig {
   const parsed = companionConfigSchema.safeParse(JSON.parse(readFileSync(path, 'utf8')));
   if (parsed.success) return parsed.data;
   const problems = parsed.error.issues.map((issue) => `${issue.path.join('.')}: ${issue.message}`);
-  throw new Error(`${path} is not a valid companion configuration: ${problems.join('; ')}`);
+  throw new Error(`${path} is not a valid Tessera sidecar configuration: ${problems.join('; ')}`);
 }

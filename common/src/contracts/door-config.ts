@@ -224,7 +224,7 @@ export function parseDoorConfig(input: unknown, where: string): DoorConfig {
   if (result.success) return result.data;
   const faults = result.error.issues.map((issue) => `${issue.path.join('.') || '(top level)'}: ${issue.message}`);
   throw new ConfigError(
-    `${where} is not a valid door configuration: ${faults.join('; ')}. ` +
+    `${where} is not a valid gateway configuration: ${faults.join('; ')}. ` +
       'The operator writes this file; if it was edited by hand, delete the Secret and let the operator write it again.',
   );
 }
@@ -236,8 +236,8 @@ export function readDoorConfig(file: string): DoorConfig {
     text = readFileSync(file, 'utf8');
   } catch (error) {
     throw new ConfigError(
-      `cannot read the door configuration ${file}: ${(error as NodeJS.ErrnoException).code ?? error}. ` +
-        'Check that the Secret is mounted there and readable by this uid, or give another file with --config.',
+      `cannot read the gateway configuration ${file}: ${(error as NodeJS.ErrnoException).code ?? error}. ` +
+        'Check that the Secret is mounted there and readable by this uid, or pass another file with --config.',
     );
   }
   let input: unknown;

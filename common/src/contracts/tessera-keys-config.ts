@@ -70,5 +70,5 @@ export function readTesseraKeysConfig(path: string): TesseraKeysConfig {
   const parsed = tesseraKeysConfigSchema.safeParse(JSON.parse(readFileSync(path, 'utf8')));
   if (parsed.success) return parsed.data;
   const problems = parsed.error.issues.map((issue) => `${issue.path.join('.')}: ${issue.message}`);
-  throw new Error(`${path} is not a valid configuration of tessera-keys: ${problems.join('; ')}`);
+  throw new Error(`${path} is not a valid tessera-keys configuration: ${problems.join('; ')}`);
 }

@@ -42,11 +42,11 @@ export function blockRlp(block: RpcBlock): string {
   const header = headerFields(block);
   const hash = headerHash(block, header);
   if (hash !== block.hash)
-    throw new BlockMismatch(`block ${Number(block.number)} has hash ${block.hash}, its header ${hash}`);
+    throw new BlockMismatch(`block ${Number(block.number)} has hash ${block.hash}, but its header hashes to ${hash}`);
   const transactions = block.transactions.map(transactionField);
   const withdrawals = block.withdrawals as readonly unknown[] | undefined;
   if (withdrawals !== undefined && withdrawals.length > 0) {
-    throw new BlockMismatch(`block ${Number(block.number)} has withdrawals, which no Quorum chain has`);
+    throw new BlockMismatch(`block ${Number(block.number)} has withdrawals, which GoQuorum does not support`);
   }
   return encodeRlp([header, transactions, [], ...(withdrawals ? [[]] : [])]);
 }
@@ -105,7 +105,7 @@ function transactionField(transaction: RpcTransaction): RlpStructuredData {
   const found = Number(type) <= 2 ? keccak256(envelope) : undefined;
   if (found !== hash) {
     throw new BlockMismatch(
-      `transaction ${hash} of type ${Number(type)} has another hash when written: ${found ?? 'unknown type'}`,
+      `transaction ${hash} of type ${Number(type)} has a different hash after encoding: ${found ?? 'unknown type'}`,
     );
   }
   return Number(type) === 0 ? list : envelope;

@@ -133,7 +133,7 @@ function alloc(account: GenesisAccount): { readonly [key: string]: Json | undefi
 function timestampMs(text: string): number {
   const time = Date.parse(text);
   if (Number.isNaN(time))
-    throw new Error(`the creation time of the Consortium, ${JSON.stringify(text)}, is no RFC 3339 time`);
+    throw new Error(`the creation time of the Consortium, ${JSON.stringify(text)}, is not an RFC 3339 time`);
   return time;
 }
 

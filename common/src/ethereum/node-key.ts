@@ -64,7 +64,7 @@ function deriveIdentity(nodekey: string): NodeIdentity {
   try {
     curve.setPrivateKey(digits, 'hex');
   } catch {
-    throw new Error('this value is no secp256k1 private key: it must be above 0 and below the order of the curve');
+    throw new Error('this value is not a secp256k1 private key: it must be above 0 and below the order of the curve');
   }
   return identityOfPublicKey(curve.getPublicKey('hex', 'uncompressed').slice(2));
 }

@@ -94,7 +94,7 @@ export function sealKey(owner: KeyOwner, privateKey: Uint8Array, sealingKey: str
  * @throws SealedKeyError when the envelope was changed, or holds another key than it names
  */
 export function openKey(sealed: SealedKey, aesKey: Uint8Array): Buffer {
-  if (aesKey.length !== AES_BYTES) throw new SealedKeyError('the wrapped key is no AES-256 key');
+  if (aesKey.length !== AES_BYTES) throw new SealedKeyError('the wrapped key is not an AES-256 key');
   const decipher = createDecipheriv('aes-256-gcm', aesKey, Buffer.from(sealed.nonce, 'base64'), {
     authTagLength: TAG_BYTES,
   });
@@ -103,11 +103,11 @@ export function openKey(sealed: SealedKey, aesKey: Uint8Array): Buffer {
   try {
     privateKey = Buffer.concat([decipher.update(Buffer.from(sealed.ciphertext, 'base64')), decipher.final()]);
   } catch {
-    throw new SealedKeyError('the sealed key was changed, or sealed for somebody else');
+    throw new SealedKeyError('the sealed key was modified, or sealed for a different recipient');
   }
   if (publicKeyOf(privateKey) === sealed.publicKey) return privateKey;
   privateKey.fill(0);
-  throw new SealedKeyError('the sealed key is not the private key of the public key that it names');
+  throw new SealedKeyError('the sealed private key does not match its public key');
 }
 
 /** Associated data: unambiguous, since it is a JSON array of strings. */

@@ -41,7 +41,7 @@ async function* sizedBody({ path, size, body }: TarEntry): AsyncGenerator<Uint8A
     written += chunk.length;
     yield chunk;
   }
-  if (written !== size) throw new Error(`${path} has ${written} bytes, and not the ${size} that were announced`);
+  if (written !== size) throw new Error(`${path} has ${written} bytes instead of the expected ${size}`);
 }
 
 /**
@@ -75,12 +75,12 @@ export async function* readEntries(source: TarEntry['body']): AsyncGenerator<Req
     rethrow(error as Error);
   }
   // tar-stream accepts an archive that stops between two entries.
-  if (received < end + BLOCK) throw new Error('the archive is damaged: it is cut off, and its end is missing');
+  if (received < end + BLOCK) throw new Error('the archive is damaged: it is truncated, and its end marker is missing');
 }
 
 /** tar-stream's errors have no codes. */
 function rethrow(cause: Error): never {
-  if (cause.message === 'Unexpected end of data') throw new Error('the archive is damaged: it is cut off', { cause });
+  if (cause.message === 'Unexpected end of data') throw new Error('the archive is damaged: it is truncated', { cause });
   if (cause.message.startsWith('Invalid tar header'))
     throw new Error('the archive is damaged: a header has a wrong checksum or format', { cause });
   throw cause;

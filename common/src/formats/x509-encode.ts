@@ -129,11 +129,11 @@ function extension(extnID: string, value: object, critical = false): asn.Extensi
 
 function ascii(text: string): string {
   if (/[^\x20-\x7e]/.test(text))
-    throw new Error(`${JSON.stringify(text)} cannot stand in a certificate: it is not ASCII`);
+    throw new Error(`${JSON.stringify(text)} cannot be used in a certificate: it is not ASCII`);
   return text;
 }
 
 function checkedAddress(address: string): string {
-  if (!isIP(address)) throw new Error(`${JSON.stringify(address)} is no IP address`);
+  if (!isIP(address)) throw new Error(`${JSON.stringify(address)} is not an IP address`);
   return address;
 }

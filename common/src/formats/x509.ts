@@ -104,11 +104,11 @@ export async function issueCertificate(
   const { certificate, key } = authority;
   if (certificate.validToDate <= options.now) {
     throw new Error(
-      `certificate authority "${certificate.subject}" expired at ${certificate.validToDate.toISOString()}; it issues nothing any more`,
+      `CA "${certificate.subject}" expired at ${certificate.validToDate.toISOString()} and cannot issue certificates`,
     );
   }
   if (key.asymmetricKeyType !== 'ec') {
-    throw new Error('tls.key of the certificate authority is no elliptic-curve key; only such authorities can issue');
+    throw new Error('tls.key of the CA is not an elliptic-curve key; other key types are not supported');
   }
   const subject = distinguishedName(options.commonName);
   const purposes = options.usages.map((usage) => USAGE_OID[usage]);
@@ -160,12 +160,11 @@ function checkedAuthority(authority: Authority): UsableAuthority {
   try {
     certificate = new NodeCertificate(authority.certificatePem);
   } catch {
-    throw new Error('tls.crt of the certificate authority is no PEM certificate');
+    throw new Error('tls.crt of the CA is not a PEM certificate');
   }
-  if (!certificate.ca)
-    throw new Error('tls.crt of the certificate authority may not issue certificates (no CA basic constraint)');
+  if (!certificate.ca) throw new Error('tls.crt of the CA cannot issue certificates: it lacks the CA basic constraint');
   const key = keyOf(certificate, authority.keyPem);
-  if (!key) throw new Error('tls.key of the certificate authority is no PKCS#8 PEM key or does not belong to tls.crt');
+  if (!key) throw new Error('tls.key of the CA is not a PKCS#8 PEM key, or does not match tls.crt');
   return { certificate, key };
 }
 

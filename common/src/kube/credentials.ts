@@ -26,9 +26,7 @@ export function inClusterAccess(
 ): AccessSource {
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = env;
   if (!host || !port) {
-    throw new Error(
-      'Not in a pod: KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not set; give a kubeconfig.',
-    );
+    throw new Error('Not in a pod: KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not set. Use a kubeconfig.');
   }
   const server = `https://${isIPv6(host) ? `[${host}]` : host}:${port}`;
   return cached(async () => (await library()).serviceAccountLogin(server, directory));

@@ -55,13 +55,13 @@ export class KubeMetrics {
     this.reconcileErrors = counter(`${reconcile}reconcile_errors_total`, 'Reconciliation errors', ['controller']);
     this.terminalReconcileErrors = counter(
       `${reconcile}terminal_reconcile_errors_total`,
-      'Reconciliations that ended in a state which only a change of the resource can cure',
+      'Reconciliations that failed with a terminal error, which is not retried until the resource changes',
       ['controller'],
     );
     this.reconcilePanics = counter(`${reconcile}reconcile_panics_total`, 'Programming errors thrown by a reconcile', [
       'controller',
     ]);
-    this.reconcileTimeouts = counter(`${reconcile}reconcile_timeouts_total`, 'Reconciliations past their deadline', [
+    this.reconcileTimeouts = counter(`${reconcile}reconcile_timeouts_total`, 'Reconciliations that timed out', [
       'controller',
     ]);
     this.reconcileTime = histogram(
@@ -71,13 +71,13 @@ export class KubeMetrics {
       RECONCILE_BUCKETS,
     );
     this.maxConcurrentReconciles = gauge(`${reconcile}max_concurrent_reconciles`, 'Workers', ['controller']);
-    this.activeWorkers = gauge(`${reconcile}active_workers`, 'Workers that reconcile now', ['controller']);
+    this.activeWorkers = gauge(`${reconcile}active_workers`, 'Workers that are currently reconciling', ['controller']);
 
     const queue: ('name' | 'controller')[] = ['name', 'controller'];
     // The first of the metrics known by looking, so the others are set before they are read.
     this.queueDepth = new Gauge({
       name: 'workqueue_depth',
-      help: 'Items waiting',
+      help: 'Items waiting in the work queue',
       labelNames: ['name', 'controller', 'priority'],
       registers,
       collect: () => {
@@ -86,7 +86,7 @@ export class KubeMetrics {
         }
       },
     });
-    this.queueAdds = counter('workqueue_adds_total', 'Items added', queue);
+    this.queueAdds = counter('workqueue_adds_total', 'Items added to the work queue', queue);
     this.queueDuration = histogram(
       'workqueue_queue_duration_seconds',
       'Seconds an item waits before it is processed',
@@ -102,7 +102,7 @@ export class KubeMetrics {
     this.unfinishedWork = gauge('workqueue_unfinished_work_seconds', 'Seconds of work in progress', queue);
     this.longestRunning = gauge(
       'workqueue_longest_running_processor_seconds',
-      'Seconds the longest running worker has been at its item',
+      'Seconds that the longest-running item has been in progress',
       queue,
     );
     this.queueRetries = counter('workqueue_retries_total', 'Retries after a failure', queue);
@@ -114,21 +114,21 @@ export class KubeMetrics {
 
     this.requests = counter(
       'rest_client_requests_total',
-      'Requests to the API server; code is <error> without an answer',
+      'Requests to the API server; code is <error> if there was no response',
       ['code', 'method', 'host'],
     );
     this.requestDuration = histogram(
       'rest_client_request_duration_seconds',
-      'Duration of requests to the API server, watches excepted',
+      'Duration of requests to the API server, excluding watches',
       ['verb', 'host'],
       REQUEST_BUCKETS,
     );
 
-    this.relists = counter('informer_relists_total', 'Lists from the beginning by cause', ['resource', 'cause']);
+    this.relists = counter('informer_relists_total', 'Full relists by cause', ['resource', 'cause']);
     this.watchStarts = counter('informer_watches_total', 'Watches opened', ['resource']);
     this.handlerErrors = counter('informer_handler_errors_total', 'Exceptions thrown by change handlers', ['resource']);
     this.cacheObjects = gauge('informer_objects', 'Objects in the cache', ['resource']);
-    this.cacheSyncSeconds = gauge('informer_sync_seconds', 'Seconds the first list took', ['resource']);
+    this.cacheSyncSeconds = gauge('informer_sync_seconds', 'Duration of the initial list in seconds', ['resource']);
   }
   /** Calls back whenever the metrics are read, for values that are known by looking. Returns the way to stop that. */
   onScrape(callback: () => void): () => void {

@@ -11,7 +11,7 @@ export function collectionPath(type: ResourceType, namespace: string | undefined
 /** @throws Error when the key lacks a name, or a namespace that the type needs */
 export function objectPath(type: ResourceType, key: Key): string {
   if (!key.name) {
-    throw new Error(`A request for one of ${typeName(type)} needs a name.`);
+    throw new Error(`A request for a single object of ${typeName(type)} needs a name.`);
   }
   return `${collectionPath(type, needNamespace(type, key))}/${encodeURIComponent(key.name)}`;
 }

@@ -93,7 +93,7 @@ export function typeName(type: ResourceType): string {
 export function controllerReference(owner: KubeObject): OwnerReference {
   if (owner.metadata.uid === undefined) {
     throw new Error(
-      `${owner.kind} ${owner.metadata.name} has no uid: only an object read from the API server can own.`,
+      `${owner.kind} ${owner.metadata.name} has no uid: only an object read from the API server can be an owner.`,
     );
   }
   return {

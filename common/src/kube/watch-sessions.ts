@@ -78,7 +78,7 @@ export class WatchSessions {
         resolve({ statusCode: answer[':status'] ?? 0, headers: answer, body: stream });
       });
       stream.once('error', reject);
-      stream.once('close', () => reject(new Error('the connection closed before the answer')));
+      stream.once('close', () => reject(new Error('the connection closed before the response')));
     });
   }
 
@@ -152,7 +152,7 @@ function greeted(http: ClientHttp2Session): Promise<void> {
     });
     http.once('close', () => {
       clearTimeout(late);
-      reject(new Error('the connection closed before the server said what it takes'));
+      reject(new Error('the connection closed before the server sent its HTTP/2 settings'));
     });
   });
 }
@@ -167,7 +167,7 @@ function ping(http: ClientHttp2Session): void {
     return;
   }
   const silent = setTimeout(
-    () => http.destroy(new Error(`no sign of life within ${PING_TIMEOUT_MS / 1000} s`)),
+    () => http.destroy(new Error(`no reply to a ping within ${PING_TIMEOUT_MS / 1000} s`)),
     PING_TIMEOUT_MS,
   ).unref();
   http.ping(() => clearTimeout(silent));

@@ -50,7 +50,7 @@ function compile(policy: Policy): CompiledPolicy {
     localTime(new Date(0), timeZone);
   } catch {
     throw new PoliciesInvalidError(
-      `policy ${name}: timeZone ${timeZone} does not exist; write one of the IANA database, for example Europe/Berlin or UTC`,
+      `policy ${name}: timeZone ${timeZone} does not exist; use an IANA time zone, for example Europe/Berlin or UTC`,
     );
   }
   return {

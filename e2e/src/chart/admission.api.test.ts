@@ -111,7 +111,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
         const reply = await connect(organization, `pods/one/${verb}`, as);
         expect(reply.status).toBe(403);
         expect(message(reply)).toMatch(
-          /is refused in the namespace of an organization .* group quorum-operator:break-glass may, after saying why/,
+          /is refused in the namespace of an organization .* group quorum-operator:break-glass can get access by annotating/,
         );
       }
     });
@@ -171,11 +171,14 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
     test('an emergency is declared by the group, in its own name, with a reason and an end', async () => {
       const dryRun = { query: { dryRun: 'All' } };
       const wrong: [Record<string, string | null>, string][] = [
-        [{ ...emergency, 'quorum-operator.io/break-glass-until': 'tomorrow' }, 'must say until when'],
-        [{ ...emergency, 'quorum-operator.io/break-glass-until': null }, 'must say until when'],
-        [{ ...emergency, 'quorum-operator.io/break-glass-reason': 'test' }, 'must say why'],
-        [{ ...emergency, 'quorum-operator.io/break-glass-reason': ' '.repeat(20) }, 'must say why'],
-        [{ ...emergency, 'quorum-operator.io/break-glass-by': 'bob' }, 'must be you, alice'],
+        [{ ...emergency, 'quorum-operator.io/break-glass-until': 'tomorrow' }, 'must be a UTC time'],
+        [{ ...emergency, 'quorum-operator.io/break-glass-until': null }, 'must be a UTC time'],
+        [{ ...emergency, 'quorum-operator.io/break-glass-reason': 'test' }, 'must have at least ten characters'],
+        [
+          { ...emergency, 'quorum-operator.io/break-glass-reason': ' '.repeat(20) },
+          'must have at least ten characters',
+        ],
+        [{ ...emergency, 'quorum-operator.io/break-glass-by': 'bob' }, 'must be your own user name, alice'],
       ];
       for (const [annotations, words] of wrong) {
         const reply = await declare(annotations, { as: inEmergency, ...dryRun });
@@ -185,10 +188,10 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       for (const as of [alice, undefined, operator]) {
         const reply = await declare(emergency, { as, ...dryRun });
         expect(reply.status, reply.text).toBe(403);
-        expect(message(reply)).toContain('declared by members of group quorum-operator:break-glass alone');
+        expect(message(reply)).toContain('only members of group quorum-operator:break-glass can declare');
       }
       await duringEmergency(async () => {
-        expect(message(await declare(ended, { as: alice, ...dryRun }))).toContain('ended by members of group');
+        expect(message(await declare(ended, { as: alice, ...dryRun }))).toContain('can end an emergency');
         expect((await declare(ended, { as: operator, ...dryRun })).status).toBe(200);
         const longer = { 'quorum-operator.io/break-glass-until': '2031-01-31T12:00:00Z' };
         expect((await declare(longer, { as: operator, ...dryRun })).status).toBe(403);
@@ -390,7 +393,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       const guarded = await patch({ metadata: { finalizers: ['example.com/backup', finalizer] } });
       expect(guarded.status, guarded.text).toBe(200);
       for (const [change, words] of [
-        [{ spec: { suspend: true } }, 'never changes spec'],
+        [{ spec: { suspend: true } }, 'may not change spec'],
         [{ metadata: { annotations: { 'quorum-operator.io/confirm-removal': 'force' } } }, 'labels or annotations'],
         [{ metadata: { labels: { team: 'x' } } }, 'labels or annotations'],
         [{ metadata: { finalizers: [finalizer] } }, 'only its own finalizer'],

@@ -367,7 +367,7 @@ spec:
                             maxLength: 1024
                         x-kubernetes-validations:
                           - rule: "!self.name.matches('^(LD_|NODE_|UV_|PATH$|SOFTHSM2_CONF$)')"
-                            message: "name must not begin with LD_, NODE_ or UV_, nor be PATH or SOFTHSM2_CONF: these steer the process itself"
+                            message: "name must not begin with LD_, NODE_ or UV_, nor be PATH or SOFTHSM2_CONF: these variables control the process itself"
                     egress:
                       description: Network addresses of the HSM. NetworkPolicies allow the module to connect to these addresses and no others.
                       type: array
@@ -430,7 +430,7 @@ spec:
                       pattern: ^[ -~]+$
                       x-kubernetes-validations:
                         - rule: self == oldSelf
-                          message: "token.label cannot be changed: the keys live in that token; create another HsmSigner for another token"
+                          message: "token.label cannot be changed: that token holds the keys. Create a new HsmSigner to use another token"
                           reason: FieldValueForbidden
                     serial:
                       description: Serial number of the original token. Required if two tokens have the same label. Not allowed with SoftHSM. To move to another device, use `replacements`.
@@ -440,7 +440,7 @@ spec:
                       pattern: ^[ -~]+$
                       x-kubernetes-validations:
                         - rule: self == oldSelf
-                          message: "token.serial cannot be changed: the keys live in that token; create another HsmSigner for another token"
+                          message: "token.serial cannot be changed: that token holds the keys. Create a new HsmSigner to use another token"
                           reason: FieldValueForbidden
                     service:
                       description: The service token, which signs audit log checkpoints. It is a separate token, or the same token with another user. Its PIN is `service-pin`.
@@ -500,10 +500,10 @@ spec:
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                   x-kubernetes-validations:
                     - rule: has(self.label) == has(oldSelf.label)
-                      message: "label can be neither added nor removed: the keys live in that token; create another HsmSigner for another token"
+                      message: "label can be neither added nor removed: that token holds the keys. Create a new HsmSigner to use another token"
                       reason: FieldValueForbidden
                     - rule: has(self.serial) == has(oldSelf.serial)
-                      message: "serial can be neither added nor removed: the keys live in that token; create another HsmSigner for another token"
+                      message: "serial can be neither added nor removed: that token holds the keys. Create a new HsmSigner to use another token"
                       reason: FieldValueForbidden
                 keys:
                   description: Accounts of the organization, one key each. The key of a new entry is generated in the token, unless the entry sets `imported`.
@@ -745,10 +745,10 @@ spec:
                                 pattern: ^(rpc:\/\/((\*|[a-zA-Z][a-zA-Z0-9]*)([_.](\*|[a-zA-Z][a-zA-Z0-9_]*)?)?|[_.](\*|[a-zA-Z][a-zA-Z0-9_]*))|signer:admin|ledger:admin)$
                           x-kubernetes-validations:
                             - rule: has(self.subjects) || has(self.groups) || has(self.roles)
-                              message: "must say who gets the scopes: set subjects, groups or roles"
+                              message: "must select who gets the scopes: set subjects, groups or roles"
                     x-kubernetes-validations:
                       - rule: "(has(self.jwks) ? 1 : 0) + (has(self.jwksConfigMapRef) ? 1 : 0) + (has(self.discovery) ? 1 : 0) + (has(self.jwksUri) ? 1 : 0) + (has(self.kubernetes) ? 1 : 0) == 1"
-                        message: "must have exactly one source of keys: write either jwks or jwksConfigMapRef, or one of discovery, jwksUri and kubernetes"
+                        message: "must have exactly one source of keys: set either jwks or jwksConfigMapRef, or one of discovery, jwksUri and kubernetes"
                       - rule: "!has(self.discovery) || self.issuer.startsWith('https://')"
                         message: discovery needs an issuer that begins with https://; for another issuer, set jwksUri
                       - rule: "!has(self.caConfigMapRef) || has(self.discovery) || has(self.jwksUri)"
@@ -956,7 +956,7 @@ spec:
                               pattern: ^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$
                           x-kubernetes-validations:
                             - rule: self.from != self.to
-                              message: 'from and to must differ: for the whole day write from "00:00" and to "24:00", or leave both out'
+                              message: 'from and to must differ: for the whole day, use from: "00:00" and to: "24:00", or omit both'
                       timeZone:
                         description: Time zone for hours and for the daily limits, for example Europe/Berlin.
                         type: string
@@ -966,11 +966,11 @@ spec:
                         pattern: ^[A-Za-z][A-Za-z0-9_+-]*(\/[A-Za-z0-9_+-]+)*$
                     x-kubernetes-validations:
                       - rule: "has(self.everyone) ? !has(self.users) && !has(self.roles) : has(self.users) || has(self.roles)"
-                        message: "must say whom it allows something to: write users, roles or both, or write everyone: true alone"
+                        message: "must select who it applies to: set users, roles or both, or only everyone: true"
                       - rule: "!has(self.verifyingContracts) || 'eth_signTypedData_v4' in self.methods"
-                        message: "verifyingContracts is about typed data: write eth_signTypedData_v4 into methods, or leave it out"
+                        message: "verifyingContracts applies only to typed data: add eth_signTypedData_v4 to methods, or remove the field"
                       - rule: self.methods.exists(m, m in ['eth_sendTransaction', 'eth_signTransaction']) || !(has(self.receivers) || has(self.selectors) || has(self.maxValuePerTransaction) || has(self.maxValuePerDay) || has(self.maxValuePerUserAndDay) || self.contractCreation || self.privateTransactions)
-                        message: "receivers, selectors, values, contractCreation and privateTransactions are about transactions: write eth_sendTransaction into methods, or leave them out"
+                        message: "receivers, selectors, values, contractCreation and privateTransactions apply only to transactions: add eth_sendTransaction to methods, or remove these fields"
                 sessions:
                   description: Signing sessions. A user opens a session with their password, then signs without sending the password again.
                   type: object
@@ -1027,7 +1027,7 @@ spec:
                                     - multipleOf: 1
                               x-kubernetes-validations:
                                 - rule: "(type(self) == string ? quantity(self) : quantity('0').add(int(self))).compareTo((type(oldSelf) == string ? quantity(oldSelf) : quantity('0').add(int(oldSelf)))) >= 0"
-                                  message: "size must not shrink: volumes only grow; keep the old size or write a larger one"
+                                  message: "size must not shrink: volumes only grow; keep the current size or increase it"
                             storageClassName:
                               description: StorageClass of the volume. Defaults to the cluster's default StorageClass.
                               type: string
@@ -1057,7 +1057,7 @@ spec:
                           maxLength: 253
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-zA-Z0-9]([-a-zA-Z0-9.]*[a-zA-Z0-9])?$')
-                              message: "host must be a host name alone, not a connection string: port, name and user have fields of their own, and the password belongs in the Secret of passwordSecretRef"
+                              message: "host must be a host name, not a connection string: port, name and user are separate fields, and the password belongs in the Secret of passwordSecretRef"
                         port:
                           description: TCP port.
                           type: integer
@@ -1152,12 +1152,12 @@ spec:
                             maxLength: 63
                           x-kubernetes-validations:
                             - rule: self.size() > 0
-                              message: "podLabels must hold a label: without any they would mean every pod of the namespace"
+                              message: "podLabels must have at least one label: an empty selector matches every pod in the namespace"
                       x-kubernetes-validations:
                         - rule: "!has(self.podLabels) || self.host.matches('^[^./:]+[.][^./:]+[.]svc([.][^/:]+)?$')"
-                          message: "podLabels are for a server in this cluster: write host as its Service, <service>.<namespace>.svc, or leave podLabels out"
+                          message: "podLabels apply only to a server in this cluster: set host to <service>.<namespace>.svc, or remove podLabels"
                         - rule: has(self.passwordSecretRef) != has(self.certificate)
-                          message: "must authenticate in exactly one way: write either certificate or passwordSecretRef"
+                          message: "must authenticate in exactly one way: set either certificate or passwordSecretRef"
                     embedded:
                       description: An embedded Postgres on the node's volume, for a signer that only one node uses.
                       type: object
@@ -1520,21 +1520,21 @@ spec:
                   default: Retain
               x-kubernetes-validations:
                 - rule: self.environment == 'Development' || (has(self.module) && has(self.module.image))
-                  message: "module.image must be set: only environment Development has a default image; write <registry>/<name>:<tag>@sha256:<digest>"
+                  message: "module.image must be set: only environment Development has a default image; use <registry>/<name>:<tag>@sha256:<digest>"
                   reason: FieldValueRequired
                 - rule: self.environment == 'Development' || !(has(self.module) && has(self.module.image)) || self.module.image.contains('@sha256:')
-                  message: "module.image must be pinned by digest outside environment Development: write <registry>/<name>:<tag>@sha256:<digest>"
+                  message: "module.image must be pinned by digest outside environment Development: use <registry>/<name>:<tag>@sha256:<digest>"
                 - rule: self.environment == 'Development' || !self.module.path.contains('softhsm')
-                  message: "module.path must lead to your HSM's PKCS#11 library: SoftHSM keeps keys in files, so it is for environment Development"
+                  message: "module.path must be the PKCS#11 library of your HSM: SoftHSM stores keys in files, so it is allowed only in environment Development"
                 - rule: "!self.module.path.contains('softhsm') || !has(self.token.serial)"
-                  message: "token.serial is for tokens that there are already: SoftHSM chooses the serials of those that are made here"
+                  message: "token.serial applies only to existing tokens: remove it, because SoftHSM assigns the serials of the tokens that the operator creates"
                 - rule: "!self.module.path.contains('softhsm') || !has(self.token.replacements)"
-                  message: "token.replacements is for devices: a SoftHSM token is restored with its Secret and keeps its serial"
+                  message: "token.replacements does not apply to SoftHSM: a SoftHSM token is restored with its Secret and keeps its serial"
                 - rule: self.module.path.contains('softhsm') || has(self.module.image)
-                  message: "module.image must name the image that holds module.path: there is a default for SoftHSM only"
+                  message: "module.image must name the image that holds module.path: only SoftHSM has a default image"
                   reason: FieldValueRequired
                 - rule: self.module.path.contains('softhsm') || has(self.token.pinSecretRef)
-                  message: "token.pinSecretRef must be set for a module other than SoftHSM: name a Secret with keys service-pin and account-pin, the PINs that the HSM knows"
+                  message: "token.pinSecretRef must be set for a module other than SoftHSM: name a Secret that holds the HSM PINs in the keys service-pin and account-pin"
                   reason: FieldValueRequired
                 - rule: self.environment == 'Development' || has(self.token.pinSecretRef)
                   message: "token.pinSecretRef must be set outside environment Development: name a Secret with keys service-pin and account-pin"
@@ -1542,14 +1542,14 @@ spec:
                 - rule: self.placement == 'Sidecar' || !has(self.database.embedded)
                   message: "placement Deployment needs database.postgres (or database.provision in Development): its pods share accounts and nonces"
                 - rule: self.environment == 'Development' || !has(self.database.provision)
-                  message: "database.provision is for environment Development: write database.postgres and name a server that is replicated and backed up"
+                  message: "database.provision is allowed only in environment Development: set database.postgres to a server that is replicated and backed up"
                 - rule: self.environment == 'Development' || !has(self.database.postgres) || has(self.database.postgres.cidrs) || self.database.postgres.host.matches('^([0-9]{1,3}([.][0-9]{1,3}){3}|[^./:]+[.][^./:]+[.]svc([.][^/:]+)?)$')
-                  message: "database.postgres.cidrs must be set outside environment Development for a host outside the cluster: a NetworkPolicy knows no names, and would open the port to every address; write the address ranges of the server"
+                  message: "database.postgres.cidrs must be set outside environment Development for a host outside the cluster: a NetworkPolicy cannot match a host name and would allow every address. List the address ranges of the server"
                   reason: FieldValueRequired
                 - rule: self.environment == 'Development' || !has(self.module.daemon) || !has(self.module.daemon.image) || self.module.daemon.image.contains('@sha256:')
-                  message: "module.daemon.image must be pinned by digest outside environment Development: write <registry>/<name>:<tag>@sha256:<digest>"
+                  message: "module.daemon.image must be pinned by digest outside environment Development: use <registry>/<name>:<tag>@sha256:<digest>"
                 - rule: "!has(self.module.daemon) || !has(self.module.config) || !has(self.module.config.secretRef) || !has(self.token.pinSecretRef) || self.module.config.secretRef.name != self.token.pinSecretRef.name"
-                  message: "module.config.secretRef must not be the Secret of token.pinSecretRef, because the daemon mounts it: keep the PINs in a Secret of their own"
+                  message: "module.config.secretRef must not be the Secret of token.pinSecretRef, because the daemon mounts it: keep the PINs in a separate Secret"
                 - rule: self.policies.all(p, p.accounts.all(a, a == '*' || self.keys.exists(k, k.name == a)))
                   message: policies[].accounts must name entries of spec.keys, or "*" for all accounts
             status:
@@ -2017,5 +2017,5 @@ spec:
                 observedGeneration: -1
           x-kubernetes-validations:
             - rule: self.metadata.name.size() <= 40 && !self.metadata.name.contains('.')
-              message: "metadata.name must be a DNS label of at most 40 characters: names of child objects are made from it"
+              message: "metadata.name must be a DNS label of at most 40 characters: it is the prefix of the names of child objects"
 {{- end }}

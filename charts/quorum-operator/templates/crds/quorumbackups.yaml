@@ -132,7 +132,7 @@ spec:
                   maxLength: 100
                   x-kubernetes-validations:
                     - rule: self.matches('^(@(hourly|daily|weekly|monthly)|[-0-9*,/]+ [-0-9*,/]+ [-0-9*,/]+ [-0-9*,/]+ [-0-9*,/]+)$')
-                      message: schedule must have five fields (minute hour day month weekday) of digits, *, -, / and commas, or be @hourly, @daily, @weekly or @monthly; "0 3 * * *" is every night at three, UTC
+                      message: schedule must have five fields (minute hour day month weekday) of digits, *, -, / and commas, or be @hourly, @daily, @weekly or @monthly; "0 3 * * *" runs daily at 03:00 UTC
                 recipients:
                   description: age public keys that backups are encrypted to. Any one of the matching identities (private keys) decrypts a backup. Keep the identities outside the cluster.
                   type: array
@@ -145,7 +145,7 @@ spec:
                     maxLength: 128
                     x-kubernetes-validations:
                       - rule: "!self.upperAscii().startsWith('AGE-SECRET-KEY-')"
-                        message: "recipients holds an identity, which is the secret half: keep it off the cluster, make a new pair since this one was shown, and write its public half (age1…, as age-keygen -y prints it)"
+                        message: "recipients contains a private age key, which is now exposed: generate a new key pair, keep the private key outside the cluster, and list the public key (age1…, printed by age-keygen -y)"
                       - rule: self.upperAscii().startsWith('AGE-SECRET-KEY-') || self.matches('^age1[02-9ac-hj-np-z]{58}$')
                         message: "recipients must hold age public keys: age1 and 58 characters, as age-keygen prints them"
                 destination:
@@ -178,9 +178,9 @@ spec:
                           maxLength: 512
                           x-kubernetes-validations:
                             - rule: self.startsWith('https://')
-                              message: "endpoint must begin with https://: a backup is not sent in the open; a server with a certificate of your own authority is named by caBundle"
+                              message: "endpoint must begin with https://: backups are sent only over TLS. For a server with a private CA, set caBundle"
                             - rule: "!self.startsWith('https://') || self.matches('^https://[a-zA-Z0-9.-]+(:[0-9]{1,5})?/?$')"
-                              message: "endpoint must be the URL of the server alone: bucket and prefix have fields of their own"
+                              message: "endpoint must be a URL without a path: bucket and prefix are separate fields"
                         bucket:
                           description: Name of the bucket, which must exist.
                           type: string
@@ -267,7 +267,7 @@ spec:
                           message: s3 must have exactly one of credentialsSecretRef (access keys) and webIdentity (a role)
                   x-kubernetes-validations:
                     - rule: has(self.volume) != has(self.s3)
-                      message: "destination must be exactly one of volume and s3: make a second QuorumBackup for a second place"
+                      message: "destination must be exactly one of volume and s3: create another QuorumBackup for a second destination"
                 retention:
                   description: Retention policy. The last verified backup is never deleted.
                   type: object
@@ -652,7 +652,7 @@ spec:
                       optionalOldSelf: true
                       message: "requests.memory must not exceed limits.memory: lower the request or raise the limit"
                     - rule: "!has(self.limits) || !has(self.limits.memory) || (type(self.limits.memory) == string ? quantity(self.limits.memory) : quantity('0').add(int(self.limits.memory))).compareTo(quantity('1Gi')) >= 0"
-                      message: "limits.memory must be at least 1Gi: the trial of a restore takes 768Mi besides the largest database, which it loads into memory"
+                      message: "limits.memory must be at least 1Gi: the restore test needs 768Mi plus the size of the largest database, which it loads into memory"
                 suspend:
                   description: Suspends new backups while true. Existing backups are kept.
                   type: boolean
@@ -982,5 +982,5 @@ spec:
                 observedGeneration: -1
           x-kubernetes-validations:
             - rule: self.metadata.name.size() <= 40 && !self.metadata.name.contains('.')
-              message: "metadata.name must be a DNS label of at most 40 characters: names of child objects are made from it"
+              message: "metadata.name must be a DNS label of at most 40 characters: it is the prefix of the names of child objects"
 {{- end }}

@@ -403,10 +403,10 @@ spec:
                                     pattern: ^(rpc:\/\/((\*|[a-zA-Z][a-zA-Z0-9]*)([_.](\*|[a-zA-Z][a-zA-Z0-9_]*)?)?|[_.](\*|[a-zA-Z][a-zA-Z0-9_]*))|signer:admin|ledger:admin)$
                               x-kubernetes-validations:
                                 - rule: has(self.subjects) || has(self.groups) || has(self.roles)
-                                  message: "must say who gets the scopes: set subjects, groups or roles"
+                                  message: "must select who gets the scopes: set subjects, groups or roles"
                         x-kubernetes-validations:
                           - rule: "(has(self.jwks) ? 1 : 0) + (has(self.jwksConfigMapRef) ? 1 : 0) + (has(self.discovery) ? 1 : 0) + (has(self.jwksUri) ? 1 : 0) + (has(self.kubernetes) ? 1 : 0) == 1"
-                            message: "must have exactly one source of keys: write either jwks or jwksConfigMapRef, or one of discovery, jwksUri and kubernetes"
+                            message: "must have exactly one source of keys: set either jwks or jwksConfigMapRef, or one of discovery, jwksUri and kubernetes"
                           - rule: "!has(self.discovery) || self.issuer.startsWith('https://')"
                             message: discovery needs an issuer that begins with https://; for another issuer, set jwksUri
                           - rule: "!has(self.caConfigMapRef) || has(self.discovery) || has(self.jwksUri)"
@@ -549,7 +549,7 @@ spec:
                             - multipleOf: 1
                       x-kubernetes-validations:
                         - rule: "(type(self) == string ? quantity(self) : quantity('0').add(int(self))).compareTo((type(oldSelf) == string ? quantity(oldSelf) : quantity('0').add(int(oldSelf)))) >= 0"
-                          message: "size must not shrink: volumes only grow; keep the old size or write a larger one"
+                          message: "size must not shrink: volumes only grow; keep the current size or increase it"
                     storageClassName:
                       description: StorageClass of the volume. Defaults to the cluster's default StorageClass.
                       type: string
@@ -594,7 +594,7 @@ spec:
                       default: InPlace
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "adopt cannot be changed: the data was taken over once; create a new resource"
+                      message: "adopt cannot be changed: a node adopts data only once. Create a new resource"
                       reason: FieldValueForbidden
                 resources:
                   description: CPU and memory of the main container.
@@ -949,7 +949,7 @@ spec:
                     maxLength: 256
                     x-kubernetes-validations:
                       - rule: self.matches('^--[a-z0-9][-a-z0-9.]*(=[^ ]*)?$') && !self.matches('^--(unlock|password|keystore|allow-insecure|personal|signer|usb|nousb|pcsc|plugins|account-plugin|raft|http|ws|rpc|graphql|ipc|noipc|authrpc|js|exec|preload|dev|config|datadir|nodekey|bootnodes|nodiscover|discovery|v5disc|netrestrict|nat|port|mine|miner|istanbul|permissioned|ptm|qlight|multitenancy|revertreason|immutabilitythreshold|emitcheckpoints|privacymarker|metrics|pprof|verbosity|vmodule|log|networkid|gcmode|syncmode|override|vm|allow)')
-                        message: "must be one safe flag as --name or --name=value: flags on unlocking, personal, plugins, raft, http, ws, ipc, discovery, keys and mining are refused; what they do is set by fields of this resource or by the Consortium"
+                        message: "must be one safe flag as --name or --name=value: flags for unlocking, personal, plugins, raft, http, ws, ipc, discovery, keys and mining are not allowed. Use the fields of this resource or of the Consortium"
                 deletionPolicy:
                   description: What happens to keys and volumes when this resource is deleted. Retain (default) keeps them. Delete destroys them permanently.
                   type: string
@@ -962,17 +962,17 @@ spec:
                   type: boolean
               x-kubernetes-validations:
                 - rule: has(self.adopt) == has(oldSelf.adopt)
-                  message: "adopt can be neither added nor removed: a node takes data over when it starts for the first time; create a new resource"
+                  message: "adopt can be neither added nor removed: a node adopts data only at its first start. Create a new resource"
                   reason: FieldValueForbidden
                 - rule: self.environment == 'Development' || (has(self.image))
-                  message: "image must be set: only environment Development has a default image; write <registry>/<name>:<tag>@sha256:<digest>"
+                  message: "image must be set: only environment Development has a default image; use <registry>/<name>:<tag>@sha256:<digest>"
                   reason: FieldValueRequired
                 - rule: self.environment == 'Development' || !(has(self.image)) || self.image.contains('@sha256:')
-                  message: "image must be pinned by digest outside environment Development: write <registry>/<name>:<tag>@sha256:<digest>"
+                  message: "image must be pinned by digest outside environment Development: use <registry>/<name>:<tag>@sha256:<digest>"
                 - rule: self.role == 'Member' || !has(self.tesseraRef)
-                  message: "tesseraRef must be left out of a Validator: a node whose transaction manager is gone stops itself, so validators carry none; use a Member"
+                  message: "tesseraRef must not be set on a Validator: GoQuorum exits when its Tessera is unavailable. Use a Member"
                 - rule: self.environment == 'Development' || self.role == 'Member' || self.gcMode != 'Full'
-                  message: "gcMode must be Archive for a Validator outside environment Development: in mode Full recent state is in memory only, and when a quorum of validators is killed at once, blocks that were final are replaced by others; leave gcMode out, or use a Member"
+                  message: "gcMode must be Archive for a Validator outside environment Development: Full keeps recent state only in memory, so final blocks can be lost if a quorum of validators is killed at once. Remove gcMode, or use a Member"
                 - rule: self.role == 'Member' || !has(self.rpc.tracing) || !self.rpc.tracing.enabled
                   message: "rpc.tracing must not be enabled on a Validator: traces compete with consensus for CPU and memory; use a Member"
             status:
@@ -1333,5 +1333,5 @@ spec:
                 observedGeneration: -1
           x-kubernetes-validations:
             - rule: self.metadata.name.size() <= 40 && !self.metadata.name.contains('.')
-              message: "metadata.name must be a DNS label of at most 40 characters: names of child objects are made from it"
+              message: "metadata.name must be a DNS label of at most 40 characters: it is the prefix of the names of child objects"
 {{- end }}

@@ -5,7 +5,7 @@
 {{- fail (printf "logging.collector.endpoint must be set to the URL of %s" $collector.sink) }}
 {{- end }}
 {{- if and (eq $collector.sink "s3") (not $collector.bucket) }}
-{{- fail "logging.collector.bucket must be set to the bucket that lines go to" }}
+{{- fail "logging.collector.bucket must be set to the bucket that receives the logs" }}
 {{- end }}
 apiVersion: v1
 kind: ConfigMap

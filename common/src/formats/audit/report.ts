@@ -40,14 +40,14 @@ export function reportDigest(statement: ReportStatement): string {
  * @returns what is wrong; undefined when the key that the statement names signed these bytes. Whose key that is, it does not say.
  */
 export function reportFault({ statement, signature }: SignedReport, sha256: string): string | undefined {
-  if (statement.format !== 1) return `format ${String(statement.format)} of the statement is not known`;
+  if (statement.format !== 1) return `the statement has the unsupported format ${String(statement.format)}`;
   if (statement.sha256 !== sha256) {
-    return `the report was changed after it was signed: its SHA-256 is ${sha256}, signed was ${statement.sha256}`;
+    return `the report was changed after it was signed: its SHA-256 is ${sha256}, but the signature covers ${statement.sha256}`;
   }
   const signer = signerOf(reportDigest(statement), signature);
-  if (signer === undefined) return 'the signature is none';
+  if (signer === undefined) return 'the signature is malformed';
   if (signer !== statement.signedBy.publicKey.toLowerCase()) {
-    return 'the signature is not that of the key that the statement names';
+    return 'the signature does not match the public key in the statement';
   }
   return undefined;
 }

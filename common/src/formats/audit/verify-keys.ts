@@ -8,7 +8,7 @@ export function parsePublicKey(key: string): string {
   } catch {
     // 64 bytes that are no point of the curve
   }
-  throw new Error(`not a public key: ${key.slice(0, 20)}…; give the uncompressed point, 0x04 and 128 hex digits`);
+  throw new Error(`not a public key: ${key.slice(0, 20)}…; expected an uncompressed point, 0x04 and 128 hex digits`);
 }
 
 /** Half the order of secp256k1: of the two values of s that are valid, one line of text has room for the lower only. */

@@ -23,7 +23,7 @@ export function parseLine(text: string): EntryLine | SignedCheckpoint | string {
     return 'changed: the line is not JSON';
   }
   const { entry, hash, ...rest } = value ?? {};
-  if (typeof hash !== 'string') return 'this is no line of an export';
+  if (typeof hash !== 'string') return 'the line is not an audit entry or checkpoint';
   if (isSignedCheckpoint(value)) return value;
   if (typeof entry === 'string' && isPlace(rest) && Object.keys(rest).length === 3) {
     const { writer, sequence, previous } = rest;
@@ -37,7 +37,7 @@ export function parseLine(text: string): EntryLine | SignedCheckpoint | string {
     const { kind: _, ...gap } = purpose;
     return { ...line, gap };
   }
-  return 'this is no line of an export';
+  return 'the line is not an audit entry or checkpoint';
 }
 
 function isPlace(value: unknown): value is { writer: string; sequence: number; previous: string } {

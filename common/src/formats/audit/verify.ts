@@ -128,19 +128,19 @@ export class AuditVerifier {
     const { writer, sequence, hash } = head;
     const where = { writer, sequence };
     const before = this.#heads.get(writer) ?? { writer, sequence: 0, hash: GENESIS };
-    if (computed !== hash) this.#fault({ ...where, what: 'changed: its hash is not the one of its text' });
+    if (computed !== hash) this.#fault({ ...where, what: 'changed: its hash does not match its content' });
     if (this.#writer !== undefined && writer < this.#writer) {
-      this.#fault({ ...where, what: `moved: it stands behind entries of ${this.#writer}` });
+      this.#fault({ ...where, what: `moved: it follows entries of ${this.#writer}` });
     }
     this.#writer = writer;
     if (sequence <= before.sequence) {
-      this.#fault({ ...where, what: `doubled or moved: it stands behind entry ${before.sequence}` });
+      this.#fault({ ...where, what: `doubled or moved: it follows entry ${before.sequence}` });
       return;
     }
     if (sequence > before.sequence + 1) {
       this.#fault({ ...where, what: `missing before it: ${range(before.sequence + 1, sequence - 1)}` });
     } else if (previous !== before.hash) {
-      this.#fault({ ...where, what: `changed: it does not continue entry ${before.sequence}` });
+      this.#fault({ ...where, what: `changed: it does not link to entry ${before.sequence}` });
     }
     this.#heads.set(writer, head);
   }
@@ -153,9 +153,9 @@ export class AuditVerifier {
     const broken = this.#checkSigned(signed);
     if (broken !== undefined) fault(broken);
     const expected = this.#previous.number + 1;
-    if (number < expected) fault(`doubled or moved: it stands behind checkpoint ${expected - 1}`);
+    if (number < expected) fault(`doubled or moved: it follows checkpoint ${expected - 1}`);
     else if (number > expected) fault(`missing before it: checkpoint ${range(expected, number - 1)}`);
-    else if (previous !== this.#previous.hash) fault(`changed: it does not continue checkpoint ${number - 1}`);
+    else if (previous !== this.#previous.hash) fault(`changed: it does not link to checkpoint ${number - 1}`);
     this.#previous = { number, hash: signed.hash };
     if (broken === undefined) {
       for (const difference of this.#differences(heads)) fault(difference.what, difference);
@@ -175,7 +175,7 @@ export class AuditVerifier {
     this.#anchors.delete(number);
     this.#anchored += 1;
     if (anchors.size === 1 && anchors.has(hash)) return;
-    this.#fault({ checkpoint: number, what: 'it is another one than the checkpoint that is anchored on the chain' });
+    this.#fault({ checkpoint: number, what: 'it differs from the checkpoint that is anchored on the chain' });
   }
 
   #compareWithLast({ checkpoint, hash }: SignedCheckpoint): void {
@@ -183,7 +183,7 @@ export class AuditVerifier {
     if (known === undefined || checkpoint.number !== known.checkpoint.number) return;
     this.#seenLast = true;
     if (hash !== known.hash) {
-      this.#fault({ checkpoint: checkpoint.number, what: 'it is another one than the checkpoint that is known' });
+      this.#fault({ checkpoint: checkpoint.number, what: 'it differs from the known checkpoint' });
     }
   }
 
@@ -196,21 +196,27 @@ export class AuditVerifier {
       const at = ours?.sequence ?? 0;
       if (at < sequence) found.push({ writer, sequence, what: `missing: ${range(at + 1, sequence)}` });
       else if (at > sequence)
-        found.push({ writer, sequence: at, what: `behind entry ${sequence}, the last it covers` });
-      else if (ours!.hash !== hash) found.push({ writer, sequence, what: 'changed: it covers another entry here' });
+        found.push({
+          writer,
+          sequence: at,
+          what: `it precedes a checkpoint that covers this writer only up to entry ${sequence}`,
+        });
+      else if (ours!.hash !== hash)
+        found.push({ writer, sequence, what: 'changed: the checkpoint covers a different entry at this position' });
     }
     for (const { writer, sequence } of this.#heads.values()) {
-      if (!named.has(writer)) found.push({ writer, sequence, what: 'before it, though it does not cover this writer' });
+      if (!named.has(writer))
+        found.push({ writer, sequence, what: 'it precedes a checkpoint that does not cover this writer' });
     }
     return found;
   }
 
   /** @returns what is wrong with hash or signature */
   #checkSigned({ checkpoint, hash, signature }: SignedCheckpoint): string | undefined {
-    if (sha256(canonicalJson(checkpoint)) !== hash) return 'changed: its hash is not the one of its text';
+    if (sha256(canonicalJson(checkpoint)) !== hash) return 'changed: its hash does not match its content';
     const key = signerOf(checkpointDigest(checkpoint), signature);
     if (key !== undefined && this.#keys.includes(key)) return undefined;
-    return 'forged or of another key: its signature is not of the given public key';
+    return 'invalid signature: it does not match the given public key';
   }
 
   end(): AuditReport {
@@ -227,7 +233,7 @@ export class AuditVerifier {
       this.#fault({ checkpoint: number, what: 'cut off: it is anchored on the chain, and the export ends before it' });
     }
     if (this.#checkpoints === 0 && this.#options.since === undefined) {
-      this.#fault({ what: 'there is no checkpoint: nothing proves these entries' });
+      this.#fault({ what: 'there is no checkpoint, so the entries cannot be verified' });
     }
     return {
       ok: this.#faultsTotal === 0,

@@ -121,7 +121,7 @@ describe('what is no regular file below the root', () => {
     const consume = async () => {
       for await (const _ of readTar(writeTar(one(), now)));
     };
-    await expect(consume()).rejects.toThrow('holds the path');
+    await expect(consume()).rejects.toThrow('contains the unsafe path');
   });
 });
 

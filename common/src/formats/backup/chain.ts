@@ -111,7 +111,7 @@ export async function unpackChain(
       archive,
       identities,
       async ({ path, body }) => {
-        if (!path.startsWith('chain/')) throw new Error(`it holds ${path}, which is no chain data`);
+        if (!path.startsWith('chain/')) throw new Error(`it contains ${path}, which is not chain data`);
         if (directory === undefined) return;
         const target = join(directory, path.slice('chain/'.length));
         mkdirSync(dirname(target), { recursive: true });
@@ -143,7 +143,7 @@ export function judgeTrial(directory: string, { node, block }: Pick<ChainCopy, '
   const log = read(trialFiles.log).trim();
   if (read(trialFiles.exit).trim() !== '0') {
     if (STAND_IN.test(log)) return 'ChainData (head not read: the image is a stand-in for geth)';
-    throw failed(node, `geth does not open it: ${log.slice(-600) || 'it said nothing'}`);
+    throw failed(node, `geth cannot open it: ${log.slice(-600) || 'no output'}`);
   }
   const file = join(directory, trialFiles.block);
   const bytes = existsSync(file) ? readFileSync(file) : Buffer.alloc(0);
@@ -152,9 +152,9 @@ export function judgeTrial(directory: string, { node, block }: Pick<ChainCopy, '
     const [header] = decodeRlp(bytes) as string[][];
     number = Number(BigInt(header![8] === '0x' ? '0x0' : header![8]!));
   } catch {
-    throw failed(node, `geth gave out no block ${block}: ${log.slice(-600)}`);
+    throw failed(node, `geth did not export block ${block}: ${log.slice(-600)}`);
   }
-  if (number !== block) throw failed(node, `geth gave out block ${number} for block ${block}`);
+  if (number !== block) throw failed(node, `geth exported block ${number} instead of block ${block}`);
   return 'ChainData';
 }
 

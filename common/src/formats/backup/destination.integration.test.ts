@@ -320,7 +320,7 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
       'DestinationRefused',
       'of the Secret',
     ],
-    ['a missing bucket', async () => ({ bucket: 'other' }), 'DestinationRefused', 'make the bucket'],
+    ['a missing bucket', async () => ({ bucket: 'other' }), 'DestinationRefused', 'create the bucket'],
     [
       'a closed port',
       async () => ({ endpoint: `https://localhost:${await freePort()}` }),

@@ -33,7 +33,10 @@ export async function store(
 ): Promise<void> {
   const { name } = manifest;
   if ((await destination.getText(`${name}/${MANIFEST_FILE}`).catch(ignoreDenied)) !== undefined)
-    throw new BackupError('BackupFailed', `${destination.where} holds a backup ${name}, which is not overwritten`);
+    throw new BackupError(
+      'BackupFailed',
+      `${destination.where} already contains a backup named ${name}; it was not overwritten`,
+    );
   try {
     if (manifest.chain && chain !== undefined) {
       const { file, size, sha256 } = manifest.chain;
@@ -52,7 +55,7 @@ export async function store(
 /** @throws Error when it is not there or is none */
 export async function readManifest(destination: Destination, name: string): Promise<Manifest> {
   const text = await destination.getText(`${name}/${MANIFEST_FILE}`);
-  if (text === undefined) throw new Error(`${destination.where} holds no backup ${name}`);
+  if (text === undefined) throw new Error(`${destination.where} contains no backup named ${name}`);
   const parsed = manifestSchema.safeParse(parseJson(text));
   if (!parsed.success) throw new Error(`${MANIFEST_FILE} of backup ${name} is damaged`);
   return parsed.data;

@@ -34,7 +34,7 @@ export function ignoreDenied(error: unknown): undefined {
 export function noRoom(what: string): BackupError {
   return new BackupError(
     'BackupFailed',
-    `no restore could be tried: ${what} does not fit into the memory for that; raise spec.resources.limits.memory`,
+    `the restore test could not run: ${what} does not fit in memory; raise spec.resources.limits.memory`,
   );
 }
 

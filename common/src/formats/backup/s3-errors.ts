@@ -38,9 +38,9 @@ export function bucketError(error: unknown, where: string, permissionsHint: stri
 }
 
 const HINTS: Readonly<Record<string, string>> = {
-  NoSuchBucket: 'make the bucket, it is not made here',
+  NoSuchBucket: 'create the bucket first',
   PermanentRedirect: "use the endpoint and the region of the bucket's location",
-  AuthorizationHeaderMalformed: "check that the region is the bucket's",
+  AuthorizationHeaderMalformed: 'check that the region matches the bucket',
 };
 
 /** Never an AccessDeniedError: callers continue without a single permission, but cannot without credentials. */

@@ -151,7 +151,7 @@ export class S3Destination implements Destination {
     const hint =
       'roleArn' in credentials
         ? `check the permissions of role ${credentials.roleArn}`
-        : 'check the keys accessKeyId and secretAccessKey of the Secret, and what that user may do';
+        : 'check the keys accessKeyId and secretAccessKey of the Secret, and the permissions of that user';
     return bucketError(error, this.where, hint);
   }
 }

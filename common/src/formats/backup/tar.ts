@@ -13,7 +13,7 @@ export function writeTar(files: AsyncIterable<TarFile>, now: Date): AsyncGenerat
 
 async function* limited(files: AsyncIterable<TarFile>): AsyncGenerator<TarFile> {
   for await (const { path, size, body } of files) {
-    if (size > MAX_SIZE) throw new Error(`${path} has ${size} bytes; an archive takes files of up to 8 GiB`);
+    if (size > MAX_SIZE) throw new Error(`${path} has ${size} bytes; the limit for a file in an archive is 8 GiB`);
     yield { path, size, body };
   }
 }
@@ -21,8 +21,9 @@ async function* limited(files: AsyncIterable<TarFile>): AsyncGenerator<TarFile> 
 /** @throws Error when the archive is damaged, cut off, or holds anything but regular files below its root */
 export async function* readTar(source: AsyncIterable<Uint8Array>): AsyncGenerator<TarFile> {
   for await (const { path, type, size, body } of readEntries(source)) {
-    if (type !== 'file') throw new Error(`the archive holds ${path}, which is no regular file`);
-    if (path.startsWith('/') || path.split('/').includes('..')) throw new Error(`the archive holds the path ${path}`);
+    if (type !== 'file') throw new Error(`the archive contains ${path}, which is not a regular file`);
+    if (path.startsWith('/') || path.split('/').includes('..'))
+      throw new Error(`the archive contains the unsafe path ${path}`);
     yield { path, size, body };
   }
 }

@@ -30,7 +30,7 @@ export async function verifyLogs(paths: readonly string[], options: LogVerifyOpt
       continue;
     }
     if (!existsSync(join(path, MANIFEST)))
-      throw new Error(`${path} has no ${MANIFEST}: give files, or a folder that the export made`);
+      throw new Error(`${path} has no ${MANIFEST}: pass log files, or a directory written by the log export`);
     for (const { sealed, present } of checkManifest(path, options.publicKeys, verifier)) {
       segments += 1;
       if (!present) removed += 1;
@@ -41,7 +41,7 @@ export async function verifyLogs(paths: readonly string[], options: LogVerifyOpt
   const isSealed = files === 0 && segments > removed;
   if (!isSealed && !verifier.end().writers.some(({ covered }) => covered > 0)) {
     const what =
-      'nothing is proven: no checkpoint of a given public key covers a line; give the log up to its next checkpoint, or a sealed export';
+      'no line could be verified: no checkpoint signed by a given public key covers one. Pass the log up to its next checkpoint, or a sealed export';
     verifier.fault({ file: paths.join(', '), line: 0, what });
   }
   return { ...verifier.end(), segments, removed };
@@ -59,10 +59,10 @@ function* checkManifest(
   for (const [index, sealed] of readManifest(folder).entries()) {
     const { segment, hash, signature } = sealed;
     const fault = (what: string) => verifier.fault({ file: MANIFEST, line: index + 1, what });
-    if (segmentHash(segment) !== hash) fault('changed: the entry’s hash is not the one of its text');
+    if (segmentHash(segment) !== hash) fault('changed: the entry’s hash does not match its content');
     if (segment.number !== number + 1) fault(`missing or moved: entry ${number + 1}`);
-    else if (segment.previous !== previous) fault(`changed: it does not continue entry ${number}`);
-    if (!keys.includes(signerOf(sealed))) fault('its signature is not of a given public key');
+    else if (segment.previous !== previous) fault(`changed: it does not link to entry ${number}`);
+    if (!keys.includes(signerOf(sealed))) fault('its signature matches none of the given public keys');
     [previous, number] = [hash, segment.number];
     const present = existsSync(join(folder, segment.file));
     if (present) begun = true;
@@ -92,7 +92,7 @@ async function readLines(path: string, name: string, verifier: LogVerifier, seal
   if (sealed === undefined) return;
   const { sha256, lines } = sealed.segment;
   if (digest.digest('hex') !== sha256)
-    verifier.fault({ file: name, line: number, what: 'changed: the file is not the one that was sealed' });
+    verifier.fault({ file: name, line: number, what: 'changed: the file differs from the sealed file' });
   if (number !== lines)
     verifier.fault({ file: name, line: number, what: `it has ${number} lines; ${lines} were sealed` });
 }

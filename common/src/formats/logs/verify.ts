@@ -62,7 +62,7 @@ export class LogVerifier {
   constructor(options: LogVerifyOptions) {
     for (const key of options.publicKeys) {
       if (!/^0x04[0-9a-fA-F]{128}$/.test(key))
-        throw new Error(`not a public key: ${key.slice(0, 20)}…; give 0x04 and 128 hex digits`);
+        throw new Error(`not a public key: ${key.slice(0, 20)}…; expected 0x04 and 128 hex digits`);
     }
     this.#options = { ...options, publicKeys: options.publicKeys.map((key) => key.toLowerCase()) };
   }
@@ -87,15 +87,15 @@ export class LogVerifier {
     const seen = chain.recent.get(sequence);
     if (seen !== undefined) {
       if (seen === own) this.#repeated += 1;
-      else fault('changed: another line of this number was there before');
+      else fault('changed: an earlier line has the same number and different content');
       return;
     }
     if (sequence <= chain.sequence) {
-      fault(`moved: it stands behind line ${chain.sequence}`);
+      fault(`moved: it follows line ${chain.sequence}`);
       return;
     }
     if (sequence > chain.sequence + 1) fault(`missing before it: ${range(chain.sequence + 1, sequence - 1)}`);
-    else if (previous !== chain.hash) fault(`changed: line ${chain.sequence} or this one is not what was written`);
+    else if (previous !== chain.hash) fault(`changed: line ${chain.sequence} or this line was modified`);
     chain.sequence = sequence;
     chain.hash = own;
     chain.lines += 1;
@@ -122,13 +122,13 @@ export class LogVerifier {
     this.#checkpoints += 1;
     const { sequence, hash } = checkpoint;
     if (!this.#signed(checkpoint, signature)) {
-      fault('checkpoint: its signature is not of a given public key');
+      fault('checkpoint: its signature matches none of the given public keys');
       return;
     }
     const ours = chain.recent.get(sequence);
     if (ours === hash) chain.covered = sequence;
-    else if (ours !== undefined) fault(`checkpoint: line ${sequence} is another one than was signed`);
-    else if (sequence >= chain.first) fault(`checkpoint: line ${sequence}, which was signed, is not here`);
+    else if (ours !== undefined) fault(`checkpoint: line ${sequence} differs from the signed line`);
+    else if (sequence >= chain.first) fault(`checkpoint: line ${sequence} was signed but is missing`);
   }
 
   #signed(checkpoint: LogCheckpoint, signature: unknown): boolean {
