@@ -170,7 +170,7 @@ it('says what fails when a namespace cannot be followed in time, and goes on try
   const namespace = await testNamespace(admin);
   informers.start(stop.signal);
   await expect(informers.addNamespace(namespace, 5_000)).rejects.toThrow(
-    /namespace t-.* are not filled after 5 s \(secrets, configmaps\): GET .*Forbidden.*RoleBinding/s,
+    /namespace t-.* have not synced after 5 s \(secrets, configmaps\): GET .*Forbidden.*RoleBinding/s,
   );
   await grant(namespace);
   await informers.addNamespace(namespace);
@@ -192,6 +192,6 @@ it('waits for start, and lets those who wait go when the namespace is removed', 
 it('names what is cached when asked for what is not', async () => {
   const { informers } = await setup();
   expect(() => informers.of(PODS)).toThrow(
-    'pods are not cached, read them by the client; cached are: namespaces, secrets',
+    'pods are not cached. Read them with the client. Cached types: namespaces, secrets',
   );
 });

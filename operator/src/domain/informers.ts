@@ -114,7 +114,7 @@ export class Informers {
     const view = this.#clusterWide.get(name) ?? this.#perNamespace.get(name);
     if (view === undefined) {
       const known = [...this.#clusterWide.keys(), ...this.#perNamespace.keys()];
-      throw new Error(`${name} are not cached, read them by the client; cached are: ${known.join(', ')}.`);
+      throw new Error(`${name} are not cached. Read them with the client. Cached types: ${known.join(', ')}.`);
     }
     return view as unknown as InformerView<T>;
   }
@@ -337,7 +337,7 @@ function notFollowed(namespace: string, waiting: readonly Informer[], timeoutMs:
   const names = waiting.filter(({ hasSynced }) => !hasSynced).map(({ type }) => typeName(type));
   const why = late?.lastError instanceof Error ? `: ${late.lastError.message}` : '';
   return new Error(
-    `The caches of namespace ${namespace} are not filled after ${timeoutMs / 1000} s (${names.join(', ')})${why}. ` +
+    `The caches of namespace ${namespace} have not synced after ${timeoutMs / 1000} s (${names.join(', ')})${why}. ` +
       'The operator needs its RoleBinding in that namespace.',
   );
 }

@@ -305,7 +305,7 @@ describe('a QuorumBackup', () => {
     expect(await jobsOf('yearly')).toEqual([]);
     expect((await state('yearly'))?.nextSchedule).toMatch(/-01-01T00:00:00Z$/);
     await client.create(QUORUMBACKUPS, wanted('never', { schedule: '0 0 31 2 *' }));
-    expect((await becomes('ScheduleInvalid', 'Stalled', 'never')).message).toContain('never comes');
+    expect((await becomes('ScheduleInvalid', 'Stalled', 'never')).message).toContain('matches no date');
   });
 
   it('ends a Job that cannot start when spec.pod changes, and creates the next one with the new settings', async () => {
@@ -329,7 +329,7 @@ describe('a QuorumBackup', () => {
     const s3 = { endpoint: 'https://s3.example', bucket: 'backups', credentialsSecretRef: { name: 's3' } };
     await client.create(QUORUMBACKUPS, wanted('bucket', { destination: { s3 } }));
     expect((await becomes('DestinationNotFound', 'Ready', 'bucket')).message).toContain(
-      'Secret s3 lacks secretAccessKey',
+      'Secret s3 is missing secretAccessKey',
     );
   });
 
@@ -356,6 +356,8 @@ describe('a QuorumBackup', () => {
 
   it('that asks for a snapshot says when the cluster has none', async () => {
     await client.create(QUORUMBACKUPS, wanted('chain', { chainData: { nodeRef: { name: 'member' } } }));
-    expect((await becomes('SnapshotNotReady', 'Ready', 'chain')).message).toContain('no VolumeSnapshots');
+    expect((await becomes('SnapshotNotReady', 'Ready', 'chain')).message).toContain(
+      'does not serve the VolumeSnapshot API',
+    );
   });
 });

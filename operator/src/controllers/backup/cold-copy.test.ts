@@ -20,7 +20,7 @@ const judge = (nodes: QuorumNode[], name = 'm') =>
 describe('who may be stopped for a copy', () => {
   it.each<[string, ReturnType<typeof judge>, string | undefined]>([
     ['a member', judge([node('m', 'Member'), node('v', 'Validator')]), undefined],
-    ['nobody', judge([]), 'is not there'],
+    ['nobody', judge([]), 'does not exist'],
     ['a validator beside a member', judge([node('m', 'Member'), node('v', 'Validator')], 'v'), 'is a validator'],
     [
       'a member that was voted in',
@@ -33,7 +33,7 @@ describe('who may be stopped for a copy', () => {
       undefined,
     ],
     ['a node that is suspended', judge([node('m', 'Member', {}, { suspend: true })]), 'suspended'],
-    ['one without a block', judge([node('m', 'Member', { lastBlock: undefined })]), 'no block'],
+    ['one without a block', judge([node('m', 'Member', { lastBlock: undefined })]), 'has not reported a block'],
     ['one without an image', judge([node('m', 'Member', {}, { image: undefined })]), 'no image'],
   ])('%s', (_, found, words) => {
     if (words === undefined) expect(found).toBeUndefined();
@@ -85,6 +85,6 @@ describe('how long a node stays stopped', () => {
     } as unknown as BackupObservation;
     expect(harmfulCopy(seen)?.name).toBe(needed ? 'j' : undefined);
     expect(harmfulCopy({ ...seen, jobs: [job('done', '2026-01-01T00:59:00Z')] })).toBeUndefined();
-    expect(refusal(seen, seen.nodes[0])?.message.includes('stands still') ?? false).toBe(needed);
+    expect(refusal(seen, seen.nodes[0])?.message.includes('has halted') ?? false).toBe(needed);
   });
 });

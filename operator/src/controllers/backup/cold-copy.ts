@@ -56,7 +56,7 @@ export async function takeTurn(deps: Deps, observation: BackupObservation, now: 
   const waits = turn ? ` ${turn}` : '';
   return {
     copy,
-    finding: waiting(`QuorumNode ${copy.node} is to be stopped for a copy of its chain data.${waits}`),
+    finding: waiting(`QuorumNode ${copy.node} will be stopped so that its chain data can be copied.${waits}`),
   };
 }
 
@@ -66,20 +66,20 @@ const waiting = (message: string): Finding => ({ kind: 'waiting', reason: reason
 export function refusal(observation: BackupObservation, node: QuorumNode | undefined): Finding | undefined {
   const { backup, nodes } = observation;
   const { name } = backup.spec.chainData!.nodeRef;
-  if (!node) return waiting(`QuorumNode ${name}, which spec.chainData names, is not there.`);
+  if (!node) return waiting(`QuorumNode ${name}, named by spec.chainData, does not exist.`);
   const member = nodes.find((other) => !isSeated(other) && !other.spec.suspend);
   if (isSeated(node) && member) {
-    const message = `QuorumNode ${name} is a validator, and ${member.metadata.name} is none: name that one in spec.chainData.nodeRef, which no block waits for.`;
+    const message = `QuorumNode ${name} is a validator. Set spec.chainData.nodeRef to ${member.metadata.name}, which is not a validator and can be stopped without delaying blocks.`;
     return { kind: 'stalled', reason: reasons.ChainCopyNotReady, message };
   }
-  if (node.spec.suspend) return waiting(`QuorumNode ${name} is suspended, so nobody stops or starts it.`);
-  if (!node.status?.lastBlock) return waiting(`QuorumNode ${name} has told no block yet.`);
+  if (node.spec.suspend) return waiting(`QuorumNode ${name} is suspended, so the operator does not stop or start it.`);
+  if (!node.status?.lastBlock) return waiting(`QuorumNode ${name} has not reported a block yet.`);
   if (!imageOf(observation, node)) return waiting(`QuorumNode ${name} has no image.`);
-  if (isNeeded(observation, node)) return waiting(`QuorumNode ${name} is not stopped: ${STANDS_STILL}.`);
+  if (isNeeded(observation, node)) return waiting(`QuorumNode ${name} cannot be stopped now: ${STANDS_STILL}.`);
   return undefined;
 }
 
-const STANDS_STILL = 'the chain stands still, and a copy of chain data must not be what keeps it so';
+const STANDS_STILL = 'the chain has halted and may need this node to resume';
 
 /**
  * The chain stands still, and goes on sooner without the copy: others failed after the validator was stopped for it, or the recovery waits for the roll-out lock,
@@ -143,7 +143,7 @@ function beginSeconds({ trouble }: JobReading): number {
 
 /** The failure of a backup whose Job the API server did not take. */
 export function jobRefused(backup: QuorumBackup, name: string, error: unknown, now: Date): Failure {
-  const message = `its Job could not be made, so the node is started again: ${(error as Error).message}`;
+  const message = `the Job could not be created, so the node is being restarted: ${(error as Error).message}`;
   return failureOf(backup, name, { reason: reasons.BackupFailed, message }, now);
 }
 
@@ -171,10 +171,10 @@ export async function endCopy(
   } catch (error) {
     if (!(error instanceof KubeApiError && error.isNotFound)) throw error;
   }
-  const why = harmful ? STANDS_STILL : `its pod did not begin to copy within ${beginSeconds(job) / 60} minutes`;
+  const why = harmful ? STANDS_STILL : `the backup pod did not start copying within ${beginSeconds(job) / 60} minutes`;
   const what = job.outdated
-    ? 'it could not start with the previous pod settings, and is retried with the new ones'
-    : `${why}, so the node is started again`;
+    ? 'the Job could not start with the previous pod settings, and is retried with the new ones'
+    : `${why}, so the node is being restarted`;
   const message = `${what}${!harmful && job.trouble ? `: ${job.trouble}` : ''}`;
   return { gone: job.name, lastFailure: failureOf(backup, job.name, { reason: reasons.BackupFailed, message }, now) };
 }

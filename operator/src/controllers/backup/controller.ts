@@ -140,7 +140,7 @@ async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, reject
       deps.events.event(found as unknown as KubeObject, {
         type: 'Normal',
         reason: reasons.BackupRunning,
-        message: `Backup ${begun.name} begins (${step.why}).`,
+        message: `Backup ${begun.name} started (${step.why}).`,
         action: 'Backup',
       });
       step = { kind: 'running', job: begun };

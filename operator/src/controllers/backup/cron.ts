@@ -16,7 +16,7 @@ export type Schedule = Cron;
 export function parseSchedule(text: string): Schedule {
   if (MACRO.test(text)) return new Cron(text, { utcOffset: 0 });
   const fields = text.split(' ');
-  if (fields.length !== 5) throw new Error(`a schedule has five fields, and "${text}" has ${fields.length}`);
+  if (fields.length !== 5) throw new Error(`a cron schedule must have five fields, but "${text}" has ${fields.length}`);
   // One of day and weekday is enough, unless either begins with `*`. Croner does not count `*/2` as such.
   const domAndDow = fields[2]!.startsWith('*') || fields[4]!.startsWith('*');
   return new Cron(fields.map(explicitRanges).join(' '), { utcOffset: 0, domAndDow });
@@ -36,7 +36,7 @@ function explicitRanges(field: string, index: number): string {
     if (match && step >= 1 && least <= from && from <= to && to <= most)
       return step > to - from ? `${from}` : `${from}-${to}/${step}`;
     throw new Error(
-      `the ${name} "${field}" is not understood: write *, numbers from ${least} to ${most}, a-b, */n or lists of these`,
+      `the ${name} "${field}" is invalid. Use *, numbers from ${least} to ${most}, a-b, */n or a list of these`,
     );
   });
   return ranges.join(',');

@@ -224,7 +224,7 @@ describe('the conditions', () => {
     const seen = observation(of);
     const next = status(seen, recorded(of, [], now), [], decide(seen, now), now);
     expect(next.conditions?.find(({ type }) => type === 'Ready')?.message).toMatch(
-      /Nobody has opened VolumeSnapshot s of m: no volume came of it\. .*ColdCopy.* backup of 2026-03-09T03:00:05Z is there/,
+      /could not open VolumeSnapshot s of m: no volume came of it\. .*ColdCopy.* last verified backup is from 2026-03-09T03:00:05Z/,
     );
     const registry = new Registry();
     backupMetrics(registry, () => [of]);

@@ -32,7 +32,7 @@ export function findings(observation: BackupObservation): Finding[] {
     return [{ kind: 'stalled', reason: reasons.ScheduleInvalid, message: `spec.schedule: ${problem}.` }];
   }
   if (!prepared) {
-    const message = `Namespace ${backup.metadata.namespace} is not prepared by Consortium ${backup.spec.consortiumRef.name} yet.`;
+    const message = `Waiting for Consortium ${backup.spec.consortiumRef.name} to prepare namespace ${backup.metadata.namespace}.`;
     return [{ kind: 'waiting', reason: reasons.OrganizationNotPrepared, message }];
   }
   return missing.map(({ what, message }) => ({
@@ -45,7 +45,7 @@ export function findings(observation: BackupObservation): Finding[] {
 function scheduleProblem({ spec }: QuorumBackup): string | undefined {
   if (spec.schedule === undefined) return undefined;
   try {
-    return nextAfter(parseSchedule(spec.schedule), new Date(0)) ? undefined : 'such a day never comes';
+    return nextAfter(parseSchedule(spec.schedule), new Date(0)) ? undefined : 'the schedule matches no date';
   } catch (error) {
     return (error as Error).message;
   }

@@ -97,7 +97,7 @@ async function readObjects(
     else if (!optional)
       missing.push({
         what: 'source',
-        message: `${kind} ${name} (${content}) is not there, so there would be a hole in the backup.`,
+        message: `${kind} ${name} (${content}) does not exist, so the backup would be incomplete.`,
       });
   }
   return { sources, missing };
@@ -153,9 +153,12 @@ async function missingPlaces(
     const lacking = keys.filter((key) => found?.data?.[key] === undefined);
     const place = what === 'destination' ? 'spec.destination' : 'spec.logs';
     if (!found)
-      missing.push({ what, message: `${type.kind} ${name}, which ${place} names, is not in namespace ${namespace}.` });
+      missing.push({
+        what,
+        message: `${type.kind} ${name}, named by ${place}, does not exist in namespace ${namespace}.`,
+      });
     else if (lacking.length > 0)
-      missing.push({ what, message: `${type.kind} ${name} lacks ${lacking.join(' and ')}.` });
+      missing.push({ what, message: `${type.kind} ${name} is missing ${lacking.join(' and ')}.` });
   }
   return missing;
 }
@@ -210,7 +213,11 @@ function jobReading(job: KubeObject, pod: KubeObject | undefined): JobReading {
   const said: Outcome | undefined =
     outcome ??
     (failed
-      ? { ok: false, reason: 'BackupFailed', message: failed.message ?? 'its pod ended without a word' }
+      ? {
+          ok: false,
+          reason: 'BackupFailed',
+          message: failed.message ?? 'the backup pod exited without a termination message',
+        }
       : undefined);
   return {
     name: job.metadata.name,
@@ -252,7 +259,7 @@ function lastWords(pod: KubeObject): Outcome | undefined {
       return {
         ok: false,
         reason: 'BackupFailed',
-        message: `its container ended with code ${ended.exitCode} (${ended.reason ?? 'no reason'})`,
+        message: `the backup container exited with code ${ended.exitCode} (${ended.reason ?? 'no reason given'})`,
       };
   }
   return undefined;

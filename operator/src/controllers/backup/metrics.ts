@@ -33,7 +33,7 @@ export function backupMetrics(registry: Registry, backups: () => readonly Quorum
     getCondition(status?.conditions as Condition[] | undefined, 'BackupsCurrent')?.reason === reasons.BackupLost;
   define(
     'quorum_backup_last_success_timestamp_seconds',
-    'When the last backup was made that is good: verified by a restore, where one is tried. 0 when there is none, or it is gone from its destination.',
+    'Unix time of the last successful backup. If restore tests are enabled, only verified backups count. 0 if there is no such backup or it is missing from its destination.',
     (backup) => {
       const { spec, status, metadata } = backup;
       const good = isLost(backup) ? undefined : spec.restoreTest ? status?.lastVerified : status?.lastBackup;
@@ -42,23 +42,23 @@ export function backupMetrics(registry: Registry, backups: () => readonly Quorum
   );
   define(
     'quorum_backup_last_size_bytes',
-    'Size of the last backup, encrypted.',
+    'Encrypted size of the last backup in bytes.',
     ({ status }) => status?.lastBackup?.size,
   );
-  define('quorum_backup_last_verified', '1 when a restore has proved the last backup.', ({ status }) =>
+  define('quorum_backup_last_verified', '1 if the last backup passed its restore test.', ({ status }) =>
     status?.lastBackup === undefined ? undefined : Number(status.lastBackup.verified),
   );
   define(
     'quorum_backup_failing',
-    '1 after a backup failed, had a part that no restore could try, or was lost at its destination, until one succeeds.',
+    '1 if the last backup failed, could not be fully restore-tested, or was lost at its destination. Resets when a backup succeeds.',
     (backup) => (backup.status?.lastFailure || backup.status?.lastBackup?.untried || isLost(backup) ? 1 : 0),
   );
-  define('quorum_backup_next_timestamp_seconds', 'When the next backup is due.', ({ status }) =>
+  define('quorum_backup_next_timestamp_seconds', 'Unix time of the next scheduled backup.', ({ status }) =>
     seconds(status?.nextSchedule),
   );
   define(
     'quorum_backup_kept',
-    'Backups at the destination.',
+    'Number of backups at the destination.',
     ({ status }) => status?.keptCount ?? status?.kept?.length,
   );
   define(

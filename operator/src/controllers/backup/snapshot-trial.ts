@@ -49,7 +49,7 @@ export async function trySnapshot(
   if (!backup.spec.restoreTest) return { shown: 'ChainData (VolumeSnapshot)' };
   const node = nodes.find(({ metadata }) => metadata.name === backup.spec.chainData?.nodeRef.name)!;
   const job = deps.informers.of<KubeObject>(JOBS).get({ namespace: namespace!, name: trialName(name) });
-  const message = `geth opens a volume that is made of VolumeSnapshot ${name}.`;
+  const message = `The restore test is opening a volume restored from VolumeSnapshot ${name}.`;
   const finding: Finding = { kind: 'waiting', reason: reasons.SnapshotNotReady, message };
   if (!job) {
     const plan = await planOf(deps, observation, snapshot, node);
@@ -73,7 +73,7 @@ export async function trySnapshot(
     return { finding: { kind: 'waiting', ...refused }, failure: failureOf(backup, name, refused, now) };
   }
   const why = ended
-    ? `its container ended with code ${ended.exitCode} (${ended.reason ?? 'no reason'})`
+    ? `the restore test container exited with code ${ended.exitCode} (${ended.reason ?? 'no reason given'})`
     : stuck(job, pod, now);
   if (why === undefined) return { finding };
   return { shown: 'ChainData (VolumeSnapshot, not opened)', unopened: why.slice(0, MOST_TOLD) };
@@ -107,11 +107,11 @@ function stateOf(pod: KubeObject | undefined): State | undefined {
 function stuck(job: KubeObject, pod: KubeObject | undefined, now: Date): string | undefined {
   const conditions = (job.status?.conditions ?? []) as { type: string; status: string; message?: string }[];
   const failed = conditions.find(({ type, status }) => type === 'Failed' && status === 'True');
-  if (failed) return failed.message ?? 'its Job failed';
+  if (failed) return failed.message ?? 'the restore test Job failed';
   const age = now.getTime() - Date.parse(job.metadata.creationTimestamp!);
   if (stateOf(pod)?.running || age < BEGIN_SECONDS * 1000) return undefined;
   const trouble = pod && podTrouble(pod)?.message;
-  return `no pod with a volume made of it began within ${BEGIN_SECONDS / 60} minutes${trouble ? ` (${trouble})` : ''}; its storage may make none of snapshots`;
+  return `the restore test pod did not start within ${BEGIN_SECONDS / 60} minutes${trouble ? ` (${trouble})` : ''}. The storage driver may not support restoring volumes from snapshots`;
 }
 
 /** Words of a stand-in for geth, which has no blocks. */
@@ -122,20 +122,20 @@ const STAND_IN = /stand-in/i;
  * @param block that the node had before the snapshot was made
  */
 export function judgeSnapshot(
-  { state, found, head = 0, words = 'it said nothing' }: DataReport,
+  { state, found, head = 0, words = 'no error message' }: DataReport,
   { spec, status }: Pick<QuorumNode, 'spec' | 'status'>,
   block: number,
 ): { readonly shown: string } | { readonly refused: string } {
   if (state !== 'read') {
     if (STAND_IN.test(words)) return { shown: 'ChainData (VolumeSnapshot; the image is a stand-in for geth)' };
-    return { refused: `geth does not open it: ${words}` };
+    return { refused: `geth cannot open the chain data: ${words}` };
   }
   const genesis = status?.genesisHash;
   if (genesis !== undefined && found !== genesis)
-    return { refused: `its block 0 is ${found ?? 'unknown'}, and that of the network is ${genesis}` };
+    return { refused: `its genesis hash is ${found ?? 'unknown'}, but the network has ${genesis}` };
   // in mode Full the state of recent blocks is in memory only, and a node goes back to the last one that is written
   if (head < block && spec.gcMode !== 'Full')
-    return { refused: `the last block with its state is ${head}, and the node had ${block}` };
+    return { refused: `its last block with state is ${head}, but the node had reached block ${block}` };
   return { shown: `ChainData (VolumeSnapshot, opened at block ${head})` };
 }
 

@@ -59,12 +59,12 @@ export async function awaitSnapshot(deps: Deps, observation: BackupObservation, 
   if (chainData?.method !== 'VolumeSnapshot') return {};
   const node = nodes.find(({ metadata }) => metadata.name === chainData.nodeRef.name);
   if (!node)
-    return { finding: waiting(`QuorumNode ${chainData.nodeRef.name}, which spec.chainData names, is not there.`) };
+    return { finding: waiting(`QuorumNode ${chainData.nodeRef.name}, named by spec.chainData, does not exist.`) };
   const all = await snapshotsOf(deps, backup);
   if (!all)
     return {
       finding: waiting(
-        'The cluster has no VolumeSnapshots (snapshot.storage.k8s.io/v1): remove spec.chainData, or install a snapshot controller.',
+        'The cluster does not serve the VolumeSnapshot API (snapshot.storage.k8s.io/v1). Install a snapshot controller, or remove spec.chainData.',
       ),
     };
   const awaited = unusedSnapshot(observation);
@@ -75,11 +75,11 @@ export async function awaitSnapshot(deps: Deps, observation: BackupObservation, 
       now,
       all.map(({ metadata }) => metadata.name),
     );
-    return { awaited: name, finding: waiting(`VolumeSnapshot ${name} is to be made.`) };
+    return { awaited: name, finding: waiting(`VolumeSnapshot ${name} will be created.`) };
   }
   if (!found) {
     await deps.client.create(VOLUMESNAPSHOTS, snapshotOf(backup, awaited, node));
-    return { awaited, finding: waiting(`VolumeSnapshot ${awaited} is being made.`) };
+    return { awaited, finding: waiting(`VolumeSnapshot ${awaited} is being created.`) };
   }
   if (found.status?.readyToUse === true) return { awaited, ready: found };
   const error: unknown = found.status?.error?.message;

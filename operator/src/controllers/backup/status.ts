@@ -50,19 +50,23 @@ export function recorded(backup: QuorumBackup, jobs: readonly JobReading[], now:
   const said =
     outcome && !outcome.ok
       ? outcome
-      : { reason: reasons.BackupFailed, message: 'its pod ended without a word; see the logs of the Job' };
+      : {
+          reason: reasons.BackupFailed,
+          message: 'the backup pod exited without a termination message. See the logs of the Job',
+        };
   return { ...rest, lastFailure: failureOf(backup, done.name, said, now) };
 }
 
 /** What to do when the storage makes no volume of a snapshot. */
 const AFTER_UNOPENED =
-  'Have the storage make volumes of snapshots, or set spec.chainData.method to ColdCopy, or remove spec.chainData; then ask for another backup.';
+  'Use storage that can restore volumes from snapshots, set spec.chainData.method to ColdCopy, or remove spec.chainData. Then request a new backup.';
 
-const AFTER_LOSS = 'See who can write there, and ask for another one: kubectl quorum backup.';
+const AFTER_LOSS =
+  'Check who has write access to the destination, and request a new backup with kubectl quorum backup.';
 
 function safe({ lastVerified }: Record, loss: string | undefined): string {
   if (loss !== undefined) return ` ${loss}`;
-  return lastVerified ? ` The backup of ${lastVerified.time} is there and verified.` : ' There is no verified backup.';
+  return lastVerified ? ` The last verified backup is from ${lastVerified.time}.` : ' There is no verified backup.';
 }
 
 /** How it stands with the backups, in the terms of kstatus. */
@@ -95,36 +99,40 @@ export function verdict(
       return {
         kind: 'progressing',
         reason: reasons.BackupRunning,
-        message: `Backup ${step.job.name} is being made.${trouble}`,
+        message: `Backup ${step.job.name} is running.${trouble}`,
       };
     }
     if (backup.spec.suspend)
-      return { kind: 'suspended', reason: reasons.BackupSuspended, message: 'Suspended; no backup was made yet.' };
-    const due = step.kind === 'wait' && step.until ? ` It is due at ${seconds(step.until)}.` : '';
+      return {
+        kind: 'suspended',
+        reason: reasons.BackupSuspended,
+        message: 'Backups are suspended. No backup has been taken yet.',
+      };
+    const due = step.kind === 'wait' && step.until ? ` The first is scheduled for ${seconds(step.until)}.` : '';
     // nothing is wrong with a schedule whose first time has not come
     return step.kind === 'wait' && step.until
-      ? { kind: 'ready', reason: reasons.BackupPending, message: `No backup was made yet.${due}` }
-      : { kind: 'progressing', reason: reasons.BackupPending, message: `No backup was made yet.${due}` };
+      ? { kind: 'ready', reason: reasons.BackupPending, message: `No backup has been taken yet.${due}` }
+      : { kind: 'progressing', reason: reasons.BackupPending, message: `No backup has been taken yet.${due}` };
   }
   if (lastBackup.untried) {
-    const message = `No restore could try all of backup ${lastBackup.name}. Nobody has opened ${lastBackup.untried}. ${AFTER_UNOPENED}${safe(record, loss)}`;
+    const message = `Backup ${lastBackup.name} is not fully verified. The restore test could not open ${lastBackup.untried}. ${AFTER_UNOPENED}${safe(record, loss)}`;
     return { kind: 'failing', reason: reasons.SnapshotNotReady, message };
   }
   if (loss !== undefined) return { kind: 'failing', reason: reasons.BackupLost, message: `${loss} ${AFTER_LOSS}` };
   const good = goodOne(record, backup);
   if (!good || tooOld(backup, good.time, now)) {
     const message = good
-      ? `The last ${backup.spec.restoreTest ? 'verified ' : ''}backup is of ${good.time}, older than the schedule allows${backup.spec.suspend ? ' (suspended)' : ''}.`
-      : 'No backup was verified yet.';
+      ? `The last ${backup.spec.restoreTest ? 'verified ' : ''}backup is from ${good.time}, which is older than the schedule allows${backup.spec.suspend ? ' (suspended)' : ''}.`
+      : 'No backup has been verified yet.';
     return { kind: 'failing', reason: reasons.BackupTooOld, message: message + trouble };
   }
   const { name, time, contents } = good;
-  const proved = good.verified ? ', and a restore of it was tried' : '; no restore is tried, by spec.restoreTest';
-  const holds = `It holds ${contents.join(', ')}${proved}.`;
+  const proved = good.verified ? 'It passed the restore test.' : 'The restore test is disabled by spec.restoreTest.';
+  const holds = `It contains ${contents.join(', ')}. ${proved}`;
   return {
     kind: 'ready',
     reason: good.verified ? reasons.BackupCurrent : reasons.BackupUnproved,
-    message: `Backup ${name} of ${time} is at its destination. ${holds}${backup.spec.suspend ? ' Suspended: no further one is made.' : ''}${trouble}`,
+    message: `Backup ${name} from ${time} is stored at its destination. ${holds}${backup.spec.suspend ? ' Further backups are suspended.' : ''}${trouble}`,
   };
 }
 
@@ -141,7 +149,7 @@ function lossOf(record: Record, { backup, destination }: BackupObservation): str
   // where none is left that is verified, an archive whose trial failed may lie there
   const counts = newest && (newest.verified || !backup.spec.restoreTest || newest.name === last);
   if (counts && Date.parse(newest.time) >= Date.parse(good.time)) return undefined;
-  return `Backup ${good.name} of ${good.time} is ${damaged.includes(good.name) ? 'damaged at' : 'gone from'} its destination.`;
+  return `Backup ${good.name} from ${good.time} is ${damaged.includes(good.name) ? 'damaged at' : 'missing from'} its destination.`;
 }
 
 /** Older than the last two times that it was due. */
@@ -186,7 +194,7 @@ export function status(
       message:
         loss ??
         (good
-          ? `The last ${good.verified ? 'verified ' : ''}backup is ${good.name}, of ${good.time}.`
+          ? `The last ${good.verified ? 'verified ' : ''}backup is ${good.name}, from ${good.time}.`
           : result.message),
       observedGeneration: generation,
     },

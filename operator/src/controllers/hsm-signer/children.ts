@@ -219,7 +219,7 @@ async function applyPostgres(deps: ChildDeps, observation: SignerObservation, fr
 function postgresPlan({ signer, consortium, operator }: SignerObservation, live: KubeObject | undefined): PostgresPlan {
   const provision = signer.spec.database.provision!;
   const image = provision.image ?? operator.defaultPostgresImage;
-  if (!image) throw new Error(`HsmSigner ${signer.metadata.name} has no image of Postgres`);
+  if (!image) throw new Error(`HsmSigner ${signer.metadata.name} has no Postgres image`);
   // The claim template of an existing StatefulSet cannot change; a larger volume is asked for at the claim.
   const size: unknown = live?.spec?.volumeClaimTemplates?.[0]?.spec?.resources?.requests?.storage;
   const storage = { ...provision.storage, size: typeof size === 'string' ? size : String(provision.storage.size) };

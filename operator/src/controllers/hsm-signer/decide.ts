@@ -51,7 +51,7 @@ export const consortiumExists: Policy = ({ signer, consortium }) =>
     ? undefined
     : waiting(
         reasons.ConsortiumNotFound,
-        `Consortium ${signer.spec.consortiumRef.name} does not exist; create it, or correct spec.consortiumRef.name.`,
+        `Consortium ${signer.spec.consortiumRef.name} does not exist. Create it, or correct spec.consortiumRef.name.`,
         'children',
       );
 
@@ -70,20 +70,20 @@ export const membershipAgrees: Policy = ({ signer, consortium }) => {
   if (!organization.hosted) {
     return stalled(
       reasons.OrganizationNotHosted,
-      `Consortium ${consortium.metadata.name} says that organization ${name} runs elsewhere (hosted: false), so it cannot have a signer in this cluster.`,
+      `Organization ${name} has hosted: false in Consortium ${consortium.metadata.name}, so it cannot have a signer in this cluster.`,
     );
   }
   const expected = namespaceOf(consortium, organization);
   if (expected !== signer.metadata.namespace) {
     return stalled(
       reasons.NamespaceMismatch,
-      `The signer is in namespace ${signer.metadata.namespace}, but organization ${name} has namespace ${expected}; create the signer there.`,
+      `The signer is in namespace ${signer.metadata.namespace}, but organization ${name} uses namespace ${expected}. Create the signer there.`,
     );
   }
   if (consortium.spec.environment !== environment) {
     return stalled(
       reasons.EnvironmentMismatch,
-      `spec.environment is ${environment}, but Consortium ${consortium.metadata.name} has ${consortium.spec.environment}; they must be equal.`,
+      `spec.environment is ${environment}, but Consortium ${consortium.metadata.name} has ${consortium.spec.environment}. They must match.`,
     );
   }
   return undefined;
@@ -98,14 +98,14 @@ export const modulePresent: Policy = ({ signer, operator }) => {
   if (!isSoftHsm(signer)) {
     return stalled(
       reasons.ImageMissing,
-      `spec.module.image is not set; name the image that holds ${signer.spec.module.path}.`,
+      `spec.module.image is not set. Set it to the image that contains ${signer.spec.module.path}.`,
     );
   }
   return operator.defaultSofthsmImage
     ? undefined
     : stalled(
         reasons.ImageMissing,
-        'spec.module.image is not set and the operator has no default (DEFAULT_SOFTHSM_IMAGE); set one of them.',
+        'spec.module.image is not set and the operator has no default (DEFAULT_SOFTHSM_IMAGE). Set one of them.',
       );
 };
 
@@ -114,7 +114,7 @@ export const databaseUsable: Policy = ({ signer, operator }) => {
   if (provision && !provision.image && !operator.defaultPostgresImage) {
     return stalled(
       reasons.ImageMissing,
-      'spec.database.provision.image is not set and the operator has no default (DEFAULT_POSTGRES_IMAGE); set one of them.',
+      'spec.database.provision.image is not set and the operator has no default (DEFAULT_POSTGRES_IMAGE). Set one of them.',
       'database',
     );
   }
@@ -126,25 +126,26 @@ export const namespacePrepared: Policy = ({ signer, consortium, prepared }) =>
     ? undefined
     : waiting(
         reasons.OrganizationNotPrepared,
-        `ConfigMap ${objectNames.organizationCa} does not exist in namespace ${signer.metadata.namespace} yet; the Consortium's controller makes it.`,
+        `ConfigMap ${objectNames.organizationCa} does not exist in namespace ${signer.metadata.namespace} yet. Waiting for the Consortium controller to create it.`,
         'children',
       );
 
 const RESTORE =
-  'Keys are never made anew. Restore it from your backup; to give the account up, delete this HsmSigner and its Secrets and create one under another name.';
+  'The operator never regenerates keys. Restore the Secret from your backup. To abandon the account, delete this HsmSigner and its Secrets, and create an HsmSigner with a different name.';
 
 /** What was made once is never made again: another PIN or token would be another account. */
 export const keyNotLost: Policy = (observation) => {
   const { signer, pin, token } = observation;
   if (!tokenKnown(observation)) return undefined;
-  const accounts = (signer.status?.accounts ?? []).map((account) => account.address).join(', ') || 'its accounts';
+  const accounts =
+    (signer.status?.accounts ?? []).map((account) => account.address).join(', ') || "the signer's accounts";
   const secret = objectNames.token(signer.metadata.name);
   const known = signer.status?.token;
   // a device still has them: the Job finds them there, by their addresses
   if (isSoftHsm(signer) && (token.kind === 'absent' || token.kind === 'empty')) {
     return stalled(
       reasons.KeyLost,
-      `Secret ${secret}, which holds the token with ${accounts}, is gone or empty. ${RESTORE}`,
+      `Secret ${secret}, which holds the token with ${accounts}, is missing or empty. ${RESTORE}`,
       'token',
     );
   }
@@ -163,10 +164,10 @@ export const keyNotLost: Policy = (observation) => {
   const exchanged = unproved ? undefined : exchangedKey(observation);
   if (exchanged) return stalled(reasons.KeyLost, `Secret ${secret}: ${exchanged}. ${RESTORE}`, 'token');
   if (pin.kind === 'absent' || pin.missing.includes('service-pin')) {
-    const what = pin.kind === 'absent' ? 'is gone' : 'lacks service-pin';
+    const what = pin.kind === 'absent' ? 'is missing' : 'has no service-pin';
     return stalled(
       reasons.KeyLost,
-      `Secret ${pinSecretName(signer)} ${what}; without its PINs the tokens with ${accounts} cannot be opened. ${RESTORE}`,
+      `Secret ${pinSecretName(signer)} ${what}. Without its PINs, the tokens that hold ${accounts} cannot be unlocked. ${RESTORE}`,
       'token',
     );
   }
@@ -179,7 +180,7 @@ function exchangedKey({ signer, token }: SignerObservation): string | undefined 
   for (const { name, address } of signer.status?.accounts ?? []) {
     const now = token.file.keys.find((key) => key.name === name);
     if (now && now.address.toLowerCase() !== address.toLowerCase()) {
-      return `key ${name} is the one of ${now.address}, but it was the one of ${address}`;
+      return `key ${name} now has address ${now.address}, but its recorded address is ${address}`;
     }
   }
   return undefined;
@@ -197,7 +198,7 @@ export const tokenValid: Policy = ({ signer, token }) => {
   if (token.kind === 'made' && token.file.label !== tokenLabel(signer)) {
     return stalled(
       reasons.TokenMismatch,
-      `Secret ${secret} holds a token with label ${token.file.label}, but this resource asks for ${tokenLabel(signer)}; write spec.token.label: ${token.file.label}, or use another name.`,
+      `Secret ${secret} holds a token with label ${token.file.label}, but this HsmSigner expects ${tokenLabel(signer)}. Set spec.token.label: ${token.file.label}, or give the HsmSigner a different name.`,
       'token',
     );
   }
@@ -207,7 +208,7 @@ export const tokenValid: Policy = ({ signer, token }) => {
   if (token.file.serial !== serial && !earlier.includes(serial)) {
     return stalled(
       reasons.TokenMismatch,
-      `Secret ${secret} tells of a token with serial ${token.file.serial}, but this resource asks for ${serial}; declare a replacement device in spec.token.replacements, or use another HsmSigner for other keys.`,
+      `Secret ${secret} records a token with serial ${token.file.serial}, but this HsmSigner expects ${serial}. Declare a replacement device in spec.token.replacements, or create a separate HsmSigner for different keys.`,
       'token',
     );
   }
@@ -262,7 +263,7 @@ export const keysInToken: Policy = (observation) => {
   if (missing.length === 0) return undefined;
   const job = objectNames.token(observation.signer.metadata.name);
   const imports = observation.signer.spec.keys.some(({ name, imported }) => imported && missing.includes(name));
-  const verb = imports ? 'looking for' : 'making';
+  const verb = imports ? 'searching for' : 'generating';
   return waiting(reasons.KeysNotInToken, `Job ${job} is ${verb} ${missing.join(', ')} in the token.`, 'nothing');
 };
 
@@ -276,7 +277,7 @@ export const pinsGiven: Policy = (observation) => {
     return signer.spec.token.pinSecretRef && !tokenKnown(observation)
       ? waiting(
           reasons.PinSecretNotFound,
-          `Secret ${name}, named by spec.token.pinSecretRef, does not exist; create it with keys ${needed.join(', ')}.`,
+          `Secret ${name}, named by spec.token.pinSecretRef, does not exist. Create it with keys ${needed.join(', ')}.`,
           'token',
         )
       : undefined;
@@ -284,13 +285,13 @@ export const pinsGiven: Policy = (observation) => {
   const missing = needed.filter((key) => pin.missing.includes(key));
   if (missing.length === 0) return undefined;
   const what = replacementPending(observation)
-    ? 'checking the replacement'
+    ? 'check the replacement'
     : observation.token.kind === 'made'
-      ? `making ${missingKeys(observation).join(', ') || 'the sealing key'}`
-      : 'making the keys';
+      ? `generate ${missingKeys(observation).join(', ') || 'the sealing key'}`
+      : 'generate the keys';
   return stalled(
     reasons.PinSecretInvalid,
-    `Secret ${name} lacks ${missing.join(', ')}; add them, for ${what}.`,
+    `Secret ${name} is missing ${missing.join(', ')}, which the operator needs to ${what}. Add ${missing.length === 1 ? 'it' : 'them'} to the Secret.`,
     observation.token.kind === 'made' ? 'nothing' : 'token',
   );
 };
@@ -304,7 +305,7 @@ export const pinAccepted: Policy = (observation) => {
     : '';
   return stalled(
     reasons.PinRefused,
-    `The token refused a PIN of Secret ${pinSecretName(signer)}, or has locked it (see the logs of Job ${job?.metadata.name}). Correct a wrong one there, and it is tried again, once; a right one is tried again when you have unlocked it at the HSM and deleted the Job.${stale}`,
+    `The token rejected or has locked a PIN from Secret ${pinSecretName(signer)}. See the logs of Job ${job?.metadata.name}. If the PIN is wrong, correct it in the Secret, and the operator retries once. If the PIN is correct, unlock it on the HSM and delete the Job to retry.${stale}`,
     observation.token.kind === 'made' ? 'nothing' : 'token',
   );
 };
@@ -328,7 +329,7 @@ export const apiServerKnown: Policy = (observation) =>
     ? undefined
     : waiting(
         reasons.ApiServerUnknown,
-        'EndpointSlice default/kubernetes lists no address of the API server, to which the Job that makes the keys must get.',
+        'EndpointSlice default/kubernetes lists no API server address. The Job that generates the keys needs to reach the API server.',
         observation.token.kind === 'made' ? 'nothing' : 'token',
       );
 
@@ -395,7 +396,7 @@ export function tokenStep(observation: SignerObservation, findings: readonly Fin
     afterSeconds: Math.max(0, Math.ceil(wait - (Number.isFinite(age) ? age : 0))),
     message:
       ended.type === 'Complete'
-        ? 'it ended well, but the Secret does not name all keys'
+        ? 'it completed, but the token Secret does not list all keys'
         : (ended.message ?? ended.reason ?? 'no reason given'),
   };
 }

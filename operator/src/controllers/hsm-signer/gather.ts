@@ -90,15 +90,18 @@ export function readToken(found: KubeObject | undefined, packed: boolean): Token
   const archive: unknown = found.data?.['token.tar.gz'];
   if (text === undefined && archive === undefined) return { kind: 'empty' };
   if (text === undefined || (packed && (typeof archive !== 'string' || archive === ''))) {
-    return { kind: 'invalid', message: `it must hold ${packed ? 'both token.json and token.tar.gz' : 'token.json'}` };
+    return {
+      kind: 'invalid',
+      message: `it must contain ${packed ? 'both token.json and token.tar.gz' : 'token.json'}`,
+    };
   }
   try {
     const file = JSON.parse(text) as TokenFile;
     const complete = (record: Partial<TokenFile>) =>
       typeof record.label === 'string' && typeof record.serial === 'string' && Array.isArray(record.keys);
     if (file.version === 1 && complete(file) && file.service && complete(file.service)) return { kind: 'made', file };
-    return { kind: 'invalid', message: 'token.json is not of a form that this operator knows' };
+    return { kind: 'invalid', message: 'token.json has a format that this operator version does not support' };
   } catch {
-    return { kind: 'invalid', message: 'token.json is no JSON' };
+    return { kind: 'invalid', message: 'token.json is not valid JSON' };
   }
 }

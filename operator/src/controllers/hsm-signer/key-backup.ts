@@ -25,16 +25,16 @@ export function keyBackupCondition(signer: HsmSigner, token: TokenReading): KeyB
   const [exportable, fixed] = [names(true), names(false)];
   const optedIn = signer.spec.token.exportable === true;
   const exposure =
-    'Whoever may export keys and holds the wrapping key can sign outside all policies and the audit log.';
+    'Anyone with export permission and the wrapping key can sign without policy checks or audit log entries.';
   if (fixed !== '' && (optedIn || isYubiHsm(signer))) {
     const consequence = isYubiHsm(signer)
-      ? 'A YubiHSM has no other backup: if the device fails, they are lost.'
-      : 'A backup by export leaves them out.';
+      ? 'A YubiHSM has no other backup method, so the keys are lost if the device fails.'
+      : 'A backup by key export does not include them.';
     const remedy = optedIn
       ? 'spec.token.exportable applies to new keys only'
       : 'Set spec.token.exportable for new keys';
     const others = exportable === '' ? '' : ` Exportable: ${exportable}. ${exposure}`;
-    const message = `These keys cannot be exported under wrap: ${fixed}. ${consequence} ${remedy}; see docs/hsm-backup.md.${others}`;
+    const message = `These keys cannot be exported under wrap: ${fixed}. ${consequence} ${remedy}. See docs/hsm-backup.md.${others}`;
     return [{ type: KEYS_EXPORTABLE, status: 'False', reason: reasons.KeysNotExportable, message }];
   }
   if (!optedIn || exportable === '') return [];

@@ -135,7 +135,7 @@ test('a change is delivered, and status says which doors go by it', async () => 
     expect(await condition()).toMatchObject({
       status: 'False',
       reason: 'PoliciesPending',
-      message: 'Not every door goes by the policies in spec: alpha-two (has not loaded them yet).',
+      message: 'Some gateways do not enforce the current spec.policies: alpha-two (has not loaded them yet).',
     });
     expect((await signer()).status?.policies).toEqual({
       hash,

@@ -20,7 +20,7 @@ test('the ConfigMap holds what the sidecar reads, defaults filled in', () => {
 test('a time zone that does not exist is found by the operator', () => {
   expect(policiesProblem(declared)).toBeUndefined();
   expect(policiesProblem(signer({ policies: [{ ...policies[0], timeZone: 'Europe/Berlinn' }] }))).toBe(
-    'spec.policies: policy payments: timeZone Europe/Berlinn does not exist; write one of the IANA database, for example Europe/Berlin or UTC',
+    'spec.policies: policy payments: timeZone Europe/Berlinn does not exist; use an IANA time zone, for example Europe/Berlin or UTC',
   );
 });
 
@@ -58,7 +58,7 @@ describe('condition PoliciesLoaded', () => {
   ])('is false for %s, and names it', (_name, door, message) => {
     const result = of({ node: 'good', policies: { hash, count: 1 } }, { node: 'late', ...door });
     expect(result).toMatchObject({ status: 'False', reason: 'PoliciesPending' });
-    expect(result.message).toBe(`Not every door goes by the policies in spec: late (${message}).`);
+    expect(result.message).toBe(`Some gateways do not enforce the current spec.policies: late (${message}).`);
   });
 
   test('is unknown while no door signs, and false for policies that cannot be used', () => {
@@ -67,7 +67,7 @@ describe('condition PoliciesLoaded', () => {
     expect(policiesCondition(wrong, policyStatus(wrong, []))).toMatchObject({
       status: 'False',
       reason: 'PoliciesInvalid',
-      message: expect.stringMatching(/Mars\/Base .* The doors go on with the former policies\.$/),
+      message: expect.stringMatching(/Mars\/Base .* The gateways keep enforcing the previous policies\.$/),
     });
   });
 });

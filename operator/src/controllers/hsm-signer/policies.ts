@@ -64,16 +64,16 @@ export function policiesCondition(
   const type = 'PoliciesLoaded';
   const problem = policiesProblem(signer);
   if (problem !== undefined) {
-    const message = `${problem}. The doors go on with the former policies.`;
+    const message = `${problem}. The gateways keep enforcing the previous policies.`;
     return { type, status: 'False', reason: reasons.PoliciesInvalid, message };
   }
   const doors = status.doors ?? [];
   if (doors.length === 0) {
-    return { type, status: 'Unknown', reason: reasons.PoliciesPending, message: 'No door signs yet.' };
+    return { type, status: 'Unknown', reason: reasons.PoliciesPending, message: 'No signing gateway is ready.' };
   }
   const others = doors.filter(({ hash, message }) => hash !== status.hash || message !== undefined);
   if (others.length === 0) {
-    const message = `${doors.length === 1 ? 'The door goes' : `All ${doors.length} doors go`} by the ${status.count} policies in spec.`;
+    const message = `${doors.length === 1 ? 'The gateway enforces' : `All ${doors.length} gateways enforce`} the ${status.count} ${status.count === 1 ? 'policy' : 'policies'} in spec.policies.`;
     return { type, status: 'True', reason: reasons.PoliciesLoaded, message };
   }
   const which = others.slice(0, 8).map(({ node, message }) => `${node} (${message})`);
@@ -81,6 +81,6 @@ export function policiesCondition(
     type,
     status: 'False',
     reason: reasons.PoliciesPending,
-    message: `Not every door goes by the policies in spec: ${which.join('; ')}.`,
+    message: `Some gateways do not enforce the current spec.policies: ${which.join('; ')}.`,
   };
 }

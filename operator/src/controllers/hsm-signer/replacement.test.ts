@@ -191,7 +191,7 @@ describe('condition KeysExportable', () => {
   const YUBICO = '/usr/lib/yubihsm_pkcs11.so';
 
   it.each([
-    ['a YubiHSM without the opt-in', {}, on('A'), YUBICO, 'KeysNotExportable', /if the device fails, they are lost/],
+    ['a YubiHSM without the opt-in', {}, on('A'), YUBICO, 'KeysNotExportable', /the keys are lost if the device fails/],
     [
       'a late opt-in',
       { exportable: true },
@@ -200,7 +200,7 @@ describe('condition KeysExportable', () => {
       'KeysNotExportable',
       /wrap: the service key, the sealing key\./,
     ],
-    ['the opt-in', { exportable: true }, all, undefined, 'KeysExportable', /can sign outside all policies/],
+    ['the opt-in', { exportable: true }, all, undefined, 'KeysExportable', /can sign without policy checks/],
   ])('warns of %s, and the signer is Ready', (_, token, known, path, reason, message) => {
     const { events, condition, ready } = reconciled(token, known, {}, path);
     expect(events).toEqual([{ type: 'Warning', reason, message: expect.stringMatching(message) }]);
@@ -232,7 +232,9 @@ it('a signer without the new fields renders no new gateway settings', () => {
 
 it('replacements are refused for SoftHSM, and when they change nothing', () => {
   const { spec } = reconciled({}, on('A')).seen.signer;
-  expect(() => signer({ token: { replacements: changes('A', 'B') } })).toThrow('token.replacements is for devices');
+  expect(() => signer({ token: { replacements: changes('A', 'B') } })).toThrow(
+    'token.replacements does not apply to SoftHSM',
+  );
   expect(() => hsmSignerSpec.parse({ ...spec, token: { ...spec.token, replacements: changes('A', 'A') } })).toThrow(
     'must differ',
   );

@@ -51,10 +51,10 @@ function tokenVerdict({ signer, token }: SignerObservation, step: TokenStep): Ve
   if (step.kind === 'retry') {
     return failing(
       reasons.TokenJobFailed,
-      `Job ${job} could not make the keys: ${step.message}. See the logs of its pods; another one tries in ${step.afterSeconds} s.`,
+      `Job ${job} could not generate the keys: ${step.message}. See the logs of its pods. A new Job starts in ${step.afterSeconds} s.`,
     );
   }
-  if (token.kind !== 'made') return progressing(reasons.TokenPending, `Job ${job} is making the token's keys.`);
+  if (token.kind !== 'made') return progressing(reasons.TokenPending, `Job ${job} is generating the token's keys.`);
   return undefined;
 }
 
@@ -80,7 +80,7 @@ function usable({ signer, token }: SignerObservation): Verdict {
   return {
     kind: 'ready',
     reason: reasons.Usable,
-    message: `${signer.spec.placement === 'Deployment' ? 'Its pods sign' : 'Nodes that name this signer sign'} for ${accounts.join(', ')}.`,
+    message: `${signer.spec.placement === 'Deployment' ? 'The signer pods sign' : 'Nodes that reference this signer sign'} for ${accounts.join(', ')}.`,
   };
 }
 
@@ -231,14 +231,14 @@ function domainConditions(observation: SignerObservation, findings: readonly Fin
       blocking('tokenStatus') ??
       (observation.token.kind === 'made' ? undefined : tokenVerdict(observation, step)),
     reasons.TokenPresent,
-    serial === '' ? 'The token is there; it has no serial number.' : `The token ${serial} is there.`,
+    serial === '' ? 'The token is present. It has no serial number.' : `Token ${serial} is present.`,
   );
   if (observation.postgres) {
     add(
       'DatabaseReady',
       blocking('database') ?? databaseVerdict(observation),
       reasons.DatabaseRunning,
-      'The database takes connections.',
+      'The database accepts connections.',
     );
   }
   return conditions;

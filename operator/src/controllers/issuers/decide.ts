@@ -49,7 +49,7 @@ export function fetchEvents(before: StoredIssuers, after: StoredIssuers): EventN
             type: 'Warning',
             reason,
             action: 'FetchKeys',
-            message: `The keys of ${issuer} were not fetched: ${message}.`,
+            message: `The keys of ${issuer} could not be fetched: ${message}.`,
           },
     );
 }

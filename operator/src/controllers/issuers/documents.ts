@@ -25,9 +25,9 @@ export const shown = (url: URL): string => `${url.origin}${url.pathname}`.slice(
  */
 export function allowedUrl(text: string, allowedHosts: readonly string[], base?: URL): URL {
   const url = URL.parse(text, base?.href);
-  if (url === null) throw new FetchError('the issuer gave an invalid URL');
+  if (url === null) throw new FetchError('the issuer returned an invalid URL');
   if (url.protocol !== 'https:')
-    throw new FetchError(`a ${url.protocol.slice(0, 16)} URL is refused; only https: is used`);
+    throw new FetchError(`the URL must use https, not ${url.protocol.slice(0, 16).replace(/:$/, '')}`);
   if (url.username || url.password) throw new FetchError(`the URL for ${shown(url)} must not contain credentials`);
   // URL.host is in lower case and has no default port.
   const isAllowed = allowedHosts
@@ -35,7 +35,7 @@ export function allowedUrl(text: string, allowedHosts: readonly string[], base?:
     .some((host) => (host.startsWith('*.') ? url.host.endsWith(host.slice(1)) : url.host === host));
   if (isAllowed) return url;
   throw new HostNotAllowedError(
-    `host ${url.host.slice(0, 260)} is not allowed; ask the cluster administrator to add it to the Helm value issuerKeys.allowedHosts`,
+    `host ${url.host.slice(0, 260)} is not allowed. Ask the cluster administrator to add it to the Helm value issuerKeys.allowedHosts`,
   );
 }
 
@@ -46,11 +46,11 @@ export const discoveryUrl = (issuer: string): string => `${issuer.replace(/\/$/,
 export function jwksUriOf(document: unknown, issuer: string): string {
   const { issuer: named, jwks_uri: uri } = (document ?? {}) as Record<string, unknown>;
   if (typeof named !== 'string' || typeof uri !== 'string') {
-    throw new FetchError('the discovery document lacks issuer or jwks_uri');
+    throw new FetchError('the discovery document is missing issuer or jwks_uri');
   }
   if (named === issuer) return uri;
   throw new FetchError(
-    `the discovery document is for issuer ${JSON.stringify(named.slice(0, 512))}; set issuer to exactly the iss claim of the tokens`,
+    `the discovery document is for issuer ${JSON.stringify(named.slice(0, 512))}. Set issuer to exactly the iss claim of the tokens`,
   );
 }
 
@@ -60,14 +60,14 @@ export function jwksUriOf(document: unknown, issuer: string): string {
  */
 export function signatureKeysOf(document: unknown): Jwks {
   const entries = (document as { keys?: unknown } | null)?.keys;
-  if (!Array.isArray(entries)) throw new FetchError('the answer is not a JWK Set: it has no list "keys"');
+  if (!Array.isArray(entries)) throw new FetchError('the response is not a JWK Set: it has no "keys" array');
   const texts = entries
     .filter((key) => keyProblem(key) === undefined && (key.use ?? 'sig') === 'sig')
     .map((key) => JSON.stringify(key, KEPT_MEMBERS));
   if (texts.length === 0) throw new FetchError('the JWK Set has no public signature key of type RSA, EC or OKP');
   if (Buffer.byteLength(texts.join()) > MAX_KEYS_BYTES) {
     throw new FetchError(
-      `the signature keys are larger than ${MAX_KEYS_BYTES / 1024} KiB; remove old keys at the issuer`,
+      `the signature keys are larger than ${MAX_KEYS_BYTES / 1024} KiB. Remove old keys at the issuer`,
     );
   }
   return { keys: texts.sort().map((text) => JSON.parse(text)) };

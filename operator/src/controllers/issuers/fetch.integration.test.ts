@@ -94,14 +94,14 @@ test.each<[string, () => Promise<unknown>]>([
 });
 
 test.each<[string, RequestListener | undefined, string]>([
-  ['an error status', undefined, `${issuer}/bad answered with HTTP status 404`],
-  ['a login page', (_, response) => response.end('<html>private'), `${issuer}/bad did not answer with JSON`],
-  ['a redirect to HTTP', redirect(`http://${host}/keys`), 'a http: URL is refused; only https: is used'],
+  ['an error status', undefined, `${issuer}/bad returned HTTP status 404`],
+  ['a login page', (_, response) => response.end('<html>private'), `${issuer}/bad did not return JSON`],
+  ['a redirect to HTTP', redirect(`http://${host}/keys`), 'the URL must use https, not http'],
   ['a redirect loop', redirect('/bad'), `${issuer}/bad redirects more than 3 times`],
   [
     'an answer that is too large and never ends',
     (_, response) => response.write(' '.repeat(257 * 1024)),
-    `${issuer}/bad answered with more than 256 KiB`,
+    `${issuer}/bad returned more than 256 KiB`,
   ],
 ])('reports %s without quoting the answer', async (_, route, message) => {
   if (route) routes['/bad'] = route;
@@ -113,7 +113,7 @@ test.each<[string, RequestListener]>([
   ['its body', (_, response) => response.write('{')],
 ])('gives up on a server that delays %s', async (_, route) => {
   routes['/slow'] = route;
-  await expect(fetch(`${issuer}/slow`, { timeoutMs: 200 })).rejects.toThrow('did not answer in time');
+  await expect(fetch(`${issuer}/slow`, { timeoutMs: 200 })).rejects.toThrow('did not respond in time');
 });
 
 test('refuses a private CA that is not configured', async () => {

@@ -29,7 +29,9 @@ export async function fetchKeys(
   const reference = spec.caConfigMapRef;
   const ca = reference && (await readConfigMapText(client, namespace, reference))?.trim();
   if (reference && !ca?.includes('-----BEGIN CERTIFICATE-----')) {
-    throw new FetchError(`ConfigMap ${reference.name}, key ${reference.key}, is missing or holds no PEM certificate`);
+    throw new FetchError(
+      `ConfigMap ${reference.name}, key ${reference.key}, is missing or contains no PEM certificate`,
+    );
   }
   return fetchOverHttps(spec, { allowedHosts, ca });
 }
@@ -74,7 +76,7 @@ async function getJson(
       await answer.body.dump();
       const { location } = answer.headers;
       if (!REDIRECTS.has(answer.statusCode) || typeof location !== 'string') {
-        throw new FetchError(`${shown(url)} answered with HTTP status ${answer.statusCode}`);
+        throw new FetchError(`${shown(url)} returned HTTP status ${answer.statusCode}`);
       }
       url = allowedUrl(location, allowedHosts, url);
     }
@@ -89,12 +91,12 @@ async function getJson(
 function explain(error: unknown, timedOut: boolean): string {
   const { code = (error as Error).name } = error as NodeJS.ErrnoException;
   if (timedOut || code === 'UND_ERR_CONNECT_TIMEOUT') {
-    return "did not answer in time; check the operator's NetworkPolicy and proxy settings";
+    return "did not respond in time. Check the operator's NetworkPolicy and proxy settings";
   }
-  if (error instanceof SyntaxError) return 'did not answer with JSON';
-  if (code === 'UND_ERR_RES_EXCEEDED_MAX_SIZE') return `answered with more than ${MAX_ANSWER_BYTES / 1024} KiB`;
+  if (error instanceof SyntaxError) return 'did not return JSON';
+  if (code === 'UND_ERR_RES_EXCEEDED_MAX_SIZE') return `returned more than ${MAX_ANSWER_BYTES / 1024} KiB`;
   if (/CERT|UNABLE_TO_VERIFY/.test(code)) {
-    return `has a certificate that cannot be verified (${code}); for a private CA, set caConfigMapRef`;
+    return `has a certificate that cannot be verified (${code}). For a private CA, set caConfigMapRef`;
   }
   if (/^Proxy response/.test((error as Error).message)) return `was refused by the proxy: ${(error as Error).message}`;
   return `cannot be reached (${code})`;

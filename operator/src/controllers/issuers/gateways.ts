@@ -58,7 +58,7 @@ export async function refreshMount(
   } catch (error) {
     log.debug(
       { err: error, pod: pod.metadata.name },
-      'Could not annotate the pod; its issuers change at the next kubelet sync',
+      'Could not annotate the pod. Its issuers change at the next kubelet sync',
     );
   }
 }

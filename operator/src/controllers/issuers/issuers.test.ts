@@ -50,7 +50,7 @@ describe('allowed hosts', () => {
   test('are none by default', () => expect(() => allowedUrl(issuer, [])).toThrow('issuerKeys.allowedHosts'));
 
   test.each([
-    ['http://login.example/', 'only https:'],
+    ['http://login.example/', 'must use https'],
     ['https://user:secret@login.example/', /^the URL for https:\/\/login.example\/ must not contain credentials$/],
     ['/keys', 'invalid URL'],
   ])('do not make %s acceptable', (url, message) => expect(() => allowedUrl(url, hosts)).toThrow(message));
@@ -63,7 +63,7 @@ describe('discovery', () => {
 
   test("refuses another issuer's document and names that issuer", () => {
     expect(() => jwksUriOf({ issuer: `${issuer}/`, jwks_uri: 'x' }, issuer)).toThrow(`"${issuer}/"`);
-    expect(() => jwksUriOf(null, issuer)).toThrow('lacks issuer or jwks_uri');
+    expect(() => jwksUriOf(null, issuer)).toThrow('is missing issuer or jwks_uri');
   });
 });
 
@@ -75,7 +75,7 @@ describe('a fetched JWK Set', () => {
   });
 
   test.each([
-    [[], 'no list "keys"'],
+    [[], 'no "keys" array'],
     [{ keys: [] }, 'no public signature key'],
     [set(...Array.from({ length: 1_000 }, (_, index) => `key-number-${index}`)), 'larger than 56 KiB'],
   ])('is refused when it is unusable (%#)', (document, message) => {

@@ -44,13 +44,13 @@ export function endingOf(job: KubeObject | undefined, pod: KubeObject | undefine
     return podFailure(
       'untried',
       `The module cannot be copied from its image: ${copy.message?.trim().slice(0, 600) || `exit code ${copy.exitCode}`}`,
-      'spec.module.path and each of spec.module.libraries must be a file in the image that uid 10003 can read, with a file name of its own. The image must contain /bin/cp.',
+      'spec.module.path and each of spec.module.libraries must be a file in the image that uid 10003 can read, with a unique file name. The image must contain /bin/cp.',
     );
   }
   const failed = (job.status?.conditions as Condition[] | undefined)?.find(
     ({ type, status }) => type === 'Failed' && status === 'True',
   );
-  if (failed) return podFailure('unknown', `The Job ended without a report: ${failed.message}.`, again);
+  if (failed) return podFailure('unknown', `The Job failed without a report: ${failed.message}.`, again);
   const age = (now.getTime() - Date.parse(job.metadata.creationTimestamp ?? '')) / 1000;
   return pod && !state?.running ? stuck(pod, age) : undefined;
 }
@@ -63,14 +63,14 @@ function stuck(pod: KubeObject, ageSeconds: number): Ending | undefined {
     trouble?.kind === 'failing' && trouble.container === HSM_DAEMON
       ? 'Check spec.module.daemon. Its image needs /bin/sh, and the daemon must run in the foreground, without root, on a read-only file system.'
       : 'Check the images, spec.pod (imagePullSecrets, nodeSelector, tolerations), and the objects in spec.module.config.';
-  const message = `The pod does not start: ${trouble?.message ?? 'it waits for an image or a volume'}.`;
+  const message = `The pod does not start: ${trouble?.message ?? 'it is waiting for an image or a volume'}.`;
   return { ...podFailure('untried', message, advice), stop: true };
 }
 
 function reported({ message = '', reason, exitCode }: Terminated): Ending {
   const interrupted = podFailure(
     'unknown',
-    `The check was interrupted (${reason ?? 'no reason'}, exit code ${exitCode}).`,
+    `The check was interrupted (${reason ?? 'no reason given'}, exit code ${exitCode}).`,
     'See the log of the Job, and run the check again.',
   );
   const progress = parseProgress(message);

@@ -52,7 +52,7 @@ export function grantPin(
   }
   if (signer.status?.conditions?.some(({ reason }) => reason === reasons.PinRefused)) {
     const advice = `The log of the token Job names the PIN. Correct it in Secret ${secret}.`;
-    return withheld('fail', `${role}-pin was not tried: the token has refused a PIN of the token Job.`, advice);
+    return withheld('fail', `${role}-pin was not tried: the token rejected a PIN that the token Job used.`, advice);
   }
   const fingerprint = checkFingerprint(memory.salt, label, pin);
   if (memory.spent.includes(fingerprint)) {

@@ -103,7 +103,7 @@ const SAME_PIN: CheckFinding = {
   step: 'separation',
   result: 'fail',
   message: 'service-pin equals account-pin, and every signing pod mounts service-pin.',
-  advice: 'Give the service token, or a second user, a PIN of its own.',
+  advice: 'Set a different PIN for the service token, or for a second user.',
 };
 
 function rejected(message: string): Ending {

@@ -64,7 +64,10 @@ describe('what the companions say', () => {
     });
     expect(condition(all, 'KeysAvailable')).toMatchObject({ status: 'True', reason: 'KeysPresent' });
     expect(condition(all, 'DatabaseReachable')).toMatchObject({ status: 'True' });
-    expect(condition(all, 'PeersReachable')).toMatchObject({ status: 'True', message: 'Reaches bravo-tessera.' });
+    expect(condition(all, 'PeersReachable')).toMatchObject({
+      status: 'True',
+      message: 'Reachable peers: bravo-tessera.',
+    });
   });
 
   it('that a peer is away names it and why, unless the twin reaches it', () => {
@@ -114,7 +117,7 @@ describe('what the companions say', () => {
   it('that the database takes nothing new names a full disk, and the pod stays in use', () => {
     const all = tell({ database: { state: 'readOnly', message: 'it answered 500' } }, {});
     expect(condition(all, 'DatabaseReachable')).toMatchObject({ status: 'False', reason: 'DatabaseUnreachable' });
-    expect(condition(all, 'DatabaseReachable')?.message).toMatch(/takes nothing new.*it answered 500.*disk is full/);
+    expect(condition(all, 'DatabaseReachable')?.message).toMatch(/rejects writes.*it answered 500.*disk is full/);
     expect(condition(all, 'Ready')).toMatchObject({ status: 'False', reason: 'DatabaseNotWritable' });
     expect(condition(all, 'Ready')?.message).toContain('spec.storage.size');
     expect(all.replicas).toBe(2);
@@ -143,7 +146,7 @@ describe('what the companions say', () => {
   it('that a key is not loaded names it', () => {
     const all = tell({ missingKeys: [PUBLIC_KEY] });
     expect(condition(all, 'KeysAvailable')).toMatchObject({ status: 'False', reason: 'KeysNotLoaded' });
-    expect(condition(all, 'KeysAvailable')?.message).toContain(`alpha-tessera-0 lacks ${PUBLIC_KEY}`);
+    expect(condition(all, 'KeysAvailable')?.message).toContain(`alpha-tessera-0 is missing ${PUBLIC_KEY}`);
   });
 
   it.each<[string, Partial<TesseraStatus['jvm']>]>([
@@ -195,10 +198,10 @@ describe('what the companions say', () => {
 });
 
 it.each([
-  ['24.4.2', 'True', 'the newest release'],
+  ['24.4.2', 'True', 'the newest supported release'],
   ['24.4.0', 'True', '24.4.2 is newer'],
-  ['23.4.0', 'False', 'not among the releases'],
-  ['unknown', 'False', 'not among the releases'],
+  ['23.4.0', 'False', 'not one of the supported releases'],
+  ['unknown', 'False', 'not one of the supported releases'],
 ])('version %s is supported: %s', (version, supported, words) => {
   const found = condition(tell({ version }), 'VersionSupported');
   expect(found).toMatchObject({ status: supported, message: expect.stringContaining(words) });
@@ -338,7 +341,7 @@ it('the lost password of an embedded database is told of the database, and of no
   const tessera = { ...observe().tessera, status: { publicKeys: [PUBLIC_KEY] } } as never;
   const companions = [{ at: now, status: says() }];
   const all = told({ tessera, companions, database: { kind: 'embedded', hasPassword: false } });
-  const words = expect.stringContaining('Secret alpha-tessera-database is gone');
+  const words = expect.stringContaining('Secret alpha-tessera-database is missing');
   expect(condition(all, 'DatabaseReachable')).toMatchObject({ status: 'False', reason: 'KeyLost', message: words });
   expect(condition(all, 'KeysAvailable')).toMatchObject({ status: 'True' });
 });

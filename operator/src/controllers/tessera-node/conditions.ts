@@ -31,11 +31,11 @@ export function answers({ pods, companions }: TesseraObservation): { pod: string
 
 /** Why nobody answers, for conditions that rest on it. */
 function silence({ pods, companions }: TesseraObservation): string {
-  if (pods.length === 0) return 'No pod runs yet.';
+  if (pods.length === 0) return 'No pod is running yet.';
   const [crash] = pods.flatMap((pod) => crashOf(pod) ?? []);
-  if (crash) return `The pod does not answer: ${crash.summary}.`;
+  if (crash) return `The pod is not responding: ${crash.summary}.`;
   const error = companions?.find((reading) => reading?.error)?.error;
-  return error ? `The Tessera sidecar does not answer: ${error}.` : 'The Tessera sidecar has not been queried yet.';
+  return error ? `The Tessera sidecar is not responding: ${error}.` : 'The Tessera sidecar has not been queried yet.';
 }
 
 /** Policies that look at keys. */
@@ -53,34 +53,29 @@ export function keysAvailable(observation: TesseraObservation): Told {
   const problem = rotationProblem(observation);
   const { current, decrypting } = keysInUse(observation);
   const missing = answers(observation).flatMap(({ pod, status }) =>
-    status.reachable && status.missingKeys.length > 0 ? [`${pod} lacks ${status.missingKeys.join(', ')}`] : [],
+    status.reachable && status.missingKeys.length > 0 ? [`${pod} is missing ${status.missingKeys.join(', ')}`] : [],
   );
   if (missing.length > 0) {
-    return told(
-      type,
-      'False',
-      reasons.KeysNotLoaded,
-      `The running manager does not have all keys: ${missing.join('; ')}.`,
-    );
+    return told(type, 'False', reasons.KeysNotLoaded, `Tessera has not loaded all keys: ${missing.join('; ')}.`);
   }
-  if (current.length === 0) return told(type, 'Unknown', reasons.NotObserved, 'No key was looked for yet.');
-  const count = `${current.map(({ name }) => name).join(', ')} in use${decrypting.length > 0 ? `, ${decrypting.length} to decrypt only` : ''}`;
+  if (current.length === 0) return told(type, 'Unknown', reasons.NotObserved, 'The keys have not been checked yet.');
+  const count = `${current.map(({ name }) => name).join(', ')} in use${decrypting.length > 0 ? `, ${decrypting.length} for decryption only` : ''}`;
   if (problem) {
     return told(
       type,
       'True',
       reasons.KeyNotRotated,
-      `${count}; the new key that is asked for is not made: ${problem}.`,
+      `${count}. The requested key rotation is not possible: ${problem}.`,
     );
   }
   const all = answers(observation);
   if (!all.some(({ status }) => status.reachable)) {
-    const why = all.length > 0 ? 'Tessera does not answer yet.' : silence(observation);
+    const why = all.length > 0 ? 'Tessera is not responding yet.' : silence(observation);
     return told(
       type,
       'Unknown',
       reasons.NotObserved,
-      `Every key is there; whether the manager has them is not known: ${why}`,
+      `All keys exist, but it is unknown whether Tessera has loaded them. ${why}`,
     );
   }
   return told(type, 'True', reasons.KeysPresent, `${count}.`);
@@ -99,7 +94,7 @@ function keysContainerEnded({ pods }: TesseraObservation): string | undefined {
     if (!keys || keys.ready) continue;
     const ended = [keys.state?.terminated, keys.lastState?.terminated].find((one) => one && one.exitCode !== 0);
     if (ended)
-      return `Pod ${metadata.name} does not get its keys: ${ended.message?.trim() || `exit code ${ended.exitCode}`}`;
+      return `Pod ${metadata.name} cannot load its keys: ${ended.message?.trim() || `exit code ${ended.exitCode}`}`;
   }
   return undefined;
 }
@@ -119,7 +114,7 @@ function vaultFailure(observation: TesseraObservation): string | undefined {
   );
   const failure = places.length > 0 ? startFailure(observation) : undefined;
   if (!failure || failure.ofDatabase) return undefined;
-  return `Tessera in pod ${failure.pod} ends before it has its keys out of the vault, ${places.join(', ')}: ${failure.words}`;
+  return `Tessera in pod ${failure.pod} exited before loading vault ${places.length === 1 ? 'key' : 'keys'} ${places.join(', ')}: ${failure.words}`;
 }
 
 /** What is wrong with a certificate that is there is told by CertificatesValid. */
@@ -142,23 +137,23 @@ export function databaseReachable(observation: TesseraObservation): Told {
       type,
       'False',
       reason,
-      `${what} does not answer ${lost.join('; ')}. Nothing is lost: it is asked again.`,
+      `${what} is unreachable ${lost.join('; ')}. No data is lost, and the connection is retried.`,
     );
   }
   const full = all.flatMap(({ pod, status }) =>
     status.database.state === 'readOnly' ? [`from ${pod}: ${status.database.message}`] : [],
   );
   if (full.length > 0) {
-    const message = `${what} is read and takes nothing new (${full.join('; ')}); look whether its disk is full. What is in it is kept, and private transactions are refused.`;
+    const message = `${what} is readable but rejects writes (${full.join('; ')}). Check whether its disk is full. Existing data is kept, but private transactions are rejected.`;
     return told(type, 'False', reasons.DatabaseUnreachable, message);
   }
   const failure = startFailure(observation);
   if (failure?.ofDatabase) {
-    const message = `${what} does not take Tessera in pod ${failure.pod}, which ends at its start: ${failure.words}`;
+    const message = `${what} cannot be used by Tessera in pod ${failure.pod}, which exits at startup: ${failure.words}`;
     return told(type, 'False', reasons.DatabaseUnreachable, message);
   }
   if (all.some(({ status }) => status.database.state === 'reachable'))
-    return told(type, 'True', reasons.DatabaseReachable, `${what} answers.`);
+    return told(type, 'True', reasons.DatabaseReachable, `${what} is reachable.`);
   return told(type, 'Unknown', reasons.NotObserved, silence(observation));
 }
 
@@ -179,8 +174,7 @@ export function peersSeen(observation: TesseraObservation): {
 /** Condition PeersReachable. */
 export function peersReachable(observation: TesseraObservation, expected: number | undefined): Told {
   const type = 'PeersReachable';
-  if (expected === 0)
-    return told(type, 'True', reasons.OnlyManager, 'It is the only transaction manager of the consortium.');
+  if (expected === 0) return told(type, 'True', reasons.OnlyManager, 'This is the only Tessera in the consortium.');
   const { reachable, unreachable } = peersSeen(observation);
   if (unreachable.length > 0) {
     const named = unreachable.map(({ name, error }) => (error ? `${name} (${error})` : name)).join(', ');
@@ -188,11 +182,11 @@ export function peersReachable(observation: TesseraObservation, expected: number
       type,
       'False',
       reasons.PeersUnreachable,
-      `Cannot be reached: ${named}. Private transactions to them are refused.`,
+      `Unreachable peers: ${named}. Private transactions to them are rejected.`,
     );
   }
   if (reachable.length === 0) return told(type, 'Unknown', reasons.NotObserved, silence(observation));
-  return told(type, 'True', reasons.PeersReachable, `Reaches ${reachable.join(', ')}.`);
+  return told(type, 'True', reasons.PeersReachable, `Reachable peers: ${reachable.join(', ')}.`);
 }
 
 /**
@@ -206,7 +200,7 @@ export function endedAtItsPort(observation: TesseraObservation, now: Date): Told
   });
   if (ended.length === 0) return undefined;
   const { name, namespace } = observation.tessera.metadata;
-  const message = `The running manager shows an expired certificate: ${ended.join(', ')}. Secret ${namespace}/${objectNames.tls(name)} holds a newer one, which is read at the next start: see Ready for what holds that back, or delete the pod.`;
+  const message = `Tessera is serving an expired certificate: ${ended.join(', ')}. Secret ${namespace}/${objectNames.tls(name)} contains a newer one, which Tessera loads when it restarts. See the Ready condition for what delays the restart, or delete the pod.`;
   return told('CertificatesValid', 'False', reasons.CertificateExpired, message);
 }
 
@@ -220,5 +214,5 @@ export function versionSupported(observation: TesseraObservation): Told {
   const [status, reason] = isSupported(version)
     ? (['True', reasons.VersionSupported] as const)
     : (['False', reasons.VersionUnsupported] as const);
-  return told(type, status, reason, problem ? `${problem}.` : `${version} is the newest release that is known.`);
+  return told(type, status, reason, problem ? `${problem}.` : `${version} is the newest supported release.`);
 }

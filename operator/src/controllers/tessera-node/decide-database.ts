@@ -9,19 +9,19 @@ export const databaseUsable: Policy = ({ now, tessera, consortium, database, sta
     if (database.hasPassword || !tessera.status?.publicKeys?.length || !statefulSet) return undefined;
     return stalled(
       reasons.KeyLost,
-      `Secret ${tessera.metadata.name}-database is gone. It held the password of the database on the volume: restore the Secret from your backup.`,
+      `Secret ${tessera.metadata.name}-database is missing. It held the password of the embedded database. Restore the Secret from your backup.`,
     );
   }
   return credentialsFinding(database, now) ?? authorityFinding(database);
 };
 
 function credentialsFinding({ secretName, authentication, cloudNativePg }: PostgresReading, now: Date) {
-  const by = cloudNativePg ? 'of spec.database.clusterRef' : 'named by spec.database.postgres';
+  const by = cloudNativePg ? 'derived from spec.database.clusterRef' : 'named by spec.database.postgres';
   if (authentication.kind === 'password') {
     if (authentication.version !== undefined) return undefined;
     return waiting(
       reasons.DatabaseCredentialsNotFound,
-      `Secret ${secretName}, ${by}, does not exist or lacks ${authentication.key}.`,
+      `Secret ${secretName}, ${by}, does not exist or is missing ${authentication.key}.`,
     );
   }
   const { credentials, given, issued } = authentication;
@@ -30,20 +30,17 @@ function credentialsFinding({ secretName, authentication, cloudNativePg }: Postg
   }
   // A pod that starts with it is refused; one that runs has its connections.
   if (given?.kind === 'usable' && given.notAfter <= now) {
-    const message = `Secret ${secretName}, ${by}, holds a certificate that expired at ${given.notAfter.toISOString()}; put another one into it.`;
+    const message = `Secret ${secretName}, ${by}, contains a certificate that expired at ${given.notAfter.toISOString()}. Replace the certificate.`;
     return waiting(reasons.CertificateExpired, message);
   }
   if (issued || credentials) return undefined;
   return waiting(
     reasons.DatabaseCredentialsNotFound,
-    `Secret ${secretName}, ${by}, does not exist or lacks tls.crt and tls.key.`,
+    `Secret ${secretName}, ${by}, does not exist or is missing tls.crt and tls.key.`,
   );
 }
 
 function authorityFinding({ caBundle, caSource }: PostgresReading) {
   if (caBundle) return undefined;
-  return waiting(
-    reasons.DatabaseCredentialsNotFound,
-    `The authority of the database's certificate is not there: ${caSource}.`,
-  );
+  return waiting(reasons.DatabaseCredentialsNotFound, `The database's CA certificate was not found in ${caSource}.`);
 }

@@ -45,7 +45,7 @@ function keyFinding(observation: TesseraObservation, key: KeyReading, field: str
     if ((lastingKey(observation, key) ?? key.publicKey) === key.publicKey) return undefined;
     return stalled(
       reasons.KeyInvalid,
-      `Secret ${key.secretName} holds the key ${key.publicKey}, but key ${key.name} is ${told}, and what was sent to that key can be read with no other: restore the Secret from your backup.`,
+      `Secret ${key.secretName} contains key ${key.publicKey}, but key ${key.name} is recorded as ${told}. No other key can decrypt the payloads sent to the recorded key. Restore the Secret from your backup.`,
     );
   }
   const { secretName, name } = key;
@@ -57,20 +57,23 @@ function keyFinding(observation: TesseraObservation, key: KeyReading, field: str
     );
   }
   if (key.kind === 'invalid') {
-    const what = key.source === 'hsmSealed' ? 'no key that can be opened' : 'no key pair';
-    return stalled(reasons.KeyInvalid, `Secret ${secretName}, of ${field} (${name}), holds ${what}: ${key.problem}.`);
+    const what = key.source === 'hsmSealed' ? 'a usable sealed key' : 'a valid key pair';
+    return stalled(
+      reasons.KeyInvalid,
+      `Secret ${secretName}, used by ${field} (${name}), does not contain ${what}: ${key.problem}.`,
+    );
   }
   if (isToBeMade(observation, key)) return undefined;
   if (told !== undefined || key.generate) {
-    const held = told === undefined ? 'a key of which later ones exist' : `the key ${told}`;
+    const held = told === undefined ? 'an earlier generation of a rotated key' : `key ${told}`;
     return stalled(
       reasons.KeyLost,
-      `Secret ${secretName} is gone. It held ${held}, and what was sent to that key can be read with no other: restore the Secret from your backup. It is never made anew.`,
+      `Secret ${secretName} is missing. It held ${held}. No other key can decrypt the payloads sent to that key, so the operator never regenerates it. Restore the Secret from your backup.`,
     );
   }
   return waiting(
     reasons.KeyNotFound,
-    `Secret ${secretName}, named by ${field}, does not exist; create it with privateKey and publicKey, or write generate: true.`,
+    `Secret ${secretName}, named by ${field}, does not exist. Create it with privateKey and publicKey, or set generate: true.`,
   );
 }
 
@@ -84,13 +87,13 @@ export const keysKept: Policy = (observation) => {
   if (!tessera.spec.keys.some(({ name }) => name === lineage)) {
     return stalled(
       reasons.KeyRemoved,
-      `Key ${lineage} is listed in spec.keys no more, and what was sent to it could not be read: list it again after the others, or set annotation ${FORGET_KEY_ANNOTATION}: ${lineage} to give it up.`,
+      `Key ${lineage} was removed from spec.keys, which would make the payloads sent to it unreadable. List it again after the other keys, or set annotation ${FORGET_KEY_ANNOTATION}: ${lineage} to abandon those payloads.`,
     );
   }
   const publicKeys = removed.filter(({ name }) => generationOf(name).lineage === lineage).map((key) => key.publicKey);
   return stalled(
     reasons.KeyRemoved,
-    `spec.keys (${lineage}) names another key than before, and what was sent to ${publicKeys.join(', ')} could not be read: put the entry back and list the new key before it under a name of its own, or set annotation ${FORGET_KEY_ANNOTATION}: ${publicKeys.join(',')} to give that up.`,
+    `spec.keys (${lineage}) now refers to a different key, which would make the payloads sent to ${publicKeys.join(', ')} unreadable. Restore the entry and list the new key before it under a different name, or set annotation ${FORGET_KEY_ANNOTATION}: ${publicKeys.join(',')} to abandon those payloads.`,
   );
 };
 
@@ -130,7 +133,7 @@ function sameSecret({ spec }: TesseraNode): Finding | undefined {
     if (other !== undefined) {
       return stalled(
         reasons.KeyInvalid,
-        `spec.keys ${other} and ${name} name the same Secret ${secret}; each key has one of its own.`,
+        `spec.keys ${other} and ${name} refer to the same Secret ${secret}. Use a separate Secret for each key.`,
       );
     }
     seen.set(secret, name);
@@ -147,7 +150,7 @@ export const keysDiffer: Policy = ({ keys }) => {
     if (other !== undefined) {
       return stalled(
         reasons.KeyInvalid,
-        `Key ${key.publicKey} has two sources, ${other.source} of spec.keys ${other.lineage} and ${key.source} of ${key.lineage}; each key has exactly one: take one of the two entries out.`,
+        `Key ${key.publicKey} has two sources in spec.keys: ${other.lineage} (${other.source}) and ${key.lineage} (${key.source}). A key must have exactly one source. Remove one of the entries.`,
       );
     }
     seen.set(key.publicKey, key);
@@ -162,7 +165,7 @@ function otherVault({ spec }: TesseraNode): Finding | undefined {
     if (JSON.stringify(first.kind) === JSON.stringify(kind)) continue;
     return stalled(
       reasons.KeySourceUnsupported,
-      `spec.keys ${first.name} and ${name} are in different vaults of one kind, or have different credentials for it; Tessera can be told of one vault a kind.`,
+      `spec.keys ${first.name} and ${name} use different vaults of the same type, or different credentials for one vault. Tessera supports only one vault per type.`,
     );
   }
   return undefined;
@@ -179,15 +182,15 @@ export const signersUsable: Policy = (observation) => {
     if (reading?.kind === 'foreign') {
       return stalled(
         reasons.SignerMismatch,
-        `HsmSigner ${signer}, named by spec.keys (${name}), belongs to organization ${reading.organization}; keys are sealed by the own organization's.`,
+        `HsmSigner ${signer}, named by spec.keys (${name}), belongs to organization ${reading.organization}. Use an HsmSigner of the organization that owns this TesseraNode.`,
       );
     }
     const made = observation.keys.some((key) => key.lineage === name && !isToBeMade(observation, key));
     if (made || reading?.kind === 'ok') continue;
     const why =
       reading?.kind === 'noSealingKey'
-        ? `has no key to seal with yet${reading.problem ? `: ${reading.problem}` : '; its token is being made'}.`
-        : `does not exist in namespace ${homeOf(observation)}; create it, or correct spec.keys[].hsmSealed.signerRef.`;
+        ? `has no sealing key yet${reading.problem ? `: ${reading.problem}` : ': its token is being initialized'}.`
+        : `does not exist in namespace ${homeOf(observation)}. Create it, or correct spec.keys[].hsmSealed.signerRef.`;
     return waiting(
       reading?.kind === 'noSealingKey' ? reasons.SealingKeyNotReady : reasons.SignerNotFound,
       `Key ${name} is sealed by HsmSigner ${signer}, which ${why}`,
@@ -204,9 +207,11 @@ export function rotationProblem(observation: TesseraObservation): string | undef
   const answered = keys.some((key) => key.kind === 'ok' && key.rotatedFor === request.value);
   if (answered) return undefined;
   const wanted = tessera.spec.keys.filter(({ name }) => request.keys.includes(name));
-  if (wanted.length === 0) return `no key of spec.keys is called ${request.keys.join(', ')}`;
+  if (wanted.length === 0) return `spec.keys has no key named ${request.keys.join(', ')}`;
   if (!wanted.some(isRotatable)) {
-    return `${wanted.map(({ name }) => name).join(', ')} comes from a vault or a Secret of your own: make the new key there, and list it in spec.keys before the old one`;
+    return `the operator does not rotate keys from a vault or a user-provided Secret (${wanted.map(({ name }) => name).join(', ')}). Create the new key there, and list it in spec.keys before the old one`;
   }
-  return keys.length >= MAX_KEYS ? `it has ${keys.length} keys, and more are not opened at a start` : undefined;
+  return keys.length >= MAX_KEYS
+    ? `this TesseraNode has ${keys.length} keys, and at most ${MAX_KEYS} can be loaded at startup`
+    : undefined;
 }

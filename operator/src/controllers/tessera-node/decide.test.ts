@@ -69,7 +69,7 @@ const cases: [string, Partial<TesseraObservation>, 'waiting' | 'stalled', string
     { consortium: segmented, tessera: inSegment({ segment: 'Shared' }) },
     'stalled',
     'NamespaceMismatch',
-    ['demo-alpha-tessera', 'namespace demo-alpha;'],
+    ['demo-alpha-tessera', 'namespace demo-alpha.'],
   ],
   [
     'a name that is taken',
@@ -83,7 +83,7 @@ const cases: [string, Partial<TesseraObservation>, 'waiting' | 'stalled', string
     { consortium: segmented, tessera: inSegment({ keys: [sealed] }), keys: sealedMissing, signers: {} },
     'waiting',
     'SignerNotFound',
-    ['namespace demo-alpha;'],
+    ['namespace demo-alpha.'],
   ],
   [
     'no image',
@@ -217,7 +217,7 @@ const cases: [string, Partial<TesseraObservation>, 'waiting' | 'stalled', string
     },
     'stalled',
     'KeyInvalid',
-    [PUBLIC_KEY, 'hsmSealed of spec.keys default and vault of again'],
+    [PUBLIC_KEY, 'default (hsmSealed) and again (vault)'],
   ],
   [
     'a Secret that holds the key of another entry',
@@ -233,7 +233,7 @@ const cases: [string, Partial<TesseraObservation>, 'waiting' | 'stalled', string
     },
     'stalled',
     'KeyInvalid',
-    ['key default is OWN', 'restore the Secret'],
+    ['key default is recorded as OWN', 'Restore the Secret'],
   ],
   [
     'two vaults of one kind',
@@ -425,7 +425,7 @@ describe('an image with which another manager does not come up', () => {
     const { observation, decision } = change('tessera:1', NEW);
     const { message, reason } = verdict(observation, [], decision);
     expect(reason).toBe('RolloutWaiting');
-    expect(message).toContain('transaction manager bravo-tessera did not come up with image tessera:2');
+    expect(message).toContain('TesseraNode bravo-tessera failed to start with image tessera:2');
     expect(change('tessera:1', NEW, false).decision.kind).toBe('wait');
     expect(change('tessera:1', 'tessera:1').decision.kind).toBe('restart');
     expect(change('tessera:1', 'tessera:3').decision.kind).toBe('restart');
@@ -484,11 +484,11 @@ describe('restart of', () => {
       const decision = rollout(observe({ statefulSet: set, pods: [held] }), undefined);
       return decision.kind === 'restart' ? decision.why : decision.kind;
     };
-    expect(of(say({ [CERTIFICATE_ANNOTATION]: 'old' }, 'config-2'))).toMatch(/^its new certificate; /);
-    expect(of(say({ [CERTIFICATE_ANNOTATION]: 'new' }, 'config-1'))).toMatch(/^another configuration \(members/);
+    expect(of(say({ [CERTIFICATE_ANNOTATION]: 'old' }, 'config-2'))).toMatch(/^a new certificate\. /);
+    expect(of(say({ [CERTIFICATE_ANNOTATION]: 'new' }, 'config-1'))).toMatch(/^a new configuration \(members/);
     const password = { [CERTIFICATE_ANNOTATION]: 'new', [PASSWORD_ANNOTATION]: '1' };
-    expect(of(say(password, 'config-2'))).toMatch(/^another password of its database; /);
-    expect(of(template)).toMatch(/^another template; /);
+    expect(of(say(password, 'config-2'))).toMatch(/^a new database password\. /);
+    expect(of(template)).toMatch(/^a new pod template\. /);
   });
 });
 

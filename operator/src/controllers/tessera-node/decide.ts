@@ -19,7 +19,7 @@ export const segmentDeclared: Policy = ({ tessera, consortium }) => {
   return {
     ...stalled(
       reasons.SegmentNotDeclared,
-      `spec.segment is Namespace, but Consortium ${consortium?.metadata.name} prepares no such namespace for organization ${organization.name}; write transactionManagers: Namespace in its spec.organizations, or segment: Shared here.`,
+      `spec.segment is Namespace, but Consortium ${consortium?.metadata.name} declares no Tessera namespace for organization ${organization.name}. Set transactionManagers: Namespace in the Consortium's spec.organizations, or set spec.segment: Shared on this TesseraNode.`,
     ),
     blocks: 'children',
   };
@@ -32,7 +32,7 @@ export const nameUnique: Policy = ({ tessera, namesake }) =>
     : {
         ...stalled(
           reasons.NameTaken,
-          `TesseraNode ${namesake} of organization ${tessera.spec.organization} has the same name and was there before; create this one with another.`,
+          `TesseraNode ${namesake} of organization ${tessera.spec.organization} already uses this name. Recreate this TesseraNode with a different name.`,
         ),
         blocks: 'children',
       };
@@ -43,8 +43,8 @@ export const imageKnown: Policy = (observation) =>
     : stalled(
         reasons.ImageMissing,
         observation.tessera.spec.environment === 'Development'
-          ? 'spec.image is not set and the operator has no default (DEFAULT_TESSERA_IMAGE); set one of them.'
-          : 'spec.image is not set; outside environment Development it must name an image by digest.',
+          ? 'spec.image is not set and the operator has no default (DEFAULT_TESSERA_IMAGE). Set one of them.'
+          : 'spec.image is not set. Outside the Development environment, it must reference an image by digest.',
       );
 
 /** The first start waits for the address, since the URL is part of what it starts with and of what others know it by. */
@@ -61,7 +61,7 @@ export const authoritiesExist: Policy = ({ tessera, consortium, authorities }) =
   if (!missing) return undefined;
   return waiting(
     reasons.OrganizationNotPrepared,
-    `ConfigMap ${missing} does not exist in namespace ${tessera.metadata.namespace} yet; the Consortium's controller makes it.`,
+    `ConfigMap ${missing} does not exist in namespace ${tessera.metadata.namespace} yet. Waiting for the Consortium controller to create it.`,
     'children',
   );
 };
@@ -71,7 +71,7 @@ export const nodesAuthorityUsable: Policy = ({ tessera, nodesAuthority }) => {
   const { name, namespace } = tessera.metadata;
   return waiting(
     reasons.CertificateNotReady,
-    `Secret ${namespace}/${nodesAuthorityName(name)}, the authority of the nodes that use this manager, ${nodesAuthority.problem}; restore it, or delete it to have another one made.`,
+    `Secret ${namespace}/${nodesAuthorityName(name)}, the CA for the nodes that use this Tessera, ${nodesAuthority.problem}. Restore the Secret, or delete it so that the operator creates a new CA.`,
   );
 };
 
@@ -88,7 +88,7 @@ export const directoryListsAll: Policy = ({ consortium, directory, managers, sta
   if (directory && missing.length === 0) return undefined;
   return waiting(
     reasons.DirectoryNotReady,
-    `The member directory of Consortium ${consortium.metadata.name} does not list ${directory ? missing.join(', ') : 'anybody'} yet.`,
+    `The member directory of Consortium ${consortium.metadata.name} does not list ${directory ? missing.join(', ') : 'any members'} yet.`,
     directory ? 'start' : 'template',
   );
 };
@@ -98,7 +98,7 @@ const genesisKnown: Policy = (observation) =>
   observation.consortium && privacyEnhancementsOf(observation) === undefined
     ? waiting(
         reasons.GenesisNotReady,
-        `The genesis of Consortium ${observation.consortium.metadata.name} decides whether Tessera enables privacy enhancements, and has not been imported yet; see condition GenesisReady of the Consortium.`,
+        `The genesis of Consortium ${observation.consortium.metadata.name} has not been imported yet. It determines whether Tessera enables privacy enhancements. See the Consortium's GenesisReady condition.`,
       )
     : undefined;
 

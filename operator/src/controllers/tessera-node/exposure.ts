@@ -13,7 +13,7 @@ export function externalEndpoint({
 }: Pick<TesseraObservation, 'tessera' | 'externalService'>): ExternalEndpoint {
   const { exposure } = tessera.spec;
   const { name } = tessera.metadata;
-  return endpointOf({ name, what: 'transaction manager', port: ports.tesseraPeer, exposure, service });
+  return endpointOf({ name, what: 'Tessera pod', port: ports.tesseraPeer, exposure, service });
 }
 
 /**

@@ -100,5 +100,5 @@ export function suspectImage(
     .find((one) => !runs.has(one) && failed?.has(one));
   if (!image) return undefined;
   const { name, namespace } = pod.metadata;
-  return `transaction manager ${failed!.get(image)} did not come up with image ${image}. Fix the cause in its conditions, or revert the image. To try the image here anyway, run "kubectl delete pod ${name} -n ${namespace}".`;
+  return `TesseraNode ${failed!.get(image)} failed to start with image ${image}. Fix the cause reported in its conditions, or revert the image. To try the image here anyway, run "kubectl delete pod ${name} -n ${namespace}".`;
 }

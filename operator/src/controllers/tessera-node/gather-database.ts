@@ -74,7 +74,7 @@ async function readCluster(
       ? withCertificate(secret, secretName, false, deps.now())
       : withPassword(secret, 'password'),
     caBundle: secretText(authority, 'ca.crt'),
-    caSource: `Secret ${name}-ca, key ca.crt, which CloudNativePG makes for Cluster ${name}`,
+    caSource: `Secret ${name}-ca, key ca.crt, which CloudNativePG creates for Cluster ${name}`,
   };
 }
 

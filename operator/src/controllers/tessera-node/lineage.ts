@@ -89,10 +89,10 @@ export function rotationsDue(observation: Pick<TesseraObservation, 'tessera' | '
     if (!newest || !own.every(isOk)) return [];
     const generation = newest.generation + 1;
     const asked = request?.keys.includes(name) && !own.some((key) => isOk(key) && key.rotatedFor === request.value);
-    if (asked) return [{ lineage: name, generation, why: 'a new key was asked for', request: request!.value }];
+    if (asked) return [{ lineage: name, generation, why: 'a rotation was requested', request: request!.value }];
     const made = newest.kind === 'ok' ? Date.parse(newest.createdAt ?? '') : Number.NaN;
     if (days === undefined || !(now.getTime() - made >= days * DAY_MS)) return [];
-    return [{ lineage: name, generation, why: `the current one is older than ${days} days` }];
+    return [{ lineage: name, generation, why: `the current key is older than ${days} days` }];
   });
   return due.slice(0, Math.max(0, room));
 }

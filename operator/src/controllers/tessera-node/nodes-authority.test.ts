@@ -223,8 +223,10 @@ describe('the authority of the nodes', () => {
     expect(all.trusted()).not.toContain(old);
     expect(Object.keys(all.secret('alpha-tessera-nodes-ca')!.data).sort()).toEqual(['tls.crt', 'tls.key']);
     const messages = [...told].join('\n');
-    expect(messages).toMatch(/AuthorityRotating: .*waiting until it is trusted by .*Pod demo-alpha\/alpha-tessera-0\./);
-    expect(messages).toMatch(/nothing of the old one is in use: Pod demo-alpha\/box-0\./);
+    expect(messages).toMatch(
+      /AuthorityRotating: .*waiting until the new CA is trusted by .*Pod demo-alpha\/alpha-tessera-0\./,
+    );
+    expect(messages).toMatch(/the old CA is still in use by Pod demo-alpha\/box-0\./);
   });
 
   it('that was deleted and is made anew is named, until the manager has restarted with it', async () => {
@@ -234,7 +236,7 @@ describe('the authority of the nodes', () => {
     all.store(nodesAuthoritySecret(frameOf(observe()), another));
     await all.lookAtManager();
     expect(await all.lookAtManager()).toMatch(
-      /^AuthorityRotating: Secret demo-alpha\/alpha-tessera-nodes-ca, .* was deleted .*; Pod demo-alpha\/alpha-tessera-0 trusts it after a restart/,
+      /^AuthorityRotating: Secret demo-alpha\/alpha-tessera-nodes-ca, .* was deleted .* until a restart loads this CA in Pod demo-alpha\/alpha-tessera-0/,
     );
     all.restartManager();
     expect(await all.lookAtManager()).toBe('CertificatesValid: Every certificate is valid.');

@@ -29,7 +29,7 @@ export function readNodesAuthority(
   if (!secret) return undefined;
   try {
     const state = authorityState(secret);
-    if (!state) return { kind: 'unusable', problem: 'lacks tls.crt or tls.key' };
+    if (!state) return { kind: 'unusable', problem: 'is missing tls.crt or tls.key' };
     const rotation: RotationView = {
       state,
       now: deps.now(),
@@ -67,7 +67,7 @@ function untrusting(
 
 /** Nodes that show a certificate of the authority still. What is in no cache is not known, so the authority stays trusted. */
 function showing(deps: ReadDeps, previous: string, home: string): string[] {
-  return deps.informers.isFollowing(home) ? holding(deps, previous, [home]) : [`whoever is in namespace ${home}`];
+  return deps.informers.isFollowing(home) ? holding(deps, previous, [home]) : [`any nodes in namespace ${home}`];
 }
 
 /** Takes the next step of its replacement, if there is one: a write to the Secret, which leads to the next reconcile. */
@@ -105,13 +105,13 @@ export function nodesAuthorityCertificate(observation: TesseraObservation): Ensu
 export function nodesAuthorityMadeAnew({ tessera, nodesAuthority: authority }: TesseraObservation): string | undefined {
   if (authority?.kind !== 'usable' || authority.untrusting.length === 0) return undefined;
   const { name, namespace } = tessera.metadata;
-  return `Secret ${namespace}/${nodesAuthorityName(name)}, the authority of the nodes that use this manager, was deleted and is made anew, or had its start date corrected; ${authority.untrusting.join(', ')} trusts it after a restart, and refuses nodes with a new certificate until then.`;
+  return `Secret ${namespace}/${nodesAuthorityName(name)}, the CA for the nodes that use this Tessera, was deleted and recreated, or had its start date corrected. Nodes with a new certificate are rejected until a restart loads this CA in ${authority.untrusting.join(', ')}.`;
 }
 
 /** Whom its replacement waits for, in words; undefined while there is none. */
 export function nodesAuthorityRotation({ tessera, nodesAuthority: authority }: TesseraObservation): string | undefined {
   if (authority?.kind !== 'usable') return undefined;
   const { name, namespace } = tessera.metadata;
-  const what = `the nodes that use this manager get a new certificate authority, Secret ${namespace}/${nodesAuthorityName(name)}`;
+  const what = `Rotating the CA for the nodes that use this Tessera (Secret ${namespace}/${nodesAuthorityName(name)})`;
   return rotationSentence(what, decideRotation(authority.rotation));
 }

@@ -102,7 +102,8 @@ export function peersOf(
 /** What Tessera is started with. The observation must have no finding that blocks the template. */
 export function planOf(observation: TesseraObservation): TesseraPlan {
   const { directory, authorities } = observation;
-  if (!directory || !authorities.members || !authorities.nodes) throw new Error('directory or authorities are unknown');
+  if (!directory || !authorities.members || !authorities.nodes)
+    throw new Error('the member directory or the CAs are unknown');
   return {
     peers: peersOf(directory, frameOf(observation)),
     keys: keysAtStart(observation).map((key) => keyPlan(observation, key)),
@@ -128,11 +129,11 @@ function databaseOf({ database }: TesseraObservation): TesseraDatabase {
   if (database.kind === 'unread') throw new Error('the namespace is not prepared');
   if (database.kind === 'embedded') return { kind: 'embedded' };
   const { host, port, name, user, caBundle, authentication } = database;
-  if (!caBundle) throw new Error('the authority of the database is unknown');
+  if (!caBundle) throw new Error('the database CA is unknown');
   const to = { kind: 'postgres', host, port, name, user, caBundle } as const;
   if (authentication.kind === 'password') return to;
   const { credentials } = authentication;
-  if (!credentials) throw new Error('credentials of the database are unknown');
+  if (!credentials) throw new Error('the database credentials are unknown');
   const keyDer = createPrivateKey(credentials.key).export({ format: 'der', type: 'pkcs8' }).toString('base64');
   return { ...to, client: { certificate: credentials.certificate, keyDer } };
 }

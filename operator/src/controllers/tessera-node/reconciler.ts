@@ -203,7 +203,7 @@ export class TesseraNodeReconciler {
     if (findings.some((finding) => finding.kind === 'stalled')) return observation;
     const { any, rotated } = await makeSecrets(this.#deps, observation);
     for (const { name, why } of rotated) {
-      const message = `Made key ${name}: ${why}. It is used as soon as every pod of the manager has it; the keys of before decrypt on.`;
+      const message = `Generated key ${name}: ${why}. It is used once every Tessera pod has loaded it. Earlier keys remain available for decryption.`;
       this.#deps.events.event(observation.tessera, {
         type: 'Normal',
         reason: reasons.KeyRotated,
@@ -294,7 +294,7 @@ export class TesseraNodeReconciler {
     const decision = rollout(observation, this.#lock.heldByOther(consortium, id));
     if (decision.kind === 'none' || decision.kind === 'underway' || decision.kind === 'wait') return decision;
     if (!declared || findings.some((finding) => finding.blocks !== 'start')) return { kind: 'none' };
-    const taken: Rollout = { kind: 'wait', message: 'another one is being restarted.' };
+    const taken: Rollout = { kind: 'wait', message: 'another Tessera is restarting.' };
     if (decision.kind === 'settle') await this.#applyStatefulSet(declared, statefulSet);
     if (decision.kind === 'surge') {
       if (!this.#lock.take(consortium, id)) return taken;
@@ -304,7 +304,7 @@ export class TesseraNodeReconciler {
     const { uid } = decision.pod.metadata;
     const stopped = [decision.pod, decision.twin].flatMap((pod) => pod ?? []);
     const node = endsService(decision, pods) ? this.#paired.nodeAway(observation.tessera) : undefined;
-    if (node) return { kind: 'wait', message: `node ${node}, which uses it, is restarting.` };
+    if (node) return { kind: 'wait', message: `node ${node}, which uses this Tessera, is restarting.` };
     if (!this.#lock.take(consortium, id, uid!) && !decision.atOnce) return taken;
     this.#paired.note(keyOf(observation.tessera), stopped);
     if (decision.alone) await this.#applyStatefulSet(declared, statefulSet);
@@ -317,7 +317,7 @@ export class TesseraNodeReconciler {
   #giveUpTurn(id: string): Rollout {
     this.#lock.forget(id);
     this.#restarted.delete(id);
-    return { kind: 'wait', message: 'a step of its rollout was rejected.' };
+    return { kind: 'wait', message: 'a rollout step was rejected.' };
   }
 
   async #tell(

@@ -47,7 +47,7 @@ describe('a single pod that serves and is outdated', () => {
     const decision = step(one, [old()]);
     expect(decision.kind).toBe('surge');
     expect(stepTaken(decision)).toBe(
-      'Starting pod alpha-validator-1, which serves while pod alpha-validator-0 restarts: another template.',
+      'Starting pod alpha-validator-1 to serve while pod alpha-validator-0 restarts to apply a new pod template.',
     );
   });
 
@@ -67,7 +67,7 @@ describe('a single pod that serves and is outdated', () => {
     const set = { ...one, spec: { replicas: 1, template: {} } };
     expect(step(set, [old()])).toMatchObject({
       kind: 'restart',
-      why: expect.stringMatching(/no other .* restarting$/),
+      why: expect.stringMatching(/No other .* restarting$/),
     });
   });
 });
@@ -111,7 +111,9 @@ describe('with a second pod', () => {
         alone: true,
         pod: { metadata: { name: 'alpha-validator-0' } },
       });
-      expect(stepTaken(decision)).toMatch(/^Restarting pod alpha-validator-0: .*found no place\.$/);
+      expect(stepTaken(decision)).toMatch(
+        /^Restarting pod alpha-validator-0 to apply .*could not be scheduled to serve during the restart\.$/,
+      );
     }
     const underway = step(surging(5), [old(), second({ homeless: true })]);
     const observation = observe({ statefulSet: surging(5), pods: [old(), second({ homeless: true })] });
@@ -143,7 +145,7 @@ describe('two pods', () => {
     const decision = step(two, pods);
     expect(names(decision)).toEqual(['alpha-validator-0', 'alpha-validator-1']);
     expect(stepTaken(decision)).toMatch(
-      /^Restarting pod alpha-validator-0 and at the same time alpha-validator-1: .*cannot read the same payloads/,
+      /^Restarting pod alpha-validator-0 and pod alpha-validator-1 at the same time to apply .*cannot read the same payloads/,
     );
     expect(step(two, pods, { restartingElsewhere: 'bravo-tessera' }).kind).toBe('wait');
     const down = [old({ ...other, ready: false }), second({ ...other, ready: false })];

@@ -56,19 +56,19 @@ export function rollout(
   const busy = restartingElsewhere ?? lockedBy;
   if (apart.length > 1) return busy && pods.some(podIsReady) ? waitFor(busy) : stopAll(apart, statefulSet);
   const idle = outdated.find(({ ready }) => !ready);
-  if (idle) return restart(idle.pod, statefulSet, 'it is not Ready, so nothing is lost');
+  if (idle) return restart(idle.pod, statefulSet, 'The pod is not Ready, so the restart interrupts nothing');
   if (revisions.some(({ ready }) => !ready) || pods.length < (statefulSet.spec?.replicas ?? 1))
     return { kind: 'underway' };
   if (outdated.length === 0) return { kind: 'none' };
   if (busy) return waitFor(busy);
   const { pod } = outdated[0]!;
-  if (pods.length > 1) return restart(pod, statefulSet, 'its twin serves on');
+  if (pods.length > 1) return restart(pod, statefulSet, 'The other replica keeps serving');
   if (apart.length > 0) return stopAll(apart, statefulSet);
   if (mayServeBeside(pod, statefulSet.spec?.template)) return surge(pod, statefulSet);
-  return restart(pod, statefulSet, 'no other transaction manager is restarting');
+  return restart(pod, statefulSet, 'No other Tessera is restarting');
 }
 
-const APART = 'old and new pods cannot read the same payloads, so they never serve side by side';
+const APART = 'Old and new pods cannot read the same payloads, so they must not serve at the same time';
 
 function stopAll([pod, twin]: readonly KubeObject[], statefulSet: KubeObject): Restart {
   return { ...restart(pod!, statefulSet, APART), twin };
@@ -77,7 +77,7 @@ function stopAll([pod, twin]: readonly KubeObject[], statefulSet: KubeObject): R
 function surge(pod: KubeObject, statefulSet: KubeObject): Rollout {
   const { name } = statefulSet.metadata;
   const news = changed(pod, statefulSet).join(', ');
-  return { kind: 'surge', message: `Starting pod ${name}-1, which serves while pod ${name}-0 restarts: ${news}.` };
+  return { kind: 'surge', message: `Starting pod ${name}-1 to serve while pod ${name}-0 restarts to apply ${news}.` };
 }
 
 /**
@@ -93,14 +93,14 @@ export function endsService({ pod, twin, alone, atOnce }: Restart, pods: readonl
 export function stepTaken(decision: Rollout): string | undefined {
   if (decision.kind === 'restart') {
     const { pod, twin, why } = decision;
-    return `Restarting pod ${pod.metadata.name}${twin ? ` and at the same time ${twin.metadata.name}` : ''}: ${why}.`;
+    return `Restarting pod ${pod.metadata.name}${twin ? ` and pod ${twin.metadata.name} at the same time` : ''} to apply ${why}.`;
   }
   return decision.kind === 'surge' || decision.kind === 'settle' ? decision.message : undefined;
 }
 
 const waitFor = (manager: string): Rollout => ({
   kind: 'wait',
-  message: `transaction manager ${manager} is restarting; one at a time.`,
+  message: `TesseraNode ${manager} is restarting, and only one Tessera restarts at a time.`,
 });
 
 interface Revision {
@@ -131,24 +131,27 @@ function surging(
   const isFirst = ({ pod }: Revision) => pod.metadata.name === podName(statefulSet.metadata.name);
   const first = revisions.find(isFirst);
   const second = revisions.find((one) => !isFirst(one));
-  const settle = (why: string): Rollout => ({ kind: 'settle', message: `Ending the second pod: ${why}.` });
+  const settle = (why: string): Rollout => ({ kind: 'settle', message: `Removing the second pod. ${why}.` });
   const isApart = (one: Revision) => mayServeBeside(one.pod, statefulSet.spec?.template) === false;
   // Also while the first one is away: it comes back with what is new.
   if (second && isApart(second)) return settle(APART);
   if (!first) return { kind: 'underway' };
   const { pod, revision, ready } = first;
   if (ready && isApart(first)) return settle(APART);
-  if (ready && revision === 'current') return settle(`pod ${pod.metadata.name} serves with what is new`);
+  if (ready && revision === 'current') return settle(`Pod ${pod.metadata.name} is updated and serving`);
   // Another manager may have its turn.
-  if (ready && second?.revision === 'outdated') return settle('there is something newer than it runs');
+  if (ready && second?.revision === 'outdated') return settle('Its pod template is outdated');
   if (revision === 'current') return { kind: 'underway' };
-  if (!ready) return restart(pod, statefulSet, 'it is not Ready, so nothing is lost');
+  if (!ready) return restart(pod, statefulSet, 'The pod is not Ready, so the restart interrupts nothing');
   const noPlace = !second || podTrouble(second.pod)?.kind === 'unschedulable';
   if (!second?.ready && !(noPlace && age > PLACE_MS)) return { kind: 'underway' };
   if (noPlace && age > PLACE_LOST_MS) return surge(pod, statefulSet);
   if (lockedBy) return waitFor(lockedBy);
-  if (second?.ready) return restart(pod, statefulSet, `pod ${second.pod.metadata.name} serves meanwhile`);
-  return { ...restart(pod, statefulSet, 'a second pod that would serve meanwhile found no place'), alone: true };
+  if (second?.ready) return restart(pod, statefulSet, `Pod ${second.pod.metadata.name} serves during the restart`);
+  return {
+    ...restart(pod, statefulSet, 'A second pod could not be scheduled to serve during the restart'),
+    alone: true,
+  };
 }
 
 /**
@@ -194,7 +197,7 @@ function isGivenUp(pod: KubeObject, now: Date): boolean {
 const restart = (pod: KubeObject, statefulSet: KubeObject, why: string): Restart => ({
   kind: 'restart',
   pod,
-  why: `${changed(pod, statefulSet).join(', ')}; ${why}`,
+  why: `${changed(pod, statefulSet).join(', ')}. ${why}`,
 });
 
 /** What is new for a pod, for the event that tells of its restart. Tessera reads all of it at its start only. */
@@ -205,15 +208,13 @@ function changed(pod: KubeObject, statefulSet: KubeObject): string[] {
   const annotation = (name: string) => (of: KubeObject | undefined) => of?.metadata?.annotations?.[name];
   const image = (of: KubeObject | undefined) => of?.spec?.containers?.map((one: { image: string }) => one.image);
   const news = [
-    ...(differs(annotation(CERTIFICATE_ANNOTATION)) ? ['its new certificate'] : []),
-    ...(differs(annotation(TRUSTS_ANNOTATION)) ? ["members' authorities that changed"] : []),
-    ...(differs(annotation(PASSWORD_ANNOTATION)) ? ['another password of its database'] : []),
-    ...(differs(configurationOf)
-      ? ['another configuration (members, keys, database or the authority of its nodes)']
-      : []),
-    ...(differs(image) ? ['another image'] : []),
+    ...(differs(annotation(CERTIFICATE_ANNOTATION)) ? ['a new certificate'] : []),
+    ...(differs(annotation(TRUSTS_ANNOTATION)) ? ['updated member CAs'] : []),
+    ...(differs(annotation(PASSWORD_ANNOTATION)) ? ['a new database password'] : []),
+    ...(differs(configurationOf) ? ['a new configuration (members, keys, database or node CA)'] : []),
+    ...(differs(image) ? ['a new image'] : []),
   ];
-  return news.length > 0 ? news : ['another template'];
+  return news.length > 0 ? news : ['a new pod template'];
 }
 
 /** Secret with what a pod, or a template, reads at its start. */

@@ -176,7 +176,7 @@ describe('a TesseraNode in it', () => {
 
   it('says where it belongs when segment and namespace do not agree', async () => {
     await client.create(TESSERANODES, manager('stray', segment, 'Shared'));
-    expect((await becomes(TESSERANODES, 'stray', 'NamespaceMismatch')).message).toContain(`namespace ${home};`);
+    expect((await becomes(TESSERANODES, 'stray', 'NamespaceMismatch')).message).toContain(`namespace ${home}.`);
   });
 });
 

@@ -95,7 +95,7 @@ function podVerdict(observation: TesseraObservation): Verdict | undefined {
     if (trouble?.kind === 'unschedulable' && pod !== pods[0] && surgeSince(observation.statefulSet))
       return progressing(
         reasons.RolloutUnderway,
-        `Pod ${name} is to serve during a restart and waits for a Kubernetes node.`,
+        `Pod ${name} will serve during a restart and is waiting to be scheduled.`,
       );
     if (trouble?.kind === 'unschedulable')
       return failing(reasons.PodUnschedulable, `Pod ${name} cannot be scheduled: ${trouble.message}`);
@@ -133,7 +133,10 @@ function troubleOf(
 
 function rolloutVerdict(rollout: Rollout): Verdict | undefined {
   if (rollout.kind === 'wait') {
-    return progressing(reasons.RolloutWaiting, `The pod runs the previous configuration and waits: ${rollout.message}`);
+    return progressing(
+      reasons.RolloutWaiting,
+      `The pod runs the previous configuration and is waiting to restart: ${rollout.message}`,
+    );
   }
   if (rollout.kind === 'restart')
     return progressing(reasons.RolloutUnderway, `Pod ${rollout.pod.metadata.name} is being replaced.`);
@@ -146,11 +149,11 @@ function serving(observation: TesseraObservation): Verdict {
   const peers = peerCount(observation) ?? 0;
   const { current, decrypting } = keysInUse(observation);
   const keys = `${current.length} ${current.length === 1 ? 'key' : 'keys'}`;
-  const others = decrypting.length > 0 ? ` and ${decrypting.length} that decrypt only` : '';
+  const others = decrypting.length > 0 ? ` and ${decrypting.length} for decryption only` : '';
   return {
     kind: 'ready',
     reason: reasons.Serving,
-    message: `Serves with ${keys}${others}; knows ${peers} other transaction managers.`,
+    message: `Serving with ${keys}${others}. Configured with ${peers} Tessera ${peers === 1 ? 'peer' : 'peers'}.`,
   };
 }
 

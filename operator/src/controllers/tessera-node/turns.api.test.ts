@@ -197,7 +197,7 @@ describe('a new sidecar image', () => {
 
   it('is stopped when a healthy Tessera fails with it, and the one that waits says for whom and what to do', async () => {
     await replacePod(first, crashing());
-    await says(other(), new RegExp(`^RolloutWaiting: .*${namespace}/${first} did not come up .*sidecar:2.*delete pod`));
+    await says(other(), new RegExp(`^RolloutWaiting: .*${namespace}/${first} failed to start .*sidecar:2.*delete pod`));
     expect((await get(PODS, `${other()}-0`))!.metadata.deletionTimestamp).toBeUndefined();
   });
 

@@ -125,7 +125,7 @@ it.each([
   expect(finding!.message).toContain(`Secret ${name}, named by spec.keys[0] (payloads)`);
   const half = await look(tessera, { ...secrets, [name]: { 'store.jks': 'bytes' } });
   expect(half?.message).toContain(
-    `Secret ${name}, named by spec.keys[0] (payloads) for its vault, cannot be used: it lacks password`,
+    `Secret ${name}, named by spec.keys[0] (payloads) for its vault, cannot be used: it is missing password`,
   );
   expect(await look(tessera, { ...secrets, [name]: storeFiles })).toBeUndefined();
 });

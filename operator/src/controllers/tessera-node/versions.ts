@@ -6,8 +6,8 @@ export function versionProblem(version: string): string | undefined {
   const release = /\d+\.\d+\.\d+/.exec(version)?.[0];
   if (release === SUPPORTED[0]) return undefined;
   const all = SUPPORTED.join(', ');
-  if (SUPPORTED.some((one) => one === release)) return `${version} is supported, and ${SUPPORTED[0]} is newer`;
-  return `${version} is not among the releases that the configuration is made for (${all})`;
+  if (SUPPORTED.some((one) => one === release)) return `${version} is supported, but ${SUPPORTED[0]} is newer`;
+  return `${version} is not one of the supported releases (${all})`;
 }
 
 /** Whether the configuration is made for it. */

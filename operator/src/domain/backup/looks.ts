@@ -59,7 +59,9 @@ function outcomeOf(job: KubeObject, pod: KubeObject | undefined): Look['outcome'
   const ended = container?.state?.terminated;
   if (ended) {
     const at = new Date(ended.finishedAt);
-    const said = parse(ended.message) ?? { error: `its container ended with code ${ended.exitCode}, and said nothing` };
+    const said = parse(ended.message) ?? {
+      error: `the container exited with code ${ended.exitCode} and no termination message`,
+    };
     return 'error' in said ? { at, error: said.error } : { at, value: said };
   }
   const conditions = (job.status?.conditions ?? []) as Record<

@@ -121,7 +121,7 @@ export class DoorClient {
     try {
       return JSON.parse(text) as T;
     } catch (error) {
-      throw new DoorError('answer', `${target.servername}${path} did not answer with JSON`, { cause: error });
+      throw new DoorError('answer', `${target.servername}${path} did not return JSON`, { cause: error });
     }
   }
 
@@ -166,7 +166,7 @@ export class DoorClient {
     if (!credentials) {
       throw new DoorError(
         'credentials',
-        "the operator's client certificate does not exist yet; the Consortium controller makes it",
+        "the operator's client certificate does not exist yet (the Consortium controller creates it)",
       );
     }
     // One pool an organization: a connection is only ever reused under the trust it was made with.

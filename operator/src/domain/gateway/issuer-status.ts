@@ -25,11 +25,11 @@ function keysProblem(reading: IssuerReading): Problem | undefined {
     case 'unfetched':
       return fetchProblem(reading);
     case 'missing': {
-      const message = `${keys.source}, named by ${field}, does not exist; create it with the issuer's JWK Set.`;
+      const message = `${keys.source}, named by ${field}, does not exist. Create it with the issuer's JWK Set.`;
       return { kind: 'waiting', reason: issuerReasons.JwksNotFound, message };
     }
     case 'invalid': {
-      const message = `${keys.source}, named by ${field}, is no JWK Set: ${keys.problem}.`;
+      const message = `${keys.source}, named by ${field}, is not a valid JWK Set: ${keys.problem}.`;
       return { kind: 'stalled', reason: issuerReasons.JwksInvalid, message };
     }
   }
@@ -40,11 +40,11 @@ function fetchProblem({ field, keys, fetch }: IssuerReading): Problem | undefine
     return { kind: 'waiting', reason: issuerReasons.JwksPending, message: `The keys of ${field} are being fetched.` };
   }
   if (fetch === undefined || fetch.reason === issuerReasons.JwksFetched) return undefined;
-  const kept = keys.kind === 'ok' ? ' The last good keys stay in force.' : '';
+  const kept = keys.kind === 'ok' ? ' The last fetched keys remain in use.' : '';
   return {
     kind: fetch.reason === issuerReasons.JwksHostNotAllowed ? 'stalled' : 'waiting',
     reason: fetch.reason,
-    message: `The keys of ${field} were not fetched: ${fetch.message}.${kept}`,
+    message: `The keys of ${field} could not be fetched: ${fetch.message}.${kept}`,
   };
 }
 

@@ -17,8 +17,8 @@ export function readJwks(text: string, source: string): JwksReading {
     return { kind: 'invalid', source, problem: 'it is not JSON' };
   }
   const keys = (value as { keys?: unknown } | null)?.keys;
-  if (!Array.isArray(keys)) return { kind: 'invalid', source, problem: 'it has no list "keys"' };
-  if (keys.length === 0) return { kind: 'invalid', source, problem: 'its list "keys" is empty' };
+  if (!Array.isArray(keys)) return { kind: 'invalid', source, problem: 'it has no "keys" array' };
+  if (keys.length === 0) return { kind: 'invalid', source, problem: 'its "keys" array is empty' };
   for (const [index, key] of keys.entries()) {
     const problem = keyProblem(key);
     if (problem) return { kind: 'invalid', source, problem: `keys[${index}] ${problem}` };
@@ -27,13 +27,13 @@ export function readJwks(text: string, source: string): JwksReading {
 }
 
 export function keyProblem(key: unknown): string | undefined {
-  if (typeof key !== 'object' || key === null) return 'is no object';
+  if (typeof key !== 'object' || key === null) return 'is not an object';
   const members = key as Record<string, unknown>;
   if (typeof members.kty !== 'string' || !ASYMMETRIC.has(members.kty)) {
-    return 'must have kty EC, RSA or OKP: a symmetric key would let whoever checks tokens also make them';
+    return 'must have kty EC, RSA or OKP, because a symmetric key would let any verifier issue tokens';
   }
   if (PRIVATE_MEMBERS.some((name) => name in members)) {
-    return 'holds a private key: publish the public part only, and replace this key, which is now known';
+    return 'contains a private key. Replace the exposed key, and publish only the public part';
   }
   if (['kid', 'alg'].some((name) => name in members && typeof members[name] !== 'string')) {
     return 'has a kid or alg that is not a string';

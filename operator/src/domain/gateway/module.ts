@@ -49,7 +49,9 @@ export function modulePlan(signer: HsmSigner, defaultImage: string | undefined):
   const image = module.image ?? defaultImage;
   if (!image) {
     const { name } = signer.metadata;
-    throw new Error(`HsmSigner ${name} names no module.image and the operator has no default (DEFAULT_SOFTHSM_IMAGE)`);
+    throw new Error(
+      `HsmSigner ${name} does not set spec.module.image and the operator has no default (DEFAULT_SOFTHSM_IMAGE)`,
+    );
   }
   return { image, ...moduleSettings(signer) };
 }

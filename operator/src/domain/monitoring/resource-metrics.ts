@@ -68,7 +68,7 @@ export function resourceMetrics(registry: Registry, { resources, pods }: Resourc
   });
   const attestation: Gauge = new Gauge({
     name: 'quorum_attestation_not_after_seconds',
-    help: 'When an attestation or a document of a Consortium ends, seconds since 1970.',
+    help: 'Unix time at which an attestation or a document of a Consortium expires.',
     labelNames: ['consortium', 'control', 'subject'],
     registers,
     collect: () => {
@@ -83,7 +83,7 @@ export function resourceMetrics(registry: Registry, { resources, pods }: Resourc
   });
   const timeout: Gauge = new Gauge({
     name: 'quorum_consortium_request_timeout_seconds',
-    help: 'How long a validator waits for a block before it gives the round up: what "no block for long" means on this chain.',
+    help: 'Time that a validator waits for a block before it requests a round change.',
     labelNames: ['consortium'],
     registers,
     collect: () => {
@@ -94,7 +94,7 @@ export function resourceMetrics(registry: Registry, { resources, pods }: Resourc
   });
   const fresh: Gauge = new Gauge({
     name: 'quorum_consortium_fresh_block_seconds',
-    help: 'Age up to which the last block of this chain is no sign of a halt.',
+    help: 'Maximum age of the last block before the chain is considered halted.',
     labelNames: ['consortium'],
     registers,
     collect: () => {
@@ -105,7 +105,7 @@ export function resourceMetrics(registry: Registry, { resources, pods }: Resourc
   });
   const failed: Gauge = new Gauge({
     name: 'quorum_container_failed_timestamp_seconds',
-    help: 'When a container last ended with another exit code than 0, seconds since 1970.',
+    help: 'Unix time at which a container last exited with a non-zero code.',
     labelNames: ['consortium', 'organization', 'namespace', 'node', 'container', 'exit_code'],
     registers,
     collect: () => {

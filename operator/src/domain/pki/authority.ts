@@ -56,9 +56,7 @@ export function authorityState(secret: KubeObject): AuthorityState | undefined {
     try {
       checkAuthority({ certificatePem: next ?? '', keyPem: nextKey ?? '' });
     } catch {
-      throw new Error(
-        `${NEXT_CERTIFICATE} and ${NEXT_KEY} do not belong together; remove both to begin the rotation again`,
-      );
+      throw new Error(`${NEXT_CERTIFICATE} and ${NEXT_KEY} do not match. Remove both to restart the rotation`);
     }
   }
   const { annotations = {} } = secret.metadata;

@@ -133,7 +133,7 @@ async function certificateSource(
   const authority = issuingAuthority(await readSecret(deps, { ...key, namespace: authorityNamespace }));
   if (authority) return authority;
   throw new AuthorityMissingError(
-    `waiting for Secret ${authorityNamespace}/${objectNames.organizationCa}, the certificate authority that the Consortium makes`,
+    `waiting for Secret ${authorityNamespace}/${objectNames.organizationCa}, the CA that the Consortium controller creates`,
   );
 }
 
@@ -153,7 +153,9 @@ async function issue(request: CertificateRequest, authority: IssuingAuthority, n
   } catch (error) {
     const { namespace, secretName } = request;
     const why = error instanceof Error ? error.message : String(error);
-    throw new AuthorityUnusableError(`Secret ${namespace}/${secretName} needs a new certificate, but the ${why}`);
+    throw new AuthorityUnusableError(
+      `Secret ${namespace}/${secretName} needs a new certificate, but issuing it failed: ${why}`,
+    );
   }
 }
 

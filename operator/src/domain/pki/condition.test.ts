@@ -32,7 +32,7 @@ const view = (change: Partial<CertificateView>): CertificateView => ({
 describe('condition CertificatesValid', () => {
   it.each<[string, Partial<CertificateView>, string, string, string]>([
     ['all good', { certificates: [issued('a-tls', 90)] }, 'True', 'CertificatesValid', 'Every certificate is valid.'],
-    ['none at all', { certificates: [] }, 'True', 'CertificatesValid', 'It has none.'],
+    ['none at all', { certificates: [] }, 'True', 'CertificatesValid', 'This resource has no certificates.'],
     [
       'expired, and its authority issues nothing',
       {
@@ -48,7 +48,7 @@ describe('condition CertificatesValid', () => {
       { certificates: [issued('a-tls', 90)], given: [given(-1)] },
       'False',
       'CertificateExpired',
-      `Secret demo-alpha/own-tls at ${text(days(-1))}. The operator does not replace a certificate that you bring`,
+      `Secret demo-alpha/own-tls at ${text(days(-1))}. The operator does not renew user-provided certificates`,
     ],
     [
       'one that a user brings ends soon',
@@ -62,14 +62,14 @@ describe('condition CertificatesValid', () => {
       { certificates: [issued('a-tls', 20, -1)] },
       'True',
       'CertificateExpiring',
-      `Secret demo-alpha/a-tls at ${text(days(20))}. It was due for replacement`,
+      `Secret demo-alpha/a-tls at ${text(days(20))}. Renewal is overdue`,
     ],
     [
       'one that a user brings is none',
-      { given: [{ kind: 'unusable', secretName: 'own-tls', message: 'lacks tls.crt or tls.key' }] },
+      { given: [{ kind: 'unusable', secretName: 'own-tls', message: 'is missing tls.crt or tls.key' }] },
       'False',
       'CertificateInvalid',
-      'Secret demo-alpha/own-tls lacks tls.crt or tls.key; bring a good one.',
+      'Secret demo-alpha/own-tls is missing tls.crt or tls.key. Provide a valid certificate and key.',
     ],
     [
       'not issued yet',
@@ -161,10 +161,10 @@ describe('a certificate that a user brings', () => {
 
   it.each<[string, (one: string, other: string) => KubeObject | undefined, string]>([
     ['is not there', () => undefined, 'does not exist'],
-    ['has no key', (one) => secret({ 'tls.crt': one }), 'lacks tls.crt or tls.key'],
-    ['is no PEM', (_, key) => secret({ 'tls.crt': 'x', 'tls.key': key }), 'no PEM certificate'],
-    ['has the key of another', (one, key) => secret({ 'tls.crt': one, 'tls.key': key }), 'does not belong to tls.crt'],
-    ['has a key that is none', (one) => secret({ 'tls.crt': one, 'tls.key': 'hunter2' }), 'no PEM key'],
+    ['has no key', (one) => secret({ 'tls.crt': one }), 'is missing tls.crt or tls.key'],
+    ['is no PEM', (_, key) => secret({ 'tls.crt': 'x', 'tls.key': key }), 'not a PEM certificate'],
+    ['has the key of another', (one, key) => secret({ 'tls.crt': one, 'tls.key': key }), 'does not match tls.crt'],
+    ['has a key that is none', (one) => secret({ 'tls.crt': one, 'tls.key': 'hunter2' }), 'not an unencrypted PEM key'],
   ])('that %s is told, without a word of its content', async (_, of, message) => {
     const [{ certificatePem }, { keyPem }] = [await issue(), await issue()];
     const read = givenCertificate('own-tls', of(certificatePem, keyPem));

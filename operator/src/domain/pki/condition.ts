@@ -49,7 +49,8 @@ export function certificatesValid(view: CertificateView): Omit<NewCondition, 'ob
   const broken = given.flatMap((one) =>
     one.kind === 'unusable' ? [`${at(view, one.secretName)} ${one.message}`] : [],
   );
-  if (broken.length > 0) return told('False', 'CertificateInvalid', `${broken.join('; ')}; bring a good one.`);
+  if (broken.length > 0)
+    return told('False', 'CertificateInvalid', `${broken.join('. ')}. Provide a valid certificate and key.`);
   const entries = certificateEntries(view.certificates, given, view.known) ?? [];
   const expired = entries.filter(({ notAfter }) => Date.parse(notAfter) <= view.now.getTime());
   if (expired.length > 0) {
@@ -59,18 +60,14 @@ export function certificatesValid(view: CertificateView): Omit<NewCondition, 'ob
   if (problem !== undefined) return told('False', 'CertificateNotReady', `${problem}.`);
   const expiring = entries.filter((entry) => isExpiring(entry, view));
   if (expiring.length > 0) {
-    return told(
-      'True',
-      'CertificateExpiring',
-      `Valid still, and ends soon: ${named(view, expiring)}. ${bringAnother(expiring)}`,
-    );
+    return told('True', 'CertificateExpiring', `Expiring soon: ${named(view, expiring)}. ${bringAnother(expiring)}`);
   }
   const life = askedLife(view.owner);
-  const note = life.kind === 'invalid' ? ` But ${life.message}.` : '';
+  const note = life.kind === 'invalid' ? ` However, ${life.message}.` : '';
   return told(
     'True',
     'CertificatesValid',
-    `${entries.length > 0 ? 'Every certificate is valid.' : 'It has none.'}${note}`,
+    `${entries.length > 0 ? 'Every certificate is valid.' : 'This resource has no certificates.'}${note}`,
   );
 }
 
@@ -102,6 +99,6 @@ function at({ owner }: CertificateView, secretName: string): string {
 
 function bringAnother(entries: readonly CertificateStatus[]): string {
   return entries.some(({ renewAt }) => renewAt === undefined)
-    ? 'The operator does not replace a certificate that you bring: put another one into the Secret.'
-    : 'It was due for replacement; see the log of the operator.';
+    ? 'The operator does not renew user-provided certificates. Replace the certificate in the Secret.'
+    : 'Renewal is overdue. See the operator log.';
 }

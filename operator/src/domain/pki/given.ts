@@ -23,11 +23,11 @@ export function givenCertificate(secretName: string, secret: KubeObject | undefi
   const unusable = (message: string): GivenCertificate => ({ kind: 'unusable', secretName, message });
   if (!secret) return unusable('does not exist');
   const pair = tlsPair(secret);
-  if (!pair) return unusable('lacks tls.crt or tls.key');
+  if (!pair) return unusable('is missing tls.crt or tls.key');
   const read = readPair(JSON.stringify([pair.certificatePem, pair.keyPem]));
   if (typeof read === 'string') return unusable(read);
   if (now && isInFuture(read.notBefore, now))
-    return unusable(`holds a certificate that is not valid before ${read.notBefore.toISOString()}`);
+    return unusable(`contains a certificate that is not valid before ${read.notBefore.toISOString()}`);
   return {
     kind: 'usable',
     secretName,
@@ -47,7 +47,7 @@ const readPair = memoize((texts): { notBefore: Date; notAfter: Date } | string =
   try {
     certificate = new X509Certificate(certificatePem);
   } catch {
-    return 'has a tls.crt that is no PEM certificate';
+    return 'has a tls.crt that is not a PEM certificate';
   }
   try {
     if (certificate.checkPrivateKey(createPrivateKey(keyPem)))
@@ -55,5 +55,5 @@ const readPair = memoize((texts): { notBefore: Date; notAfter: Date } | string =
   } catch {
     // Told as one that does not belong.
   }
-  return 'has a tls.key that is no PEM key without a password, or does not belong to tls.crt';
+  return 'has a tls.key that is not an unencrypted PEM key or does not match tls.crt';
 });

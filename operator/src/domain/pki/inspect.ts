@@ -150,7 +150,7 @@ export function issuedBy(leafPem: string, authorityPem: string): boolean {
 
 function firstCertificate(pem: string): string {
   const [first] = certificatesOf(pem);
-  if (first === undefined) throw new Error('the text holds no PEM certificate');
+  if (first === undefined) throw new Error('the text contains no PEM certificate');
   return first;
 }
 

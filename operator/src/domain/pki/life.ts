@@ -29,7 +29,7 @@ export function askedLife(owner: Pick<KubeObject, 'metadata'> | undefined): Aske
   const match = /^([0-9]{1,6})([mhd])$/.exec(text);
   const seconds = match ? Number(match[1]) * UNITS[match[2]!]! : Number.NaN;
   if (seconds >= SHORTEST_SECONDS && seconds <= LONGEST_SECONDS) return { kind: 'days', days: seconds / DAY_SECONDS };
-  const message = `annotation ${LIFE_ANNOTATION} is ${JSON.stringify(text.slice(0, 32))}; write a life from 5m to 365d, such as 24h or 30d. Until then certificates live ${DEFAULT_DAYS} days`;
+  const message = `annotation ${LIFE_ANNOTATION} is ${JSON.stringify(text.slice(0, 32))}. Set a lifetime from 5m to 365d, such as 24h or 30d. Until then, certificates are valid for ${DEFAULT_DAYS} days`;
   return { kind: 'invalid', message };
 }
 

@@ -21,7 +21,7 @@ export function certificateMetrics(registry: Registry, sources: CertificateSourc
   };
   const gauge: Gauge<'namespace' | 'name'> = new Gauge({
     name: 'quorum_certificate_not_after_seconds',
-    help: 'When the certificate in a Secret expires, seconds since 1970',
+    help: 'Unix time at which the certificate in a Secret expires.',
     labelNames: ['namespace', 'name'],
     registers: [registry],
     collect: () => {

@@ -50,7 +50,9 @@ export async function ensureOperatorAuthority(deps: OperatorAuthorityDeps): Prom
   const found = live ?? (await createOperatorAuthority(deps, namespace, name));
   const state = authorityState(found);
   if (!state)
-    throw new Error(`Secret ${namespace}/${name} has no tls.crt or tls.key; restore it, or delete it to get a new one`);
+    throw new Error(
+      `Secret ${namespace}/${name} has no tls.crt or tls.key. Restore it, or delete it so that the operator creates a new CA`,
+    );
   const decision = decideRotation(await rotationView(deps, state));
   const stepped = await takeRotationStep(deps, found, decision, COMMON_NAME);
   const authority = issuingAuthority(stepped ?? found)!;

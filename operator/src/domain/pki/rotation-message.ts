@@ -13,27 +13,27 @@ export function rotationSentence(what: string, decision: RotationDecision): stri
   const { reason, phase, at } = decision;
   switch (reason.kind) {
     case 'untrusting':
-      return `${what}: waiting until it is trusted by ${named(reason.who)}`;
+      return `${what}: waiting until the new CA is trusted by ${named(reason.who)}`;
     case 'holding':
-      return `${what}: it issues now; waiting until nothing of the old one is in use: ${named(reason.who)}`;
+      return `${what}: the new CA is issuing certificates, and the old CA is still in use by ${named(reason.who)}`;
     case 'awaited':
-      return `${what}: waiting for the word of ${named(reason.who)}`;
+      return `${what}: waiting for confirmation from ${named(reason.who)}`;
     case 'time':
       return phase === 'spreading'
-        ? `${what}: everybody here trusts it; it issues from ${seconds(at!)} on`
-        : `${what}: nothing of the old one is in use; it is trusted until ${seconds(at!)}`;
+        ? `${what}: the new CA is trusted throughout this cluster and starts issuing at ${seconds(at!)}`
+        : `${what}: the old CA is no longer in use and stays trusted until ${seconds(at!)}`;
   }
 }
 
 const steps: Record<Exclude<RotationDecision['kind'], 'rest' | 'wait'>, string> = {
-  backdate: 'its certificate is not yet valid and is being signed again with the same key',
-  begin: 'it is being made',
-  markTrusted: 'everybody here trusts it',
-  unmarkTrusted: 'somebody lost it again',
-  switch: 'it begins to issue',
-  markUnused: 'nothing of the old one is in use',
-  unmarkUnused: 'a certificate of the old one came back',
-  finish: 'the old one is trusted no more',
+  backdate: 'the CA certificate is not yet valid and is being re-signed with the same key',
+  begin: 'creating the new CA',
+  markTrusted: 'the new CA is trusted throughout this cluster',
+  unmarkTrusted: 'the new CA is no longer trusted everywhere',
+  switch: 'the new CA starts issuing certificates',
+  markUnused: 'the old CA is no longer in use',
+  unmarkUnused: 'a certificate from the old CA is in use again',
+  finish: 'the old CA is no longer trusted',
 };
 
 /** The first few of a list, and how many more there are. */

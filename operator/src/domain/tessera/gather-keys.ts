@@ -101,7 +101,7 @@ type Found = { readonly publicKey: string } | { readonly problem: string };
 
 function plainPublicKey(secret: KubeObject): Found {
   const { privateKey, publicKey }: Partial<Record<string, string>> = secret.data ?? {};
-  if (!privateKey || !publicKey) return { problem: 'it lacks privateKey or publicKey' };
+  if (!privateKey || !publicKey) return { problem: 'it is missing privateKey or publicKey' };
   try {
     const pair = parseKeyPair({
       privateKey: Buffer.from(privateKey, 'base64'),
@@ -118,7 +118,7 @@ function plainPublicKey(secret: KubeObject): Found {
 function sealedPublicKey(secret: KubeObject, { metadata, spec }: TesseraNode, name: string): Found {
   const item = `${name}.json`;
   const text = secretText(secret, item);
-  if (text === undefined) return { problem: `it lacks ${item}` };
+  if (text === undefined) return { problem: `it is missing ${item}` };
   let input: unknown;
   try {
     input = JSON.parse(text);
@@ -128,12 +128,14 @@ function sealedPublicKey(secret: KubeObject, { metadata, spec }: TesseraNode, na
   const parsed = sealedKeySchema.safeParse(input);
   if (!parsed.success) {
     const fields = [...new Set(parsed.error.issues.map((issue) => issue.path.join('.') || issue.code))];
-    return { problem: `${item} is no sealed key: ${fields.join(', ')}` };
+    return { problem: `${item} is not a valid sealed key (check ${fields.join(', ')})` };
   }
   const sealed = parsed.data;
   if (sealed.organization !== spec.organization || sealed.tesseraNode !== metadata.name || sealed.name !== name) {
     const whose = `${sealed.organization}/${sealed.tesseraNode}/${sealed.name}`;
-    return { problem: `${item} was sealed for ${whose}, so the signer opens it for nobody else` };
+    return {
+      problem: `${item} was sealed for ${whose}, and the signer unseals it only for that organization, TesseraNode and key name`,
+    };
   }
   return { publicKey: sealed.publicKey };
 }
@@ -145,7 +147,8 @@ async function readVault(deps: GatherDeps, tessera: TesseraNode, { name, vault }
     const secret = await readSecret(deps, tessera.metadata.namespace!, secretName);
     if (!secret) return { kind: 'missing', ...of, secretName, generate: false };
     const missing = keys.filter((key) => !secretText(secret, key));
-    if (missing.length > 0) return { kind: 'invalid', ...of, secretName, problem: `it lacks ${missing.join(', ')}` };
+    if (missing.length > 0)
+      return { kind: 'invalid', ...of, secretName, problem: `it is missing ${missing.join(', ')}` };
   }
   return { kind: 'ok', ...of, publicKey: vault!.publicKey };
 }

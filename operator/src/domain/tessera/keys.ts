@@ -27,7 +27,7 @@ export function generateTesseraKey(): TesseraKey {
  */
 export function publicKeyOf(privateKey: string): string {
   const raw = Buffer.from(privateKey.trim(), 'base64');
-  if (raw.length !== RAW_LENGTH) throw new Error('a key of a transaction manager is 32 bytes in base64');
+  if (raw.length !== RAW_LENGTH) throw new Error('a Tessera key must be 32 bytes in base64');
   const key = createPrivateKey({ key: Buffer.concat([PKCS8_PREFIX, raw]), format: 'der', type: 'pkcs8' });
   const der = createPublicKey(key).export({ format: 'der', type: 'spki' });
   return der.subarray(der.length - RAW_LENGTH).toString('base64');

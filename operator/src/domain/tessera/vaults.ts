@@ -39,7 +39,7 @@ export function vaultKind(vault: VaultKey): VaultKind {
     const credentials = credentialsSecretRef.name;
     return { type: 'AZURE', credentials, environment, variables: {}, stores: [], properties: { url }, url };
   }
-  if (!aws) throw new Error('a vault key names no vault');
+  if (!aws) throw new Error('a vault key does not specify a vault');
   const { endpoint, region, credentialsSecretRef } = aws;
   return {
     type: 'AWS',

@@ -18,14 +18,14 @@ export function podFindings({ signer, consortium, prepared, pods }: SignerObserv
   if (!pods?.genesis) {
     return waiting(
       reasons.GenesisNotReady,
-      `The genesis of Consortium ${consortium.metadata.name} is not there yet; see the conditions of the Consortium.`,
+      `The genesis of Consortium ${consortium.metadata.name} is not ready yet. See the conditions of the Consortium.`,
     );
   }
   // Accounts are bound to the genesis at the first start, so it must be final.
   if (isProvisional(consortium) && !pods.deployment) {
     return waiting(
       reasons.GenesisNotReady,
-      `No node has started on the imported genesis of Consortium ${consortium.metadata.name}; the signer starts after the first node.`,
+      `No node has started on the imported genesis of Consortium ${consortium.metadata.name}. The signer starts after the first node.`,
     );
   }
   const finding = issuerFinding(pods.issuers);
@@ -51,7 +51,7 @@ export function podsVerdict({ signer, pods }: SignerObservation): Verdict | unde
     })
     .sort();
   if (trouble) return { kind: 'failing', reason: reasons.SignersFailing, message: trouble };
-  const message = `${ready} of ${wanted} pods of the signer serve.`;
+  const message = `${ready} of ${wanted} signer pods are ready.`;
   return { kind: 'progressing', reason: reasons.SignersStarting, message };
 }
 
@@ -84,7 +84,7 @@ export function podsCondition(observation: SignerObservation): Omit<NewCondition
       type: 'SignersReady',
       status: 'True',
       reason: reasons.SignersServing,
-      message: `${ready} pods of the signer serve.`,
+      message: `${ready} signer ${ready === 1 ? 'pod is' : 'pods are'} ready.`,
     },
   ];
 }

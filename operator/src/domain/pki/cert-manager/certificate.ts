@@ -49,12 +49,12 @@ export async function ensureManagedCertificate(
   const facts = pair && readable(pair.certificatePem);
   if (!facts || asked || !saysExactly(facts, request) || facts.notAfter <= deps.now()) {
     throw new CertificatePendingError(
-      `waiting for cert-manager to issue Certificate ${namespace}/${name} by ${source.issuer.kind} ${source.issuer.name}${said(certificate)}`,
+      `waiting for cert-manager to issue Certificate ${namespace}/${name} from ${source.issuer.kind} ${source.issuer.name}${said(certificate)}`,
     );
   }
   if (isInFuture(facts.notBefore, deps.now())) {
     throw new CertificatePendingError(
-      `cert-manager issued Certificate ${namespace}/${name}, but it is not valid before ${facts.notBefore.toISOString()}; correct the issuer's clock, then run: cmctl renew -n ${namespace} ${name}`,
+      `cert-manager issued Certificate ${namespace}/${name}, but it is not valid before ${facts.notBefore.toISOString()}. Correct the issuer's clock, then run: cmctl renew -n ${namespace} ${name}`,
     );
   }
   const renewal = Date.parse(certificate.status?.renewalTime ?? '');
@@ -106,5 +106,7 @@ async function askForRenewal(
 function said(certificate: KubeObject): string {
   const conditions = (certificate.status?.conditions ?? []) as { type: string; status: string; message?: string }[];
   const ready = conditions.find(({ type }) => type === 'Ready');
-  return ready?.message && ready.status !== 'True' ? `: ${ready.message}` : '; is its controller running?';
+  return ready?.message && ready.status !== 'True'
+    ? `: ${ready.message}`
+    : '. Check that the cert-manager controller is running';
 }
