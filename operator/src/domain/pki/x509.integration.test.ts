@@ -332,9 +332,9 @@ describe('names that need care', () => {
 
 describe('an authority', () => {
   it.each<[string, () => Authority, RegExp]>([
-    ['a leaf', () => leaf, /may not issue/],
+    ['a leaf', () => leaf, /cannot issue certificates: it lacks the CA basic/],
     ['the key of another', () => ({ ...alpha, keyPem: bravo.keyPem }), /does not match/],
-    ['no key', () => ({ ...alpha, keyPem: 'secret stuff' }), /no PKCS#8/],
+    ['no key', () => ({ ...alpha, keyPem: 'secret stuff' }), /not a PKCS#8/],
     ['no certificate', () => ({ ...alpha, certificatePem: '' }), /not a PEM certificate/],
   ])('is refused when it is %s, and no key is quoted', (_, authority, message) => {
     expect(() => checkAuthority(authority())).toThrow(message);
