@@ -5,10 +5,11 @@ import { localStatus } from './local/cluster.ts';
 import { openCluster } from './provider.ts';
 
 const USAGE = `usage: node tools/src/cluster/cli.ts <command> <name>
-  up <name> [nodes]       start the cluster, or find it running; a local one has as many nodes as you say
-  down <name>             remove it with all that is in it
-  status <name>           whether it runs, and what of it does not
-  kubectl <name> <args>   kubectl against it (helm likewise)`;
+  up <name> [nodes]       start the cluster unless it is running; [nodes] applies to local clusters
+  down <name>             delete the cluster and all its data
+  status <name>           show whether the cluster is running, and which components have exited
+  kubectl <name> <args>   run kubectl against the cluster
+  helm <name> <args>      run helm against the cluster`;
 
 function say(line: string): void {
   process.stdout.write(`${line}\n`);
@@ -25,7 +26,7 @@ async function main(command: string, name: string, args: string[]): Promise<numb
     case 'down': {
       const cluster = await findCluster(name, say);
       if (cluster) await cluster.down();
-      else say(`${name}: there is no such cluster`);
+      else say(`${name}: cluster not found`);
       return 0;
     }
     case 'status':
@@ -33,7 +34,7 @@ async function main(command: string, name: string, args: string[]): Promise<numb
     case 'kubectl':
     case 'helm': {
       const cluster = await findCluster(name, say);
-      if (!cluster) throw new Error(`${name}: there is no such cluster; start it with: up ${name}`);
+      if (!cluster) throw new Error(`${name}: cluster not found. Start it with: up ${name}`);
       const program = (await ensurePrograms([command], say))[command];
       return interactive(program, [`--kubeconfig=${cluster.kubeconfig}`, ...args]);
     }
@@ -47,16 +48,16 @@ async function main(command: string, name: string, args: string[]): Promise<numb
 async function status(name: string): Promise<number> {
   const local = await localStatus(name);
   if (local.kind === 'running') {
-    const dead = local.dead.length > 0 ? `, but ${local.dead.join(', ')} ended; logs in ${local.paths.logs}` : '';
-    say(`${name} (local): runs on 127.0.0.1:${local.state.port}${dead}`);
+    const dead = local.dead.length > 0 ? `, but ${local.dead.join(', ')} exited. Logs are in ${local.paths.logs}` : '';
+    say(`${name} (local): running on 127.0.0.1:${local.state.port}${dead}`);
     return dead ? 1 : 0;
   }
   if (local.kind === 'broken') {
-    say(`${name} (local): does not run, but something is left of it; use up or down`);
+    say(`${name} (local): not running, but leftover state exists. Use up to recreate it, or down to delete it`);
     return 1;
   }
   const cluster = await findCluster(name);
-  say(cluster ? `${name} (${cluster.kind}): exists` : `${name}: there is no such cluster`);
+  say(cluster ? `${name} (${cluster.kind}): exists` : `${name}: cluster not found`);
   return cluster ? 0 : 3;
 }
 

@@ -10,7 +10,7 @@ test('a given cluster is used as it is, and is left when everything goes', async
   expect((await cluster.kubectl(['get', 'namespaces', '-o', 'name'])).stdout).toContain('namespace/kube-system');
   await cluster.loadImages([]);
   await expect(cluster.loadImages([{ name: 'a/b:1', file: '/nowhere' }])).rejects.toThrow(
-    /a\/b:1.*name a registry.*--registry/,
+    /a\/b:1.*Set --registry to a registry/,
   );
   await cluster.down();
   expect((await cluster.kubectl(['get', '--raw', '/readyz'])).stdout).toBe('ok');
@@ -20,6 +20,6 @@ test('a context or file that does not exist is named', async () => {
   const wrong = { name: 'given', kubeconfig: apiServer().kubeconfig, context: 'no-such-context', log };
   await expect(openCluster(wrong)).rejects.toThrow(/no-such-context/);
   await expect(openCluster({ name: 'given', kubeconfig: '/no/such/file', log })).rejects.toThrow(
-    'kubeconfig /no/such/file cannot be read',
+    'cannot read kubeconfig /no/such/file',
   );
 });

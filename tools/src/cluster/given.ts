@@ -13,13 +13,13 @@ import { findCluster } from './find.ts';
 export async function givenCluster(options: OpenOptions): Promise<Cluster> {
   const kubeconfig = options.kubeconfig ?? usualKubeconfig();
   await access(kubeconfig).catch(() => {
-    throw new Error(`kubeconfig ${kubeconfig} cannot be read: name another file, or set KUBECONFIG`);
+    throw new Error(`cannot read kubeconfig ${kubeconfig}. Specify another file, or set KUBECONFIG`);
   });
   const target = { kubeconfig, ...(options.context !== undefined && { context: options.context }) };
   const commands = clusterCommands(target, options.log);
   const label = options.context ? `of context ${options.context}` : `of ${kubeconfig}`;
   const answer = await commands.kubectl(['get', '--raw', '/readyz'], { timeoutMs: 20_000, allowFailure: true });
-  if (answer.code !== 0) throw new Error(`the cluster ${label} does not answer: ${answer.stderr.trim()}`);
+  if (answer.code !== 0) throw new Error(`the cluster ${label} is not responding: ${answer.stderr.trim()}`);
   return {
     ...target,
     ...commands,
@@ -53,7 +53,7 @@ async function load(
   }
   const names = archives.map((archive) => archive.name).join(', ');
   throw new Error(
-    `images cannot be put into the cluster ${label} from files (${names}): name a registry that it pulls from with --registry`,
+    `cannot load image archives (${names}) into the cluster ${label}. Set --registry to a registry that the cluster can pull from`,
   );
 }
 

@@ -19,7 +19,7 @@ export async function kindObstacle(): Promise<string | undefined> {
   }).catch((error: Error) => ({ code: 1, stdout: '', stderr: error.message }));
   if (answer.code === 0) return undefined;
   const reason = answer.stderr.trim().split('\n').at(-1)?.slice(0, 160);
-  return `kind needs Docker, which does not answer (${reason})`;
+  return `kind needs Docker, which is not responding (${reason})`;
 }
 
 /**
@@ -31,7 +31,7 @@ export async function openKind(name: string, log: Log): Promise<Cluster> {
   const cluster = present(name, kind, log);
   const directory = clusterDirectory(name);
   const unfinished = join(directory, 'unfinished');
-  const waiting = (pid: number) => log(`waiting for process ${pid}, which works on cluster ${name}`);
+  const waiting = (pid: number) => log(`waiting for process ${pid}, which has locked cluster ${name}`);
   return withLock(`${directory}.lock`, waiting, async () => {
     if (await exists(name, kind)) {
       if (!(await isThere(unfinished))) {
@@ -40,11 +40,11 @@ export async function openKind(name: string, log: Log): Promise<Cluster> {
         log(`${name}: already up`);
         return cluster;
       }
-      log(`${name}: was not started completely; starting it anew`);
+      log(`${name}: the previous start did not finish. Recreating the cluster`);
       await remove(name, kind);
     }
     const image = process.env.QUORUM_KIND_NODE_IMAGE;
-    log(`${name}: creating a cluster with kind${image ? ` of ${image}` : ''} (its node image is pulled once)`);
+    log(`${name}: creating a cluster with kind${image ? ` from ${image}` : ''} (the first run pulls the node image)`);
     await mkdir(directory, { recursive: true });
     await writeFile(unfinished, '');
     const create = ['create', 'cluster', `--name=${inKind(name)}`, `--kubeconfig=${cluster.kubeconfig}`, '--wait=180s'];
@@ -52,7 +52,7 @@ export async function openKind(name: string, log: Log): Promise<Cluster> {
     const { code, stderr } = await run(kind, create, { allowFailure: true });
     if (code !== 0) {
       await rm(directory, { recursive: true, force: true });
-      throw new Error(`kind made no cluster: ${reasonOf(stderr)}`);
+      throw new Error(`kind could not create the cluster: ${reasonOf(stderr)}`);
     }
     await rm(unfinished);
     return cluster;

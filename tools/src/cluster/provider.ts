@@ -40,7 +40,7 @@ export async function openCluster(options: OpenOptions): Promise<Cluster> {
     : await possibleProvider(options.prefer ?? 'kind');
   if ('why' in possible) {
     throw new Error(
-      `no cluster: ${possible.why}. Name an existing one by its context, start Docker, or run as root on Linux`,
+      `cannot create a cluster: ${possible.why}. Specify the context of an existing cluster, start Docker, or run as root on Linux`,
     );
   }
   const { name, log } = options;

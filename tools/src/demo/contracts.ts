@@ -26,7 +26,7 @@ async function eventually<T>(what: string, attempt: () => Promise<T | undefined>
     if (result !== undefined) return result;
     await sleep(500);
   }
-  throw new Error(`no ${what} after ${PATIENCE_MS / 1000} s`);
+  throw new Error(`timed out after ${PATIENCE_MS / 1000} s waiting for ${what}`);
 }
 
 async function post<T>(url: string, body: object, headers: Record<string, string> = {}): Promise<T> {

@@ -38,7 +38,7 @@ export async function loadNetworkImages(
   if (registry !== undefined) return byTarget(await pushImages(built, registry, output.line));
   const files = [...built.map(({ image, file }) => ({ name: image, file })), ...(await saveOfficial(parts))];
   await cluster.loadImages(files);
-  output.line(`${files.length} images are in the cluster`);
+  output.line(`loaded ${files.length} images into the cluster`);
   return byTarget(built);
 }
 

@@ -159,7 +159,7 @@ async function allEnded(
   }
   const late = jobs.filter((job) => !ended.has(job)).map(({ name, namespace }) => `${namespace}/${name}`);
   const { stdout: pods } = await cluster.kubectl(['get', 'pods', '--all-namespaces', '-o', 'wide']);
-  throw new Error(`Jobs ${late.join(', ')} did not end within ${timeoutSeconds} s:\n${pods}`);
+  throw new Error(`Jobs ${late.join(', ')} did not finish within ${timeoutSeconds} s:\n${pods}`);
 }
 
 /** The JSON lines of a log; other lines are left out. */

@@ -21,11 +21,11 @@ import { demoDirectory, prepareWorkstation } from './workstation.ts';
 
 const usage = `npm run demo [-- options]
   --down               remove the demo's cluster and credentials
-  --context NAME       use this context of the kubeconfig instead of making a cluster
+  --context NAME       use this kubeconfig context instead of creating a cluster
   --kubeconfig FILE    use this kubeconfig
-  --registry PREFIX    push the images there and let the cluster pull them; needed for a given cluster that is not kind's
-  --name NAME          name of the cluster that is made (default: demo)
-  --timeout SECONDS    how long the network may take to be Ready (default: 420)`;
+  --registry PREFIX    push the images to this registry; required for an existing cluster other than kind
+  --name NAME          name of the cluster to create (default: demo)
+  --timeout SECONDS    how long to wait for the network to become Ready (default: 420)`;
 
 const { values: options } = parseArgs({
   options: {
@@ -90,18 +90,19 @@ async function down(): Promise<void> {
   output.line(`no credentials remain in ${directory}`);
   if (isGiven) {
     throw new Error(
-      '--down removes clusters that the demo made; a given cluster is not touched. Use kubectl delete and helm uninstall there.',
+      '--down only removes clusters that the demo created. To clean up your own cluster, use kubectl delete and helm uninstall.',
     );
   }
   const cluster = await findCluster(options.name);
-  if (cluster === undefined) return output.line(`no cluster named ${options.name} is there`);
+  if (cluster === undefined) return output.line(`cluster ${options.name} does not exist`);
   await cluster.down();
-  output.line(`cluster ${options.name} is removed`);
+  output.line(`removed cluster ${options.name}`);
 }
 
 async function up(): Promise<void> {
   const output = consoleOutput();
-  if (!(Number(options.timeout) > 0)) throw new Error(`--timeout ${options.timeout}: give a number of seconds`);
+  if (!(Number(options.timeout) > 0))
+    throw new Error(`--timeout ${options.timeout}: must be a positive number of seconds`);
   const directory = demoDirectory(options.name);
   const parts = await findParts(output.line);
   for (const notice of partsNotice(parts)) output.line(notice);
@@ -113,12 +114,12 @@ async function up(): Promise<void> {
   output.step('2. Images and the operator');
   const images = await loadNetworkImages(cluster, parts, output, options.registry);
   await installOperator(cluster, images, parts);
-  output.line('the operator is installed by Helm and ready');
+  output.line('the operator is installed with Helm and is ready');
 
   output.step('3. examples/consortium.yaml: four organizations, six nodes, two HSM signers');
   const issuers = await applyExample(cluster);
 
-  output.step('4. Waiting until all is Ready');
+  output.step('4. Waiting for all resources to be Ready');
   await waitReady(cluster, output, Number(options.timeout));
 
   output.step('5. Three users of alpha, one HSM account, two nodes');
@@ -129,12 +130,12 @@ async function up(): Promise<void> {
   const workstation = await prepareWorkstation(cluster, images, alpha, directory);
   await showContracts(cluster, workstation, issuers, account, output);
 
-  output.step('8. What is refused');
+  output.step('8. Unauthorized access attempts');
   const refusals = await tryRefused(cluster, images, 'alpha', 'alpha-member');
   for (const { attempt, refused, answer } of refusals) {
     output.line(refused ? `refused: ${attempt}` : `NOT REFUSED: ${attempt}: ${answer}`);
   }
-  if (refusals.some(({ refused }) => !refused)) throw new Error('something was let through that must be refused');
+  if (refusals.some(({ refused }) => !refused)) throw new Error('an unauthorized access attempt was not refused');
 
   output.step('9. The security checklist');
   output.line(await checklistSummary(workstation));

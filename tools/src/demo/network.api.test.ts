@@ -30,7 +30,7 @@ test('waitReady waits for the kinds that have resources, and names what is not R
   await applyManifests(whole, [{ ...example.find((one) => one?.kind === 'QuorumNode'), metadata }]);
   const node = ['quorumnode/wait-ready', '-n', 'default'];
   onTestFinished(async () => void (await whole.kubectl(['delete', ...node, '--wait=false'], { allowFailure: true })));
-  await expect(waitReady(cluster, output, 1)).rejects.toThrow('QuorumNode default/wait-ready: not seen yet');
+  await expect(waitReady(cluster, output, 1)).rejects.toThrow('QuorumNode default/wait-ready: no status yet');
 
   const ready = {
     type: 'Ready',

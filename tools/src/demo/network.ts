@@ -99,7 +99,7 @@ export async function readiness(cluster: Cluster): Promise<Readiness[]> {
     return {
       name: `${kind} ${metadata.namespace === undefined ? '' : `${metadata.namespace}/`}${metadata.name}`,
       ready: ready?.status === 'True',
-      why: ready === undefined ? 'not seen yet' : `${ready.reason ?? ''}: ${ready.message ?? ''}`,
+      why: ready === undefined ? 'no status yet' : `${ready.reason ?? ''}: ${ready.message ?? ''}`,
     };
   });
 }

@@ -88,10 +88,10 @@ export function partsNotice({ goquorumBinary, official }: Parts): string[] {
   const quorum = goquorumBinary ?? official.quorum;
   return [
     quorum === undefined
-      ? 'GoQuorum is a stand-in (set GOQUORUM_BIN to a geth binary for the real one): one EVM behind all nodes, no QBFT.'
+      ? 'GoQuorum is a stand-in: all nodes share one EVM, without QBFT. For real GoQuorum, set GOQUORUM_BIN to a geth binary.'
       : `GoQuorum is real: ${quorum}.`,
     official.tessera === undefined
-      ? 'Tessera is a stand-in (its image cannot be pulled here): configuration check, TLS and REST are real, its own code is not.'
+      ? 'Tessera is a stand-in, because its image cannot be pulled. The configuration check, TLS and REST are real, but no Tessera code runs.'
       : `Tessera is real: ${official.tessera}.`,
   ];
 }

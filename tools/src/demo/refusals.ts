@@ -69,7 +69,7 @@ async function apiRefusals(cluster: Cluster, organization: string, node: string)
       `kubectl debug (ephemeral container) in ${pod}`,
       ['debug', '-n', ns, pod, '--image=busybox', '--profile=restricted'],
     ],
-    [`exec by way of nodes/proxy`, ['get', '--raw', `/api/v1/nodes/${host}/proxy/pods`]],
+    [`exec through nodes/proxy`, ['get', '--raw', `/api/v1/nodes/${host}/proxy/pods`]],
   ];
   return Promise.all(
     attempts.map(async ([attempt, args]) => {

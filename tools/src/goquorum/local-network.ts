@@ -231,7 +231,7 @@ export class LocalNetwork {
       await sleep(250);
     }
     const log = readFileSync(join(this.nodes[0]!.folder, 'geth.log'), 'utf8').split('\n').slice(-15);
-    throw new Error(`not within ${seconds} s: ${what}\n${await this.standing()}\n${log.join('\n')}`);
+    throw new Error(`timed out after ${seconds} s waiting for: ${what}\n${await this.standing()}\n${log.join('\n')}`);
   }
 
   /** Head, peers and proposals of each node, for the message of a test that failed. */
@@ -242,7 +242,7 @@ export class LocalNetwork {
         const answers = await Promise.all(calls.map((method) => this.call(node, method)));
         return `${index} ${node.key.address}: ${answers.map((answer) => JSON.stringify(answer)).join(' ')}`;
       } catch {
-        return `${index} ${node.key.address}: does not answer`;
+        return `${index} ${node.key.address}: not responding`;
       }
     });
     return (await Promise.all(lines)).join('\n');

@@ -83,10 +83,10 @@ async function makeDebian(engine: Engine, image: string, rootfs: string, log: Lo
   if (!(await exists(rootfs))) {
     if (!(await succeeds('mmdebstrap', ['--version']))) {
       throw new Error(
-        'images: mmdebstrap is missing, which makes the Debian base for podman; apt-get install mmdebstrap',
+        'images: mmdebstrap is required to build the Debian base image for podman. Run: apt-get install mmdebstrap',
       );
     }
-    log(`images: Debian ${SUITE} base by mmdebstrap (about a minute, once)`);
+    log(`images: building the Debian ${SUITE} base with mmdebstrap (about a minute, first run only)`);
     await mkdir(path.dirname(rootfs), { recursive: true });
     const exclude = EXCLUDED.map((pattern) => `--dpkgopt=path-exclude=${pattern}`);
     const include = `--include=${PACKAGES.join(',')}`;
@@ -120,7 +120,7 @@ async function nodePackage(): Promise<{ version: string; folder: string }> {
 /** The host's npm, which is plain JavaScript and so runs in the image too. */
 async function npmFolder(): Promise<string> {
   const cli = process.env.npm_execpath ?? (await findProgram('npm'));
-  if (cli === undefined) throw new Error('images: npm is not in PATH; it is needed to build the programs from source');
+  if (cli === undefined) throw new Error('images: npm is not in PATH. It is needed to build the programs from source');
   return path.resolve(await realpath(cli), '../..');
 }
 

@@ -57,12 +57,12 @@ export interface BuildImagesOptions {
 
 /** Images around a program that nobody here makes: its place in the build context, and the option that gives it. */
 const AROUND = {
-  'fixture-goquorum': { file: 'goquorum/geth', option: 'goquorumBinary', what: 'a GoQuorum geth for linux' },
-  'fixture-vault': { file: 'vault/vault', option: 'vaultBinary', what: 'a vault server for linux' },
+  'fixture-goquorum': { file: 'goquorum/geth', option: 'goquorumBinary', what: 'a GoQuorum geth binary for Linux' },
+  'fixture-vault': { file: 'vault/vault', option: 'vaultBinary', what: 'a Vault server binary for Linux' },
   'fixture-cloudnative-pg': {
     file: 'cloudnative-pg/manager',
     option: 'cloudNativePgBinary',
-    what: "CloudNativePG's operator for linux",
+    what: "CloudNativePG's operator binary for Linux",
   },
 } as const;
 
@@ -83,7 +83,7 @@ export async function buildImages(options: BuildImagesOptions = {}): Promise<Bui
   const log = options.log ?? (() => {});
   const targets = options.targets ?? defaultTargets(options);
   const unknown = targets.find((target) => !(target in TARGETS));
-  if (unknown) throw new Error(`images: no target ${unknown}; there are ${Object.keys(TARGETS).join(', ')}`);
+  if (unknown) throw new Error(`images: unknown target ${unknown}. Valid targets: ${Object.keys(TARGETS).join(', ')}`);
   for (const target of targets.filter(isAround)) {
     const { option, what } = AROUND[target];
     if (!options[option]) throw new Error(`images: ${target} needs ${option}, the path of ${what}`);
@@ -141,7 +141,7 @@ export async function withBuilder<T>(options: BuilderOptions, use: (builder: Bui
   const { engine, targets, binaries = {}, log } = options;
   const cache = imageCache();
   await mkdir(cache, { recursive: true });
-  const waiting = (pid: number) => log(`waiting for process ${pid}, which builds images`);
+  const waiting = (pid: number) => log(`waiting for process ${pid}, which is building images`);
   return withLock(path.join(cache, 'lock'), waiting, async () => {
     const context = await mkdtemp(path.join(cache, 'context-'));
     try {
@@ -208,7 +208,7 @@ async function addFiles(
 
 async function linkOrCopy(from: string, to: string, what: string, architecture: string): Promise<void> {
   const reason = await unfitNative(from, architecture);
-  if (reason) throw new Error(`images: ${from} is not ${what} as the image needs it: ${reason}`);
+  if (reason) throw new Error(`images: ${from} cannot be used as ${what}: ${reason}`);
   await link(from, to).catch(() => cp(from, to, { dereference: true }));
 }
 

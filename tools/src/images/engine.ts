@@ -86,14 +86,14 @@ export async function succeeds(command: string, args: string[]): Promise<boolean
 export async function findEngine({ rootless = false } = {}): Promise<Engine> {
   const wanted = process.env.QUORUM_OPERATOR_IMAGE_ENGINE;
   if (wanted !== 'podman' && (await succeeds('docker', ['info']))) return createEngine('docker');
-  if (wanted === 'docker') throw new Error('images: the Docker engine does not answer (`docker info` fails)');
+  if (wanted === 'docker') throw new Error('images: the Docker engine is not responding (`docker info` fails)');
   if (process.getuid?.() === 0 && (await succeeds('podman', ['--version']))) {
     // Needs neither a runtime nor namespaces of its own, so that it also works inside a container.
     return createEngine('podman', ['--isolation', 'chroot', '--network', 'host', '--layers']);
   }
   if (rootless && (await succeeds('podman', ['info']))) return createEngine('podman', ['--layers']);
   throw new Error(
-    `images: no engine to build them with; start Docker, or install podman${rootless ? '' : ' and run as root'}`,
+    `images: no container engine found. Start Docker, or install podman${rootless ? '' : ' and run as root'}`,
   );
 }
 

@@ -20,12 +20,12 @@ describe('machine code of the host', () => {
   it('is refused when it needs a newer C library than the images have', async () => {
     const elf = readFileSync(process.execPath).subarray(0, 64);
     writeFileSync(file('newer.node'), Buffer.concat([elf, Buffer.from('\0GLIBC_2.39\0GLIBC_2.2.5\0')]));
-    expect(await unfitNative(file('newer.node'))).toContain('it needs GLIBC_2.39 and the images have 2.36');
+    expect(await unfitNative(file('newer.node'))).toContain('it needs GLIBC_2.39, but the images have 2.36');
   });
 
   it('is refused when it is no Linux program or cannot be read', async () => {
     writeFileSync(file('text.node'), 'x'.repeat(100));
-    expect(await unfitNative(file('text.node'))).toContain('no Linux program');
+    expect(await unfitNative(file('text.node'))).toContain('not a Linux executable');
     expect(await unfitNative(file('none'))).toBe('it cannot be read');
   });
 });
@@ -34,7 +34,7 @@ describe('buildImages', () => {
   it('says which targets there are', async () => {
     const targets = ['fixture-geth' as ImageTarget];
     await expect(buildImages({ targets })).rejects.toThrow(
-      'no target fixture-geth; there are operator, signer-sidecar',
+      'unknown target fixture-geth. Valid targets: operator, signer-sidecar',
     );
   });
 

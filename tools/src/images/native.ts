@@ -12,12 +12,12 @@ export const HOST_ARCHITECTURE: string = process.arch === 'x64' ? 'amd64' : proc
 export async function unfitNative(file: string, architecture = HOST_ARCHITECTURE): Promise<string | undefined> {
   const code = await readFile(file).catch(() => undefined);
   if (!code) return 'it cannot be read';
-  if (code.length < 64 || code.readUInt32BE(0) !== 0x7f454c46) return 'it is no Linux program';
-  if (code.readUInt16LE(18) !== MACHINES[architecture]) return `it is not for ${architecture}`;
+  if (code.length < 64 || code.readUInt32BE(0) !== 0x7f454c46) return 'it is not a Linux executable';
+  if (code.readUInt16LE(18) !== MACHINES[architecture]) return `it is not built for ${architecture}`;
   const needed = code.toString('latin1').matchAll(/GLIBC_(\d+)\.(\d+)/g);
   for (const [version, major, minor] of needed) {
     if (Number(major) > GLIBC[0] || (Number(major) === GLIBC[0] && Number(minor) > GLIBC[1])) {
-      return `it needs ${version} and the images have ${GLIBC.join('.')}`;
+      return `it needs ${version}, but the images have ${GLIBC.join('.')}`;
     }
   }
   return undefined;

@@ -78,7 +78,7 @@ async function bundle(dist: string, names: readonly string[]): Promise<string | 
   const { native } = JSON.parse(output.split('\n').at(-1) ?? '{}') as { native: string[] };
   for (const file of native) {
     const reason = await unfitNative(path.join(dist, file));
-    if (reason) return `${file} does not fit: ${reason}`;
+    if (reason) return `${file} cannot run in the images: ${reason}`;
   }
   return undefined;
 }

@@ -44,7 +44,7 @@ function refusal({ engine, registry: { host } }: Session, answer: Exclude<Answer
     unauthorized: `${host} refuses the login: the password is wrong, expired or missing. Run: ${engine} login ${host}`,
     untrusted: `the TLS certificate of ${host} is not trusted. Check that it names this host, and ${trust}`,
     'plain-http': `${host} does not use TLS. If that is intended, add --plain-http${engine === 'docker' ? ' and list the host under insecure-registries in daemon.json' : ''}`,
-    unreachable: `${host} does not answer as a registry. Check the host and port in --registry`,
+    unreachable: `${host} does not respond as a registry. Check the host and port in --registry`,
   }[answer];
   return new Error(`${advice}\n  ${stderr.trim().split('\n').at(-1)}`);
 }

@@ -15,19 +15,19 @@ test.each([
 test.each([
   ['https://registry.example.com', 'leave out the scheme'],
   ['oci://registry.example.com', 'leave out the scheme'],
-  ['acme/quorum', 'for Docker Hub write docker.io/acme'],
+  ['acme/quorum', 'For Docker Hub, use docker.io/acme'],
   ['registry.example.com/Quorum', '"Quorum" may have only lowercase'],
   ['registry.example.com/quorum:1.0', 'and no tag'],
   ['registry.example.com//quorum', '"" may have only'],
   ['registry.example.com:99999', 'is not a lowercase host and port'],
-  ['', 'give the registry as an option'],
+  ['', '--registry is required'],
 ])('"%s" is refused as a prefix', (given, problem) => {
   expect(() => parse('--registry', given)).toThrow(problem);
 });
 
 test('a password in the prefix is refused and not repeated', () => {
   expect(() => parse('--registry', 'https://me:hunter2@registry.example.com')).toThrow(
-    /^(?!.*hunter2).*no credentials/s,
+    /^(?!.*hunter2).*must not contain credentials/s,
   );
 });
 

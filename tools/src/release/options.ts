@@ -7,9 +7,9 @@ export const USAGE = `npm run release -- --registry PREFIX [options]
   --registry PREFIX     where to push, for example registry.example.com/quorum
   --out DIR             where to write the chart, install.yaml and the SBOM (default: dist/release)
   --version VERSION     image tag and chart version (default: those in package.json and Chart.yaml)
-  --pull-secret NAME    make the chart and install.yaml pull with this Secret
-  --platform LIST       build exactly these, or fail (default: those of ${PLATFORMS.join(',')} that the builder can)
-  --base-images KIND    official: pulled from Docker Hub; local: made by mmdebstrap (default for podman as root)
+  --pull-secret NAME    image pull Secret to set in the chart and install.yaml
+  --platform LIST       platforms to build; fails if one cannot be built (default: ${PLATFORMS.join(',')}, where the builder supports them)
+  --base-images KIND    official: pulled from Docker Hub; local: built with mmdebstrap (default for podman as root)
   --plain-http          the registry does not use TLS
 
 Credentials come from docker login or podman login. See docs/release.md.`;
@@ -59,13 +59,13 @@ export function parseOptions(args: string[], cwd: string): ReleaseOptions {
   });
   const { registry, out = 'dist/release', version, 'pull-secret': pullSecret, 'base-images': bases } = values;
   if (!registry || positionals.length > 0) {
-    throw new Error(`give the registry as an option, with "--" before it.\n\n${USAGE}`);
+    throw new Error(`--registry is required. With npm run, put "--" before the options.\n\n${USAGE}`);
   }
   if (version !== undefined && (!VERSION.test(version) || version.includes('_') || version.length > 63)) {
     throw new Error(`--version ${version}: use a semantic version without "v" or "+", such as 1.2.3 or 1.2.3-rc.1`);
   }
   if (pullSecret !== undefined && (!new RegExp(`^${DNS_NAME}$`).test(pullSecret) || pullSecret.length > 253)) {
-    throw new Error('--pull-secret: give the name of a Secret, in lowercase letters, digits, "-" and "."');
+    throw new Error('--pull-secret: must be a Secret name, made of lowercase letters, digits, "-" and "."');
   }
   if (bases !== undefined && bases !== 'official' && bases !== 'local') {
     throw new Error(`--base-images ${bases}: use official or local`);
@@ -74,7 +74,7 @@ export function parseOptions(args: string[], cwd: string): ReleaseOptions {
   if (platforms?.some((platform) => !PLATFORMS.includes(platform))) {
     throw new Error(`--platform ${values.platform}: use ${PLATFORMS.join(', ')} or both, separated by a comma`);
   }
-  if (out === '') throw new Error('--out: give a directory');
+  if (out === '') throw new Error('--out: must be a directory path');
   return {
     registry: { ...parsePrefix(registry), plainHttp: values['plain-http'] },
     out: resolve(cwd, out),
@@ -88,7 +88,7 @@ export function parseOptions(args: string[], cwd: string): ReleaseOptions {
 function parsePrefix(given: string): Pick<Registry, 'prefix' | 'host'> {
   // The value is not repeated, since it may hold a password.
   if (given.includes('@')) {
-    throw new Error('--registry takes no credentials or digest. Log in with docker login or podman login.');
+    throw new Error('--registry must not contain credentials or a digest. Log in with docker login or podman login.');
   }
   const refuse = (problem: string) =>
     new Error(`--registry ${given}: ${problem}. Use HOST[:PORT][/PATH], such as registry.example.com/quorum.`);
@@ -98,7 +98,7 @@ function parsePrefix(given: string): Pick<Registry, 'prefix' | 'host'> {
   const match = HOST.exec(host);
   if (match === null || Number(match.groups?.port) > 65535) throw refuse(`"${host}" is not a lowercase host and port`);
   // An engine would take such a name for an account on Docker Hub.
-  if (!/[.:]|^localhost$/.test(host)) throw refuse(`it names no host; for Docker Hub write docker.io/${host}`);
+  if (!/[.:]|^localhost$/.test(host)) throw refuse(`the host is missing. For Docker Hub, use docker.io/${host}`);
   const bad = path.find((segment) => !PATH_SEGMENT.test(segment));
   if (bad !== undefined) throw refuse(`"${bad}" may have only lowercase letters, digits and separators, and no tag`);
   if (prefix.length > 230) throw refuse('it is longer than 230 characters');

@@ -26,8 +26,7 @@ export async function choosePlatforms(
       const failure = await tryBuild(engine, platform, scratch);
       if (failure === undefined) platforms.push(platform);
       else if (platform === native) throw new Error(`cannot build on the official base images: ${failure}`);
-      else
-        omitted.push(`${platform} cannot be built. Install QEMU with binfmt_misc for it. The builder says: ${failure}`);
+      else omitted.push(`${platform} cannot be built. Install QEMU with binfmt_misc for it. Builder error: ${failure}`);
     } else if (platform === native) platforms.push(platform);
     else omitted.push(`${platform} cannot be built on local base images. Use --base-images official, with QEMU.`);
   }

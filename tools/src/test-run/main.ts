@@ -20,8 +20,8 @@ const files = process.argv.slice(2).filter(isFile);
 const wanted = process.argv.slice(2).filter((argument) => !isFile(argument));
 const unknown = wanted.filter((name) => !PARTS.includes(name));
 if (unknown.length > 0 || (wanted.length === 0 && files.length > 0)) {
-  const wrong = unknown.length > 0 ? `unknown part: ${unknown.join(', ')}` : 'a file needs its part before it';
-  console.error(`${wrong}; there are ${PARTS.join(', ')}`);
+  const wrong = unknown.length > 0 ? `unknown part: ${unknown.join(', ')}` : 'specify a part before the file';
+  console.error(`${wrong}. Valid parts: ${PARTS.join(', ')}`);
   process.exit(2);
 }
 const selected = (wanted.length === 0 ? PARTS : wanted) as Part[];
@@ -55,7 +55,8 @@ async function vitest(project: Project, runnable: readonly string[]): Promise<Ta
   const code = await execute('vitest', ['run', ...runnable, '--project', project, workers, ...reporters], env);
   const report = await readFile(file, 'utf8').catch(() => undefined);
   await rm(folder, { recursive: true, force: true });
-  if (report === undefined) return sum([{ failed: [`${project}: vitest ended with ${code} and no report`] }]);
+  if (report === undefined)
+    return sum([{ failed: [`${project}: vitest exited with code ${code} and wrote no report`] }]);
   const tally = tallyOf(JSON.parse(report), absent, REPOSITORY);
   // An error outside of any test (a global set-up, an unhandled rejection) shows in the exit code alone.
   if (code !== 0 && tally.failed.length === 0) tally.failed.push(`${project}: an error outside of any test, see above`);

@@ -47,7 +47,9 @@ export function tallyOf(report: VitestReport, absent: readonly Need[], root: str
         if (need !== undefined) return { skipped: [{ name, reason: `missing ${need.name}` }] };
         // vitest reports the tests behind a failed hook as skipped.
         if (fileStatus === 'failed') return { skipped: [{ name, reason: 'its file failed' }] };
-        return { failed: [`${name}: skipped, but no need in tools/src/test-run/needs.ts is absent for it`] };
+        return {
+          failed: [`${name}: skipped, but no missing prerequisite in tools/src/test-run/needs.ts explains the skip`],
+        };
       });
       const isBroken = fileStatus === 'failed' && !tests.some(({ failed }) => failed !== undefined);
       return isBroken

@@ -58,22 +58,22 @@ export interface LocalOptions {
 export async function localUp(name: string, log: Log, options: LocalOptions = {}): Promise<Layout> {
   const { nodes, images = [], dns = KUBE_DNS } = options;
   const paths = layout(name);
-  const waiting = (pid: number) => log(`waiting for process ${pid}, which works on cluster ${name}`);
+  const waiting = (pid: number) => log(`waiting for process ${pid}, which has locked cluster ${name}`);
   return withLock(`${paths.directory}.lock`, waiting, async () => {
     const status = await localStatus(name);
     if (status.kind === 'running' && status.dead.length === 0) {
       const has = status.state.nodes;
       if (nodes !== undefined && nodes !== has) {
         throw new Error(
-          `cluster ${name} runs with ${has} node(s), not ${nodes}: take it down first, or choose another name`,
+          `cluster ${name} is running with ${has} node(s), not ${nodes}. Delete it with down first, or choose another name`,
         );
       }
       log(`${name}: already up`);
       return paths;
     }
     if (status.kind !== 'absent') {
-      const why = status.kind === 'running' ? `${status.dead.join(', ')} ended` : 'was not started completely';
-      log(`${name}: ${why}; starting it anew`);
+      const why = status.kind === 'running' ? `${status.dead.join(', ')} exited` : 'the previous start did not finish';
+      log(`${name}: ${why}. Recreating the cluster`);
       await remove(paths);
     }
     try {
@@ -129,7 +129,7 @@ export async function localPinImages(state: ClusterState, names: readonly string
       const digest = digests.get(name);
       const full = `${name}@${digest}`;
       if (digest === undefined || (pinned.get(name) ?? full) !== full) {
-        throw new Error(`image ${name} is not on every node, or not the same: ${digest}, ${pinned.get(name)}`);
+        throw new Error(`image ${name} is missing on a node or differs between nodes: ${digest}, ${pinned.get(name)}`);
       }
       pinned.set(name, full);
       await images('tag', '--force', name, `${name.replace(/:[^:/]*$/, '')}@${digest}`);

@@ -21,7 +21,7 @@ export function presentLocal(name: string, log: Log): Cluster {
     auditLog,
     async loadImages(archives) {
       const status = await localStatus(name);
-      if (status.kind !== 'running') throw new Error(`cluster ${name} does not run: start it before loading images`);
+      if (status.kind !== 'running') throw new Error(`cluster ${name} is not running. Start it before loading images`);
       await localLoadImages(status.state, archives);
     },
     down: () => localDown(name, log),

@@ -35,6 +35,7 @@ export async function provision(
   const created = await rest.request('POST', '/api/v1/persistentvolumes', { body });
   if (created.status === 409) return undefined; // made before, its claim is about to be bound
   const what = `${claim.metadata.namespace}/${claim.metadata.name} ${volumeName(claim)}`;
-  if (created.status >= 300) throw new Error(`create for ${what}: ${created.status} ${created.text.slice(0, 300)}`);
+  if (created.status >= 300)
+    throw new Error(`cannot create a volume for ${what}: ${created.status} ${created.text.slice(0, 300)}`);
   return what;
 }

@@ -53,7 +53,7 @@ export class Runner<Component extends string> {
     const [command, ...rest] = [...this.#place, 'sh', '-c', 'kill "$(cat "$0")"', file];
     await run(command!, rest, { env: ENVIRONMENT });
     const gone = async () => !(await componentAlive(this.#paths, this.#anchor, component));
-    await until(gone, { timeoutMs: 20_000, what: `end of ${component}` });
+    await until(gone, { timeoutMs: 20_000, what: `${component} to exit` });
     await rm(file); // whoever is spawned next is not taken for the one that ended
   }
 
@@ -71,7 +71,7 @@ export class Runner<Component extends string> {
     } catch (error) {
       throw new Error(`${(error as Error).message}:\n${await this.#lastWords(component)}`);
     }
-    if (dead) throw new Error(`${component} ended:\n${await this.#lastWords(component)}`);
+    if (dead) throw new Error(`${component} exited:\n${await this.#lastWords(component)}`);
   }
 
   /** Runs ctr at the node's runtime. @throws CommandError, also while the runtime is not there yet */
@@ -83,7 +83,7 @@ export class Runner<Component extends string> {
   async #lastWords(component: Component): Promise<string> {
     const file = join(this.#paths.logs, `${component}.log`);
     const text = await readFile(file, 'utf8').catch(() => '');
-    return [...text.trim().split('\n').slice(-8), `(all of it: ${file})`].join('\n');
+    return [...text.trim().split('\n').slice(-8), `(full log: ${file})`].join('\n');
   }
 }
 

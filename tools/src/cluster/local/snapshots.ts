@@ -123,7 +123,7 @@ export class SnapshotDriver {
     if (!claim.spec.volumeName) throw new Error(`claim ${source} has no volume yet`);
     const volume = await this.#get<SourceVolume>(`/api/v1/persistentvolumes/${claim.spec.volumeName}`);
     if (volume.metadata.annotations?.[PROVISIONED_BY] !== PROVISIONER)
-      throw new Error(`volume ${volume.metadata.name} is of another driver`);
+      throw new Error(`volume ${volume.metadata.name} belongs to another driver`);
     const { deletionPolicy } = await this.#get<{ deletionPolicy: string }>(`${API}/volumesnapshotclasses/${CLASS}`);
 
     const began = performance.now();
@@ -151,7 +151,7 @@ export class SnapshotDriver {
       restoreSize: volume.spec.capacity.storage,
       error: null,
     });
-    this.#log(`snapshots: ${namespace}/${name} of ${source} in ${Math.round(performance.now() - began)} ms`);
+    this.#log(`snapshots: created ${namespace}/${name} from ${source} in ${Math.round(performance.now() - began)} ms`);
   }
 
   /** A claim that asks for a volume of a snapshot gets one that begins as a copy of it. */
@@ -171,7 +171,7 @@ export class SnapshotDriver {
     const what = await provision(this.#rest, claim, this.#place, async (folder) => {
       await run('cp', ['-a', copy, folder]);
     });
-    if (what) this.#log(`snapshots: made ${what} of ${dataSource.name}`);
+    if (what) this.#log(`snapshots: restored ${what} from ${dataSource.name}`);
   }
 
   /** What is left of a snapshot that is gone, where its policy lets it go. */

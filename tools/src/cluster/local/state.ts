@@ -55,7 +55,7 @@ export async function register(name: string, directory: string, anchor?: Process
     const file = join(REGISTRY, `${name}.json`);
     const other = await readRegistration(file);
     if (other && other.directory !== directory && other.anchor && isAlive(other.anchor)) {
-      throw new Error(`a cluster named ${name} runs already from ${other.directory}: choose another name`);
+      throw new Error(`a cluster named ${name} is already running from ${other.directory}. Choose another name`);
     }
     const made = new Set(await madeMountPoints());
     for (const path of MOUNT_POINTS) {

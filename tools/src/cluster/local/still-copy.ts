@@ -14,7 +14,7 @@ trap 'exit 1' HUP INT TERM
 for pid; do
   # a thread stops when the kernel lets it go
   while grep -hs '^State:' /proc/"$pid"/task/*/status | grep -qv '[TtZX] ('; do
-    [ $((tries += 1)) -le 1000 ] || { echo "process $pid does not stand still" >&2; exit 1; }
+    [ $((tries += 1)) -le 1000 ] || { echo "process $pid did not stop" >&2; exit 1; }
     sleep 0.01
   done
 done

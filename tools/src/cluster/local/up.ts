@@ -101,7 +101,7 @@ export async function start(
     state = { name, directory, cgroup, anchor: maker, maker, nodes, port: 0, ready: false };
     await writeState(paths.state, state);
   });
-  if (!state) throw new Error(`the namespaces of cluster ${name} could not be made`);
+  if (!state) throw new Error(`the namespaces of cluster ${name} could not be created`);
   state.anchor = anchor;
   await writeState(paths.state, state);
   await register(name, paths.directory, anchor);

@@ -58,7 +58,7 @@ class Provisioner {
     // An empty volume is none that was asked for: see snapshots.ts.
     if (claim.spec.dataSource) return;
     const made = await provision(this.#rest, claim, { volumes: this.#volumes, node: this.#node });
-    if (made) say(`made ${made}`);
+    if (made) say(`created ${made}`);
   }
 
   async #reclaim(volume: Volume): Promise<void> {
