@@ -9,6 +9,8 @@ import { LeaderElector, type LeaseOptions } from './lease.ts';
 const QUICK = { leaseMs: 3_000, renewDeadlineMs: 2_000, retryMs: 300 };
 /** Outlives pauses of a busy machine. */
 const PATIENT = { leaseMs: 8_000, renewDeadlineMs: 7_000, retryMs: 300 };
+/** Cannot expire during a test. */
+const ENDLESS = { leaseMs: 3_600_000, renewDeadlineMs: 1_800_000, retryMs: 300 };
 
 async function setup() {
   const direct = testClient(apiServer().kubeconfig);
@@ -46,21 +48,18 @@ async function breakable() {
 
 it('lets one of two lead, and hands over when it releases, long before the lease ends', async () => {
   const { elector, lease } = await setup();
-  const a = elector('a', undefined, {});
+  const a = elector('a', undefined, ENDLESS);
   const b = elector('b', undefined, {});
   expect(await a.acquire()).toBe(true);
   const waiting = b.acquire();
   await new Promise((resolve) => setTimeout(resolve, 2_500));
   expect(b.elector.isLeader).toBe(false);
-  expect((await lease())?.spec).toMatchObject({ holderIdentity: 'a', leaseDurationSeconds: 15 });
+  expect((await lease())?.spec).toMatchObject({ holderIdentity: 'a', leaseDurationSeconds: 3_600 });
 
-  const released = performance.now();
   await a.elector.release();
   expect(await waiting).toBe(true);
-  // A look of the other one is at most 2.4 s away; the lease had 15 s.
-  expect(performance.now() - released).toBeLessThan(8_000);
   expect(a.lost).toEqual([]);
-  expect((await lease())?.spec).toMatchObject({ holderIdentity: 'b', leaseTransitions: 1 });
+  expect((await lease())?.spec).toMatchObject({ holderIdentity: 'b', leaseDurationSeconds: 15, leaseTransitions: 1 });
 });
 
 it('renews, so that nobody else takes over, and writes times with microseconds', async () => {
@@ -84,17 +83,16 @@ it('hands over after the lease when the leader crashes, and the leader that only
   const { elector, lease } = await setup();
   const { proxy, client } = await breakable();
   const a = elector('a', client);
-  const b = elector('b');
+  // Only the duration that the holder wrote into the lease can explain the takeover.
+  const b = elector('b', undefined, ENDLESS);
   await a.acquire();
   const waiting = b.acquire();
   await new Promise((resolve) => setTimeout(resolve, 700));
   proxy.fault = () => ({ kind: 'hang' });
-  const crashed = performance.now();
   const { renewTime } = (await lease())!.spec;
   expect(await waiting).toBe(true);
   // The old one has stepped down before anything else is waited for.
   expect(a.lost).toEqual(['a']);
-  expect(performance.now() - crashed).toBeLessThan(QUICK.leaseMs * 3);
   // the lease runs from the last renewal, which may be a while before the crash
   const { acquireTime } = (await lease())!.spec;
   expect(Date.parse(acquireTime) - Date.parse(renewTime)).toBeGreaterThan(QUICK.leaseMs - QUICK.retryMs);
