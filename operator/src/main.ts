@@ -45,7 +45,7 @@ const STOP_MS = 20_000;
 function controllerDeps(client: KubeClient, config: OperatorConfig, log: Logger): ControllerDeps {
   const now = () => client.clock.now();
   client.clock.onChange = (aheadSeconds) => {
-    if (aheadSeconds === undefined) log.info("The clock agrees with the API server's again");
+    if (aheadSeconds === undefined) log.info("The clock matches the API server's again");
     else log.warn({ aheadSeconds }, "The clock differs from the API server's; using the API server's time");
   };
   const credentials = operatorCredentials(client, config.namespace, now);
@@ -74,7 +74,7 @@ function stopSignal(log: Logger): AbortSignal {
       log.info({ signal: name }, 'Stopping');
       stop.abort();
       setTimeout(() => {
-        log.error('Reconciles did not end in time');
+        log.error('Timed out waiting for reconciles to finish');
         process.exit(1);
       }, STOP_MS).unref();
     });
@@ -131,7 +131,12 @@ async function main(): Promise<void> {
     healthPort: config.healthPort,
     metricsPort: config.metricsPort,
     registry: client.metrics.registry,
-    alive: [{ name: 'lease', check: () => (elector.isHealthy ? undefined : 'the lease ran out while leading') }],
+    alive: [
+      {
+        name: 'lease',
+        check: () => (elector.isHealthy ? undefined : 'the leader lease expired without being renewed'),
+      },
+    ],
     ready: [
       {
         name: 'caches',
@@ -156,6 +161,6 @@ try {
   await main();
   process.exit(0);
 } catch (error) {
-  createLogger('info').fatal({ err: error }, error instanceof Error ? error.message : 'The operator ended');
+  createLogger('info').fatal({ err: error }, error instanceof Error ? error.message : 'The operator failed');
   process.exit(1);
 }

@@ -116,7 +116,7 @@ export function readConfig(env: Record<string, string | undefined>, resolvConf =
   const parsed = environment.safeParse(given);
   if (!parsed.success) {
     const problems = parsed.error.issues.map((issue) => `${issue.path.join('.')}: ${issue.message}`);
-    throw new Error(`The operator cannot start, fix these environment variables: ${problems.join('; ')}`);
+    throw new Error(`The operator cannot start. Fix these environment variables: ${problems.join('; ')}`);
   }
   const value = parsed.data;
   return {

@@ -206,7 +206,7 @@ describe('Controller', () => {
     primary.put(thing('a'));
     await eventually(() => runs === 2, 'the retry');
     expect(await metric('controller_runtime_reconcile_panics_total')).toEqual({ '': 1 });
-    expect(lines.some(({ msg }) => msg === 'Reconcile failed by a programming error')).toBe(true);
+    expect(lines.some(({ msg }) => msg === 'Reconcile failed because of a programming error')).toBe(true);
   });
 
   it('looks again after the time asked for, at once when something changes', async () => {

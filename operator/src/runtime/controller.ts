@@ -107,13 +107,13 @@ export class Controller {
       if (signal.aborted) {
         return;
       }
-      this.#log.debug('Caches are in sync, workers start');
+      this.#log.debug('Caches are synced, starting workers');
       const workers = Array.from({ length: concurrency }, () => this.#work(signal));
       await aborted(signal);
       this.#queue.close();
       await Promise.race([Promise.all(workers), sleep(graceMs)]);
       if (this.#running.size > 0) {
-        this.#log.warn({ keys: [...this.#running.keys()] }, 'Stopped before these reconciles ended');
+        this.#log.warn({ keys: [...this.#running.keys()] }, 'Stopped before these reconciles finished');
       }
     } finally {
       this.#queue.close();
@@ -175,7 +175,7 @@ export class Controller {
     const limitMs = this.#options.timeoutMs ?? 60_000;
     const overdue = setTimeout(() => {
       this.#metrics.reconcileTimeouts.inc({ controller: this.name });
-      log.warn({ seconds: limitMs / 1000 }, 'Reconcile takes longer than expected and goes on');
+      log.warn({ seconds: limitMs / 1000 }, 'Reconcile is taking longer than expected and is still running');
     }, limitMs);
     const stop = this.#metrics.reconcileTime.startTimer({ controller: this.name });
     try {
@@ -224,7 +224,7 @@ export class Controller {
     }
     const retryMs = this.#queue.addRateLimited(taken.key, { priority: taken.priority });
     const level = error instanceof KubeApiError && error.isConflict ? 'debug' : 'error';
-    log[level]({ err: error, retryMs }, panic ? 'Reconcile failed by a programming error' : 'Reconcile failed');
+    log[level]({ err: error, retryMs }, panic ? 'Reconcile failed because of a programming error' : 'Reconcile failed');
   }
 
   /** Against changes that no watch tells. Keys whose resource is gone are not kept. */

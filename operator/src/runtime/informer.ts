@@ -209,7 +209,7 @@ export class Informer<T extends KubeObject = KubeObject> implements InformerView
     this.metrics.handlerErrors.inc({ resource: typeName(this.type) });
     this.#log?.error(
       { err: error, resource: typeName(this.type), object: keyString(keyOf(object)) },
-      'A handler, transform or indexer threw',
+      'An informer handler, transform or indexer threw an error',
     );
   }
 
@@ -219,7 +219,7 @@ export class Informer<T extends KubeObject = KubeObject> implements InformerView
     const expected = error instanceof KubeApiError && error.isForbidden && !this.#hasSynced;
     this.#log?.[expected ? 'debug' : 'warn'](
       { err: error, resource: typeName(this.type), retryMs: Math.round(retryMs) },
-      'List or watch failed, trying again',
+      'List or watch failed, retrying',
     );
   }
 

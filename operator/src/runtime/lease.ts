@@ -107,7 +107,7 @@ export class LeaderElector {
         renewTime: this.#time(),
       });
     } catch (error) {
-      this.#options.log?.warn({ err: error }, 'The lease could not be released and will run out');
+      this.#options.log?.warn({ err: error }, 'Failed to release the leader lease, leaving it to expire');
     }
   }
 
@@ -115,7 +115,7 @@ export class LeaderElector {
     const { name, log } = this.#options;
     this.#leading = true;
     this.#client.metrics.leader.set({ name }, 1);
-    log?.info({ lease: name, identity: this.identity }, 'This process leads');
+    log?.info({ lease: name, identity: this.identity }, 'Acquired the leader lease');
     this.#renewing = this.#renew(this.#stopped.signal);
   }
 
@@ -140,7 +140,7 @@ export class LeaderElector {
       const taken = this.#observed !== undefined && specOf(this.#observed.lease).holderIdentity !== this.identity;
       if (late || (!renewed && (taken || performance.now() - this.#renewedAt > renewDeadlineMs))) {
         this.#follow();
-        log?.error({ lease: name, identity: this.identity }, 'The lease is lost, this process must stop');
+        log?.error({ lease: name, identity: this.identity }, 'Lost the leader lease, stopping');
         this.#options.onLost();
         return;
       }
@@ -169,7 +169,7 @@ export class LeaderElector {
       return won;
     } catch (error) {
       const race = error instanceof KubeApiError && (error.isConflict || error.isAlreadyExists);
-      this.#options.log?.[race ? 'debug' : 'warn']({ err: error }, 'The lease could not be taken or renewed');
+      this.#options.log?.[race ? 'debug' : 'warn']({ err: error }, 'Failed to acquire or renew the leader lease');
       return false;
     } finally {
       this.#until = undefined;

@@ -142,7 +142,7 @@ export class Reflector<T extends KubeObject = KubeObject> {
       }
     }
     if (events === 0 && Date.now() - started < SHORT_WATCH_MS && !signal.aborted) {
-      throw new Error(`The watch of ${typeName(this.#type)} ended at once without an event.`);
+      throw new Error(`The watch of ${typeName(this.#type)} closed immediately without an event.`);
     }
   }
 

@@ -118,7 +118,7 @@ export class Rejections {
         const rejection = await rejectedPod(client, workload);
         if (rejection) this.add(rejection);
       } catch (error) {
-        log.warn({ err: error }, 'The events of a workload without a pod cannot be read');
+        log.warn({ err: error }, 'Failed to read the events of a workload that has no pod');
       }
     }
   }

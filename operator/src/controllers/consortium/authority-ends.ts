@@ -13,7 +13,7 @@ export function expiringAuthorities(
   const expired: string[] = [];
   const expiring: string[] = [];
   for (const { name, notAfter } of authorityEnds(observation, only)) {
-    const text = `${name} at ${notAfter.toISOString().slice(0, 10)}`;
+    const text = `${name} on ${notAfter.toISOString().slice(0, 10)}`;
     if (notAfter <= observation.now) expired.push(text);
     else if (notAfter.getTime() - observation.now.getTime() < AUTHORITY_WARNING_MS) expiring.push(text);
   }

@@ -76,7 +76,9 @@ test('at its end the annotations are taken away, and an event says so', async ()
   expect(await watchEmergencies(deps, consortium() as never)).toEqual([]);
   const gone = { [breakGlass.until]: null, [breakGlass.reason]: null, [breakGlass.by]: null };
   expect(patches).toEqual([{ key: { name: 'demo-alpha' }, patch: { metadata: { annotations: gone } } }]);
-  expect(events).toEqual([expect.stringContaining('BreakGlassEnded: the emergency in demo-alpha is over')]);
+  expect(events).toEqual([
+    expect.stringContaining('BreakGlassEnded: Break-glass access to namespace demo-alpha expired'),
+  ]);
 });
 
 test('one that begins is told of once, and so is a debug container', async () => {

@@ -54,10 +54,10 @@ export function emergencies(
     const end = Date.parse(emergency.until);
     const { namespace, until } = emergency;
     if (Number.isNaN(end) || end - now.getTime() > LONGEST_MS) {
-      const message = `the emergency in ${namespace} until "${until}" is refused: it must end within eight hours; ${breakGlass.until} says when`;
+      const message = `Break-glass access to namespace ${namespace} until "${until}" was refused. Set annotation ${breakGlass.until} to a time within the next eight hours.`;
       ended.push({ ...emergency, event: { type: 'Warning', reason: reasons.BreakGlassRefused, message } });
     } else if (end <= now.getTime()) {
-      const message = `the emergency in ${namespace} is over since ${until}: nobody may exec there any more`;
+      const message = `Break-glass access to namespace ${namespace} expired at ${until}. Exec into its pods is denied again.`;
       ended.push({ ...emergency, event: { type: 'Normal', reason: reasons.BreakGlassEnded, message } });
     } else open.push(emergency);
   }

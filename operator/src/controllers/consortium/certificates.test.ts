@@ -82,7 +82,7 @@ describe('an issuer of cert-manager', () => {
     expect(told(known)).toMatchObject({
       kind: 'waiting',
       reason: 'IssuerNotReady',
-      message: 'organization bravo: no issuer',
+      message: 'Organization bravo: no issuer',
     });
     expect(decide(known).steps.map(({ kind }) => kind)).not.toContain('authority');
   });
@@ -132,9 +132,13 @@ describe('an authority that is replaced', () => {
     '';
 
   it('waits for members elsewhere until a person says that they trust it, and gives the words to say so', () => {
-    expect(message(spread())).toContain('to echo; once each trusts it, run: kubectl annotate consortium demo');
+    expect(message(spread())).toContain(
+      'to echo. Once every recipient trusts it, run: kubectl annotate consortium demo',
+    );
     const word = /(quorum-operator\.io\/authority-accepted)=([0-9a-f]{16})/.exec(message(spread()))!;
-    expect(message(spread({ [word[1]!]: `0000000000000000, ${word[2]}` }))).toContain('it begins to issue');
+    expect(message(spread({ [word[1]!]: `0000000000000000, ${word[2]}` }))).toContain(
+      'the new CA starts issuing certificates',
+    );
     expect(message(spread({ [word[1]!]: '0000000000000000' }))).toContain('to echo');
   });
 

@@ -221,7 +221,7 @@ describe('a Consortium', () => {
 
   it('says which node it waits for, and is Ready when all validators are', async () => {
     expect((await condition(name, 'Ready'))?.message).toContain(
-      `waiting for QuorumNode ${name}-alpha/alpha-validator: not found`,
+      `Waiting for QuorumNode ${name}-alpha/alpha-validator: not found`,
     );
     await nodesReady(name);
     await vi.waitFor(async () => expect((await condition(name, 'Ready'))?.status).toBe('True'), {
@@ -319,7 +319,7 @@ describe('a Consortium', () => {
     });
     const stalled = (await condition(name, 'Stalled'))!;
     expect(stalled.reason).toBe('KeyLost');
-    expect(stalled.message).toContain(`Secret ${name}-delta/delta-validator-nodekey is gone`);
+    expect(stalled.message).toContain(`Secret ${name}-delta/delta-validator-nodekey is missing`);
     expect(stalled.message).toContain('docs/runbooks/KeyLost.md');
     expect((await condition(name, 'Ready'))?.status).toBe('False');
     await quiet(name);
@@ -427,7 +427,7 @@ describe('namespaces', () => {
     await deps.events.flush();
     const { items } = await client.list(EVENTS, { namespace: 'default' });
     const adopted = items.filter((event) => event.regarding?.name === name && event.reason === 'NamespaceAdopted');
-    expect(adopted.map((event) => event.note)).toEqual([`took over namespace ${name}-bravo for organization bravo`]);
+    expect(adopted.map((event) => event.note)).toEqual([`Adopted namespace ${name}-bravo for organization bravo.`]);
   });
 
   it('belong to the older of two Consortiums; the other goes on when it is gone', async () => {

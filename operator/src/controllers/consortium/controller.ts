@@ -232,7 +232,7 @@ async function lay(
   );
   return claims.map((claim) => {
     if (!unusable.has(claim.organization.name)) return claim;
-    const message = `the namespace of organization ${claim.organization.name} cannot be prepared; see condition Applied`;
+    const message = `The namespace of organization ${claim.organization.name} cannot be prepared. See condition Applied.`;
     return { ...claim, state: 'blocked', finding: waiting('namespaces', reasons.ReconcileFailed, message) };
   });
 }
@@ -243,11 +243,11 @@ async function layOne(deps: ControllerDeps, consortium: Consortium & KubeObject,
   // A label that was edited is put back without a word; only the first time is an event.
   if (changed && before?.metadata.labels?.[labels.managedBy] !== MANAGED_BY) {
     const [reason, verb] =
-      claim.state === 'create' ? [reasons.NamespaceCreated, 'created'] : [reasons.NamespaceAdopted, 'took over'];
+      claim.state === 'create' ? [reasons.NamespaceCreated, 'Created'] : [reasons.NamespaceAdopted, 'Adopted'];
     deps.events.event(consortium, {
       type: 'Normal',
       reason,
-      message: `${verb} namespace ${claim.namespace} for ${claim.segment ? 'the transaction managers of ' : ''}organization ${claim.organization.name}`,
+      message: `${verb} namespace ${claim.namespace} for ${claim.segment ? 'the Tessera nodes of ' : ''}organization ${claim.organization.name}.`,
     });
   }
   await deps.informers.addNamespace(claim.namespace);

@@ -37,7 +37,7 @@ export const discoverySupported: Policy = ({ consortium }) =>
         stalled(
           'nodes',
           reasons.DiscoveryUnsupported,
-          'spec.discovery Enabled is not supported by this version of the operator: nodes know each other by lists; it cannot be changed, so delete this Consortium, of which no key was made, and create it with discovery: Static',
+          'This operator version does not support spec.discovery: Enabled. Nodes use static peer lists. The field is immutable, so delete this Consortium and recreate it with discovery: Static. No keys have been generated for it.',
         ),
       ]
     : [];
@@ -49,7 +49,7 @@ export const authoritiesUsable: Policy = ({ organizations }) =>
           stalled(
             'certificates',
             reasons.AuthorityInvalid,
-            `Secret ${namespace}/organization-ca: ${authority.message}; restore it from your backup`,
+            `Secret ${namespace}/organization-ca is invalid: ${authority.message.replace(/\.$/, '')}. Restore it from your backup.`,
           ),
         ]
       : [],
@@ -63,7 +63,7 @@ export const authoritiesNotLost: Policy = ({ consortium, organizations }) =>
       stalled(
         'certificates',
         reasons.KeyLost,
-        `Secret ${namespace}/organization-ca, the certificate authority of organization ${name}, is gone and is never made anew, since members trust the old one; restore the Secret with tls.crt and tls.key from your backup (docs/runbooks/KeyLost.md)`,
+        `Secret ${namespace}/organization-ca, the CA of organization ${name}, is missing. The operator does not generate a replacement, because other members trust the existing CA. Restore the Secret with keys tls.crt and tls.key from your backup (docs/runbooks/KeyLost.md).`,
       ),
     ];
   });
@@ -72,7 +72,7 @@ export const issuersReady: Policy = ({ organizations }) =>
   organizations.flatMap(({ name, managed }) =>
     managed?.problem === undefined
       ? []
-      : [waiting('certificates', reasons.IssuerNotReady, `organization ${name}: ${managed.problem}`)],
+      : [waiting('certificates', reasons.IssuerNotReady, `Organization ${name}: ${managed.problem}`)],
   );
 
 /**
@@ -87,7 +87,7 @@ export const authoritiesOwn: Policy = (observation) => {
         stalled(
           'certificates',
           reasons.AuthorityShared,
-          `${shared}; whoever gets a certificate of it opens the transaction managers of all of them: create an Issuer with an authority of its own in each organization's namespace and write issuerRef.kind: Issuer, or remove spec.issuerRef`,
+          `${shared} Any certificate from this CA grants access to Tessera in all of these organizations. Create an Issuer with a separate CA in each organization's namespace and set issuerRef.kind: Issuer, or remove spec.issuerRef.`,
         ),
       ];
 };
@@ -96,13 +96,13 @@ export const authoritiesOwn: Policy = (observation) => {
 export function sharedAuthority({ consortium, organizations }: Observation): string | undefined {
   const { spec } = consortium;
   if (spec.issuerRef?.kind === 'ClusterIssuer')
-    return `spec.issuerRef names ClusterIssuer ${spec.issuerRef.name}, so all organizations share one certificate authority`;
+    return `spec.issuerRef names ClusterIssuer ${spec.issuerRef.name}, so all organizations share one CA.`;
   const owners = new Map<string, string>();
   for (const { name, managed } of organizations) {
     for (const pem of certificatesOf(managed?.bundle ?? '')) {
       const other = owners.get(pem);
       if (other !== undefined && other !== name)
-        return `the issuers of organizations ${other} and ${name} have the same certificate authority`;
+        return `The issuers of organizations ${other} and ${name} use the same CA.`;
       owners.set(pem, name);
     }
   }
@@ -121,7 +121,7 @@ export const keysValid: Policy = (observation) =>
           stalled(
             'nodes',
             reasons.KeyInvalid,
-            `Secret ${namespace}/${name}-nodekey: ${key.message}; correct the Secret or restore it from your backup`,
+            `Secret ${namespace}/${name}-nodekey is invalid: ${key.message.replace(/\.$/, '')}. Correct the Secret or restore it from your backup.`,
           ),
         ]
       : [],
@@ -141,7 +141,7 @@ export const keysNotLost: Policy = (observation, genesis) =>
       stalled(
         'nodes',
         reasons.KeyLost,
-        `${secret} is gone, but ${proof}; a key is never made anew: restore the Secret with key nodekey (64 hex digits) from your backup (docs/runbooks/KeyLost.md)`,
+        `${secret} is missing, but ${proof}. The operator never replaces a node key. Restore the Secret with key nodekey (64 hex digits) from your backup (docs/runbooks/KeyLost.md).`,
       ),
     ];
   });
@@ -155,7 +155,7 @@ export const keysBrought: Policy = ({ consortium, nodes }) => {
       stalled(
         'nodes',
         reasons.KeyRequired,
-        `Secret ${node.namespace}/${node.name}-nodekey does not exist; the genesis is imported, so the key of this validator exists already: create the Secret with key nodekey (64 hex digits) from it (docs/runbooks/KeyRequired.md)`,
+        `Secret ${node.namespace}/${node.name}-nodekey does not exist. A validator of an imported network must keep its existing node key. Create the Secret and store that key under nodekey, as 64 hex digits (docs/runbooks/KeyRequired.md).`,
       ),
     );
 };
@@ -168,7 +168,7 @@ export const keysUnchanged: Policy = (observation) =>
       stalled(
         'nodes',
         reasons.KeyMismatch,
-        `Secret ${node.namespace}/${node.name}-nodekey holds the key of ${found}, but the network knows this validator as ${known}; restore the right Secret from your backup`,
+        `Secret ${node.namespace}/${node.name}-nodekey holds the key for address ${found}, but this validator's address is ${known}. Restore the correct Secret from your backup.`,
       ),
     ];
   });
@@ -182,7 +182,7 @@ export const addressesKnown: Policy = (observation) =>
           waiting(
             'nodes',
             reasons.AddressPending,
-            `waiting for an address of Service ${node.namespace}/${node.name}-p2p`,
+            `Waiting for Service ${node.namespace}/${node.name}-p2p to get a cluster IP.`,
           ),
         ]
       : [],
@@ -248,17 +248,19 @@ function recordedAddress({ consortium }: Observation, node: ObservedNode): strin
 
 function proofOfKey(observation: Observation, genesis: GenesisResolution, node: ObservedNode): string | undefined {
   const address = recordedAddress(observation, node);
-  if (address) return `the network knows it as ${address}`;
-  if (node.volume) return `volume ${node.namespace}/data-${node.name}-0 belongs to it`;
+  if (address) return `the validator already has address ${address}`;
+  if (node.volume) return `the validator already has volume ${node.namespace}/data-${node.name}-0`;
   if (genesis.kind !== 'known') return undefined;
   if (genesis.seats) {
     const seat = genesis.seats[seatName({ organization: node.organization, node: node.name })];
-    return seat && `the genesis has it as ${seat}`;
+    return seat && `the genesis lists the validator as ${seat}`;
   }
   // Nobody wrote down who sat in the genesis. Once the status has recorded it, it has recorded every validator of that time, too.
   if (observation.consortium.status?.genesis) return undefined;
   const unheld = unheldValidators(observation, genesis);
-  return unheld.length > 0 ? `the genesis names ${unheld.join(', ')}, whose key nobody here holds` : undefined;
+  return unheld.length > 0
+    ? `the genesis lists validators with no key in this cluster: ${unheld.join(', ')}`
+    : undefined;
 }
 
 /** Validators of the genesis whose key is neither here nor declared elsewhere. */

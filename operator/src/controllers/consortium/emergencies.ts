@@ -63,7 +63,7 @@ function tell(
   for (const { namespace, by } of open) {
     for (const container of debugContainers(informers.of(PODS).list(namespace))) {
       if (told.includes(container)) continue;
-      const message = `a debug container is in ${container}; the emergency in ${namespace} was declared by ${by}. Delete the pod when it is over`;
+      const message = `A debug container was added to pod ${container}. Break-glass access to namespace ${namespace} was declared by ${by}. Delete the pod when the emergency is over.`;
       events.event(consortium, { type: 'Warning', reason: reasons.BreakGlassUsed, message });
     }
   }

@@ -221,8 +221,8 @@ async function gatherImport(deps: GatherDeps, consortium: Consortium): Promise<I
     const configMap = await deps.client.get(CONFIGMAPS, { namespace, name });
     const file = configMap && configMapFile(configMap, key);
     if (!file) {
-      const problem = configMap ? `has no key ${key}; add it` : 'does not exist; create it';
-      return { kind: 'missing', message: `${where} ${problem} with the genesis.json of the network` };
+      const problem = configMap ? `has no key ${key}. Add the key` : 'does not exist. Create it';
+      return { kind: 'missing', message: `${where} ${problem} with the network's genesis.json.` };
     }
     const text = held(() => decodeGenesisFile(file));
     return text.kind === 'present' ? { kind: 'text', text: text.value } : text;
@@ -230,7 +230,7 @@ async function gatherImport(deps: GatherDeps, consortium: Consortium): Promise<I
     if (!(error instanceof KubeApiError && error.isForbidden)) throw error;
     return {
       kind: 'missing',
-      message: `${where} may not be read by the operator; put it into an organization's namespace`,
+      message: `${where} is not readable with the operator's permissions. Move it to an organization's namespace.`,
     };
   }
 }
@@ -250,7 +250,7 @@ function heldNodeKey(secret: KubeObject | undefined): Held<NodeIdentity> {
     const identity = nodeIdentity(nodekey);
     const address = secretText(secret, 'address')?.trim().toLowerCase();
     if (address !== undefined && address !== identity.address) {
-      throw new Error(`its address is ${address}, but its nodekey is that of ${identity.address}`);
+      throw new Error(`key address is ${address}, but the address derived from nodekey is ${identity.address}`);
     }
     return identity;
   });

@@ -51,7 +51,7 @@ describe('the consensus of an import', () => {
     const spec = { consensus: { algorithm: 'IBFT', blockPeriodSeconds: 1 } };
     const legacy = genesis({ istanbul: {} });
     expect(decide(importing(legacy, { spec })).findings[0]?.message).toContain(
-      'move it to spec.geth.blockPeriodSeconds',
+      'Move it to spec.geth.blockPeriodSeconds',
     );
     expect(decide(importing(legacy, { spec: { ...spec, geth: { blockPeriodSeconds: 1 } } })).findings).toEqual([]);
   });

@@ -18,7 +18,7 @@ export function parseWithFlags(text: string, { geth = {} }: ConsortiumSpec): Imp
 
 /** The genesis that `spec.genesis.import` names, or why it cannot be used. */
 export function readImport({ consortium: { spec }, imported }: Observation): ImportedGenesis | Finding {
-  const source = imported ?? { kind: 'missing', message: 'spec.genesis.import was not read' };
+  const source = imported ?? { kind: 'missing', message: 'spec.genesis.import has not been read.' };
   if (source.kind === 'missing') return waiting('genesis', reasons.GenesisSourceNotFound, source.message);
   const parsed = source.kind === 'text' ? parseWithFlags(source.text, spec) : source;
   if (parsed.kind === 'invalid')
@@ -26,7 +26,7 @@ export function readImport({ consortium: { spec }, imported }: Observation): Imp
   if (parsed.algorithm === 'Unknown')
     return stalled('genesis', reasons.ConsensusUnsupported, parsed.verdicts[0]?.message ?? UNSUPPORTED.Raft);
   if (parsed.chainId !== spec.chainId) {
-    const message = `spec.chainId is ${spec.chainId}, but the imported genesis has chain ID ${parsed.chainId}; correct one of them (the value of --networkid belongs in spec.networkId)`;
+    const message = `spec.chainId is ${spec.chainId}, but the imported genesis has chain ID ${parsed.chainId}. Correct one of them. The value of --networkid belongs in spec.networkId.`;
     return stalled('genesis', reasons.ChainIdMismatch, message);
   }
   const mismatch = consensusMismatch(spec.consensus, parsed);
@@ -43,16 +43,16 @@ function consensusMismatch(
     ...consensus.flatMap((step) => step.algorithm ?? []),
   ];
   if (!algorithms.includes(algorithm))
-    return `spec.consensus.algorithm is ${algorithm}, but the imported genesis uses ${effective.algorithm}; set it to ${effective.algorithm}`;
+    return `spec.consensus.algorithm is ${algorithm}, but the imported genesis uses ${effective.algorithm}. Set it to ${effective.algorithm}.`;
   const contradictions = (Object.keys(settings) as (keyof typeof settings)[]).flatMap((name) => {
     const value = settings[name];
     if (value === undefined || value === consensusDefaults[name]) return [];
     if (consensus.some((step) => step[name] === value)) return [];
-    const remedy = effective.fromFlags.some((flag) => flag === name) ? `move it to spec.geth.${name}` : 'remove it';
-    return `spec.consensus.${name} is ${value}, there it is ${consensus[0]?.[name] ?? 'absent'}: ${remedy}`;
+    const remedy = effective.fromFlags.some((flag) => flag === name) ? `Move it to spec.geth.${name}` : 'Remove it';
+    return `spec.consensus.${name} is ${value}, but in the genesis it is ${consensus[0]?.[name] ?? 'not set'}. ${remedy}.`;
   });
   return contradictions.length > 0
-    ? `the imported genesis has other settings: ${contradictions.join('; ')}`
+    ? `The spec conflicts with the imported genesis. ${contradictions.join(' ')}`
     : undefined;
 }
 
@@ -83,5 +83,5 @@ export function sourceChange({ consortium, imported }: Observation, sha256: stri
   const parsed = imported.kind === 'text' ? parseWithFlags(imported.text, consortium.spec) : imported;
   if (parsed.kind === 'genesis' && parsed.sha256 === sha256) return undefined;
   const now = parsed.kind === 'genesis' ? `has SHA-256 ${parsed.sha256}` : `is not valid (${parsed.message})`;
-  return `the source in spec.genesis.import ${now}, but the network runs on the genesis with SHA-256 ${sha256}, so the change is not applied; restore the source, and use spec.transitions to change consensus settings`;
+  return `The source in spec.genesis.import ${now}, but the network runs on the genesis with SHA-256 ${sha256}. The change is not applied. Restore the source, and use spec.transitions to change consensus settings.`;
 }

@@ -62,12 +62,12 @@ function fixedGenesis(
   if (foreign) {
     const [expected, where] = recorded
       ? [recorded, 'status.genesis.sha256']
-      : [stored[0]!.sha256, `that of namespace ${stored[0]!.namespace}`];
+      : [stored[0]!.sha256, `the SHA-256 of the copy in namespace ${stored[0]!.namespace}`];
     return pending(
       stalled(
         'genesis',
         reasons.GenesisConflict,
-        `ConfigMap ${foreign.namespace}/${observation.consortium.metadata.name}-genesis has SHA-256 ${foreign.sha256}, but ${where} is ${expected}; delete the wrong ConfigMap and the operator writes the right one`,
+        `ConfigMap ${foreign.namespace}/${observation.consortium.metadata.name}-genesis has SHA-256 ${foreign.sha256}, but ${where} is ${expected}. Delete the incorrect ConfigMap, and the operator recreates it.`,
       ),
     );
   }
@@ -102,7 +102,7 @@ function storedCopies({ organizations, consortium }: Observation): StoredCopy[] 
     const genesis = parseWithFlags(text, consortium.spec);
     return genesis.kind === 'genesis'
       ? { namespace, sha256: genesis.sha256, genesis }
-      : { namespace, sha256: 'of no genesis at all' };
+      : { namespace, sha256: 'unknown (not a valid genesis)' };
   });
 }
 
@@ -118,7 +118,7 @@ function recordedGenesis(
     stalled(
       'genesis',
       reasons.KeyLost,
-      `no ConfigMap ${observation.consortium.metadata.name}-genesis is left, and the genesis cannot be computed again with SHA-256 ${recorded}; restore the ConfigMap with keys genesis.json and configHash in one organization's namespace from your backup (docs/runbooks/KeyLost.md)`,
+      `ConfigMap ${observation.consortium.metadata.name}-genesis is missing from every namespace, and the genesis with SHA-256 ${recorded} cannot be regenerated. Restore the ConfigMap with keys genesis.json and configHash from your backup into one organization's namespace (docs/runbooks/KeyLost.md).`,
     ),
   );
 }
@@ -135,7 +135,7 @@ function adoptedGenesis(
       stalled(
         'genesis',
         reasons.ChainIdMismatch,
-        `spec.chainId is ${chainId}, but ${where} has chain id ${stored?.chainId ?? 'none'}; ${undo}`,
+        `spec.chainId is ${chainId}, but ${where} has ${stored ? `chain ID ${stored.chainId}` : 'no chain ID'}. ${undo}`,
       ),
     );
   }
@@ -144,14 +144,15 @@ function adoptedGenesis(
       stalled(
         'genesis',
         reasons.GenesisConflict,
-        `the spec gives a genesis with configHash ${candidate.configHash}, but ${where} has ${stored.configHash}; ${undo}`,
+        `The spec produces a genesis with configHash ${candidate.configHash}, but ${where} has ${stored.configHash}. ${undo}`,
       ),
     );
   }
   return known(observation, stored);
 }
 
-const undo = 'apply the Consortium as it was, or use a name and namespaces of their own for a new network';
+const undo =
+  'Apply the Consortium with its original spec, or use a different name and different namespaces for a new network.';
 
 function known(observation: Observation, genesis: ImportedGenesis): KnownGenesis {
   const { json: text, sha256, configHash, chainId, validators } = genesis;
@@ -193,13 +194,14 @@ function createdGenesis(observation: Observation): GenesisResolution {
   const { spec } = consortium;
   const { algorithm } = spec.consensus;
   const create = spec.genesis.create;
-  if (!create) return pending(stalled('genesis', reasons.GenesisInvalid, 'spec.genesis has neither create nor import'));
+  if (!create)
+    return pending(stalled('genesis', reasons.GenesisInvalid, 'spec.genesis must set either create or import.'));
   if (algorithm === 'Raft') {
     return pending(
       stalled(
         'genesis',
         reasons.ConsensusUnsupported,
-        'spec.consensus.algorithm is Raft, for which this operator makes no genesis; use QBFT',
+        'spec.consensus.algorithm is Raft, but the operator cannot create a Raft genesis. Use QBFT.',
       ),
     );
   }
@@ -209,7 +211,7 @@ function createdGenesis(observation: Observation): GenesisResolution {
       waiting(
         'genesis',
         reasons.GenesisPending,
-        `the genesis needs the keys of all validators; missing: ${addresses.missing.join(', ')}`,
+        `The genesis needs the keys of all validators. Missing: ${addresses.missing.join(', ')}.`,
       ),
     );
   }

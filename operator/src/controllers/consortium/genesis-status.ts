@@ -19,19 +19,19 @@ export function genesisReady(observation: Observation, decision: Decision): Doma
       type,
       status: 'False',
       reason: reasons.GenesisPending,
-      message: 'the genesis is not stored in every namespace yet',
+      message: 'The genesis is not stored in every namespace yet.',
     };
   }
   const foreign = foreignBlocks(observation);
   if (foreign !== undefined) return { type, status: 'False', reason: reasons.GenesisConflict, message: foreign };
   const questionable = genesis.verdicts.filter(({ verdict }) => verdict !== 'Safe');
-  const identity = `chain ${genesis.chainId}, SHA-256 ${genesis.sha256}`;
+  const identity = `Chain ID ${genesis.chainId}, SHA-256 ${genesis.sha256}`;
   if (questionable.length === 0) return { type, status: 'True', reason: reasons.GenesisStored, message: identity };
   const list = verdictRecords(questionable)
     .slice(0, 16)
     .map(({ setting, verdict, message }) => `${verdict}: ${setting}: ${message}`)
     .join('; ');
-  return { type, status: 'True', reason: reasons.GenesisRisky, message: `${identity}; verdicts: ${list}` };
+  return { type, status: 'True', reason: reasons.GenesisRisky, message: `${identity}. Settings to review: ${list}` };
 }
 
 export const GENESIS_SOURCE = 'GenesisSourceMatches';
@@ -86,7 +86,7 @@ function foreignBlocks(observation: Observation): string | undefined {
     return found === undefined || found === hash ? [] : [`QuorumNode ${namespace}/${name} has ${found}`];
   });
   if (reported.length === 0) return undefined;
-  return `block 0 differs: ${hash === undefined ? '' : `the network has ${hash}, but `}${reported.join(', ')}`;
+  return `The hash of block 0 differs: ${hash === undefined ? '' : `the network has ${hash}, but `}${reported.join(', ')}.`;
 }
 
 const SEVERITY = { Fatal: 0, Risky: 1, Safe: 2 } as const;

@@ -60,7 +60,8 @@ export async function gatherManaged(
     if (!unavailable(error)) throw error;
     return { issuer, problem: `cert-manager cannot be used: ${(error as KubeApiError).message}` };
   }
-  if (!certificate) return { issuer, problem: 'cert-manager is not installed: the API server knows no Certificates' };
+  if (!certificate)
+    return { issuer, problem: 'cert-manager is not installed: the API server has no Certificate resource.' };
   const secrets = namespaces
     .flatMap((one) => deps.informers.of(SECRETS).list(one))
     .filter(({ type }) => type === 'kubernetes.io/tls');
@@ -75,7 +76,7 @@ export async function gatherManaged(
 function problemOf(certificate: KubeObject, secret: KubeObject | undefined, namespace: string): string {
   const where = `Certificate ${namespace}/${PROBE}`;
   if (secretText(secret, 'tls.crt')) {
-    return `${where} came without ca.crt: its issuer does not say by which authority its certificates are verified; use one that does (CA, Vault)`;
+    return `${where} was issued without ca.crt, so its CA is unknown. Use an issuer that provides ca.crt, such as CA or Vault.`;
   }
   const conditions = (certificate.status?.conditions ?? []) as { type: string; status: string; message?: string }[];
   const ready = conditions.find(({ type, status }) => type === 'Ready' && status !== 'True');

@@ -36,7 +36,7 @@ async function performStep(deps: PerformDeps, consortium: Consortium, decision: 
       if (created)
         note(
           reasons.AuthorityCreated,
-          `certificate authority of organization ${organization}: Secret ${namespace}/organization-ca`,
+          `Created the CA of organization ${organization} in Secret ${namespace}/organization-ca.`,
         );
       return;
     }
@@ -48,7 +48,7 @@ async function performStep(deps: PerformDeps, consortium: Consortium, decision: 
       if (created)
         note(
           reasons.NodeKeyCreated,
-          `key of validator ${key.address}: Secret ${namespace}/${node}-nodekey; back it up`,
+          `Created the node key of validator ${key.address} in Secret ${namespace}/${node}-nodekey. Back up this Secret.`,
         );
       return;
     }
@@ -68,7 +68,10 @@ async function performStep(deps: PerformDeps, consortium: Consortium, decision: 
       const restored = consortium.status?.genesis?.sha256 === decision.genesis.sha256;
       const reason = restored ? reasons.GenesisRestored : reasons.GenesisCreated;
       if (created)
-        note(reason, `genesis with SHA-256 ${decision.genesis.sha256}: ConfigMap ${namespace}/${name}-genesis`);
+        note(
+          reason,
+          `Stored the genesis with SHA-256 ${decision.genesis.sha256} in ConfigMap ${namespace}/${name}-genesis.`,
+        );
       return;
     }
   }

@@ -47,7 +47,7 @@ async function take(
   const note = taken && notes[decision.kind];
   if (note) {
     const [reason, words] = note;
-    const message = `certificate authority of organization ${organization}, Secret ${namespace}/${secret.metadata.name}: ${words}`;
+    const message = `CA of organization ${organization} (Secret ${namespace}/${secret.metadata.name}): ${words}`;
     deps.events.event(consortium, { type: 'Normal', reason, message });
   }
 }
@@ -55,15 +55,15 @@ async function take(
 const notes: Record<string, readonly [Reason, string] | undefined> = {
   backdate: [
     reasons.AuthorityRotationFinished,
-    'its certificate was not yet valid and was signed again with the same key; back the Secret up, and give the new certificate to members in other clusters',
+    'The CA certificate was not yet valid and was re-signed with the same key. Back up the Secret, and send the new certificate to members in other clusters.',
   ],
   begin: [
     reasons.AuthorityRotationBegun,
-    'a new one is made and will issue once everybody trusts it; back the Secret up',
+    'A new CA was created. It starts issuing certificates once it is trusted everywhere. Back up the Secret.',
   ],
   switch: [
     reasons.AuthoritySwitched,
-    'the new one issues; the old key is gone, the old certificate trusted for a while',
+    'The new CA now issues certificates. The old key was deleted. The old certificate remains trusted until the rotation finishes.',
   ],
-  finish: [reasons.AuthorityRotationFinished, 'the old one is trusted no more'],
+  finish: [reasons.AuthorityRotationFinished, 'The old CA is no longer trusted.'],
 };

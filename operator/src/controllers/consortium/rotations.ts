@@ -35,8 +35,8 @@ export function rotationMessage(observation: Observation): string | undefined {
 function sentence(observation: Observation, { organization, namespace, decision }: OrganizationRotation) {
   const state = observation.organizations.find(({ name }) => name === organization)?.rotation?.state;
   if (!state) return undefined;
-  const what = `organization ${organization} gets a new certificate authority`;
+  const what = `Organization ${organization} is rotating to a new CA`;
   if (decision.kind !== 'wait' || decision.reason.kind !== 'awaited') return rotationSentence(what, decision);
   const fingerprint = shortFingerprint(certificatesOf(state.next!)[0]!);
-  return `${what}: give the bundle in ConfigMap ${namespace}/organization-ca to ${named(decision.reason.who)}; once each trusts it, run: kubectl annotate consortium ${observation.consortium.metadata.name} --overwrite ${ACCEPTED_ANNOTATION}=${fingerprint}`;
+  return `${what}. Send the bundle in ConfigMap ${namespace}/organization-ca to ${named(decision.reason.who)}. Once every recipient trusts it, run: kubectl annotate consortium ${observation.consortium.metadata.name} --overwrite ${ACCEPTED_ANNOTATION}=${fingerprint}`;
 }

@@ -74,7 +74,7 @@ describe('the hash of block 0', () => {
     expect(status(changed).genesis?.hash).toBe(own);
     expect(condition(changed, 'GenesisReady')).toMatchObject({ status: 'False', reason: 'GenesisConflict' });
     expect(condition(changed, 'GenesisReady')?.message).toBe(
-      `block 0 differs: the network has ${own}, but QuorumNode demo-bravo/bravo-validator has ${other}`,
+      `The hash of block 0 differs: the network has ${own}, but QuorumNode demo-bravo/bravo-validator has ${other}.`,
     );
     const undecided = reporting({ 'alpha-validator': own, 'bravo-validator': other });
     expect(status(undecided).genesis).not.toHaveProperty('hash');
@@ -126,13 +126,13 @@ describe('status', () => {
       'a QuorumNode that does not exist',
       (o) => withNode(o, 'bravo-validator', { quorumNode: undefined }),
       'ValidatorsNotReady',
-      'waiting for QuorumNode demo-bravo/bravo-validator: not found',
+      'Waiting for QuorumNode demo-bravo/bravo-validator: not found',
     ],
     [
       'a QuorumNode that is not Ready',
       (o) => withNode(o, 'bravo-validator', { quorumNode: quorumNode(false) }),
       'ValidatorsNotReady',
-      'waiting for QuorumNode demo-bravo/bravo-validator: PodStarting: the pod starts',
+      'Waiting for QuorumNode demo-bravo/bravo-validator: PodStarting: the pod starts',
     ],
     [
       'a genesis that is not stored',
@@ -207,7 +207,7 @@ describe('status', () => {
     expect(condition(expiring, 'Ready')).toMatchObject({ status: 'True' });
     const expired = { ...expiring, now: new Date(now.getTime() + 31 * 86_400_000) };
     expect(condition(expired, 'CertificatesValid')).toMatchObject({ status: 'False', reason: 'CertificateExpired' });
-    expect(condition(expired, 'Ready')?.message).toContain('organization alpha at 2026-03-31');
+    expect(condition(expired, 'Ready')?.message).toContain('organization alpha on 2026-03-31');
   });
 
   it('counts validators elsewhere apart', () => {
@@ -296,7 +296,7 @@ describe('status', () => {
       [
         'an object that is invalid, without quoting it',
         refused(422, 'Invalid'),
-        'PATCH /api/v1/x: the API server calls the object invalid',
+        'PATCH /api/v1/x: the API server rejected the object as invalid',
       ],
     ])('tells of %s and forgets nothing', (_, error, message) => {
       const { recorded, next } = failure(error);

@@ -117,7 +117,8 @@ export function statusOfSuspended(consortium: Consortium, now: Date, emergency?:
   const conditions = emergency
     ? setCondition(recorded, { ...emergency, observedGeneration: consortium.metadata.generation ?? 0 }, now)
     : removeCondition(recorded, BREAK_GLASS);
-  const message = 'spec.suspend is true: nothing is looked at or changed until it is removed; what runs keeps running';
+  const message =
+    'Reconciliation is paused because spec.suspend is true. Running pods keep running. Remove the field to resume.';
   const watched = { ...consortium, status: { ...consortium.status, conditions } };
   return withReadiness(watched, { kind: 'suspended', reason: reasons.Suspended, message }, now);
 }
@@ -138,7 +139,7 @@ function failureMessage(error: unknown): string | undefined {
   if (!(error instanceof KubeApiError)) return error instanceof Error ? error.message : String(error);
   if (error.isForbidden) return error.message;
   return error.isInvalid
-    ? `${error.request}: the API server calls the object invalid; see the log of the operator`
+    ? `${error.request}: the API server rejected the object as invalid. See the operator's log.`
     : undefined;
 }
 
@@ -157,7 +158,7 @@ export function verdictOf(observation: Observation, decision: Decision): Verdict
     return {
       kind: 'progressing',
       reason: reasons.GenesisPending,
-      message: 'the genesis is not stored in every namespace yet',
+      message: 'The genesis is not stored in every namespace yet.',
     };
   }
   const transition = decision.forks && transitionReady(observation, decision.forks);
@@ -171,7 +172,7 @@ export function verdictOf(observation: Observation, decision: Decision): Verdict
     return {
       kind: 'progressing',
       reason: reasons.ValidatorsNotReady,
-      message: `waiting for ${waiting.slice(0, NAMED).join('; ')}${more}`,
+      message: `Waiting for ${waiting.slice(0, NAMED).join('; ')}${more}`,
     };
   }
   return { kind: 'ready', reason: reasons.Running, message: summary(observation) };
@@ -181,7 +182,7 @@ function notReady({ namespace, name, quorumNode }: ObservedNode): string | undef
   if (!quorumNode) return `QuorumNode ${namespace}/${name}: not found`;
   const ready = getCondition(quorumNode.status?.conditions as Condition[] | undefined, 'Ready');
   if (ready?.status === 'True') return undefined;
-  return `QuorumNode ${namespace}/${name}: ${ready ? `${ready.reason}: ${ready.message}` : 'not seen by its controller yet'}`;
+  return `QuorumNode ${namespace}/${name}: ${ready ? `${ready.reason}: ${ready.message}` : 'not reconciled yet'}`;
 }
 
 function namespacesReady(decision: Decision): DomainCondition {
@@ -192,7 +193,7 @@ function namespacesReady(decision: Decision): DomainCondition {
         type: 'NamespacesReady',
         status: 'True',
         reason: reasons.NamespacesPrepared,
-        message: 'every organization hosted here has its namespace',
+        message: 'Every hosted organization has its namespace.',
       };
 }
 
@@ -205,7 +206,7 @@ function certificatesValid(observation: Observation, decision: Decision): Domain
       type,
       status: 'False',
       reason: reasons.CertificatesPending,
-      message: 'certificate authorities are not made yet',
+      message: "The organizations' CAs have not been created yet.",
     };
   }
   const { expired, expiring } = expiringAuthorities(observation);
@@ -214,27 +215,27 @@ function certificatesValid(observation: Observation, decision: Decision): Domain
   const unreadable = remoteAuthorities(observation).filter(({ notAfter }) => notAfter === undefined);
   if (unreadable.length > 0) {
     const names = unreadable.map(({ organization }) => organization).join(', ');
-    const message = `spec.organizations[].remote.caBundle of ${names} is no bundle of PEM certificates; ask for it again`;
+    const message = `spec.organizations[].remote.caBundle of ${names} is not a bundle of PEM certificates. Request the bundle again.`;
     return { type, status: 'False', reason: reasons.CertificateInvalid, message };
   }
   const premature = prematureAuthorities(observation);
   if (premature.length > 0) {
-    const message = `CA certificates are not yet valid: ${premature.join(', ')}; check the clock of whoever issued them`;
+    const message = `CA certificates are not yet valid: ${premature.join(', ')}. Check the clock of the system that issued them.`;
     return { type, status: 'False', reason: reasons.CertificateInvalid, message };
   }
   const rotating = rotationMessage(observation);
   if (rotating !== undefined) return { type, status: 'True', reason: reasons.AuthorityRotating, message: rotating };
   if (expiring.length > 0) {
-    const message = `certificate authorities expire soon: ${expiring.join(', ')}`;
+    const message = `CA certificates expire soon: ${expiring.join(', ')}.`;
     return { type, status: 'True', reason: reasons.CertificateExpiring, message };
   }
   const shared = sharedAuthority(observation);
   if (shared !== undefined) return { type, status: 'True', reason: reasons.AuthorityShared, message: shared };
-  return { type, status: 'True', reason: reasons.CertificatesValid, message: 'every certificate authority is valid' };
+  return { type, status: 'True', reason: reasons.CertificatesValid, message: 'All CA certificates are valid.' };
 }
 
 function expiredMessage(expired: readonly string[]): string {
-  return `certificate authorities expired: ${expired.join(', ')}; no certificate of theirs is trusted any more`;
+  return `CA certificates expired: ${expired.join(', ')}. Certificates that they issued are no longer trusted.`;
 }
 
 function validatorRecords(observation: Observation): ConsortiumStatus['validators'] {

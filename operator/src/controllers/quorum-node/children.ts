@@ -157,7 +157,7 @@ async function nodesAuthority(
   if (authority) return { ...authority, bundle: authorities.organization };
   if (!isSame(manager, managerOf(node))) return undefined;
   throw new AuthorityMissingError(
-    `waiting for Secret ${key.namespace}/${key.name}, the authority of nodes that TesseraNode ${manager.name} makes`,
+    `Waiting for TesseraNode ${manager.name} to create Secret ${key.namespace}/${key.name}, the CA for its nodes' client certificates.`,
   );
 }
 

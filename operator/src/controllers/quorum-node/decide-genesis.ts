@@ -12,7 +12,7 @@ export const genesisExists: Policy = ({ consortium, genesis }) =>
     ? undefined
     : waiting(
         reasons.GenesisNotReady,
-        `The genesis of Consortium ${consortium.metadata.name} is not there yet; see the conditions of the Consortium.`,
+        `The genesis of Consortium ${consortium.metadata.name} is not available yet. See the Consortium's conditions.`,
       );
 
 /** A start on a genesis that geth cannot run would only end the chance to correct it. */
@@ -27,7 +27,7 @@ export const genesisRunsHere: Policy = ({ node, consortium, genesis, statefulSet
   if (!genesis?.effective?.requiresTessera || node.spec.tesseraRef) return undefined;
   return stalled(
     reasons.TesseraMismatch,
-    'The genesis requires Tessera at every node, and this node has no spec.tesseraRef; see status.genesis.verdicts of the Consortium.',
+    'The genesis requires Tessera on every node, but this node has no spec.tesseraRef. See status.genesis.verdicts of the Consortium.',
     'start',
   );
 };
@@ -38,17 +38,17 @@ export const dataFits: Policy = (observation) => {
   if (!node.spec.adopt || !genesis || wasStarted(observation) || adoption?.kind === 'fits') return undefined;
   if (adoption?.kind === 'refused') return stalled(reasons.DataRefused, adoption.message, 'start');
   if (adoption?.kind === 'used') return waiting(reasons.DataInUse, adoption.message, 'start');
-  return waiting(reasons.DataUnderProof, adoption?.message ?? 'The data is being looked at.', 'start');
+  return waiting(reasons.DataUnderProof, adoption?.message ?? 'The chain data is being validated.', 'start');
 };
 
 /** A first start waits until the Consortium no longer replaces its imported genesis. See `requestedGenesis`. */
 export const genesisFinal: Policy = ({ consortium, genesisUnconfirmed, statefulSet }) => {
   if (!consortium || !genesisUnconfirmed || statefulSet) return undefined;
   const ready = getCondition(consortium.status?.conditions as Condition[] | undefined, 'GenesisReady');
-  const why = ready?.status === 'False' ? `: ${ready.message}` : '';
+  const why = ready?.status === 'False' ? ` ${ready.message}` : '';
   return waiting(
     reasons.GenesisNotReady,
-    `Consortium ${consortium.metadata.name} has not confirmed its imported genesis${why}.`,
+    `Consortium ${consortium.metadata.name} has not confirmed its imported genesis.${why}`,
     'start',
   );
 };

@@ -30,7 +30,7 @@ export const archivesAsValidator: Policy = (observation) => {
   if (!isDeclaredValidator(observation)) return undefined;
   return stalled(
     reasons.RoleMismatch,
-    `Consortium ${observation.consortium!.metadata.name} declares this node a validator, and it is a Member with gcMode Full, which forgets final blocks when it is killed. Create it again with role Validator, leave gcMode out, or take it out of spec.validators of the Consortium.`,
+    `Consortium ${observation.consortium!.metadata.name} declares this node as a validator, but it is a Member with gcMode Full, which loses finalized blocks when geth is killed. Recreate the node with role Validator, remove gcMode, or remove the node from the Consortium's spec.validators.`,
     'template',
   );
 };
@@ -40,7 +40,7 @@ const tracesAsMemberOnly: Policy = (observation) =>
   observation.node.spec.rpc.tracing?.enabled && isDeclaredValidator(observation)
     ? stalled(
         reasons.RoleMismatch,
-        `Consortium ${observation.consortium!.metadata.name} declares this node a validator, and validators do not trace. Remove spec.rpc.tracing, or take the node out of spec.validators of the Consortium.`,
+        `Consortium ${observation.consortium!.metadata.name} declares this node as a validator, and tracing is not allowed on validators. Remove spec.rpc.tracing, or remove the node from the Consortium's spec.validators.`,
         'template',
       )
     : undefined;
@@ -51,8 +51,8 @@ export const imageKnown: Policy = (observation) =>
     : stalled(
         reasons.ImageMissing,
         observation.node.spec.environment === 'Development'
-          ? 'spec.image is not set and the operator has no default (DEFAULT_QUORUM_IMAGE); set one of them.'
-          : 'spec.image is not set; outside environment Development it must name an image by digest.',
+          ? 'spec.image is not set, and the operator has no default image (DEFAULT_QUORUM_IMAGE). Set one of them.'
+          : 'spec.image is not set. Outside the Development environment, it must name an image by digest.',
         'template',
       );
 
@@ -71,7 +71,7 @@ export const authoritiesExist: Policy = ({ node, consortium, authorities }) => {
   const missing = authorities.organization ? 'operator-ca' : 'organization-ca';
   return waiting(
     reasons.OrganizationNotPrepared,
-    `ConfigMap ${missing} does not exist in namespace ${node.metadata.namespace} yet; the Consortium's controller makes it.`,
+    `ConfigMap ${missing} does not exist in namespace ${node.metadata.namespace} yet. Waiting for the Consortium controller to create it.`,
     'children',
   );
 };
@@ -85,10 +85,10 @@ export const keyValid: Policy = ({ node, keyProblem }) =>
 export const keyNotLost: Policy = ({ node, consortium, authorities, identity }) => {
   const known = node.status?.address;
   if (!consortium || !authorities.organization || !known || identity?.address === known) return undefined;
-  const found = identity ? `holds another key, of address ${identity.address}` : 'is gone';
+  const found = identity ? `holds a different key, for address ${identity.address}` : 'is missing';
   return stalled(
     reasons.KeyLost,
-    `Secret ${node.metadata.name}-nodekey ${found}. The node is known to the network as ${known}, and a key is never made anew: restore the Secret from your backup. To give the node up, delete this resource and create it under another name.`,
+    `Secret ${node.metadata.name}-nodekey ${found}. The node's address is ${known}, and the operator never replaces a node key. Restore the Secret from your backup. To abandon the node, delete this QuorumNode and create one with a different name.`,
     'template',
   );
 };
@@ -98,13 +98,15 @@ export const keyExists: Policy = (observation) => {
   if (observation.node.spec.adopt) {
     return waiting(
       reasons.KeyRequired,
-      `Secret ${observation.node.metadata.name}-nodekey does not exist; the node is taken over (spec.adopt), so its key exists already: create the Secret with key nodekey (64 hex digits) from it.`,
+      `Secret ${observation.node.metadata.name}-nodekey does not exist. An adopted node (spec.adopt) must keep its existing node key. Create the Secret and store that key under nodekey, as 64 hex digits.`,
     );
   }
-  const maker = isDeclaredValidator(observation) ? "the Consortium's controller makes it" : 'it is being made';
+  const maker = isDeclaredValidator(observation)
+    ? 'Waiting for the Consortium controller to create it'
+    : 'It is being created';
   return waiting(
     reasons.NodeKeyNotReady,
-    `Secret ${observation.node.metadata.name}-nodekey does not exist yet; ${maker}.`,
+    `Secret ${observation.node.metadata.name}-nodekey does not exist yet. ${maker}.`,
   );
 };
 
@@ -123,13 +125,13 @@ export const signerUsable: Policy = ({ node, consortium, signer, signerKeeper })
   if (!signer) {
     return waiting(
       reasons.SignerNotFound,
-      `HsmSigner ${name} does not exist in namespace ${node.metadata.namespace}; create it, or correct spec.signerRef.name.`,
+      `HsmSigner ${name} does not exist in namespace ${node.metadata.namespace}. Create it, or correct spec.signerRef.name.`,
     );
   }
   if (signer.spec.organization !== node.spec.organization) {
     return stalled(
       reasons.SignerMismatch,
-      `HsmSigner ${name} belongs to organization ${signer.spec.organization}, the node to ${node.spec.organization}.`,
+      `HsmSigner ${name} belongs to organization ${signer.spec.organization}, but this node belongs to ${node.spec.organization}.`,
       'template',
     );
   }
@@ -138,12 +140,12 @@ export const signerUsable: Policy = ({ node, consortium, signer, signerKeeper })
   if (signer.spec.database.embedded && signerKeeper !== undefined && signerKeeper !== node.metadata.name) {
     return stalled(
       reasons.SignerMismatch,
-      `HsmSigner ${name} has an embedded database, which is on the volume of QuorumNode ${signerKeeper}: another node would count nonces of the same account by itself. Write database.provision or database.postgres in the HsmSigner, so that both nodes use one database.`,
+      `HsmSigner ${name} has an embedded database on the volume of QuorumNode ${signerKeeper}. A second node would assign nonces for the same accounts independently. Set database.provision or database.postgres in the HsmSigner so that both nodes share one database.`,
       'template',
     );
   }
   if (!signer.status?.token || (signer.status.accounts ?? []).length === 0) {
-    return waiting(reasons.SignerNotReady, `HsmSigner ${name} has no token with accounts yet; see its conditions.`);
+    return waiting(reasons.SignerNotReady, `HsmSigner ${name} has no token with accounts yet. See its conditions.`);
   }
   return undefined;
 };
@@ -153,22 +155,23 @@ export const tesseraUsable: Policy = ({ node, consortium, tessera, signer, state
   const { name, namespace = node.metadata.namespace } = node.spec.tesseraRef;
   const segment = tesseraNamespaceOf(consortium, organizationOf(node, consortium));
   if (namespace !== node.metadata.namespace && namespace !== segment) {
-    const instead = segment ?? 'none, since its organization has no namespace for transaction managers';
+    const instead =
+      segment === undefined ? '. The organization has no separate Tessera namespace' : `, or set it to ${segment}`;
     return stalled(
       reasons.TesseraMismatch,
-      `spec.tesseraRef.namespace is ${namespace}, but a node's transaction manager is its own organization's: leave it out, or write ${instead}.`,
+      `spec.tesseraRef.namespace is ${namespace}, but a node can only use its own organization's Tessera. Remove the field${instead}.`,
     );
   }
   if (!tessera) {
     return waiting(
       reasons.TesseraNotFound,
-      `TesseraNode ${name} does not exist in namespace ${namespace}; create it, or correct spec.tesseraRef.`,
+      `TesseraNode ${name} does not exist in namespace ${namespace}. Create it, or correct spec.tesseraRef.`,
     );
   }
   if (tessera.spec.organization !== node.spec.organization) {
     return stalled(
       reasons.TesseraMismatch,
-      `TesseraNode ${name} belongs to organization ${tessera.spec.organization}, the node to ${node.spec.organization}.`,
+      `TesseraNode ${name} belongs to organization ${tessera.spec.organization}, but this node belongs to ${node.spec.organization}.`,
       'template',
     );
   }
@@ -184,11 +187,14 @@ export const tesseraUsable: Policy = ({ node, consortium, tessera, signer, state
   if (statefulSet) {
     // One that is away for a while must not change the template of a node that has it.
     if (isSame(managerIn(template, { node, consortium }), managerOf(node))) return undefined;
-    return waiting(reasons.TesseraNotReady, `TesseraNode ${name} is not Ready; the node changes to it when it is.`);
+    return waiting(
+      reasons.TesseraNotReady,
+      `TesseraNode ${name} is not Ready. The node switches to it once it is Ready.`,
+    );
   }
   return waiting(
     reasons.TesseraNotReady,
-    `TesseraNode ${name} is not Ready; geth ends at once when its transaction manager does not answer, so the node starts after it.`,
+    `TesseraNode ${name} is not Ready. The node waits to start, because geth exits immediately if Tessera does not respond.`,
     'start',
   );
 };

@@ -107,7 +107,7 @@ export class Deletion {
         const target = doorTarget(this.#deps.informers, other);
         if (!target) return;
         await this.#deps.doors.consensus(target, 'admin_removePeer', [enode]).catch((error: unknown) => {
-          log.debug({ err: error, peer: other.metadata.name }, 'A peer was not told to hang up');
+          log.debug({ err: error, peer: other.metadata.name }, 'Failed to ask a peer to disconnect');
         });
       }),
     );
@@ -126,7 +126,7 @@ export class Deletion {
     if (node.spec.deletionPolicy !== 'Delete') return;
     const consortium = this.#consortium(node);
     if (consortium && !consortium.metadata.deletionTimestamp && isDeclaredValidator({ node, consortium })) {
-      log.info('The key stays: the Consortium still declares this validator');
+      log.info('Keeping the node key because the Consortium still declares this validator');
       return;
     }
     const { name, namespace } = node.metadata;
@@ -153,8 +153,8 @@ export class Deletion {
     let conditions = previous ?? [];
     if (seated !== undefined) {
       const [status, why, text] = seated
-        ? (['True', reasons.InSet, 'The chain counts this node among its validators.'] as const)
-        : (['False', reasons.NotInSet, 'The chain does not count this node among its validators.'] as const);
+        ? (['True', reasons.InSet, 'This node is in the validator set.'] as const)
+        : (['False', reasons.NotInSet, 'This node is not in the validator set.'] as const);
       const condition = { type: 'InValidatorSet', status, reason: why, message: text, observedGeneration: generation };
       conditions = setCondition(conditions, condition, now);
     }

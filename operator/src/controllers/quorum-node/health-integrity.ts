@@ -87,7 +87,7 @@ export class IntegrityWatch {
       const configHash: unknown = genesis?.data?.configHash;
       return { differences, ...(differences.length === 0 && typeof configHash === 'string' ? { configHash } : {}) };
     } catch (error) {
-      this.#deps.log.debug({ err: error }, 'A node did not tell its configuration; asked again');
+      this.#deps.log.debug({ err: error }, 'Failed to read the chain configuration of a node, will retry');
       return undefined;
     }
   }
@@ -96,7 +96,7 @@ export class IntegrityWatch {
     try {
       return reorganizationsIn(await this.#deps.doors.metrics(target));
     } catch (error) {
-      this.#deps.log.debug({ err: error }, 'A node did not tell its metrics; asked again');
+      this.#deps.log.debug({ err: error }, 'Failed to read the metrics of a node, will retry');
       return undefined;
     }
   }
@@ -147,10 +147,10 @@ export function integrityConditions({ differences, reorganizations, strangers: p
     add(
       'ConfigurationMatches',
       differences.length === 0,
-      [reasons.ConfigurationMatches, 'The node runs with the configuration of the genesis.'],
+      [reasons.ConfigurationMatches, "The node's chain configuration matches the genesis."],
       [
         reasons.ConfigurationDiffers,
-        `The node runs with another configuration than the genesis has: ${differences.join(', ')}. Its blocks or proposals will not be those of the others.`,
+        `The node's chain configuration differs from the genesis: ${differences.join(', ')}. Its blocks or proposals will not match those of other nodes.`,
       ],
     );
   }
@@ -158,10 +158,10 @@ export function integrityConditions({ differences, reorganizations, strangers: p
     add(
       'BlocksFinal',
       reorganizations === 0,
-      [reasons.BlocksFinal, 'The node has replaced no block since it started.'],
+      [reasons.BlocksFinal, 'The node has had no chain reorganization since it started.'],
       [
         reasons.ChainReorganized,
-        `The node replaced blocks ${reorganizations} times since it started: blocks that were final are gone, with their transactions.`,
+        `The node has had ${reorganizations} chain ${reorganizations === 1 ? 'reorganization' : 'reorganizations'} since it started. Finalized blocks and their transactions were discarded.`,
       ],
     );
   }
@@ -172,7 +172,7 @@ export function integrityConditions({ differences, reorganizations, strangers: p
       [reasons.PeersKnown, 'All connected peers are in the member directory.'],
       [
         reasons.PeerUnknown,
-        `Connected peers that the member directory does not list: ${peers.map((id) => `${id.slice(0, 16)}…`).join(', ')}.`,
+        `These connected peers are not in the member directory: ${peers.map((id) => `${id.slice(0, 16)}…`).join(', ')}.`,
       ],
     );
   }

@@ -38,7 +38,7 @@ export class PeerReminder {
         await this.#doors.consensus(target, 'admin_addPeer', [enode]);
         told.set(publicKey, enode);
       } catch (error) {
-        log.debug({ err: error, peer: name }, 'Peer not added; tried again later');
+        log.debug({ err: error, peer: name }, 'Failed to add a peer, will retry');
       }
     });
     await Promise.all(calls);

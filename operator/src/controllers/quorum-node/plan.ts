@@ -99,7 +99,7 @@ export function doorPlanOf(observation: NodeObservation): DoorPlan {
 export function podPlanOf(observation: NodeObservation, doorConfigSecret: string): PodPlan {
   const { node, genesis, operator } = observation;
   const image = gethImage(observation);
-  if (!genesis || !image) throw new Error('genesis or image are unknown');
+  if (!genesis || !image) throw new Error('the genesis or the image is unknown');
   const external = externalEndpoint(observation);
   const manager = managerOf(node);
   const transactionManagerSecret = manager && certificateSecretOf(manager, observation);

@@ -155,7 +155,7 @@ export class QuorumNodeReconciler {
   async #step(observation: NodeObservation, blocked: boolean, rejections: Rejections): Promise<Rollout> {
     const step = (isBlocked: boolean) => rejections.attempt(() => this.#rollouts.step(observation, isBlocked));
     const decision = (await step(blocked || rejections.interrupted)) ?? (await step(true));
-    return decision ?? { kind: 'wait', message: 'a step of its rollout was rejected.' };
+    return decision ?? { kind: 'wait', message: 'a rollout step was rejected.' };
   }
 
   /** A validator may wait long for its votes. Until then the chain counts on it, also when it was stopped for a copy, and nobody waits for its restart. */
@@ -233,10 +233,7 @@ export class QuorumNodeReconciler {
     try {
       await this.#deps.client.patch(PODS, { name, namespace: namespace! }, { metadata: { annotations } });
     } catch (error) {
-      log.debug(
-        { err: error },
-        'The pod could not be told about its new peers; the kubelet finds them within a minute',
-      );
+      log.debug({ err: error }, 'Failed to notify the pod of its new peers. The kubelet syncs them within a minute');
     }
   }
 

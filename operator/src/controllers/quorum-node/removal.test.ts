@@ -45,7 +45,7 @@ describe('a deleted validator', () => {
     [
       'that is out, with no proposal left, goes',
       { ballot: { kind: 'done', set: set.slice(0, 3) } },
-      { kind: 'release', reason: 'VotedOut', message: 'The chain does not count it any more: 3 validators remain.' },
+      { kind: 'release', reason: 'VotedOut', message: 'The validator was voted out. 3 validators remain.' },
     ],
     [
       'stays until all proposals are taken back',
@@ -58,7 +58,7 @@ describe('a deleted validator', () => {
       {
         kind: 'wait',
         reason: 'VotingOut',
-        message: 'It is being voted out: 3 votes of alpha, bravo, charlie where 3 are needed; none of delta.',
+        message: 'The validator is being voted out: 3 votes (alpha, bravo, charlie), 3 required, no vote from delta.',
       },
     ],
     ['stays while votes are missing', { ballot: vote(['0xa']) }, { kind: 'wait', reason: 'VotesMissing' }],

@@ -45,17 +45,21 @@ export function removalUnasked(
 ): Extract<Removal, { kind: 'release' }> | undefined {
   const release = (reason: Reason, message: string, warning = false) =>
     ({ kind: 'release', reason, message, warning }) as const;
-  if (!input.consortiumLives) return release(reasons.RemovalWithoutVote, 'Its Consortium is gone, so nobody votes.');
+  if (!input.consortiumLives)
+    return release(
+      reasons.RemovalWithoutVote,
+      'The validator is removed without a vote because its Consortium no longer exists.',
+    );
   if (!input.ran) {
     return release(
       reasons.RemovalWithoutVote,
-      'It never ran, so nothing is lost with it. A chain whose genesis names it has it voted out once its entry is removed from spec.validators.',
+      'The validator is removed without a vote because it never ran. If the genesis lists it, it is voted out once you remove it from spec.validators.',
     );
   }
   if (input.confirmation === 'without-vote') {
     return release(
       reasons.RemovedWithoutVote,
-      `Annotation ${CONFIRM_REMOVAL_ANNOTATION}: ${FORCE} lets it go without a vote. The other validators may still count on it: vote it out there, or bring it back with the same key.`,
+      `The validator is removed without a vote because of annotation ${CONFIRM_REMOVAL_ANNOTATION}: ${FORCE}. It may still be in the validator set. Vote it out on the other validators, or recreate it with the same key.`,
       true,
     );
   }
@@ -69,14 +73,14 @@ export function removal(input: RemovalInput): Removal {
   if (without) return without;
   const wait = (reason: Reason, message: string): Removal => ({ kind: 'wait', reason, message });
   if (input.lockedOut) {
-    return wait(reasons.RemovalWaiting, 'Another validator is being voted out; one after the other.');
+    return wait(reasons.RemovalWaiting, 'Another validator is being voted out. Validators are removed one at a time.');
   }
   const annotate = (word: string) =>
     `kubectl annotate quorumnode ${input.name} -n ${input.namespace} ${CONFIRM_REMOVAL_ANNOTATION}=${word} --overwrite`;
   if (!ballot || ballot.kind === 'unknown') {
     return wait(
       reasons.VotersUnreachable,
-      `No validator of this cluster answers that has the chain's last blocks, so nobody can vote. It goes when one does; to let it go without a vote: ${annotate(FORCE)}`,
+      `No vote is possible because no validator in this cluster is both reachable and in sync. Removal continues when one is. To remove this validator without a vote, run: ${annotate(FORCE)}`,
     );
   }
   if (ballot.kind === 'done') {
@@ -84,23 +88,23 @@ export function removal(input: RemovalInput): Removal {
     return {
       kind: 'release',
       reason: reasons.VotedOut,
-      message: `The chain does not count it any more: ${rest}.`,
+      message: `The validator was voted out. ${rest}.`,
       warning: false,
     };
   }
   if (ballot.kind === 'settle') {
     return wait(
       reasons.VotingOut,
-      `It is voted out; the proposals of ${ballot.discard.length} validators are taken back.`,
+      `The validator was voted out. Discarding the proposals on ${ballot.discard.length} ${ballot.discard.length === 1 ? 'validator' : 'validators'}.`,
     );
   }
   if (ballot.kind === 'blocked') return blocked(input, ballot, annotate);
   const { given, needed } = ballot.progress;
   const progress = progressText(ballot.progress, input.organizations);
-  if (given.length >= needed) return wait(reasons.VotingOut, `It is being voted out: ${progress}.`);
+  if (given.length >= needed) return wait(reasons.VotingOut, `The validator is being voted out: ${progress}.`);
   return wait(
     reasons.VotesMissing,
-    `It cannot be voted out yet: ${progress}. It goes when enough vote; to let it go without a vote: ${annotate(FORCE)}`,
+    `The validator cannot be voted out yet: ${progress}. Removal continues when enough validators have voted. To remove it without a vote, run: ${annotate(FORCE)}`,
   );
 }
 
@@ -115,19 +119,19 @@ function blocked(
       return {
         kind: 'wait',
         reason: reasons.RemovalWaiting,
-        message: 'Another validator is being voted out; one after the other.',
+        message: 'Another validator is being voted out. Validators are removed one at a time.',
       };
     case 'would-halt':
       return {
         kind: 'wait',
         reason: reasons.RemovalWouldHalt,
-        message: `Without it the chain would stand still: too many of the other ${left} validators do not seal. Bring them back first; to let it go without a vote: ${annotate(FORCE)}`,
+        message: `Removing this validator would halt the chain: too many of the other ${left} validators are not sealing blocks. Restore them first. To remove it without a vote, run: ${annotate(FORCE)}`,
       };
     case 'below-four':
       return {
         kind: 'stalled',
         reason: reasons.RemovalNeedsConfirmation,
-        message: `Only ${left} of ${ballot.set.length} validators would remain; with fewer than ${SMALLEST_TOLERANT_SET} no fault is tolerated. Add a validator first, or confirm: ${annotate(name)}`,
+        message: `Only ${left} of ${ballot.set.length} validators would remain, and a network with fewer than ${SMALLEST_TOLERANT_SET} tolerates no failure. Add a validator first, or confirm the removal: ${annotate(name)}`,
       };
   }
 }

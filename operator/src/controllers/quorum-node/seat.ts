@@ -54,24 +54,24 @@ export function seatVerdict(
   const progressing = (reason: Reason, message: string): Verdict => ({ kind: 'progressing', reason, message });
   if (decision.kind === 'done') return undefined;
   if (decision.kind === 'unknown') {
-    return progressing(reasons.VotersUnreachable, 'No validator answers, so nobody can vote this node in.');
+    return progressing(reasons.VotersUnreachable, 'This node cannot be voted in because no validator is reachable.');
   }
   if (decision.kind === 'blocked') {
     const { name, namespace } = metadata;
     const command = `kubectl annotate quorumnode ${name} -n ${namespace} ${CONFIRM_JOINING_ANNOTATION}=${name} --overwrite`;
-    const message = `The Consortium declares it a validator, and it is not voted in: ${tooFewText(decision.set.length, command)}`;
+    const message = `The node is declared as a validator but has not been voted in: ${tooFewText(decision.set.length, command)}`;
     return { kind: 'stalled', reason: reasons.JoiningNeedsConfirmation, message };
   }
   if (decision.kind !== 'vote') {
-    const what = goal === 'in' ? 'It is voted in' : 'It is not wanted as a validator any more';
-    return progressing(reasons.VotingIn, `${what}; the proposals are taken back.`);
+    const what = goal === 'in' ? 'The node was voted in' : 'The node is no longer declared as a validator';
+    return progressing(reasons.VotingIn, `${what}. Discarding the proposals.`);
   }
   const progress = progressText(decision.progress, organizations);
   return decision.progress.given.length >= decision.progress.needed
-    ? progressing(reasons.VotingIn, `The Consortium declares it a validator, and it is being voted in: ${progress}.`)
+    ? progressing(reasons.VotingIn, `The node is declared as a validator and is being voted in: ${progress}.`)
     : progressing(
         reasons.VotesMissing,
-        `The Consortium declares it a validator, and it is not voted in yet: ${progress}.`,
+        `The node is declared as a validator but has not been voted in yet: ${progress}.`,
       );
 }
 
@@ -95,7 +95,7 @@ export class Seat {
     const confirmed = annotations?.[CONFIRM_JOINING_ANNOTATION] === name;
     const decision = await takeVote(doors, { subject, goal, confirmed, voters }, log);
     if (decision.kind === 'done' && goal === 'in') {
-      const message = `The chain counts it among its ${decision.set.length} validators.`;
+      const message = `The node was voted in. The validator set now has ${decision.set.length} validators.`;
       this.#deps.events.event(node, { type: 'Normal', reason: reasons.VotedIn, message, action: 'Vote' });
     }
     return seatVerdict(decision, goal, organizationsByAddress(this.#deps, node), node);

@@ -29,7 +29,7 @@ const TRANSACTION_MANAGER_LOST = 112;
 export const SUSPENDED: Verdict = {
   kind: 'suspended',
   reason: reasons.Suspended,
-  message: 'spec.suspend is true: nothing is looked at or changed until it is removed; the node keeps running.',
+  message: 'Reconciliation is paused because spec.suspend is true. The node keeps running. Remove the field to resume.',
 };
 
 /** The status of a node that nobody looks at: all that was recorded, and Ready=False with the word of why. */
@@ -74,7 +74,7 @@ function podVerdict({ node, pod, door }: NodeObservation): Verdict | undefined {
   if (pod.metadata.deletionTimestamp) {
     return progressing(
       reasons.RolloutUnderway,
-      `Pod ${pod.metadata.name} is stopping; geth has up to three minutes to write its state.`,
+      `Pod ${pod.metadata.name} is stopping. geth has up to three minutes to save its state.`,
     );
   }
   const trouble = podTrouble(pod);
@@ -103,7 +103,7 @@ function doorVerdict(observation: NodeObservation): Verdict | undefined {
   if (!status.reachable) {
     return progressing(
       reasons.NodeUnreachable,
-      `geth does not answer its gateway: ${status.upstreamError ?? 'no reason given'}.`,
+      `The gateway cannot reach geth: ${status.upstreamError ?? 'no reason given'}.`,
     );
   }
   const expected = expectedPeers(observation).length;
@@ -111,7 +111,7 @@ function doorVerdict(observation: NodeObservation): Verdict | undefined {
   if (rejected) return failing(reasons.BlocksRejected, rejected);
   if (expected > 0 && (status.peers ?? 0) === 0) {
     const hint = consortium?.spec.genesis.import
-      ? ` Peers reject a node with another network ID; this one uses ${consortium.spec.networkId ?? consortium.spec.chainId} (spec.networkId of the Consortium).`
+      ? ` Peers reject a node with a different network ID. This node uses ${consortium.spec.networkId ?? consortium.spec.chainId} (spec.networkId of the Consortium).`
       : '';
     return progressing(
       reasons.NoPeers,
@@ -123,20 +123,20 @@ function doorVerdict(observation: NodeObservation): Verdict | undefined {
     return progressing(
       reasons.BlocksStale,
       // No age here: a message that changes with each look would be a write each time.
-      `The last block, ${status.blockNumber ?? 'none'}, is older than ${limit} s: the network does not seal, or this node does not follow it.`,
+      `The latest block, ${status.blockNumber ?? 'none'}, is older than ${limit} s. Either the network is not producing blocks or this node is not syncing.`,
     );
   }
   if (proposesNothing(observation)) {
     return progressing(
       reasons.NotProposing,
-      'The chain counts on this validator, and it proposes no block: the network tolerates one fault less.',
+      'This validator is in the validator set but is not proposing blocks, so the network tolerates one failure fewer.',
     );
   }
   if (observation.lastStop?.headVerified === false) {
     const { block, graceful } = observation.lastStop;
     return progressing(
       reasons.HeadUnverified,
-      `${graceful === undefined ? 'Nobody saw how geth ended' : 'geth ended badly'}; the node counts again once it has block ${block}, the state of its last one, and the same as the others.`,
+      `${graceful === undefined ? "geth's last exit was not observed" : 'geth did not shut down cleanly'}. The node becomes Ready once it has reached block ${block}, can read the state of its head block, and agrees with the other nodes on that block.`,
     );
   }
   if (!podIsReady(pod!)) return progressing(reasons.PodStarting, `Pod ${pod!.metadata.name} is not Ready yet.`);
@@ -147,10 +147,14 @@ function doorVerdict(observation: NodeObservation): Verdict | undefined {
 function rolloutVerdict(rollout: Rollout): Verdict | undefined {
   if (rollout.kind === 'wait' && rollout.drain) return undefined;
   if (rollout.kind === 'wait' && rollout.paused)
-    return progressing(reasons.RolloutPaused, `The pod runs the previous configuration: ${rollout.message}`);
+    return progressing(reasons.RolloutPaused, `The pod still runs the previous configuration: ${rollout.message}`);
   if (rollout.kind === 'wait')
-    return progressing(reasons.RolloutWaiting, `The pod runs the previous configuration and waits: ${rollout.message}`);
-  if (rollout.kind === 'restart') return progressing(reasons.RolloutUnderway, `The pod is replaced: ${rollout.why}.`);
+    return progressing(
+      reasons.RolloutWaiting,
+      `The pod still runs the previous configuration and is waiting to restart: ${rollout.message}`,
+    );
+  if (rollout.kind === 'restart')
+    return progressing(reasons.RolloutUnderway, `The pod is being replaced: ${rollout.why}.`);
   if (rollout.kind !== 'underway') return undefined;
   return progressing(reasons.RolloutUnderway, rollout.message ?? 'The pod is being replaced.');
 }
@@ -160,7 +164,7 @@ function serving({ node, door }: NodeObservation): Verdict {
   return {
     kind: 'ready',
     reason: reasons.Serving,
-    message: `${node.spec.role} serves with ${peers} ${peers === 1 ? 'peer' : 'peers'}.`,
+    message: `${node.spec.role} is running with ${peers} ${peers === 1 ? 'peer' : 'peers'}.`,
   };
 }
 
@@ -279,7 +283,7 @@ function domainConditions(observation: NodeObservation): Domain[] {
   const add = (type: string, holds: boolean | undefined, yes: [Reason, string], no: [Reason, string]) => {
     if (holds === undefined && !known(type)) return;
     const [reason, message] =
-      holds === undefined ? ([reasons.NotObserved, 'The node does not answer.'] as const) : holds ? yes : no;
+      holds === undefined ? ([reasons.NotObserved, 'The node is not responding.'] as const) : holds ? yes : no;
     conditions.push({ type, status: holds === undefined ? 'Unknown' : holds ? 'True' : 'False', reason, message });
   };
   const expected = expectedPeers(observation).length;
@@ -295,16 +299,16 @@ function domainConditions(observation: NodeObservation): Domain[] {
   add(
     'InValidatorSet',
     seen?.isValidator,
-    [reasons.InSet, 'The chain counts this node among its validators.'],
-    [reasons.NotInSet, 'The chain does not count this node among its validators.'],
+    [reasons.InSet, 'This node is in the validator set.'],
+    [reasons.NotInSet, 'This node is not in the validator set.'],
   );
   add(
     'Sealing',
     seen && isFresh(observation) && !proposesNothing(observation),
-    [reasons.RecentBlocks, 'New blocks arrive.'],
+    [reasons.RecentBlocks, 'New blocks are arriving.'],
     seen && isFresh(observation)
-      ? [reasons.NotProposing, 'New blocks arrive, and this validator proposes none of them.']
-      : [reasons.BlocksStale, 'No new block has arrived for too long.'],
+      ? [reasons.NotProposing, 'New blocks are arriving, but this validator is not proposing any.']
+      : [reasons.BlocksStale, 'No new block has arrived within the expected time.'],
   );
   if (observation.node.spec.tesseraRef) {
     const tessera = observation.tessera;

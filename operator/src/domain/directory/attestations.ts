@@ -45,14 +45,14 @@ export function attestationsCurrent({ spec }: Consortium, now: Date): DomainCond
   const expired = all.filter(({ end }) => end <= now);
   const ending = all.filter(({ end }) => end > now && end.getTime() - now.getTime() <= WARNING_MS);
   if (expired.length > 0) {
-    const message = `${list(expired)}: no longer counts; have it attested anew, until then the control fails`;
+    const message = `Expired attestations: ${list(expired)}. A control fails until its attestation is renewed.`;
     return { type: ATTESTATIONS, status: 'False', reason: reasons.AttestationExpired, message };
   }
   if (ending.length > 0) {
-    const message = `${list(ending)}: have it attested anew in time, after that day the control fails`;
+    const message = `Attestations that expire soon: ${list(ending)}. A control fails if its attestation is not renewed by the last day.`;
     return { type: ATTESTATIONS, status: 'True', reason: reasons.AttestationEnding, message };
   }
-  const message = `all ${all.length} hold; the first to end is ${list(all.slice(0, 1))}`;
+  const message = `All attestations are current (${all.length} in total). The first to expire is ${list(all.slice(0, 1))}.`;
   return { type: ATTESTATIONS, status: 'True', reason: reasons.AttestationsCurrent, message };
 }
 

@@ -65,7 +65,7 @@ describe('a namespace', () => {
       'without labels is not',
       {},
       'blocked',
-      /no label quorum-operator.io\/consortium and no label .*organization; .*kubectl label namespace demo-alpha/,
+      /no label quorum-operator.io\/consortium and no label .*organization\. .*kubectl label namespace demo-alpha/,
     ],
     ['of another organization is not', ours('bravo'), 'blocked', /label quorum-operator.io\/organization=bravo/],
     ['of another network is not', ours('alpha', 'other'), 'blocked', /label quorum-operator.io\/consortium=other/],
@@ -102,7 +102,7 @@ describe('a namespace', () => {
       undefined,
       undefined,
     ]);
-    expect(claims[0]?.finding?.message).toContain('organizations alpha and bravo both have namespace demo-alpha');
+    expect(claims[0]?.finding?.message).toContain('Organizations alpha and bravo both use namespace demo-alpha');
   });
 
   it('belongs to the older Consortium, and by name to one when they have the same age', () => {
@@ -122,7 +122,7 @@ describe('a namespace', () => {
     const all = [twin, younger, older];
     expect(decideClaims(older, all, new Map())[0]?.state).toBe('create');
     expect(decideClaims(younger, all, new Map())[0]?.finding?.message).toContain(
-      'belongs to organization alpha of Consortium z already',
+      'already belongs to organization alpha of Consortium z.',
     );
     expect(decideClaims(younger, [younger, twin], new Map())[0]?.state).toBe('create');
     expect(decideClaims(twin, [younger, twin], new Map())[0]?.finding?.reason).toBe('NamespaceConflict');
@@ -139,7 +139,7 @@ describe('a namespace', () => {
     const found = new Map([namespace('bank-test-alpha', ours('alpha', 'bank-test'))]);
     expect(decideClaims(running, [late, running], found)[0]).toMatchObject({ state: 'ours' });
     expect(decideClaims(late, [late, running], found)[0]?.finding?.message).toContain(
-      'belongs to organization alpha of Consortium bank-test already',
+      'already belongs to organization alpha of Consortium bank-test.',
     );
   });
 });
@@ -175,7 +175,7 @@ describe('a namespace of transaction managers', () => {
     const bravo = { name: 'bravo', namespace: 'demo-alpha-tessera' };
     const all = decideClaims(consortium({ organizations: [segmented, bravo, ...others] }), [], new Map());
     expect(all.map(({ state }) => state)).toEqual(['create', 'create', 'create', 'create', 'blocked']);
-    expect(all.at(-1)?.finding?.message).toContain('which organization bravo has');
+    expect(all.at(-1)?.finding?.message).toContain('but organization bravo uses it');
   });
 
   it('of another, older Consortium is no namespace for an organization', () => {

@@ -86,13 +86,13 @@ function sharedWithin(claim: Named, claims: readonly Named[]): Finding | undefin
     return stalled(
       'namespaces',
       reasons.NamespaceConflict,
-      `transactionManagers: Namespace of organization ${claim.organization.name} needs namespace ${claim.namespace}, which organization ${other.organization.name} has; give one of them another in spec.organizations[].namespace`,
+      `Organization ${claim.organization.name} needs namespace ${claim.namespace} for Tessera (transactionManagers: Namespace), but organization ${other.organization.name} uses it. Change spec.organizations[].namespace for one of them.`,
     );
   }
   return stalled(
     'namespaces',
     reasons.NamespaceConflict,
-    `organizations ${claim.organization.name} and ${other.organization.name} both have namespace ${claim.namespace}; give each a namespace of its own in spec.organizations[].namespace`,
+    `Organizations ${claim.organization.name} and ${other.organization.name} both use namespace ${claim.namespace}. Give each a separate namespace in spec.organizations[].namespace.`,
   );
 }
 
@@ -113,7 +113,7 @@ function claimedByAnother(
     return stalled(
       'namespaces',
       reasons.NamespaceConflict,
-      `namespace ${claim.namespace} of organization ${claim.organization.name} belongs to organization ${rival.name} of Consortium ${other.metadata.name} already; choose another in spec.organizations[].namespace`,
+      `Namespace ${claim.namespace} of organization ${claim.organization.name} already belongs to organization ${rival.name} of Consortium ${other.metadata.name}. Choose a different one in spec.organizations[].namespace.`,
     );
   }
   return undefined;
@@ -136,13 +136,13 @@ function notOurs(consortium: Consortium, claim: Named, namespace: KubeObject | u
     return stalled(
       'namespaces',
       reasons.NamespaceNotOurs,
-      `namespace ${claim.namespace} exists with ${found}; if it is meant for organization ${claim.organization.name}, run: kubectl label namespace ${claim.namespace} ${missing.map((pair) => pair.join('=')).join(' ')}`,
+      `Namespace ${claim.namespace} already exists with ${found}. To use it for organization ${claim.organization.name}, run: kubectl label namespace ${claim.namespace} ${missing.map((pair) => pair.join('=')).join(' ')}`,
     );
   }
   if (namespace.metadata.deletionTimestamp === undefined) return undefined;
   return waiting(
     'namespaces',
     reasons.NamespaceTerminating,
-    `waiting for namespace ${claim.namespace} to be gone: it is being deleted`,
+    `Namespace ${claim.namespace} is terminating. Waiting for its deletion to finish.`,
   );
 }

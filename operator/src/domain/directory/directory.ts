@@ -87,7 +87,9 @@ export const parseDirectory: (text: string) => MemberDirectory = memoize(readDir
 function readDirectory(text: string): MemberDirectory {
   const value = JSON.parse(text) as MemberDirectory;
   if (typeof value?.consortium !== 'string' || !Array.isArray(value.organizations)) {
-    throw new Error(`${MEMBERS_KEY} is no member directory; delete the ConfigMap and the operator writes it again`);
+    throw new Error(
+      `${MEMBERS_KEY} is not a valid member directory. Delete the ConfigMap, and the operator recreates it.`,
+    );
   }
   return value;
 }

@@ -98,7 +98,7 @@ describe('a node waits for its transaction manager', () => {
   ] as const;
   const own = ofMember(running);
   const observation = (change: object) => observeServing({ node: member, pod: own, ...change }, { isValidator: false });
-  const message = 'its transaction manager alpha-tessera is restarting.';
+  const message = 'its TesseraNode alpha-tessera is restarting.';
 
   it.each(changes)('before it takes the lock from others: %s', async (_, change) => {
     const { deps, paired } = world([ofManager({ ready: false })]);

@@ -138,21 +138,22 @@ function decided(input: RolloutInput): Rollout {
   if (calm && (copyFor === undefined || !pod.ready)) return pod.ready ? { kind: 'none' } : { kind: 'underway' };
   const go = (why: string): Rollout =>
     calm
-      ? { kind: 'restart', uid: pod.uid, why: `backup ${copyFor} copies its chain data; ${why}`, copy: true }
+      ? { kind: 'restart', uid: pod.uid, why: `backup ${copyFor} needs to copy its chain data, and ${why}`, copy: true }
       : pod.revision === 'outdated'
         ? { kind: 'restart', uid: pod.uid, why }
         : { kind: 'drain', uid: pod.uid, why, machine: cordoned! };
   if (input.paused !== undefined) return { kind: 'wait', message: `${input.paused} is true.`, paused: true };
   const suspect = pod.revision === 'outdated' ? failedBefore(input) : undefined;
   if (suspect) return wait(didNotComeUp(suspect));
-  if (!pod.running) return go('geth does not run in it, so nothing is lost');
+  if (!pod.running) return go('geth is not running, so stopping the pod is safe');
   if (input.managerAway) return wait(managerRestarts(input.managerAway));
-  if (input.lockedBy) return wait(`${input.lockedBy} of this consortium is being restarted; one at a time.`);
+  if (input.lockedBy)
+    return wait(`${input.lockedBy} is being restarted, and the nodes of a consortium restart one at a time.`);
   const seated = input.inValidatorSet ?? input.role === 'Validator';
   return seated ? validatorRollout(input, go) : memberRollout(input, go);
 }
 
-export const managerRestarts = (name: string) => `its transaction manager ${name} is restarting.`;
+export const managerRestarts = (name: string) => `its TesseraNode ${name} is restarting.`;
 
 /** Another node that did not come up with the images that this one is to run, by role and name. */
 export function failedBefore({ others, images }: Pick<RolloutInput, 'others' | 'images'>): string | undefined {
@@ -160,11 +161,13 @@ export function failedBefore({ others, images }: Pick<RolloutInput, 'others' | '
   return other && `${other.role.toLowerCase()} ${other.name}`;
 }
 
-const didNotComeUp = (other: string) => `${other} did not come up with the same images; see its conditions.`;
+const didNotComeUp = (other: string) => `${other} failed to start with the same images. See its conditions.`;
 
 function memberRollout(input: RolloutInput, go: (why: string) => Rollout): Rollout {
   const busy = input.others.find((other) => other.role === 'Member' && other.terminating);
-  return busy ? wait(`member ${busy.name} is stopping; one at a time.`) : go('no other member is restarting');
+  return busy
+    ? wait(`member ${busy.name} is stopping, and members restart one at a time.`)
+    : go('no other member is restarting');
 }
 
 /** Seconds until every other node was looked at: one that serves is twice a minute. */
@@ -176,23 +179,23 @@ function validatorRollout(input: RolloutInput, go: (why: string) => Rollout): Ro
     if (!others.some(({ serving }) => serving)) return haltedRollout(input, go);
     // The chain goes on without it: a restart takes nothing away and may help.
     return (input.staleSeconds ?? Number.POSITIVE_INFINITY) > OTHERS_SECONDS
-      ? go('it has no recent block')
-      : wait('it has had no recent block for a moment, and the others may have none either.');
+      ? go('the node has no recent block')
+      : wait('the node has only just stopped receiving blocks, and the other nodes may be affected too.');
   }
   const members = pod?.revision === 'outdated' && others.find((other) => other.role === 'Member' && other.due);
-  if (members) return wait(`member ${members.name} is outdated, too; members go before validators.`);
+  if (members) return wait(`member ${members.name} is also outdated, and members restart before validators.`);
   if (!seals) {
     return input.allowHalt
-      ? go(`annotation ${ALLOW_HALT_ANNOTATION} allows it although nobody tells who seals`)
+      ? go(`annotation ${ALLOW_HALT_ANNOTATION} allows the restart although the recent block proposers are unknown`)
       : wait(
-          `no door of this consortium tells who proposed the last blocks; allow it all the same with annotation ${ALLOW_HALT_ANNOTATION}: "true" on this QuorumNode.`,
+          `no gateway of this consortium reports which validators proposed the latest blocks. To restart anyway, set annotation ${ALLOW_HALT_ANNOTATION}: "true" on this QuorumNode.`,
         );
   }
   if (faultTolerance(seals.validators.length) === 0) {
     return input.allowHalt
-      ? go(`annotation ${ALLOW_HALT_ANNOTATION} allows that the chain halts meanwhile`)
+      ? go(`annotation ${ALLOW_HALT_ANNOTATION} allows the chain to halt during the restart`)
       : wait(
-          `with ${seals.validators.length} validators no fault is tolerated, so a restart may halt the chain; allow it with annotation ${ALLOW_HALT_ANNOTATION}: "true" on this QuorumNode.`,
+          `a validator set of ${seals.validators.length} tolerates no failure, so a restart may halt the chain. To restart anyway, set annotation ${ALLOW_HALT_ANNOTATION}: "true" on this QuorumNode.`,
         );
   }
   // One that proposes nothing may vote all the same, so nobody is to be down when it stops. Of two such neither waits for the other.
@@ -202,18 +205,21 @@ function validatorRollout(input: RolloutInput, go: (why: string) => Rollout): Ro
   const down = counted.find(
     (other) => other.restarting || !(other.serving || (other.silent && (silent || !seals.silenceCounts))),
   );
-  if (down) return wait(`validator ${down.name} does not serve.`);
+  if (down) return wait(`validator ${down.name} is unavailable.`);
   const all = seals.validators.length;
   if (silent && (input.allowHalt || votersWithout(seals, counted) >= all - faultTolerance(all)))
-    return inTurn(`it proposed none of the last ${seals.window} blocks`);
+    return inTurn(`this validator proposed none of the last ${seals.window} blocks`);
   if (!seals.silenceCounts) return disagreeing(input, counted.length + 1, go);
   if (seals.silent.length > 0) {
     return wait(
-      `validators ${seals.silent.join(', ')} proposed none of the last ${seals.window} blocks; all must seal before one may stop.`,
+      `${seals.silent.length === 1 ? 'validator' : 'validators'} ${seals.silent.join(', ')} proposed none of the last ${seals.window} blocks. All validators must be sealing before one is stopped.`,
     );
   }
-  if (seals.startedLately) return wait(`validator ${seals.startedLately} started a moment ago and has to seal first.`);
-  return inTurn(`all ${seals.validators.length} validators proposed one of the last ${seals.window} blocks`);
+  if (seals.startedLately)
+    return wait(`validator ${seals.startedLately} has just started and must seal a block first.`);
+  return inTurn(
+    `each of the ${seals.validators.length} validators proposed at least one of the last ${seals.window} blocks`,
+  );
 }
 
 function goInTurn(turn: Turn | undefined, decision: Rollout): Rollout {
@@ -249,18 +255,19 @@ const GOES_ON_SECONDS = 60;
  */
 function haltedRollout(input: RolloutInput, go: (why: string) => Rollout): Rollout {
   const { pod, seals, head, keptFor, allowHalt, running = 0, settledSeconds = 0, maxRequestTimeoutSeconds = 0 } = input;
-  const needed = wait('the chain stands still and needs every validator that runs.');
+  const needed = wait('the chain has halted and needs every running validator.');
   const inTurn = (why: string) => goInTurn(seals?.turn, go(why));
   if (pod?.revision !== 'outdated') return needed;
-  if (head === 0) return go('the chain has no block yet');
-  if (allowHalt) return go(`annotation ${ALLOW_HALT_ANNOTATION} allows it although the chain stands still`);
-  if (keptFor !== undefined) return inTurn(`it has no recent block with images with which ${keptFor} did not come up`);
+  if (head === 0) return go('the chain has no blocks yet');
+  if (allowHalt) return go(`annotation ${ALLOW_HALT_ANNOTATION} allows the restart although the chain has halted`);
+  if (keptFor !== undefined)
+    return inTurn(`the node has no recent block, and ${keptFor} failed to start with the same images`);
   const quorum = seals ? quorumSize(seals.validators.length) : Number.POSITIVE_INFINITY;
-  if (running >= quorum) return inTurn('it has no recent block, and a quorum runs without it');
+  if (running >= quorum) return inTurn('the node has no recent block, and a quorum is running without it');
   if (running + 1 < quorum) return needed;
-  if (!seals?.silenceCounts) return inTurn('validators disagree on whose turn it is until each was restarted');
+  if (!seals?.silenceCounts) return inTurn('validators disagree on the proposer order until each has been restarted');
   return settledSeconds > Math.max(GOES_ON_SECONDS, 2 * maxRequestTimeoutSeconds)
-    ? inTurn('a quorum runs, and the chain does not go on by itself')
+    ? inTurn('a quorum is running, but the chain has not resumed')
     : needed;
 }
 
@@ -271,9 +278,9 @@ function haltedRollout(input: RolloutInput, go: (why: string) => Rollout): Rollo
 function disagreeing({ seals, allowHalt }: RolloutInput, here: number, go: (why: string) => Rollout): Rollout {
   const all = seals!.validators.length;
   return here >= quorumSize(all) || allowHalt
-    ? go('validators disagree on whose turn it is until each was restarted after its first run')
+    ? go('validators disagree on the proposer order until each has been restarted after its first run')
     : wait(
-        `validators disagree on whose turn it is until each was restarted after its first run, and only ${here} of ${all} are here; have the others restarted first, or allow it all the same with annotation ${ALLOW_HALT_ANNOTATION}: "true" on this QuorumNode.`,
+        `validators disagree on the proposer order until each has been restarted after its first run, and this cluster has only ${here} of ${all}. Have the others restarted first. To restart anyway, set annotation ${ALLOW_HALT_ANNOTATION}: "true" on this QuorumNode.`,
       );
 }
 
@@ -312,22 +319,22 @@ export function successor(
 ): { readonly kind: 'done' } | Extract<Rollout, { kind: 'underway' | 'failed' }> {
   const underway = (message: string) => ({ kind: 'underway', message }) as const;
   const failed = (message: string) => ({ kind: 'failed', message, rolledBack: false }) as const;
-  if (input.trouble) return failed(`It does not come up with its newest configuration: ${input.trouble}`);
+  if (input.trouble) return failed(`The node failed to start with its new configuration: ${input.trouble}`);
   const late = input.seconds > input.deadlineSeconds;
   const waits = (message: string) =>
-    late ? failed(`${message} That lasts longer than spec.rollout.progressDeadlineSeconds.`) : underway(message);
+    late ? failed(`${message} The rollout has exceeded spec.rollout.progressDeadlineSeconds.`) : underway(message);
   // That is no fault of what it runs, so it is not returned to what it ran before, and nobody waits for longer.
   if (!input.ready && input.lacksManager)
-    return late ? { kind: 'done' } : underway('geth ended without its transaction manager and is started again.');
+    return late ? { kind: 'done' } : underway('geth exited because Tessera was unavailable, and is restarting.');
   if (!input.ready) return waits('The new pod is not Ready yet.');
   if (!input.fresh && !input.networkSeals) {
-    return input.readySeconds >= HALTED_SECONDS ? { kind: 'done' } : underway('The chain stands still.');
+    return input.readySeconds >= HALTED_SECONDS ? { kind: 'done' } : underway('The chain has halted.');
   }
   if (!input.fresh) return waits('The node has no recent block yet.');
-  if (!input.headVerified) return waits('The node has not shown yet that it still has the blocks of before.');
-  if (input.followed === 0) return waits('The node has got no block yet since its restart.');
+  if (!input.headVerified) return waits("The node's chain data has not been verified since its restart.");
+  if (input.followed === 0) return waits('The node has not received a block since its restart.');
   if (input.seated && input.proposed === 0 && input.silenceCounts)
-    return waits('The validator has proposed no block yet since its restart.');
+    return waits('The validator has not proposed a block since its restart.');
   return { kind: 'done' };
 }
 

@@ -117,7 +117,10 @@ describe('the turn of a validator', () => {
   it('goes by the clock alone while the chain stands still, and comes once in a minute a validator', async () => {
     const { from, until } = nextHaltedTurn(four, '0x1', begin);
     const at = (seconds: number) => look('0x1', sealed(four, begin - 600), seconds, { halted: true });
-    expect(await at(from - 1)).toMatchObject({ kind: 'later', why: /waits for its turn/ });
+    expect(await at(from - 1)).toMatchObject({
+      kind: 'later',
+      why: expect.stringMatching(/its turn to restart is from/),
+    });
     expect(await at(from)).toEqual({ kind: 'now', until: new Date(until * 1000) });
     expect(await at(until + 1)).toMatchObject({ kind: 'later' });
     expect(nextHaltedTurn(four, '0x1', until + 1).from - from).toBe(haltedTurnsSeconds(4));
@@ -135,14 +138,16 @@ describe('the turn of a validator', () => {
       sealed(four, now).map((one) => (one.time < since ? { ...one, validators: four.slice(1) } : one));
     expect(await look('0x1', grown(begin - length + 4), now)).toMatchObject({
       kind: 'later',
-      why: /changed less than/,
+      why: expect.stringMatching(/changed less than/),
     });
     expect(await look('0x1', grown(begin - length - 4), now)).toMatchObject({ kind: 'now' });
     const transition = (block: number) => {
       const of = consortium(false, { blockPeriodSeconds: 5 });
       return { consortium: { ...of, status: { transitions: [{ block, blockPeriodSeconds: PERIOD }] } } };
     };
-    expect(await look('0x1', sealed(four, now), now, transition(480))).toMatchObject({ why: /changed less than/ });
+    expect(await look('0x1', sealed(four, now), now, transition(480))).toMatchObject({
+      why: expect.stringMatching(/changed less than/),
+    });
     expect(await look('0x1', sealed(four, now), now, transition(100))).toMatchObject({ kind: 'now' });
   });
 

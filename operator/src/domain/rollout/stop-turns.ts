@@ -53,11 +53,11 @@ export async function turnOf(doors: Doors, target: DoorTarget, input: TurnInput)
     const time = (seconds: number) => new Date(seconds * 1000).toISOString().slice(11, 19);
     return {
       kind: 'later',
-      why: `it waits for its turn, ${time(from)} to ${time(until)} UTC: validators of this consortium run in other clusters, too.`,
+      why: `its turn to restart is from ${time(from)} to ${time(until)} UTC, because this consortium also has validators in other clusters.`,
     };
   }
   if (!halted && (await haveChanged(doors, target, input, from - length))) {
-    const why = `the validators or the time between blocks changed less than ${Math.ceil((2 * length) / 60)} minutes ago; their turns begin anew.`;
+    const why = `the validator set or the block period changed less than ${Math.ceil((2 * length) / 60)} minutes ago, which resets the schedule of turns.`;
     return { kind: 'later', why };
   }
   return { kind: 'now', until: new Date(until * 1000) };

@@ -74,7 +74,7 @@ export async function takeVoteBy(
     const target = targetOf(voter);
     if (!target) return;
     await doors.consensus(target, method, params).catch((error: unknown) => {
-      log.debug({ err: error, voter: voter.name, method }, 'A vote was not taken; tried again');
+      log.debug({ err: error, voter: voter.name, method }, 'Failed to submit a vote, will retry');
     });
   };
   if (decision.kind === 'vote') {
@@ -105,7 +105,7 @@ async function ask(doors: Doors, target: DoorTarget | undefined, log: Logger): P
       })),
     };
   } catch (error) {
-    log.debug({ err: error, door: target.servername }, 'A validator did not answer about the set');
+    log.debug({ err: error, door: target.servername }, 'Failed to read the validator set from a validator');
     return undefined;
   }
 }
@@ -129,7 +129,7 @@ async function idleElsewhere(
     );
     return elsewhere.filter((address) => !proposed.get(address));
   } catch (error) {
-    log.debug({ err: error, door: target.servername }, 'Who proposed blocks lately is not known');
+    log.debug({ err: error, door: target.servername }, 'Failed to read the recent block proposers');
     return elsewhere;
   }
 }

@@ -76,7 +76,7 @@ describe('a validator that joins in another cluster', () => {
     await here.look();
     expect(held(foxtrot)).toEqual(['alpha in', 'charlie in']);
     expect(here.condition?.message).toContain(
-      'of foxtrot is not voted in yet: 2 votes of alpha, charlie where 3 are needed; none of bravo, delta, echo',
+      'of foxtrot has not been voted in yet: 2 votes (alpha, charlie), 3 required, no vote from bravo, delta, echo',
     );
     set = addressesOf(six);
     await here.look();
@@ -92,7 +92,7 @@ describe('a validator that joins in another cluster', () => {
     expect(here.condition).toMatchObject({
       reason: 'JoiningNeedsConfirmation',
       message: expect.stringMatching(
-        `would have 3 validators.*kubectl annotate consortium demo quorum-operator.io/confirm-joining=${address} --overwrite`,
+        `would grow to 3,.*kubectl annotate consortium demo quorum-operator.io/confirm-joining=${address} --overwrite`,
       ),
     });
     here.annotations = { 'quorum-operator.io/confirm-removal': address };
@@ -193,7 +193,7 @@ describe('a validator elsewhere that is declared no longer', () => {
     here.role = 'Member';
     here.declare([alpha, bravo, charlie, delta]);
     await here.look();
-    expect(here.condition?.message).toContain('of echo is not voted out yet: no vote where 3 are needed');
+    expect(here.condition?.message).toContain('of echo has not been voted out yet: no votes, 3 required');
     expect([held(echo), lists(here, echo)?.leaving]).toEqual([[], true]);
     set = addressesOf([alpha, bravo, charlie, delta]);
     await here.look();
@@ -210,7 +210,7 @@ describe('a validator elsewhere that is declared no longer', () => {
   });
 });
 
-describe('a validator that was never declared here', () => {
+describe('a validator that was never declared in this Consortium', () => {
   it('is told, and goes by a word alone; without the word its votes are taken back', async () => {
     set = addressesOf(six);
     const here = cluster([alpha, bravo], five);
@@ -218,7 +218,7 @@ describe('a validator that was never declared here', () => {
     expect(held(foxtrot)).toEqual([]);
     expect(here.condition).toMatchObject({
       reason: 'RemovalNeedsConfirmation',
-      message: expect.stringContaining('was never declared here'),
+      message: expect.stringContaining('was never declared in this Consortium'),
     });
     here.annotations = { 'quorum-operator.io/confirm-removal': foxtrot.identity.address };
     await here.look();

@@ -3,7 +3,7 @@ import type { VotingReason } from '../reasons/voting.ts';
 import { type Decision, type Progress, SMALLEST_TOLERANT_SET } from './decide.ts';
 import { CONFIRM_JOINING_ANNOTATION, CONFIRM_REMOVAL_ANNOTATION, type Question } from './elsewhere.ts';
 
-/** `2 votes of alpha, bravo where 3 are needed; none of delta`. Organizations by name, unknown validators by address. */
+/** `2 votes (alpha, bravo), 3 required, no vote from delta`. Organizations by name, unknown validators by address. */
 export function progressText({ needed, given, missing }: Progress, organizations: ReadonlyMap<string, string>): string {
   const named = (addresses: readonly string[]) =>
     addresses
@@ -11,14 +11,14 @@ export function progressText({ needed, given, missing }: Progress, organizations
       .sort()
       .join(', ');
   const votes =
-    given.length > 0 ? `${given.length} ${given.length === 1 ? 'vote' : 'votes'} of ${named(given)}` : 'no vote';
-  const none = missing.length > 0 ? `; none of ${named(missing)}` : '';
-  return `${votes} where ${needed} ${needed === 1 ? 'is' : 'are'} needed${none}`;
+    given.length > 0 ? `${given.length} ${given.length === 1 ? 'vote' : 'votes'} (${named(given)})` : 'no votes';
+  const none = missing.length > 0 ? `, no vote from ${named(missing)}` : '';
+  return `${votes}, ${needed} required${none}`;
 }
 
 /** Why a declared validator is not voted in, and what to do. @param command that says the person's word */
 export function tooFewText(validators: number, command: string): string {
-  return `the chain would have ${validators + 1} validators, and with fewer than ${SMALLEST_TOLERANT_SET} no fault is tolerated. Where more are to follow, or that is meant, confirm: ${command}`;
+  return `the validator set would grow to ${validators + 1}, and a network with fewer than ${SMALLEST_TOLERANT_SET} validators tolerates no failure. If more validators will follow, or this size is intended, confirm: ${command}`;
 }
 
 /** What stands in the way of a validator's seat, or is on its way. */
@@ -45,31 +45,31 @@ export function findingOf(
   if (obstacle === 'not-connected')
     return found(
       'VotesMissing',
-      'is declared a validator and not proposed yet: no node here is connected with a node of this address',
+      'is declared as a validator but has not been proposed yet: no node in this cluster is connected to a node with this address',
     );
   if (obstacle === 'never-declared')
     return found(
       'RemovalNeedsConfirmation',
-      `is a validator of the chain and was never declared here: declare it, or have it voted out: ${confirm}`,
+      `is in the validator set but was never declared in this Consortium. Declare it, or vote it out: ${confirm}`,
     );
   if (goal === 'withdrawn' || answer.kind === 'done' || answer.kind === 'settle') return undefined;
   const change = goal === 'in' ? 'in' : 'out';
   switch (answer.kind) {
     case 'unknown':
-      return found('VotersUnreachable', `cannot be voted ${change}: no node here answers`);
+      return found('VotersUnreachable', `cannot be voted ${change}: no node in this cluster is reachable`);
     case 'vote': {
       const progress = progressText(answer.progress, organizations);
       return answer.progress.given.length >= answer.progress.needed
         ? found(goal === 'in' ? 'VotingIn' : 'VotingOut', `is being voted ${change}: ${progress}`)
-        : found('VotesMissing', `is not voted ${change} yet: ${progress}`);
+        : found('VotesMissing', `has not been voted ${change} yet: ${progress}`);
     }
     case 'locked-out':
-      return found('RemovalWaiting', 'waits to be voted out: another validator goes first');
+      return found('RemovalWaiting', 'is waiting to be voted out: another validator is being removed first');
     case 'blocked':
       if (goal === 'out') return blocked(answer, found, confirm);
       return found(
         'JoiningNeedsConfirmation',
-        `is not voted in: ${tooFewText(answer.set.length, `kubectl annotate consortium ${consortium} ${CONFIRM_JOINING_ANNOTATION}=${subject} --overwrite`)}`,
+        `has not been voted in: ${tooFewText(answer.set.length, `kubectl annotate consortium ${consortium} ${CONFIRM_JOINING_ANNOTATION}=${subject} --overwrite`)}`,
       );
   }
 }
@@ -82,16 +82,16 @@ function blocked(
   const left = set.length - 1;
   switch (why) {
     case 'other-removal':
-      return found('RemovalWaiting', 'waits to be voted out: another validator goes first');
+      return found('RemovalWaiting', 'is waiting to be voted out: another validator is being removed first');
     case 'would-halt':
       return found(
         'RemovalWouldHalt',
-        `is not voted out: without it the chain would stand still, since too many of the other ${left} validators do not seal; bring them back first`,
+        `cannot be voted out without halting the chain: too many of the other ${left} validators are not sealing blocks. Restore them first`,
       );
     case 'below-four':
       return found(
         'RemovalNeedsConfirmation',
-        `is not voted out: only ${left} of ${set.length} validators would remain, and with fewer than ${SMALLEST_TOLERANT_SET} no fault is tolerated; add a validator first, or confirm: ${confirm}`,
+        `has not been voted out: only ${left} of ${set.length} validators would remain, and a network with fewer than ${SMALLEST_TOLERANT_SET} tolerates no failure. Add a validator first, or confirm the removal: ${confirm}`,
       );
   }
 }

@@ -50,10 +50,10 @@ export function dnsCondition(
   ];
   if (failure) return [{ type: TYPE, status: 'False', reason: dnsReasons.DnsUnreachable, message: `${failure}.` }];
   if (reports.some(({ dns }) => dns)) {
-    return [{ type: TYPE, status: 'True', reason: dnsReasons.DnsAnswers, message: "The cluster's DNS answers." }];
+    return [{ type: TYPE, status: 'True', reason: dnsReasons.DnsAnswers, message: "The cluster's DNS is responding." }];
   }
   if (!previous?.some(({ type }) => type === TYPE)) return [];
-  return [{ type: TYPE, status: 'Unknown', reason: 'NotObserved', message: 'No pod has reported on DNS.' }];
+  return [{ type: TYPE, status: 'Unknown', reason: 'NotObserved', message: 'No pod has reported its DNS status.' }];
 }
 
 function initFailures({ status }: KubeObject): string[] {

@@ -36,26 +36,26 @@ export function endpointOf(exposed: Exposed): ExternalEndpoint {
   if (type === 'LoadBalancer') {
     const host = balancerHost(service);
     return host === undefined
-      ? pending(exposed, 'has no address yet; the load balancers of the cluster give it one')
+      ? pending(exposed, 'has not been assigned a load balancer address yet')
       : { kind: 'known', host, port: exposed.port };
   }
   const given = parseAddress(address ?? '');
   if (!given) {
-    const message = `spec.exposure.address ${address} is neither an IP address nor a host name, with or without a port from 1 to 65535; write one such as 203.0.113.7, [2001:db8::7]:${exposed.port} or node.example.com.`;
+    const message = `spec.exposure.address ${address} is invalid. Use an IP address or a host name with an optional port from 1 to 65535, such as 203.0.113.7, [2001:db8::7]:${exposed.port} or node.example.com.`;
     return { kind: 'invalid', message };
   }
   if (type === 'Address') return { kind: 'known', host: given.host, port: given.port ?? exposed.port };
   const nodePort: unknown = service?.spec?.ports?.[0]?.nodePort;
   const port = given.port ?? (typeof nodePort === 'number' ? nodePort : undefined);
   return port === undefined
-    ? pending(exposed, 'has no node port yet; the API server gives it one')
+    ? pending(exposed, 'has not been assigned a node port yet')
     : { kind: 'known', host: given.host, port };
 }
 
 function pending({ name, what }: Exposed, lacks: string): ExternalEndpoint {
   return {
     kind: 'pending',
-    message: `Service ${objectNames.externalPeerService(name)} ${lacks}. The ${what} starts with its address for peers outside the cluster, so it waits.`,
+    message: `Service ${objectNames.externalPeerService(name)} ${lacks}. The ${what} waits to start, because it advertises this address to peers outside the cluster.`,
   };
 }
 

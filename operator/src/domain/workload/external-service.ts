@@ -59,7 +59,7 @@ export function withClassCondition(
   }
   const { name, namespace } = live.metadata;
   const describe = (value: string | undefined) => (value ? `class ${value}` : 'no class');
-  const message = `spec.exposure asks for ${describe(wanted)}, but Service ${name} has ${describe(live.spec?.loadBalancerClass)}, and Kubernetes cannot change it. The Service and its address are kept. Restore spec.exposure.loadBalancerClass, or give up the address with: kubectl delete service ${name} -n ${namespace}`;
+  const message = `spec.exposure requests ${describe(wanted)}, but Service ${name} has ${describe(live.spec?.loadBalancerClass)}, and the class of a Service is immutable. The Service and its address are kept. Restore spec.exposure.loadBalancerClass, or release the address with: kubectl delete service ${name} -n ${namespace}`;
   const reason = serviceReasons.LoadBalancerClassImmutable;
   return setCondition(conditions, { type: CONDITION, status: 'False', reason, message, observedGeneration }, now);
 }

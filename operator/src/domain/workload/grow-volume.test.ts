@@ -45,7 +45,11 @@ it('a claim that the cache does not have is asked for: that of a signer has no l
 it('a refusal is told and stops nothing else; what passes is tried again', async () => {
   const { told } = await grown('20Gi', error(403, 'the storageclass that provisions the pvc must support resize'));
   expect(told).toMatchObject([
-    { type: 'Warning', reason: 'VolumeNotGrown', message: expect.stringMatching(/stays at 10Gi.*must support resize/) },
+    {
+      type: 'Warning',
+      reason: 'VolumeNotGrown',
+      message: expect.stringMatching(/cannot be expanded from 10Gi.*must support resize/),
+    },
   ]);
   await expect(grown('20Gi', error(500, 'etcd'))).rejects.toThrow('etcd');
 });

@@ -28,7 +28,7 @@ export async function growVolume(
     await client.patch(PERSISTENTVOLUMECLAIMS, key, { spec: { resources: { requests: { storage: String(size) } } } });
   } catch (error) {
     if (!(error instanceof KubeApiError && rejectionOf(error))) throw error;
-    const message = `PersistentVolumeClaim ${claimName} stays at ${present}, and ${size} is asked for: ${quote(error.serverMessage)}`;
+    const message = `PersistentVolumeClaim ${claimName} cannot be expanded from ${present} to ${size}: ${quote(error.serverMessage)}`;
     const reason = 'VolumeNotGrown';
     if (rejections) rejections.add({ reason, message }, CANNOT_GROW.test(message));
     else events.event(owner, { type: 'Warning', reason, message, action: 'Grow' });

@@ -58,7 +58,7 @@ export function membershipFinding(
 ): MembershipFinding | undefined {
   const { spec } = member;
   if (!consortium) {
-    const message = `Consortium ${spec.consortiumRef.name} does not exist; create it, or correct spec.consortiumRef.name.`;
+    const message = `Consortium ${spec.consortiumRef.name} does not exist. Create it, or correct spec.consortiumRef.name.`;
     return { kind: 'waiting', reason: 'ConsortiumNotFound', message };
   }
   const stalled = (reason: MembershipReason, message: string): MembershipFinding => ({
@@ -77,7 +77,7 @@ export function membershipFinding(
   if (!organization.hosted) {
     return stalled(
       'OrganizationNotHosted',
-      `Consortium ${consortium.metadata.name} says that organization ${organization.name} runs elsewhere (hosted: false), so it has nothing in this cluster.`,
+      `Organization ${organization.name} has hosted: false in Consortium ${consortium.metadata.name}, so it cannot have resources in this cluster.`,
     );
   }
   const problem = namespaceProblem(member, consortium, organization, place);
@@ -85,7 +85,7 @@ export function membershipFinding(
   if (consortium.spec.environment !== spec.environment) {
     return stalled(
       'EnvironmentMismatch',
-      `spec.environment is ${spec.environment}, but Consortium ${consortium.metadata.name} has ${consortium.spec.environment}; they must be equal.`,
+      `spec.environment is ${spec.environment}, but Consortium ${consortium.metadata.name} has ${consortium.spec.environment}. They must match.`,
     );
   }
   return undefined;
@@ -102,6 +102,6 @@ function namespaceProblem(
   const allowed = place === 'Shared' ? [home] : place === 'Namespace' ? [segment] : [home, segment];
   if (allowed.includes(metadata.namespace)) return undefined;
   const [wanted] = allowed;
-  const what = place === 'Namespace' ? ' for transaction managers of segment Namespace' : '';
-  return `${metadata.name} is in namespace ${metadata.namespace}, but organization ${organization.name} has namespace ${wanted}${what}; create it there.`;
+  const what = place === 'Namespace' ? ' for Tessera with segment: Namespace' : '';
+  return `${metadata.name} is in namespace ${metadata.namespace}, but organization ${organization.name} uses namespace ${wanted}${what}. Create it there.`;
 }

@@ -48,7 +48,7 @@ export function decideForks(input: ForkInput): ForkDecision {
     if (now && forkKey(now) === forkKey(fork)) return true;
     if (open(fork.block)) return false;
     refusals.push(
-      `transition at block ${fork.block} stays as status.transitions has it: the chain has passed it, or not every node can be restarted before it; write it back`,
+      `The transition at block ${fork.block} can no longer be changed or removed: the chain has passed it, or there is not enough time to restart every node. Restore it as shown in status.transitions.`,
     );
     return true;
   });
@@ -56,14 +56,14 @@ export function decideForks(input: ForkInput): ForkDecision {
     if (kept.some(({ block }) => block === fork.block)) return false;
     if (input.initializesOnce) {
       refusals.push(
-        `transition at block ${fork.block} cannot be applied: GoQuorum accepts no change of a genesis that has a transition with 2FPlus1Enabled; remove it`,
+        `The transition at block ${fork.block} cannot be applied: GoQuorum rejects any change to a genesis that has a transition with 2FPlus1Enabled. Remove the transition.`,
       );
       return false;
     }
     const last = Math.max(0, ...ofGenesis);
     if (fork.block <= last) {
       refusals.push(
-        `transition at block ${fork.block} must come after those of the genesis, the last of which is at ${last}`,
+        `The transition at block ${fork.block} must come after the last transition in the genesis, which is at block ${last}.`,
       );
       return false;
     }
@@ -74,8 +74,10 @@ export function decideForks(input: ForkInput): ForkDecision {
   const accepted = [...kept, ...added].map(forkOf).sort((a, b) => a.block - b.block);
   const last = law.length > 0 && accepted.length === 0 ? law.map(forkOf) : accepted;
   if (last !== accepted)
-    refusals.push('the last transition cannot be taken back: nodes that had one do not start without any');
-  return { accepted: last, margin, ...(refusals.length > 0 ? { refusal: refusals.join('; ') } : {}) };
+    refusals.push(
+      'The only remaining transition cannot be removed: a node that has had a transition does not start without one.',
+    );
+  return { accepted: last, margin, ...(refusals.length > 0 ? { refusal: refusals.join(' ') } : {}) };
 }
 
 /** Without a record: what is declared and was given to nodes before. */
@@ -85,7 +87,7 @@ function lawOf({ declared, stored }: ForkInput): readonly Fork[] {
 
 function tooLate(block: number, earliest: number | undefined, margin: number): string {
   if (earliest === undefined) {
-    return `transition at block ${block}: no node has told yet how far the chain is, and a transition of the past must never be given to one`;
+    return `The transition at block ${block} cannot be applied yet: no node has reported the chain height, so the block might already be in the past.`;
   }
-  return `transition at block ${block} comes too soon: with ${margin} blocks for the restart of every node, the first that is possible now is ${earliest}`;
+  return `The transition at block ${block} is too soon. Allowing ${margin} blocks to restart every node, the earliest possible block is ${earliest}.`;
 }

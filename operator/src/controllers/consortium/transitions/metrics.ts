@@ -5,7 +5,7 @@ import { Gauge, type Registry } from 'prom-client';
 export function transitionMetrics(registry: Registry, consortiums: () => readonly Consortium[]): void {
   const missing: Gauge<'consortium'> = new Gauge({
     name: 'quorum_transition_missing_nodes',
-    help: 'Nodes and organizations that do not have the chain configuration with all declared transitions',
+    help: 'Number of nodes and organizations whose chain configuration lacks a declared transition',
     labelNames: ['consortium'],
     registers: [registry],
     collect: () => {
@@ -18,7 +18,7 @@ export function transitionMetrics(registry: Registry, consortiums: () => readonl
   });
   const next: Gauge<'consortium'> = new Gauge({
     name: 'quorum_transition_next_block',
-    help: 'Block of the next declared transition; absent without one',
+    help: 'Block number of the next declared transition. Absent if there is no upcoming transition',
     labelNames: ['consortium'],
     registers: [registry],
     collect: () => {

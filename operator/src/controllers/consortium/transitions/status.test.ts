@@ -63,7 +63,7 @@ describe('TransitionReady', () => {
   it('names everybody who does not report the new configuration', () => {
     const { value, reason, message, status } = told(network(10, (index) => (index < 2 ? target : 'old')));
     expect([value, reason]).toEqual(['False', 'TransitionUnconfirmed']);
-    expect(message).toMatch(/demo-charlie\/charlie-validator, demo-delta\/delta-validator$/);
+    expect(message).toMatch(/demo-charlie\/charlie-validator, demo-delta\/delta-validator\.$/);
     expect(status.chainConfiguration).toMatchObject({
       configMap: expect.stringMatching(/^demo-genesis-[0-9a-f]{12}$/),
       missing: ['demo-charlie/charlie-validator', 'demo-delta/delta-validator'],
@@ -84,7 +84,7 @@ describe('TransitionReady', () => {
     const past = network(2001, (index) => (index ? target : 'old'), { status: given });
     const { reason, message, status } = told(past);
     expect(reason).toBe('TransitionMissed');
-    expect(message).toMatch(/demo-alpha\/alpha-validator$/);
+    expect(message).toMatch(/demo-alpha\/alpha-validator\.$/);
     expect(status.transitions).toEqual([{ ...transition, passed: true }]);
     expect(getCondition(status.conditions as Condition[], 'Ready')).toMatchObject({ status: 'False', reason });
   });
@@ -103,7 +103,10 @@ describe('TransitionReady', () => {
       const known = network(1990, () => 'old', { status: { ...status, genesis } });
       return told({ ...known, nodes: known.nodes.map((node) => ({ ...node, quorumNode: quorumNode(false) })) });
     };
-    expect(again('0x01')).toMatchObject({ reason: 'TransitionRefused', message: expect.stringMatching(/how far/) });
+    expect(again('0x01')).toMatchObject({
+      reason: 'TransitionRefused',
+      message: expect.stringMatching(/no node has reported the chain height/),
+    });
     // No node has ever run on this genesis.
     expect(again().reason).toBe('TransitionUnconfirmed');
   });
@@ -117,7 +120,7 @@ describe('TransitionReady', () => {
     const organizations = [...consortium().spec.organizations, elsewhere];
     const withWord = (confirmedBy: string[]) => ({ organizations, transitions: [{ ...transition, confirmedBy }] });
     const silent = told(network(10, () => target, { spec: withWord([]) }));
-    expect(silent).toMatchObject({ value: 'False', message: expect.stringMatching(/organization echo$/) });
+    expect(silent).toMatchObject({ value: 'False', message: expect.stringMatching(/organization echo\.$/) });
     expect(told(network(10, () => target, { spec: withWord(['echo']) })).value).toBe('True');
   });
 

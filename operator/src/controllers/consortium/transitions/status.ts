@@ -57,12 +57,12 @@ export function transitionReady(observation: Observation, plan: ForkPlan): Told 
   const names = `${missing.slice(0, NAMED).join(', ')}${missing.length > NAMED ? ` and ${missing.length - NAMED} more` : ''}`;
   if (missing.length === 0) {
     const message = next
-      ? `every node is ready for the transition at block ${next.block}`
-      : `every node runs with the transition of block ${plan.accepted.at(-1)!.block}`;
+      ? `Every node is ready for the transition at block ${next.block}.`
+      : `Every node has applied the transition at block ${plan.accepted.at(-1)!.block}.`;
     return told('True', transitionReasons.TransitionConfirmed, message);
   }
   if (!next) {
-    const message = `the chain has passed block ${plan.accepted.at(-1)!.block}, and these do not run with the settings that hold since: ${names}`;
+    const message = `The chain has passed the transition at block ${plan.accepted.at(-1)!.block}. Still running without it: ${names}.`;
     return told('False', transitionReasons.TransitionMissed, message);
   }
   const near = next.block - (plan.head ?? 0) <= plan.margin;
@@ -70,12 +70,12 @@ export function transitionReady(observation: Observation, plan: ForkPlan): Told 
     ? told(
         'False',
         transitionReasons.TransitionImminent,
-        `the transition at block ${next.block} is near, and these do not have it: ${names}; a validator without it proposes blocks that the others refuse, or the other way round`,
+        `The transition at block ${next.block} is imminent. Still running without it: ${names}. After that block, validators with and without the transition can reject each other's blocks.`,
       )
     : told(
         'False',
         transitionReasons.TransitionUnconfirmed,
-        `the transition at block ${next.block} is on its way to the nodes; still without it: ${names}`,
+        `The transition at block ${next.block} is being rolled out. Still running without it: ${names}.`,
       );
 }
 

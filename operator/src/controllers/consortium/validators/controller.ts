@@ -175,8 +175,11 @@ export class VotesElsewhere {
       if (set.includes(subject) !== (goal === 'in')) continue;
       const [reason, message] =
         goal === 'in'
-          ? [votingReasons.VotedIn, `The chain counts ${subject} among its ${set.length} validators.`]
-          : [votingReasons.VotedOut, `The chain does not count ${subject} any more: ${set.length} validators remain.`];
+          ? [
+              votingReasons.VotedIn,
+              `Validator ${subject} was voted in. The validator set now has ${set.length} validators.`,
+            ]
+          : [votingReasons.VotedOut, `Validator ${subject} was voted out. ${set.length} validators remain.`];
       this.#deps.events.event(consortium, { type: 'Normal', reason, message, action: 'Vote' });
     }
   }
@@ -203,7 +206,7 @@ export class VotesElsewhere {
       targets.map((target) => doors.consensus(target, 'admin_removePeer', [enode])),
     );
     for (const result of await Promise.allSettled(calls)) {
-      if (result.status === 'rejected') log.debug({ err: result.reason }, 'A peer was not told to hang up');
+      if (result.status === 'rejected') log.debug({ err: result.reason }, 'Failed to ask a peer to disconnect');
     }
     return members.filter(({ leaving, address }) => leaving && !set.includes(address));
   }
@@ -225,7 +228,7 @@ export class VotesElsewhere {
     return new Set(
       answers.flatMap((answer) => {
         if (answer.status === 'fulfilled') return answer.value.map(({ id }) => addressOfNodeId(id));
-        log.debug({ err: answer.reason }, 'A node did not tell its peers');
+        log.debug({ err: answer.reason }, 'Failed to read the peers of a node');
         return [];
       }),
     );

@@ -45,7 +45,7 @@ export async function lookAtData(deps: AdoptionDeps, observation: NodeObservatio
   const job = deps.informers.of(JOBS).get({ namespace, name });
   if (!job) {
     await createJob(deps, observation, plan);
-    return { kind: 'checking', message: `Job ${name} looks at the data in PersistentVolumeClaim ${claimName}.` };
+    return { kind: 'checking', message: `Job ${name} is validating the data in PersistentVolumeClaim ${claimName}.` };
   }
   const pods = deps.informers.of<KubeObject>(PODS).list(namespace);
   if (isStuckWithOldSettings(job, pods, podSettingsOf(observation))) {
@@ -97,12 +97,12 @@ function unfinished(job: KubeObject, name: string, claimName: string, trouble: s
   return failed
     ? {
         kind: 'refused',
-        message: `Job ${name} could not look at PersistentVolumeClaim ${claimName}: ${failed.message ?? 'it failed'}. Nothing was written.`,
+        message: `Job ${name} could not validate PersistentVolumeClaim ${claimName}: ${failed.message ?? 'the Job failed'}. Nothing was written.`,
       }
     : {
         kind: 'checking',
         message: trouble
           ? `The pod of Job ${name} cannot start: ${trouble}`
-          : `Job ${name} looks at the data in PersistentVolumeClaim ${claimName}.`,
+          : `Job ${name} is validating the data in PersistentVolumeClaim ${claimName}.`,
       };
 }

@@ -52,7 +52,7 @@ describe('the report on data', () => {
   ])('shows both values of the settings that differ: %j', (settings, difference) => {
     expect(judge(read({ ...config, ...settings }), genesis)).toEqual({
       kind: 'refused',
-      message: `Block 0 is the same, but these settings of the data differ from the declared genesis: ${difference}. The Consortium's spec.genesis.import can be corrected until a node has started on it. Nothing was written.`,
+      message: `Block 0 matches, but these settings in the data differ from the declared genesis: ${difference}. The Consortium's spec.genesis.import can be corrected until a node has started on it. Nothing was written.`,
     });
   });
 
@@ -106,7 +106,7 @@ describe('the report on data', () => {
   });
 
   it.each<[string, object, Record<string, string>, string]>([
-    ['whole', config, {}, 'up to block 42'],
+    ['whole', config, {}, 'reaches block 42'],
     [
       'without the declared transitions',
       { ...config, transitions: undefined },
@@ -115,7 +115,7 @@ describe('the report on data', () => {
     ],
     ['without other transitions', { ...config, transitions: undefined }, { transitions: 'other' }, 'too large to show'],
     ['with another difference', { qbft: config.qbft, chainId: 8 }, { transitions: 'declared' }, 'found 8'],
-    ['and damaged', config, { 'config.gz': 'H4sI' }, 'damaged'],
+    ['and damaged', config, { 'config.gz': 'H4sI' }, 'corrupt'],
   ])('can have the configuration compressed: %s', (_, stored, fields, message) => {
     const packed = gzipSync(JSON.stringify(stored)).toString('base64');
     expect(judge(read({}, { config: '', 'config.gz': packed, ...fields }), genesis).message).toContain(message);
@@ -128,7 +128,7 @@ describe('the report on data', () => {
     ['invalid', { words: 'Fatal: bad genesis' }, 'refused', 'bad genesis'],
     ['other', {}, 'refused', 'spec.genesis.import can be corrected'],
     ['raft', {}, 'refused', 'Raft is not supported'],
-    ['used', {}, 'used', 'stop the geth that runs on it'],
+    ['used', {}, 'used', 'Stop the geth process that uses it'],
   ])('of state %s', (state, fields, kind, words) => {
     const verdict = judge(report({ state, ...fields } as Record<string, string>), genesis);
     expect(verdict.kind).toBe(kind);

@@ -44,24 +44,26 @@ export function judge(report: DataReport, genesis: string): AdoptionVerdict {
     case 'invalid':
       return refused(`geth init rejects the declared genesis${said}. ${CORRECTABLE}`);
     case 'raft':
-      return refused(`The data is that of a Raft node: it has a folder raft-wal or raft-snap. ${UNSUPPORTED.Raft}.`);
+      return refused(
+        `The data is from a Raft node: it contains a raft-wal or raft-snap directory. ${UNSUPPORTED.Raft}.`,
+      );
     case 'empty':
       return refused(
-        `There is no folder geth/chaindata in it${said}: name the folder that was geth's --datadir in spec.adopt.path, or leave spec.adopt out to start with an empty volume.`,
+        `The volume has no geth/chaindata directory${said}. Set spec.adopt.path to the directory that was geth's --datadir, or remove spec.adopt to start with an empty volume.`,
       );
     case 'unreadable':
       return refused(
-        `The chain data cannot be opened${said}: files must be readable for user and group 10001, and the database closed by a clean stop of geth.`,
+        `The chain data cannot be opened${said}. The files must be readable by user and group 10001, and geth must have shut down cleanly.`,
       );
     case 'used':
       return {
         kind: 'used',
         message:
-          'Another process has the chain data open: stop the geth that runs on it. Two with one key endanger the network.',
+          'Another process has the chain data open. Stop the geth process that uses it. Running two nodes with the same key endangers the network.',
       };
     case 'other':
       return refused(
-        `It is the data of another network: block 0 has hash ${report.found ?? 'unknown'}, that of the declared genesis has ${report.declared ?? 'unknown'}. ${CORRECTABLE}`,
+        `The data is from another network: its block 0 has hash ${report.found ?? 'unknown'}, but the declared genesis has hash ${report.declared ?? 'unknown'}. ${CORRECTABLE}`,
       );
     case 'read':
       return judgeSettings(report, genesis, refused);
@@ -74,20 +76,20 @@ function judgeSettings(
   refused: (message: string) => AdoptionVerdict,
 ): AdoptionVerdict {
   const stored = parseObject(report.config ?? '');
-  if (!stored) return refused('The configuration in the data is damaged, or too large for the report of the Job.');
+  if (!stored) return refused('The chain configuration in the data is corrupt, or too large for the Job to report.');
   const config = member(parseObject(cleanGenesis(genesis)) ?? {}, 'config');
-  if (!isObject(config)) return refused(`The declared genesis has no object "config". ${CORRECTABLE}`);
+  if (!isObject(config)) return refused(`The declared genesis has no "config" object. ${CORRECTABLE}`);
   const problem = settingsProblem(config, stored, report.transitions);
   if (problem) return refused(problem);
   const head = report.head ?? 0;
   const permissions = report.contractPermissions
-    ? ' A permission-config.json is in it: permissions are kept by contract there, which this operator does not manage.'
+    ? ' The data contains permission-config.json, so the network uses contract-based permissioning, which this operator does not manage.'
     : '';
   return {
     kind: 'fits',
     genesisHash: report.declared!,
     head,
-    message: `The chain data is that of this network, up to block ${head}.${permissions}`,
+    message: `The chain data belongs to this network and reaches block ${head}.${permissions}`,
   };
 }
 
@@ -97,19 +99,19 @@ function settingsProblem(
   omitted: DataReport['transitions'],
 ): string | undefined {
   if (omitted === 'other')
-    return `Block 0 is the same, but the transitions in the data differ from the declared genesis, or an older GoQuorum stored them in another form. They are too large to show: compare them with admin_nodeInfo, and if they are equal, run geth init of GoQuorum 24.4.1 on the data. ${CORRECTABLE}`;
+    return `Block 0 matches, but the transitions in the data differ from the declared genesis, or an older GoQuorum stored them in another format. They are too large to show here. Compare them using admin_nodeInfo. If they are equal, run geth init from GoQuorum 24.4.1 on the data. ${CORRECTABLE}`;
   const { config: found, section } = effectiveConfiguration(
     omitted ? { ...stored, transitions: member(declared, 'transitions') } : stored,
   );
-  if (section === 'clique') return `The data is that of a Clique node. ${UNSUPPORTED.Clique}.`;
+  if (section === 'clique') return `The data is from a Clique node. ${UNSUPPORTED.Clique}.`;
   if (section === undefined)
-    return `The configuration in the data has no qbft, ibft or istanbul section, as in a Raft network. ${UNSUPPORTED.Raft}.`;
+    return `The chain configuration in the data has no qbft, ibft or istanbul section, which indicates a Raft network. ${UNSUPPORTED.Raft}.`;
   const differences = settingDifferences(declared, found);
   if (differences.length === 0 || settingDifferences(declared, withoutTesseraRequirement(found)).length === 0)
     return undefined;
   const more = differences.length > MAX_DIFFERENCES ? [`and ${differences.length - MAX_DIFFERENCES} more`] : [];
   const list = [...differences.slice(0, MAX_DIFFERENCES).map(describeDifference), ...more].join('; ');
-  return `Block 0 is the same, but these settings of the data differ from the declared genesis: ${list}. ${CORRECTABLE}`;
+  return `Block 0 matches, but these settings in the data differ from the declared genesis: ${list}. ${CORRECTABLE}`;
 }
 
 function describeDifference({ setting, declared, found }: SettingDifference): string {

@@ -276,7 +276,7 @@ describe('restarts that do not help', () => {
   beforeEach(() => {
     comesBack = true;
   });
-  const restartsOfAll = () => events.filter(({ message }) => message.includes('at once')).length;
+  const restartsOfAll = () => events.filter(({ message }) => message.includes('together')).length;
 
   it('end after two of all at once, with a word to a person, until a block has come', async () => {
     await watch(new Recovery(deps), 1200);
@@ -321,9 +321,9 @@ describe('a validator that waits in a late round', () => {
     };
     await watch(new Recovery(deps), 300);
     expect(deleted).toEqual(['charlie-validator-0', 'delta-validator-0']);
-    const held = events.filter(({ message }) => message.includes('must not be restarted'));
+    const held = events.filter(({ message }) => message.includes('cannot be restarted'));
     expect(held).toHaveLength(1);
-    expect(held[0]!.message).toContain('demo-alpha/alpha-validator (spec.suspend of the node is true)');
+    expect(held[0]!.message).toContain("demo-alpha/alpha-validator (the node's spec.suspend is true)");
   });
 
   it('waits for the node that a roll-out restarts, and not for one that waits for a person', async () => {

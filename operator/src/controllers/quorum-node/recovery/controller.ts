@@ -149,7 +149,7 @@ export class Recovery {
     await this.#act(consortium, halt, diagnosis, isAway, log).catch((error: unknown) => {
       const rejection = rejectionOf(error);
       if (!rejection) throw error;
-      this.#hinder(consortium, halt, `the restart that may end the halt was rejected. ${rejection.message}`);
+      this.#hinder(consortium, halt, `the recovery restart was rejected. ${rejection.message}`);
     });
     return { kind: 'requeue', afterSeconds: LOOK_AGAIN };
   }
@@ -228,7 +228,7 @@ export class Recovery {
     const { step } = diagnosis;
     if (step.kind === 'held') {
       const nodes = step.nodes.map(({ name, why }) => `${name} (${why})`).join(', ');
-      this.#hinder(consortium, halt, `a restart would help, but these must not be restarted: ${nodes}.`);
+      this.#hinder(consortium, halt, `the validators that need a restart cannot be restarted: ${nodes}.`);
     }
     const now = this.#deps.now().getTime();
     const rest = isAway ? AWAY_SECONDS : ACTED_SECONDS;
@@ -236,10 +236,7 @@ export class Recovery {
     const pods = (await Promise.all(step.nodes.map((node) => this.#candidate(node)))).flat();
     if (pods.length === 0) return;
     if (!(await this.#take(consortium, halt, pods[0]!))) {
-      return log.info(
-        { nodes: step.nodes },
-        'A restart that may end the halt waits for the holder of the roll-out lock',
-      );
+      return log.info({ nodes: step.nodes }, 'The recovery restart is waiting for the rollout lock');
     }
     // The API server may have taken its time.
     if (step.until !== undefined && this.#deps.now() > step.until) return;
@@ -248,15 +245,15 @@ export class Recovery {
     const nodes = pods.map(({ node }) => node);
     halt.restarted = nodes;
     const message = step.all
-      ? `Validators ${nodes.join(', ')} are restarted at once: each was restarted alone, and no block followed.`
-      : `Validator ${nodes.join(', ')} is restarted: it waits in a late round, and a restart takes it back to the first.`;
+      ? `Restarting validators ${nodes.join(', ')} together, because restarting them one at a time produced no block.`
+      : `Restarting validator ${nodes.join(', ')} to reset it from a late consensus round to the first round.`;
     this.#deps.events.event(consortium, {
       type: 'Warning',
       reason: haltReasons.RecoveryRestart,
       message,
       action: 'Recover',
     });
-    log.warn({ nodes, all: step.all }, 'Validators are restarted to end a halt');
+    log.warn({ nodes, all: step.all }, 'Restarting validators to recover the halted chain');
     await Promise.all(pods.map(({ key, uid }) => this.#deps.client.delete(PODS, key, { uid })));
   }
 
@@ -264,7 +261,7 @@ export class Recovery {
   #hinder(consortium: Consortium & KubeObject, halt: Halt, why: string): void {
     if (halt.hindrance === why) return;
     halt.hindrance = why;
-    const message = `The chain stands still although a quorum runs; ${why}`;
+    const message = `The chain has halted although a quorum is running, and ${why}`;
     this.#deps.events.event(consortium, { type: 'Warning', reason: haltReasons.ChainHalted, message });
   }
 
@@ -308,7 +305,7 @@ export class Recovery {
       return target ? others.map(({ enode }) => doors.consensus(target, 'admin_addPeer', [enode])) : [];
     });
     const results = await Promise.allSettled(calls);
-    log.debug({ asked: results.length }, 'Nodes were told to dial each other');
+    log.debug({ asked: results.length }, 'Asked the nodes to connect to each other');
   }
 
   /** Condition and event, when they say something new. */
@@ -365,12 +362,12 @@ function isExhausted({ status }: Consortium): boolean {
 /** Whose word it is that the node is not restarted. */
 function heldBack(consortium: Consortium, node: QuorumNode): string | undefined {
   if (consortium.spec.rollout?.paused === true) return 'spec.rollout.paused is true';
-  if (node.spec.suspend === true) return 'spec.suspend of the node is true';
-  return node.spec.rollout.paused === true ? 'spec.rollout.paused of the node is true' : undefined;
+  if (node.spec.suspend === true) return "the node's spec.suspend is true";
+  return node.spec.rollout.paused === true ? "the node's spec.rollout.paused is true" : undefined;
 }
 
 /** A pod that is deleted comes back with the newest template, which may be one with which another node did not come up. */
 function changesWithRestart(statefulSet: KubeObject | undefined, pod: KubeObject | undefined): string | undefined {
   const same = statefulSet !== undefined && pod !== undefined && podRevision(statefulSet, pod) === 'current';
-  return same ? undefined : 'it would come back with a change that its roll-out has not brought it yet';
+  return same ? undefined : 'a restart would apply a change that has not been rolled out to it yet';
 }

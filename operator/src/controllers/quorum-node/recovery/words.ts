@@ -12,7 +12,7 @@ const persists: Found = {
   status: 'False',
   reason: haltReasons.HaltPersists,
   message:
-    'The chain stands still although a quorum of validators runs and is connected, and restarts of all of them did not end it, so a person has to. Nothing more is restarted until a block arrives. Look at condition TransitionReady here (a validator without a transition refuses what the others propose), at condition ConfigurationMatches and the image of each QuorumNode, at what geth logs of refused proposals, and at validators in other clusters, which only their organizations can restart.',
+    "The chain has halted although a quorum of validators is running and connected. Restarting all of them did not help, so manual action is required. The operator restarts nothing more until a new block arrives. Check condition TransitionReady of this Consortium: a validator that lacks a transition rejects the others' proposals. Check condition ConfigurationMatches and the image of each QuorumNode, and the geth logs for rejected proposals. Also check validators in other clusters, which only their own organizations can restart.",
 };
 
 /**
@@ -27,20 +27,20 @@ export function words(diagnosis: Diagnosis, names: ReadonlyMap<string, string>):
       .join(', ');
   switch (diagnosis.kind) {
     case 'alive':
-      return { status: 'True', reason: haltReasons.BlocksArrive, message: 'New blocks arrive.' };
+      return { status: 'True', reason: haltReasons.BlocksArrive, message: 'New blocks are arriving.' };
     case 'unknown':
       return undefined;
     case 'validators-missing':
       return {
         status: 'False',
         reason: haltReasons.ValidatorsMissing,
-        message: `The chain stands still: ${diagnosis.needed} validators are needed, and ${named(diagnosis.missing)} do not run or are not connected with any node here. Nothing but their return helps.`,
+        message: `The chain has halted. It needs ${diagnosis.needed} validators and cannot resume until enough of them return. Not running, or not connected to any node in this cluster: ${named(diagnosis.missing)}.`,
       };
     case 'disconnected':
       return {
         status: 'False',
         reason: haltReasons.ValidatorsDisconnected,
-        message: `The chain stands still: ${diagnosis.needed} connected validators are needed, and those that run form groups: ${diagnosis.groups.map(named).join(' | ')}. They are told to dial each other.`,
+        message: `The chain has halted. It needs ${diagnosis.needed} connected validators, but the running validators are partitioned: ${diagnosis.groups.map(named).join(' | ')}. The operator is reconnecting them.`,
       };
     case 'no-agreement':
       if (diagnosis.step.kind === 'exhausted') return persists;
@@ -48,7 +48,7 @@ export function words(diagnosis: Diagnosis, names: ReadonlyMap<string, string>):
         status: 'False',
         reason: haltReasons.ChainHalted,
         message:
-          'The chain stands still although a quorum of validators runs and is connected: they wait in different rounds. They meet when the round of those that stayed up ends; where that is far off or brings no block, these are restarted, no more at a time than may be down.',
+          'The chain has halted although a quorum of validators is running and connected. The validators are in different consensus rounds. They converge when the round of those that stayed up times out. If that takes too long or produces no block, the operator restarts those validators, no more at a time than the network tolerates.',
       };
   }
 }

@@ -69,7 +69,7 @@ const STOP_SHOWN_MS = 20_000;
 const NOTHING_SINCE = { followed: 0, proposed: 0, silenceCounts: true };
 
 const ANOTHER_RESTARTS = { kind: 'wait', message: 'another node is being restarted.' } as const;
-const TURN_OVER = { kind: 'wait', message: 'its turn was over before it could be stopped.' } as const;
+const TURN_OVER = { kind: 'wait', message: 'its turn to restart expired before the pod could be stopped.' } as const;
 
 /** What a pod does not get over without a change of its template. */
 const LASTING = /BackOff|InvalidImageName|ErrImageNeverPull|ConfigError/;
@@ -258,7 +258,7 @@ export class Rollouts {
   async #giveImages(id: string, observation: NodeObservation): Promise<Rollout> {
     await applyWorkload(this.#deps, { ...observation, kept: undefined });
     this.#given.set(id, imagesOf(observation));
-    return { kind: 'underway', message: 'Its turn has come.' };
+    return { kind: 'underway', message: 'The node is next in the rollout.' };
   }
 
   /** Opens the budget for a while. Whoever drains the machine tries again every few seconds. */
@@ -309,7 +309,7 @@ export class Rollouts {
   async #follow(id: string, observation: NodeObservation, holder: Holder): Promise<Rollout | 'done' | undefined> {
     const { node, pod, statefulSet } = observation;
     if (observation.stopped) {
-      const message = `It is stopped while backup ${observation.copyFor} copies its chain data.`;
+      const message = `The node is stopped while backup ${observation.copyFor} copies its chain data.`;
       return { kind: 'underway', message };
     }
     if (pod?.metadata.uid === holder.pod && !pod.metadata.deletionTimestamp) return undefined;
@@ -460,8 +460,11 @@ export class Rollouts {
     try {
       return await turnOf(this.#deps.doors, target, { ...seen, consortium, here, now: this.#deps.now() });
     } catch (error) {
-      this.#deps.log.debug({ err: error }, 'A node did not tell who the validators were');
-      return { kind: 'later', why: 'no door of this consortium tells whose turn it is.' };
+      this.#deps.log.debug({ err: error }, 'Failed to read an earlier validator set from a node');
+      return {
+        kind: 'later',
+        why: 'its turn to restart cannot be computed, because no gateway of this consortium reports the validator set.',
+      };
     }
   }
 

@@ -17,11 +17,11 @@ const ended = (exitCode: number, reason?: string) => ({
 
 describe('how geth ended', () => {
   it.each<[string, KubeObject, boolean, RegExp]>([
-    ['SIGTERM', pod({ deleting: true, geth: { state: ended(0) } }), true, /in time/],
-    ['by itself', pod({ geth: { lastState: ended(0) } }), true, /by itself/],
-    ['transaction manager', pod({ geth: { lastState: ended(112) } }), false, /transaction manager was away/],
-    ['memory', pod({ geth: { lastState: ended(137, 'OOMKilled') } }), false, /more memory/],
-    ['SIGKILL', pod({ deleting: true, geth: { state: ended(137) } }), false, /killed before it had written/],
+    ['SIGTERM', pod({ deleting: true, geth: { state: ended(0) } }), true, /within the grace period/],
+    ['by itself', pod({ geth: { lastState: ended(0) } }), true, /without being asked to/],
+    ['transaction manager', pod({ geth: { lastState: ended(112) } }), false, /Tessera was unavailable/],
+    ['memory', pod({ geth: { lastState: ended(137, 'OOMKilled') } }), false, /exceeded the memory limit/],
+    ['SIGKILL', pod({ deleting: true, geth: { state: ended(137) } }), false, /killed before it saved its state/],
     ['panic', pod({ geth: { lastState: ended(2) } }), false, /crashed/],
     ['refused to start', pod({ geth: { lastState: ended(1, 'Error') } }), false, /code 1 \(Error\)/],
   ])('%s', (_, subject, graceful, message) => {
@@ -147,7 +147,7 @@ describe('after a bad end', () => {
     const behind = seen({ lastStop: badly }, { blockNumber: 900 });
     expect(await stops.look(behind)).toMatchObject({ headVerified: false });
     expect(await stops.look(behind)).toMatchObject({ headVerified: false });
-    expect(events).toMatchObject([{ reason: 'HeadLost', message: expect.stringContaining('900, where it had 1000') }]);
+    expect(events).toMatchObject([{ reason: 'HeadLost', message: expect.stringContaining('900 instead of 1000') }]);
   });
 
   it('it does not while most others have another block there', async () => {
@@ -190,6 +190,9 @@ describe('after a bad end', () => {
     const last = await stops.look(
       observeServing({ node: quorumNode({}, { name: own }), pod: undefined, door: undefined }),
     );
-    expect(last).toMatchObject({ graceful: false, message: expect.stringContaining('nobody saw') });
+    expect(last).toMatchObject({
+      graceful: false,
+      message: expect.stringContaining("disappeared before geth's exit was observed"),
+    });
   });
 });

@@ -53,7 +53,8 @@ export function stopOf(pod: KubeObject): Stop | undefined {
 export function stopOfGone(pod: KubeObject, now: Date): Stop | undefined {
   const seen = stopOf(pod);
   if (!geth(pod)?.state?.running) return seen;
-  const message = 'Its pod went while nobody saw how geth ended: by force, or with its machine.';
+  const message =
+    "The pod disappeared before geth's exit was observed. It was force-deleted, or its Kubernetes node was lost.";
   return { time: now.toISOString().replace(/\.\d{3}Z$/, 'Z'), graceful: false, message };
 }
 
@@ -62,25 +63,27 @@ function stopUnseen({ status }: QuorumNode, pod: KubeObject, seen: Stop | undefi
   const [before, now] = [status?.startedAt, startedAt(pod)];
   if (before === undefined || now === undefined || before === now) return undefined;
   const known = [seen, status?.lastStop].some((stop) => stop && Date.parse(stop.time) >= Date.parse(before));
-  return known ? undefined : { time: now, message: 'It was started again, and no operator ran to see how geth ended.' };
+  return known
+    ? undefined
+    : { time: now, message: 'geth restarted while the operator was not running, so its exit was not observed.' };
 }
 
 function words({ exitCode, reason }: Terminated, asked: boolean): string {
   switch (exitCode) {
     case 0:
       return asked
-        ? 'geth ended in time and wrote what it held.'
-        : 'geth ended by itself and wrote what it held: its disk is nearly full, or it did not answer.';
+        ? 'geth shut down within the grace period and saved its state.'
+        : 'geth shut down without being asked to and saved its state. Its disk is nearly full, or it was unresponsive.';
     case TRANSACTION_MANAGER_LOST:
-      return 'geth ended with code 112: its transaction manager was away when a private transaction was processed.';
+      return 'geth exited with code 112: Tessera was unavailable while a private transaction was being processed.';
     case KILLED:
       return reason === 'OOMKilled'
-        ? 'geth was killed: it needed more memory than spec.resources gives it.'
-        : 'geth was killed before it had written what it held (exit code 137).';
+        ? 'geth was killed because it exceeded the memory limit in spec.resources.'
+        : 'geth was killed before it saved its state (exit code 137).';
     case 2:
-      return 'geth crashed (exit code 2); its log tells where.';
+      return 'geth crashed (exit code 2). See its log.';
     default:
-      return `geth ended with code ${exitCode}${reason ? ` (${reason})` : ''}; its log tells why.`;
+      return `geth exited with code ${exitCode}${reason ? ` (${reason})` : ''}. See its log.`;
   }
 }
 
@@ -175,8 +178,8 @@ export class Stops {
       if (!this.#fallen.has(id)) {
         this.#fallen.add(id);
         const message = hasState
-          ? `After it ended badly its last block is ${head}, where it had ${number}: what it held is lost, and it gets it from the others again.`
-          : `After it ended badly geth cannot read the state of its last block, ${head}.`;
+          ? `After an unclean shutdown, the node's head is block ${head} instead of ${number}. It is syncing the lost blocks from its peers.`
+          : `After an unclean shutdown, geth cannot read the state of its head block, ${head}.`;
         this.#deps.events.event(node, { type: 'Warning', reason: reasons.HeadLost, message, action: 'Verify' });
       }
       return last;
@@ -185,7 +188,7 @@ export class Stops {
     if (!answers.own || (answers.others.length === 0 && answers.awaited)) return last;
     const same = answers.others.filter((hash) => hash === answers.own).length;
     if (2 * same < answers.others.length) {
-      const message = `Block ${head} is ${answers.own} here and another one at ${answers.others.length - same} of ${answers.others.length} other nodes.`;
+      const message = `Block ${head} has hash ${answers.own} on this node, but a different hash on ${answers.others.length - same} of ${answers.others.length} other nodes.`;
       this.#deps.events.event(node, { type: 'Warning', reason: reasons.HeadDiffers, message, action: 'Verify' });
       return last;
     }
@@ -216,7 +219,8 @@ export class Stops {
     try {
       return (await block(this.#deps.doors, target, hex(number))).hash;
     } catch (error) {
-      if (!(error instanceof BlockNotFoundError)) this.#deps.log.debug({ err: error }, 'A node did not tell a block');
+      if (!(error instanceof BlockNotFoundError))
+        this.#deps.log.debug({ err: error }, 'Failed to read a block from a node');
       return undefined;
     }
   }
