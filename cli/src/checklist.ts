@@ -43,7 +43,7 @@ Permissions: list on checklistreports; for --sign, those of the route to the gat
   async run(values, positionals) {
     if (positionals[0] === 'verify') return verify(positionals.slice(1), values);
     const [name, ...more] = positionals;
-    if (more.length > 0) throw new Error('write kubectl quorum checklist [CONSORTIUM]');
+    if (more.length > 0) throw new Error('too many arguments. Usage: kubectl quorum checklist [CONSORTIUM]');
     const { output } = values;
     if (values.sign && output !== 'html') throw new Error('--sign needs --output html');
     const selection = { controls: values.control, failing: values.failing };
@@ -54,7 +54,7 @@ Permissions: list on checklistreports; for --sign, those of the route to the gat
       .map((view) => ({ ...view, stale: view.stale ?? stopped }));
     if (output === 'html' && views.length > 1) {
       throw new Error(
-        `an HTML page covers one Consortium; name one of ${views.map(({ consortium }) => consortium).join(', ')}`,
+        `an HTML report covers one Consortium. Name one of these: ${views.map(({ consortium }) => consortium).join(', ')}`,
       );
     }
     const text = await rendered(views, output, values);
@@ -80,7 +80,7 @@ async function read(
       return { reports: found, stopped };
     }
     const which = name === undefined ? 'no ChecklistReport' : `no ChecklistReport ${name}`;
-    throw new Error(`there is ${which}: the operator writes one about a minute after a Consortium is created`);
+    throw new Error(`found ${which}. The operator writes the report about a minute after a Consortium is created`);
   } finally {
     await client.close();
   }
@@ -107,7 +107,8 @@ async function sign(digest: string, values: DoorValues): Promise<SignedReport> {
 }
 
 async function verify([file, ...more]: string[], values: Values): Promise<number> {
-  if (file === undefined || more.length > 0) throw new Error('write kubectl quorum checklist verify FILE --key KEY');
+  if (file === undefined || more.length > 0)
+    throw new Error('expected one file. Usage: kubectl quorum checklist verify FILE --key KEY');
   const output = oneOf('output', values.output, ['text', 'json']);
   const given = await Promise.all(values.key.map((key) => (key.startsWith('0x') ? key : readFile(key, 'utf8'))));
   const { signer, namespace } = values;

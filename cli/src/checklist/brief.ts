@@ -1,7 +1,7 @@
 /** The default output of `kubectl quorum checklist`: one line per control, faults first, each remedy once. */
 import { age, count, listed, oneLine, table } from '../table.ts';
 import { countsOf, renderCounts } from './summary.ts';
-import { type ChecklistView, type ControlView, type Row, staleNote, subject } from './view.ts';
+import { type ChecklistView, type ControlView, type Row, subject } from './view.ts';
 
 /** Per Consortium, whatever its size. */
 const MAX_LINES = 90;
@@ -54,9 +54,9 @@ export function renderBrief(view: ChecklistView): string {
 
 function headOf(view: ChecklistView): string[] {
   const written = `Report written ${age(new Date(view.generatedAt), new Date(view.readAt))} ago.`;
-  const selection = view.selection === undefined ? '' : ` Shown: ${view.selection}.`;
+  const selection = view.selection === undefined ? '' : ` Selection: ${view.selection}.`;
   return [
-    ...(view.stale === undefined ? [] : [oneLine(staleNote(view))]),
+    ...(view.stale === undefined ? [] : [oneLine(view.stale)]),
     `Consortium ${view.consortium}: ${renderCounts(countsOf(view))}. ${written}${selection}`,
     '',
   ];

@@ -36,14 +36,14 @@ describe('what is shown', () => {
     old.controls[0]!.scopes[0] = scope({ observedAt: '2026-06-01T11:57:59Z' });
     const [control] = viewOf(old, soon).controls;
     expect(control).toMatchObject({ verdict: 'Fail' });
-    expect(control!.rows[0]!.reason).toBe('the observation is 2m old and counts for 2m');
+    expect(control!.rows[0]!.reason).toBe('the observation is 2m old, which exceeds the age limit of 2m');
   });
 
   test('a report that nobody keeps holds nothing', () => {
     const good = { ...report(), controls: report().controls.slice(0, 1) };
     expect(holds(viewOf(good, new Date('2026-06-01T12:05:30Z')))).toBe(true);
     const view = viewOf(good, new Date('2026-06-01T12:06:30Z'));
-    expect(view.stale).toContain('no operator keeps it');
+    expect(view.stale).toContain('its verdicts are not valid');
     expect(holds(view)).toBe(false);
     expect(renderText(view)).toContain('The report is stale: no operator has updated it for 6m.');
     expect(renderHtml(view)).toContain('class="alarm"');
@@ -52,7 +52,7 @@ describe('what is shown', () => {
 
 test('the table says where, how old, and what to do', () => {
   const text = renderText(viewOf(report(), soon));
-  expect(text).toContain(`Consortium demo, ${WRITTEN}: 1 pass, 1 fail, 1 attested, 1 do not apply.`);
+  expect(text).toContain(`Consortium demo, ${WRITTEN}: 1 pass, 1 fail, 1 attested, 1 not applicable.`);
   expect(text).toMatch(/tessera\.keys +FAIL +TesseraNode demo-alpha\/alpha-tessera +30s/);
   expect(text).toMatch(/hsm\.redundancy +n\/a +QuorumNode \S+ +- +no signer/);
   expect(text).toContain('    Have the key sealed by the HSM.');
@@ -64,15 +64,15 @@ test('what Development relaxes is marked in each form, stays a failure, and hide
   const view = viewOf(relaxed, soon);
   expect(view).toMatchObject({ relaxed: 1, summary: { Fail: 1 } });
   expect(holds(view)).toBe(false);
-  expect(renderText(view)).toMatch(/tessera\.keys +relaxed in Development +TesseraNode demo-alpha\/alpha-tessera/);
-  expect(renderText(view)).toContain('1 fail (1 of them relaxed in Development)');
-  expect(renderText(view)).not.toContain('What fails, and what to do:');
-  expect(renderMarkdown(view)).toContain('## tessera.keys: Fail, relaxed in Development');
-  expect(renderHtml(view)).toContain('Fail</span> <span class="soft">relaxed in Development</span>');
+  expect(renderText(view)).toMatch(/tessera\.keys +not required in Development +TesseraNode demo-alpha\/alpha-tessera/);
+  expect(renderText(view)).toContain('1 fail (1 of them not required in Development)');
+  expect(renderText(view)).not.toContain('Failures and remedies:');
+  expect(renderMarkdown(view)).toContain('## tessera.keys: Fail, not required in Development');
+  expect(renderHtml(view)).toContain('Fail</span> <span class="soft">not required in Development</span>');
   expect(renderHtml(view)).not.toContain('class="fails"');
   relaxed.controls[1]!.scopes[0] = scope({ verdict: 'Fail', reason: 'keys are opened onto a disk' });
   expect(viewOf(relaxed, soon)).toMatchObject({ relaxed: 0, summary: { Fail: 1 } });
-  expect(renderText(viewOf(relaxed, soon))).toContain('What fails, and what to do:\n  tessera.keys');
+  expect(renderText(viewOf(relaxed, soon))).toContain('Failures and remedies:\n  tessera.keys');
 });
 
 test('what a network says of itself becomes neither HTML nor a column', () => {
@@ -135,7 +135,7 @@ describe('a signed page', () => {
 
   test('by another key is refused', () => {
     const other = new SigningKey(`0x${'78'.repeat(32)}`).publicKey;
-    expect(verify(file, [other]).faults[0]).toContain('the key that signed is not the one given');
+    expect(verify(file, [other]).faults[0]).toContain('signed with a key that is not trusted');
     expect(() => verify(file, ['no key'])).toThrow('--key');
   });
 

@@ -2,20 +2,20 @@ import { createHash } from 'node:crypto';
 import { version } from '../version.ts';
 import { style } from './style.ts';
 import { ageOf, RELAXED } from './text.ts';
-import { type ChecklistView, type ControlView, duration, groups, type Row, staleNote, subject } from './view.ts';
+import { type ChecklistView, type ControlView, duration, groups, type Row, subject } from './view.ts';
 
 const TITLES: Record<string, string> = {
   consortium: 'Consortium',
   host: 'Host and workload',
-  client: 'Client',
+  client: 'GoQuorum client',
   user: 'Users',
   logs: 'Logging',
   tessera: 'Tessera',
-  hsm: "Users' keys in the HSM",
+  hsm: 'Signing with an HSM',
 };
 /** A sign beside the word: on paper without colour, and for those who see none. */
 const SIGNS = { Pass: '✓', Fail: '✗', Attested: '✎', NotApplicable: '–' } as const;
-const WORDS = { Pass: 'Pass', Fail: 'Fail', Attested: 'Attested', NotApplicable: 'Does not apply' } as const;
+const WORDS = { Pass: 'Pass', Fail: 'Fail', Attested: 'Attested', NotApplicable: 'Not applicable' } as const;
 const NAMES = ['Pass', 'Fail', 'Attested', 'NotApplicable'] as const;
 
 /**
@@ -23,7 +23,7 @@ const NAMES = ['Pass', 'Fail', 'Attested', 'NotApplicable'] as const;
  * @returns everything up to `</main>` and a line feed
  */
 export function renderHtml(view: ChecklistView): string {
-  const title = `Security checklist of ${view.consortium}`;
+  const title = `Security checklist for Consortium ${view.consortium}`;
   const hash = createHash('sha256').update(style).digest('base64');
   return `<!doctype html>
 <html lang="en">
@@ -38,21 +38,24 @@ export function renderHtml(view: ChecklistView): string {
 <body>
 <header>
 <h1>${escapeHtml(title)}</h1>
-<p class="soft">Observed by the operator; report written ${time(view.generatedAt)}, read ${time(view.readAt)}.</p>
-${view.stale === undefined ? '' : `<p class="alarm" role="alert">${escapeHtml(staleNote(view))}</p>\n`}${
+<p class="soft">The operator wrote this report at ${time(view.generatedAt)}. It was exported at ${time(view.readAt)}.</p>
+${view.stale === undefined ? '' : `<p class="alarm" role="alert">${escapeHtml(view.stale)}</p>\n`}${
   view.selection === undefined
     ? ''
-    : `<p><strong>Not the whole checklist.</strong> Shown: ${escapeHtml(view.selection)}.</p>\n`
+    : `<p><strong>This report is partial.</strong> Selection: ${escapeHtml(view.selection)}.</p>\n`
 }<ul class="tiles">
-${NAMES.map((name) => `<li><b class="${name}">${view.summary[name]}</b>${SIGNS[name]} ${WORDS[name]}${name === 'Fail' && view.relaxed > 0 ? `, ${view.relaxed} ${RELAXED}` : ''}</li>`).join('\n')}
+${NAMES.map((name) => `<li><b class="${name}">${view.summary[name]}</b>${SIGNS[name]} ${WORDS[name]}${name === 'Fail' && view.relaxed > 0 ? ` (${view.relaxed} ${RELAXED})` : ''}</li>`).join('\n')}
 </ul>
 </header>
 <main>
 ${overview(view.controls)}${groups(view.controls)
   .map(([group, controls]) => `<h2>${escapeHtml(TITLES[group] ?? group)}</h2>\n${controls.map(section).join('\n')}`)
   .join('\n')}
-<h2>How to read this</h2>
-<p>Each row is one control at one object of the network. <em>Pass</em> is based on an observation of the running system. The Age column shows how old it was when the report was written, and its age limit. <em>Attested</em> means that software cannot check the control, and a person has confirmed it until an expiry date. <em>Fail</em> is everything else, including a missing or outdated observation. A control marked <em>${RELAXED}</em> is required only in environment Production.</p>
+<h2>How to read this report</h2>
+<p>Each row is the verdict of one control for one object. The totals at the top count controls. A control fails if it fails for any object.</p>
+<p><em>Pass</em> means that an observation of the running network shows that the control is met. The Age column gives the age of that observation when the report was written, and its age limit.</p>
+<p><em>Attested</em> means that software cannot check the control, and a person has confirmed it until an expiry date. <em>Not applicable</em> means that the object has nothing that the control applies to.</p>
+<p><em>Fail</em> means that the control is not met, or that its observation is missing or too old. A control marked <em>${RELAXED}</em> is required only in environment Production.</p>
 </main>
 `;
 }
@@ -66,9 +69,9 @@ function overview(controls: readonly ControlView[]): string {
     const count = all.filter(({ verdict }) => verdict === 'Fail').length;
     return `<tr><td><a class="id" href="#${escapeHtml(id)}">${escapeHtml(id)}</a></td><td>${count} of ${all.length}${relaxed ? `, ${RELAXED}` : ''}</td><td>${escapeHtml(sentence)}</td></tr>`;
   });
-  return `<h2>What fails</h2>
+  return `<h2>Failing controls</h2>
 <table class="overview">
-<thead><tr><th scope="col">Control</th><th scope="col">Fails at</th><th scope="col">Requirement</th></tr></thead>
+<thead><tr><th scope="col">Control</th><th scope="col">Failing objects</th><th scope="col">Requirement</th></tr></thead>
 <tbody>
 ${rows.join('\n')}
 </tbody>
@@ -84,7 +87,7 @@ function section({ id, sentence, enforcedBy, verdict, relaxed, rows }: ControlVi
 <p class="soft">Enforced by: ${escapeHtml(enforcedBy)}</p>
 </div>
 <table class="rows">
-<thead><tr><th scope="col">Where</th><th scope="col">Verdict</th><th scope="col">Why, and the evidence</th><th scope="col">Age</th></tr></thead>
+<thead><tr><th scope="col">Object</th><th scope="col">Verdict</th><th scope="col">Reason and evidence</th><th scope="col">Age</th></tr></thead>
 <tbody>
 ${rows.map(tableRow).join('\n')}
 </tbody>
@@ -94,12 +97,12 @@ ${rows.map(tableRow).join('\n')}
 
 function tableRow(row: Row): string {
   const { verdict, relaxed, reason, evidence, remedy, observedAt, maxAgeSeconds } = row;
-  const limit = maxAgeSeconds === 0 ? '' : `<br><span class="soft">of ${duration(maxAgeSeconds)}</span>`;
+  const limit = maxAgeSeconds === 0 ? '' : `<br><span class="soft">limit ${duration(maxAgeSeconds)}</span>`;
   const age =
     observedAt === undefined ? '–' : `<time datetime="${escapeHtml(observedAt)}">${ageOf(row)}</time>${limit}`;
   return `<tr${verdict === 'Fail' && !relaxed ? ' class="fails"' : ''}><td>${escapeHtml(subject(row))}</td><td>${word(verdict, relaxed)}</td><td>${escapeHtml(reason)}${
     evidence === '' ? '' : `<div class="evidence">${escapeHtml(evidence)}</div>`
-  }${remedy === undefined ? '' : `<div class="remedy">To do: ${escapeHtml(remedy)}</div>`}</td><td>${age}</td></tr>`;
+  }${remedy === undefined ? '' : `<div class="remedy">Remedy: ${escapeHtml(remedy)}</div>`}</td><td>${age}</td></tr>`;
 }
 
 function word(verdict: keyof typeof WORDS, relaxed = false): string {

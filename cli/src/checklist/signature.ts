@@ -13,7 +13,10 @@ export function sha256(text: string | Uint8Array): string {
 /** The end of a page that nobody signed. */
 export const unsigned = `${MARK}<p class="soft">This page is not signed.</p>\n</footer>\n</body>\n</html>\n`;
 
-/** The end of a signed page: what was signed, in words and as it is checked. The only form that is taken as a signature. */
+/**
+ * The end of a signed page: what was signed, in words and as it is checked. Its wording is part of the format: every version of `verify`
+ * builds it again and compares the bytes.
+ */
 export function signed(report: SignedReport): string {
   const { statement, signature } = report;
   const { signedBy, requestedBy } = statement;
@@ -66,14 +69,14 @@ export function verifyPage(page: Uint8Array, keys: readonly string[]): VerifiedR
   const end = bytes.subarray(at);
   if (end.equals(Buffer.from(unsigned))) return fault('the page is not signed');
   const report = parsed(end.toString('utf8'));
-  if (report === undefined) return fault('the signature cannot be read: it was changed');
+  if (report === undefined) return fault('the signature was changed and cannot be parsed');
   // the words beside the signature are made from it, so that nobody writes others there
-  if (!end.equals(Buffer.from(safely(report)))) return fault('the part with the signature was changed', report);
+  if (!end.equals(Buffer.from(safely(report)))) return fault('the signature section was changed', report);
   const wrong = reportFault(report, sha256(bytes.subarray(0, at)));
   if (wrong !== undefined) return fault(wrong, report);
   const known = trusted.includes(report.statement.signedBy.publicKey.toLowerCase());
   if (trusted.length > 0 && !known) {
-    return fault(`the key that signed is not the one given: ${report.statement.signedBy.publicKey}`, report);
+    return fault(`the page was signed with a key that is not trusted: ${report.statement.signedBy.publicKey}`, report);
   }
   return { ok: true, faults: [], signed: report, trustedKey: known };
 }
@@ -128,5 +131,5 @@ function publicKeyOf(key: string): string {
   } catch {
     // told below
   }
-  throw new Error('--key is neither a PEM of a secp256k1 public key nor 0x04 and 128 hex digits');
+  throw new Error('--key must be a PEM file with a secp256k1 public key, or 0x04 followed by 128 hex digits');
 }

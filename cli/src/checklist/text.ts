@@ -1,19 +1,19 @@
 import { oneLine, table } from '../table.ts';
-import { type ChecklistView, duration, type Row, staleNote, subject } from './view.ts';
+import { type ChecklistView, duration, type Row, subject } from './view.ts';
 
 const WORD = { Pass: 'pass', Fail: 'FAIL', Attested: 'attested', NotApplicable: 'n/a' } as const;
 /** Marks a control that is not met, and that environment Development does not require. */
-export const RELAXED = 'relaxed in Development';
+export const RELAXED = 'not required in Development';
 
 /** `-o wide`: one line per control and object, then each failure with its remedy. */
 export function renderText(view: ChecklistView): string {
   const lines = [head(view), ''];
-  if (view.stale !== undefined) lines.push(staleNote(view), '');
+  if (view.stale !== undefined) lines.push(view.stale, '');
   const rows = view.controls.flatMap(({ id, rows: all }) => all.map((row) => ({ id, row })));
   if (rows.length === 0) return `${[...lines, 'No control matches the selection.'].join('\n')}\n`;
   lines.push(
     table([
-      ['CONTROL', 'VERDICT', 'WHERE', 'AGE', 'WHY'],
+      ['CONTROL', 'VERDICT', 'OBJECT', 'AGE', 'REASON'],
       ...rows.map(({ id, row }) => [
         id,
         row.relaxed ? RELAXED : WORD[row.verdict],
@@ -24,9 +24,9 @@ export function renderText(view: ChecklistView): string {
     ]),
   );
   const failing = rows.filter(({ row }) => row.verdict === 'Fail');
-  if (failing.length === 0) return `${lines.join('\n')}\nNothing fails.\n`;
+  if (failing.length === 0) return `${lines.join('\n')}\nNo control fails.\n`;
   const parts = [
-    { title: 'What fails, and what to do:', of: failing.filter(({ row }) => !row.relaxed) },
+    { title: 'Failures and remedies:', of: failing.filter(({ row }) => !row.relaxed) },
     {
       title: 'Required in Production, but not in Development:',
       of: failing.filter(({ row }) => row.relaxed),
@@ -44,8 +44,8 @@ export function renderText(view: ChecklistView): string {
 
 /** Markdown, for a ticket or a wiki. */
 export function renderMarkdown(view: ChecklistView): string {
-  const lines = [`# Security checklist of ${view.consortium}`, '', head(view), ''];
-  if (view.stale !== undefined) lines.push(`**${staleNote(view)}**`, '');
+  const lines = [`# Security checklist for Consortium ${view.consortium}`, '', head(view), ''];
+  if (view.stale !== undefined) lines.push(`**${view.stale}**`, '');
   for (const { id, sentence, enforcedBy, verdict, relaxed, rows } of view.controls) {
     lines.push(
       `## ${id}: ${verdict}${relaxed ? `, ${RELAXED}` : ''}`,
@@ -54,7 +54,7 @@ export function renderMarkdown(view: ChecklistView): string {
       `Enforced by: ${cell(enforcedBy)}`,
       '',
     );
-    lines.push('| where | verdict | why | evidence | age | what to do |', '|---|---|---|---|---|---|');
+    lines.push('| Object | Verdict | Reason | Evidence | Age | Remedy |', '|---|---|---|---|---|---|');
     for (const row of rows) {
       const verdict = row.relaxed ? `${row.verdict}, ${RELAXED}` : row.verdict;
       const cells = [subject(row), verdict, row.reason, row.evidence, ageOf(row), row.remedy ?? ''];
@@ -67,8 +67,8 @@ export function renderMarkdown(view: ChecklistView): string {
 
 function head({ consortium, generatedAt, summary, relaxed, selection }: ChecklistView): string {
   const { Pass, Fail, Attested, NotApplicable } = summary;
-  const asked = selection === undefined ? '' : ` Shown: ${selection}.`;
-  return `Consortium ${consortium}, ${generatedAt}: ${Pass} pass, ${Fail} fail${relaxed > 0 ? ` (${relaxed} of them ${RELAXED})` : ''}, ${Attested} attested, ${NotApplicable} do not apply.${asked}`;
+  const asked = selection === undefined ? '' : ` Selection: ${selection}.`;
+  return `Consortium ${consortium}, ${generatedAt}: ${Pass} pass, ${Fail} fail${relaxed > 0 ? ` (${relaxed} of them ${RELAXED})` : ''}, ${Attested} attested, ${NotApplicable} not applicable.${asked}`;
 }
 
 /** Of the observation when the report was written. */

@@ -63,7 +63,7 @@ export function viewOf(
   const all = report.controls.map((control) => controlView(control, report.generatedAt));
   for (const wanted of controls) {
     if (!all.some(({ id }) => matches(id, wanted))) {
-      throw new Error(`there is no control ${wanted}; the controls are ${all.map(({ id }) => id).join(', ')}`);
+      throw new Error(`there is no control ${wanted}. The controls are: ${all.map(({ id }) => id).join(', ')}`);
     }
   }
   const chosen = all
@@ -72,7 +72,7 @@ export function viewOf(
     .map((control) =>
       failing ? { ...control, rows: control.rows.filter(({ verdict }) => verdict === 'Fail') } : control,
     );
-  const parts = [...(controls.length > 0 ? [controls.join(', ')] : []), ...(failing ? ['failing ones only'] : [])];
+  const parts = [...(controls.length > 0 ? [controls.join(', ')] : []), ...(failing ? ['failing controls only'] : [])];
   return {
     consortium: report.metadata.name,
     generatedAt: report.generatedAt,
@@ -131,8 +131,8 @@ function rowOf(scope: ScopeVerdict, generatedAt: string): Row {
     ...scope,
     ageSeconds,
     verdict: 'Fail',
-    reason: `the observation is ${duration(ageSeconds)} old and counts for ${duration(scope.maxAgeSeconds)}`,
-    remedy: 'See that the operator runs and reaches what it observes.',
+    reason: `the observation is ${duration(ageSeconds)} old, which exceeds the age limit of ${duration(scope.maxAgeSeconds)}`,
+    remedy: 'Check that the operator is running and can reach the pods.',
   };
 }
 
@@ -143,14 +143,7 @@ export function staleness(
 ): string | undefined {
   const seconds = (now.getTime() - Date.parse(generatedAt)) / 1000;
   if (seconds <= heartbeatSeconds + GRACE_SECONDS) return undefined;
-  return `The report is ${duration(seconds)} old and was to be written every ${duration(heartbeatSeconds)}: no operator keeps it, and nothing in it holds.`;
-}
-
-/** Why the view is stale, for a person. The wording of `stale` itself is part of the JSON output. */
-export function staleNote({ stale = '', generatedAt, readAt }: ChecklistView): string {
-  if (stale.startsWith(STALE)) return stale;
-  const seconds = (Date.parse(readAt) - Date.parse(generatedAt)) / 1000;
-  return `${STALE} no operator has updated it for ${duration(seconds)}. Check the operator's pods and logs.`;
+  return `${STALE} no operator has updated it for ${duration(seconds)}. An update is due every ${duration(heartbeatSeconds)}, so its verdicts are not valid. Check the operator's pods and logs.`;
 }
 
 function counts(controls: readonly ControlView[]): Record<VerdictName, number> {
