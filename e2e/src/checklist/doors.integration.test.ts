@@ -121,7 +121,7 @@ test('client.tls: a certificate of another authority turns it, and the right one
       'client.tls',
       lookAtTls,
       'Fail',
-      /door (is not from the CA of the organization|has no TLS handshake)/,
+      /gateway port (is not from the CA of the organization|does not complete a TLS handshake)/,
     );
     await renew();
     await becomes('client.tls', lookAtTls, 'Pass', /TLS 1\.2 or later/);
@@ -137,7 +137,7 @@ test('client.cors: a door that runs with one more origin turns it, and one that 
   await becomes('client.cors', lookAtDoor, 'Pass', /only listed web origins/);
   await door.stop();
   door = await open({ cors: { origins: [ORIGIN, 'https://evil.example'] } });
-  await becomes('client.cors', lookAtDoor, 'Fail', /the gateway admits other origins than spec\.rpc\.cors/);
+  await becomes('client.cors', lookAtDoor, 'Fail', /the allowed origins of the gateway differ from spec\.rpc\.cors/);
   await door.stop();
   door = await open();
   await becomes('client.cors', lookAtDoor, 'Pass', /only listed web origins/);
@@ -147,7 +147,7 @@ test('client.cors: a door that runs with one more origin turns it, and one that 
 test('host.dos: a door without the declared limits turns it, and one with them turns it back', async () => {
   let door = await open();
   const lookAtDoor = look(() => door);
-  await becomes('host.dos', lookAtDoor, 'Pass', /a burst is refused while others are served/);
+  await becomes('host.dos', lookAtDoor, 'Pass', /a burst is refused while other clients are served/);
   await door.stop();
   door = await open({ limits: { ...LIMITS, burst: 5_000, concurrency: 5_000 } });
   await becomes(
@@ -183,14 +183,14 @@ test('client.authorization, hsm.trust: a program that answers everybody in place
     return seen({ nodes: [node({ spec, evidence })], signers: [signer([{ name: 'alpha-member', evidence }])] });
   };
   try {
-    await becomes('client.authorization', lookAtPort, 'Pass', /calls without token, without scope/);
+    await becomes('client.authorization', lookAtPort, 'Pass', /calls without a token, without the required scope/);
     await becomes('hsm.trust', lookAtPort, 'Pass', /tokens of other issuers are refused/);
     port = (lax.address() as { port: number }).port;
-    await becomes('client.authorization', lookAtPort, 'Fail', /a call without token is not refused/);
+    await becomes('client.authorization', lookAtPort, 'Fail', /a call without a token is not refused/);
     await becomes('hsm.trust', lookAtPort, 'Fail', /a gateway accepts a token of an unknown issuer/);
     port = door.ports.door;
     await becomes('hsm.trust', lookAtPort, 'Pass', /tokens of other issuers are refused/);
-    await becomes('client.authorization', lookAtPort, 'Pass', /calls without token, without scope/);
+    await becomes('client.authorization', lookAtPort, 'Pass', /calls without a token, without the required scope/);
   } finally {
     lax.closeAllConnections();
     lax.close();
@@ -243,14 +243,14 @@ describe('a door that signs', () => {
   };
 
   test('user.passwords: a password that stands in the database turns it, and taking it out turns it back', async () => {
-    await becomes('user.passwords', look, 'Pass', /nothing that is stored, logged or shown/);
+    await becomes('user.passwords', look, 'Pass', /the password appears in no stored data, log or output/);
     await becomes('hsm.user-secrets', look, 'Pass', /a wrong password is refused/);
     await store.query('INSERT INTO credential_failures (key, failures, last_at) VALUES ($1, 1, now())', [
       `alice typed ${CANARY}`,
     ]);
     await becomes('user.passwords', look, 'Fail', /the self-test of a gateway failed/);
     await store.query('DELETE FROM credential_failures', []);
-    await becomes('user.passwords', look, 'Pass', /nothing that is stored/);
+    await becomes('user.passwords', look, 'Pass', /appears in no stored data/);
   }, 120_000);
 
   test('user.passwords: one that the door has logged turns it, or written to a file', async () => {
@@ -258,11 +258,11 @@ describe('a door that signs', () => {
     await becomes('user.passwords', look, 'Fail', /the self-test of a gateway failed/);
     // a log is of one process
     written = { log: new ChainedLog({ write: () => true }, 'door', CANARY), folder };
-    await becomes('user.passwords', look, 'Pass', /nothing that is stored/);
+    await becomes('user.passwords', look, 'Pass', /appears in no stored data/);
     writeFileSync(join(folder, 'core'), `alice typed ${CANARY}`);
     await becomes('user.passwords', look, 'Fail', /the self-test of a gateway failed/);
     rmSync(join(folder, 'core'));
-    await becomes('user.passwords', look, 'Pass', /nothing that is stored/);
+    await becomes('user.passwords', look, 'Pass', /appears in no stored data/);
   }, 120_000);
 
   test('hsm.user-secrets: a library that derives one key from every password turns it, and the right one turns it back', async () => {
@@ -312,17 +312,17 @@ describe('a door that signs', () => {
       return seen({ organization: { backups: now([backup]) }, signers: [signer([{ name: 'alpha-member', metrics }])] });
     };
     await sign('the first');
-    await becomes('logs.backup', lookAtLog, 'Pass', /the audit log is whole/);
+    await becomes('logs.backup', lookAtLog, 'Pass', /the audit log is intact/);
     await sign('for alice');
     await change('for alice', 'for malice');
     await becomes('logs.backup', lookAtLog, 'Fail', /the audit log was changed/);
     await change('for malice', 'for alice');
-    await becomes('logs.backup', lookAtLog, 'Pass', /the audit log is whole/);
+    await becomes('logs.backup', lookAtLog, 'Pass', /the audit log is intact/);
     // an entry that was verified long ago
     await change('the first', 'the last');
     await becomes('logs.backup', lookAtLog, 'Fail', /the audit log was changed/);
     await change('the last', 'the first');
-    await becomes('logs.backup', lookAtLog, 'Pass', /the audit log is whole/);
+    await becomes('logs.backup', lookAtLog, 'Pass', /the audit log is intact/);
   }, 120_000);
 
   test('hsm.funds: a node that calls everybody rich turns it, and one that does not turns it back', async () => {

@@ -96,7 +96,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
       await becomes('client.discovery', lookAtPeers, 'Fail', /a peer is not a member/);
       await network.stop(stranger, 'SIGTERM');
       await becomes('consortium.members-known', lookAtPeers, 'Pass', /all peers are members/);
-      await becomes('client.discovery', lookAtPeers, 'Pass', /peers are found as agreed/);
+      await becomes('client.discovery', lookAtPeers, 'Pass', /peer discovery matches the Consortium/);
       await network.run(stranger);
       await becomes('consortium.members-known', lookAtPeers, 'Fail', /a peer is not a member/);
     } finally {

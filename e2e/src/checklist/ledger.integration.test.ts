@@ -54,14 +54,14 @@ describe('the observer', () => {
     async (id) => {
       const look = async () =>
         seen({ nodes: [node({ metrics: now(metricsSeen(await observing.registry.metrics())) })], signers: [signer] });
-      await becomes(id, look, 'Pass', /the query \w+ is answered/);
+      await becomes(id, look, 'Pass', /the \w+ query returns a result/);
       await observing.observer.stop();
       await becomes(id, look, 'Fail', /no gateway of the organization observes the ledger/);
       start();
       // another observer goes on where the one before stopped, and counts from there
       await chain.send(ManualChain.account(1), ManualChain.account(2));
       await chain.mine();
-      await becomes(id, look, 'Pass', /the query \w+ is answered/);
+      await becomes(id, look, 'Pass', /the \w+ query returns a result/);
     },
     180_000,
   );
@@ -97,9 +97,9 @@ describe('a door without signer', () => {
   };
 
   test.each([
-    ['logs.nodes', /the query nodes is answered/, /the query nodes has no answer/],
-    ['logs.connections', /the query connections is answered/, /the query connections has no answer/],
-    ['client.metrics', /a scrape returns a recent head/, /the metrics do not report the head of the chain/],
+    ['logs.nodes', /the nodes query returns a result/, /the nodes query returns no result/],
+    ['logs.connections', /the connections query returns a result/, /the connections query returns no result/],
+    ['client.metrics', /the metrics report a recent block/, /the metrics do not report the head of the chain/],
   ] as const)(
     '%s: a geth that does not answer turns it, and one that does turns it back',
     async (id, good, bad) => {

@@ -203,11 +203,11 @@ test('tessera.mtls (stand-in): a port for nodes that trusts another authority, t
   await restart();
   await becomes('tessera.mtls', look, 'Pass', /every port requires a certificate of the consortium/);
   await restart({ q2t: ['nodes', 'members'] });
-  await becomes('tessera.mtls', look, 'Fail', /Q2T admits a certificate of another CA/);
+  await becomes('tessera.mtls', look, 'Fail', /Q2T port accepts a certificate from another CA/);
   await restart();
   await becomes('tessera.mtls', look, 'Pass', /every port requires a certificate of the consortium/);
   await restart({ thirdPartyPort: true });
-  await becomes('tessera.mtls', look, 'Fail', /a port is open with which no handshake was tried/);
+  await becomes('tessera.mtls', look, 'Fail', /an undeclared port is open and was not tested for TLS/);
 }, 200_000);
 
 test('tessera.key-rotation (stand-in): an old key that is served no more turns it, and its return turns it back', async () => {

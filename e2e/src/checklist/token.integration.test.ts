@@ -58,7 +58,7 @@ describe.skipIf(!existsSync(SOFTHSM_MODULE))('a token (SoftHSM)', () => {
     await becomes('hsm.keys-in-hsm', look, 'Pass', /all keys were generated in the token/);
     removeKeys(session);
     makeLooseKey(session, 'default', Buffer.from(made[0]!.id, 'hex'));
-    await becomes('hsm.keys-in-hsm', look, 'Fail', /key default can be shown or exported/);
+    await becomes('hsm.keys-in-hsm', look, 'Fail', /key default can be read or exported/);
     removeKeys(session);
     made = ensureKeys(session, [{ name: 'default', label: 'default' }], [], true).keys;
     await becomes('hsm.keys-in-hsm', look, 'Pass', /all keys were generated in the token/);

@@ -12,6 +12,7 @@ import { NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { METHODS_PAGE } from '@quorum-operator/signer-sidecar/base/methods.ts';
 import { stringify } from 'yaml';
+import { controlsPage } from './controls.ts';
 import { methodsPage } from './methods.ts';
 import { fileName, referenceIndex, referencePage, reportPage } from './reference.ts';
 import { rightsOf, rightsPage } from './rights.ts';
@@ -33,6 +34,7 @@ export function generatedFiles(): Map<string, string> {
     files.set(`docs/reference/${fileName(each)}`, page);
   }
   files.set('docs/reference/README.md', referenceIndex([...kindDefinitions, ...reportDefinitions]));
+  files.set('docs/reference/controls.md', controlsPage());
   files.set(METHODS_PAGE, methodsPage());
   files.set('examples/gitops/argocd-cm.yaml', argoConfigMap());
   files.set('docs/rights.md', rightsPage(roleTemplates.flatMap((name) => rightsOf(readTemplate(name)))));

@@ -64,6 +64,7 @@ export function referenceIndex(definitions: readonly Described[]): string {
         definition.description,
       ]),
     ),
+    'A ChecklistReport has a verdict for each of the [security controls](controls.md).',
   ].join('\n\n')}\n`;
 }
 

@@ -143,8 +143,8 @@ it('a verdict that turns is in the report, an event, the status and the metrics,
   );
   const told = turned.map(({ reason, note }) => `${reason} ${note.split(':')[0]}`);
   expect(told.sort()).toEqual([
-    'ControlFailed consortium.documents of joining',
-    ...names.toSorted().map((one) => `ControlPassed consortium.documents of ${one}`),
+    'ControlFailed consortium.documents for document joining',
+    ...names.toSorted().map((one) => `ControlPassed consortium.documents for document ${one}`),
   ]);
 });
 

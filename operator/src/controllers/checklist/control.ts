@@ -111,10 +111,10 @@ export function settled({ maxAgeSeconds }: Pick<Control, 'maxAgeSeconds'>, verdi
   if (age <= maxAgeSeconds) return verdict;
   return {
     verdict: 'Fail',
-    reason: `what was observed is older than ${maxAgeSeconds} seconds`,
+    reason: `the last observation is older than ${maxAgeSeconds} seconds`,
     evidence,
     observedAt,
-    remedy: 'Check the log of the operator, the pod, and the network policies between them.',
+    remedy: "Check the operator's log, the pod, and the NetworkPolicies between the operator and the pod.",
   };
 }
 

@@ -199,7 +199,7 @@ export class Checklist {
       this.#reaches.tellOutsider(await this.#outsider.turn(seen, namespaces, this.#enforcement.changedAt));
     } catch (error) {
       if (rejectionOf(error)) rejections.record(error);
-      this.#deps.log.warn({ err: error, consortium: seen.consortium.name }, 'Connections from outside cannot be tried');
+      this.#deps.log.warn({ err: error, consortium: seen.consortium.name }, 'Cannot run the network probe Job');
     }
   }
 

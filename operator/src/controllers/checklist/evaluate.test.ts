@@ -69,7 +69,9 @@ describe('a node that is far behind', () => {
   it('does not say who seals', () => {
     const seen = behind();
     for (const index of [1, 2, 3]) breakWorld(seen, { path: `nodes.${index}.status.sealers`, value: '{}' });
-    expect(fails(seen, 'consortium.sla')[0]?.verdict.reason).toBe('validators seal less than the promised 99 %');
+    expect(fails(seen, 'consortium.sla')[0]?.verdict.reason).toBe(
+      'validators seal less than the promised 99 % of their turns',
+    );
   });
 });
 
@@ -86,7 +88,7 @@ it('a volume that a cloud binds to a zone is where the machines of that zone are
   expect(verdicts('zone-9')).toEqual(['the region of the Kubernetes node or volume is not known']);
 });
 
-describe('the observer of the ledger', () => {
+describe('the ledger observer', () => {
   const numbers = (seen: Seen) => (seen.nodes[0]!.metrics as unknown as { value: Map<string, number> }).value;
 
   it('that believes no block of its node fails with that, and not for being new', () => {
@@ -94,7 +96,7 @@ describe('the observer of the ledger', () => {
     numbers(seen).delete('quorum_ledger_block');
     numbers(seen).set('quorum_ledger_refused_total{reason="hash"}', 7);
     const [row] = fails(seen, 'logs.rates');
-    expect(row?.verdict.reason).toBe('the observer rejects the blocks of its node');
+    expect(row?.verdict.reason).toBe('the ledger observer rejects the blocks of its node');
     expect(row?.verdict.pending).toBeUndefined();
     expect(row?.verdict.evidence).toContain('reason="hash"');
   });
@@ -190,7 +192,9 @@ it('vaults: isolated, open, and not tried', () => {
   const [tessera] = world.tesseras;
   const vault = { hashicorp: { url: 'https://10.9.9.9:8200', secretEngine: 'e', secretName: 's' } };
   Object.assign(tessera!.declared.spec, { keys: [{ name: 'k', vault }] });
-  expect(fails(world, 'tessera.vault-isolated')[0]?.verdict.reason).toContain('no connection to the vault was tried');
+  expect(fails(world, 'tessera.vault-isolated')[0]?.verdict.reason).toContain(
+    'the ingress probe did not test the vault',
+  );
   const tried = (outcome: string) => ({
     path: 'tesseras.0.pods.0.outsider.tries',
     value: `+ ${JSON.stringify({ what: 'vault', target: '10.9.9.9', port: 8200, outcome })}`,
@@ -293,7 +297,7 @@ describe("a signer's database", () => {
   it('that is somebody else’s is where somebody says that it is', () => {
     const world = structuredClone(goodWorld());
     Object.assign(world.signers[0]!.declared.spec, { database: { postgres: { host: 'db.example' } } });
-    expect(ofSigner(world)[0]?.verdict.reason).toContain('no attestation that the database db.example keeps the data');
+    expect(ofSigner(world)[0]?.verdict.reason).toContain('no attestation that the database db.example keeps user data');
   });
 });
 
@@ -353,7 +357,9 @@ it('a transaction manager in a namespace of its own is that of the node that nam
   Object.assign(world.nodes[0]!.declared.spec.tesseraRef!, { namespace });
   expect(rowsOf({ ...world, tesseras }, 'host.isolation')[0]?.verdict.verdict).toBe('Pass');
   breakWorld(world, { path: 'nodes.0.metrics quorum_node_tessera_up', value: '0' });
-  expect(fails({ ...world, tesseras }, 'tessera.mtls')[0]?.verdict.reason).toBe('Q2T admits no node that uses it');
+  expect(fails({ ...world, tesseras }, 'tessera.mtls')[0]?.verdict.reason).toBe(
+    'no node that uses it can connect to the Q2T port',
+  );
 });
 
 it('a new key that not every pod has yet is not lost, one that was used is', () => {
@@ -390,7 +396,7 @@ it('a key that is too old is replaced where it is kept', () => {
     breakWorld(world, { path: 'tesseras.0.keys.0.createdAt', value: '"2024-01-01T00:00:00Z"' });
     return fails(world, 'tessera.key-rotation').map(({ verdict }) => verdict.remedy);
   };
-  expect(remedies({})).toEqual(['kubectl quorum rotate tessera-key alpha-tessera -n demo-alpha']);
+  expect(remedies({})).toEqual(['Rotate the key: kubectl quorum rotate tessera-key alpha-tessera -n demo-alpha']);
   expect(remedies({ hsmSealed: undefined, secretRef: { name: 'own' } })).toEqual([
     'Create a new key in a Secret, and list it in spec.keys before first. Keep the old entry.',
   ]);
@@ -439,7 +445,7 @@ describe('a database in this cluster whose pods are known by their labels', () =
   });
 
   it('fails where no pod carries them: they may be mistyped', () => {
-    const none = 'no pod carries the labels in database.postgres.podLabels';
+    const none = 'no pod has the labels in database.postgres.podLabels';
     expect(reasons(withPods({ at: NOW, value: [] }))).toEqual([
       `TesseraNode: ${none}`,
       `HsmSigner: ${none}`,
@@ -450,8 +456,8 @@ describe('a database in this cluster whose pods are known by their labels', () =
   it('is where somebody says that it is, in a namespace where the operator may not look', () => {
     expect(reasons(withPods(undefined))).toEqual([
       'TesseraNode: no attestation that the database db.demo-alpha.svc keeps payloads in eu',
-      'HsmSigner: no attestation that the database db.demo-alpha.svc keeps the data of users in eu',
-      'QuorumNode: no attestation that the database db.demo-alpha.svc runs on hosts of its own',
+      'HsmSigner: no attestation that the database db.demo-alpha.svc keeps user data in eu',
+      'QuorumNode: no attestation that the database db.demo-alpha.svc runs on separate hosts',
     ]);
   });
 });
@@ -472,7 +478,7 @@ it('how old the head of the chain may be follows from the times that geth runs w
 });
 
 it('of an image that runs nobody here knows the age, and that is said', () => {
-  expect(rowsOf(goodWorld(), 'host.patched')[0]?.verdict.evidence).toContain('how old the image is, only its registry');
+  expect(rowsOf(goodWorld(), 'host.patched')[0]?.verdict.evidence).toContain('image age not checked');
 });
 
 it('a control that breaks is a failure, and the others are looked at', () => {
@@ -501,6 +507,6 @@ it('what was seen at the destination of a backup counts for 25 minutes, also whe
   };
   for (const id of ['user.key-backup', 'tessera.key-backup', 'logs.backup', 'hsm.redundancy']) {
     expect(fails(seenBefore(24), id), id).toEqual([]);
-    expect(fails(seenBefore(26), id)[0]?.verdict.reason, id).toBe('what was observed is older than 1500 seconds');
+    expect(fails(seenBefore(26), id)[0]?.verdict.reason, id).toBe('the last observation is older than 1500 seconds');
   }
 });

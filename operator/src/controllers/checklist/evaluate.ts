@@ -33,7 +33,7 @@ export function evaluate(found: Seen, controls: readonly Control[] = CONTROLS): 
   return controls.flatMap((control) => {
     const rows = subjects.flatMap((subject) => rowOf(control, subject, seen, settledNodes));
     if (rows.length > 0) return rows;
-    const nothing = Object.keys(control.verify).join(', ');
+    const nothing = Object.keys(control.verify).join(' or ');
     const verdict: Verdict = {
       verdict: 'NotApplicable',
       reason: `there is no ${nothing} in this cluster`,
@@ -90,7 +90,7 @@ function verified(verify: Verify, subject: Subject, seen: Seen): Verdict | undef
   } catch (error) {
     return fail(
       'the control could not be evaluated',
-      'This is a fault of the operator; report it with this evidence.',
+      'This is a bug in the operator. Report it, and include the evidence.',
       String(error),
     );
   }

@@ -24,7 +24,7 @@ it('each turn has its event, with the control, both verdicts, why, and what to d
       note: {
         type: 'Warning',
         reason: 'ControlFailed',
-        message: 'host.dos: words of the control (from Pass to Fail). Do this.',
+        message: 'host.dos: words of the control (changed from Pass to Fail). Do this.',
         action: 'Check',
       },
     },
@@ -33,7 +33,8 @@ it('each turn has its event, with the control, both verdicts, why, and what to d
       note: {
         type: 'Normal',
         reason: 'ControlPassed',
-        message: 'consortium.documents of joining: words of the control (from NotApplicable to Attested)',
+        message:
+          'consortium.documents for document joining: words of the control (changed from NotApplicable to Attested)',
         action: 'Check',
       },
     },
@@ -49,7 +50,7 @@ it('many at once are told by one event about the consortium, which hides no fail
       type: 'Normal',
       reason: 'ControlPassed',
       message:
-        '80 verdicts turned at once, and the ChecklistReport says where and why: consortium.documents from Fail to Pass (80)',
+        '80 verdicts changed: consortium.documents from Fail to Pass (80). The ChecklistReport has the objects and reasons.',
       action: 'Check',
     },
   });

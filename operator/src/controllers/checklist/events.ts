@@ -30,13 +30,16 @@ function isFailure({ scope }: Turn): boolean {
 function alone(turn: Turn): Told {
   const { id, from, to, scope } = turn;
   const remedy = scope.remedy === undefined || !isFailure(turn) ? '' : `. ${scope.remedy}`;
-  return { scope, note: noteOf(turn, `${id}${partOf(scope)}: ${scope.reason} (from ${from} to ${to})${remedy}`) };
+  return {
+    scope,
+    note: noteOf(turn, `${id}${partOf(scope)}: ${scope.reason} (changed from ${from} to ${to})${remedy}`),
+  };
 }
 
 function together(turns: readonly Turn[]): Told {
   const alike = Map.groupBy(turns, ({ id, from, to }) => `${id} from ${from} to ${to}`);
   const shown = [...alike].map(([what, of]) => (of.length === 1 ? what : `${what} (${of.length})`));
-  const message = `${turns.length} verdicts turned at once, and the ChecklistReport says where and why: ${listed(shown, 20)}`;
+  const message = `${turns.length} verdicts changed: ${listed(shown, 20)}. The ChecklistReport has the objects and reasons.`;
   return { note: noteOf(turns[0]!, message) };
 }
 
@@ -48,5 +51,5 @@ function noteOf(turn: Turn, message: string): EventNote {
 
 /** Organizations and documents have no events of their own: those of the Consortium name them. */
 function partOf({ kind, name }: ScopeVerdict): string {
-  return kind === 'Organization' || kind === 'Document' ? ` of ${name}` : '';
+  return kind === 'Organization' || kind === 'Document' ? ` for ${kind.toLowerCase()} ${name}` : '';
 }

@@ -9,7 +9,7 @@ export type Latest = ReadonlyMap<string, ChecklistReportContent>;
 export function checklistMetrics(registry: Registry, latest: Latest): void {
   const verdict: Gauge = new Gauge({
     name: 'quorum_control_verdict',
-    help: 'Controls of the security checklist: 1 for the verdict that each has now.',
+    help: 'Current verdict of each security checklist control for each object. The value is always 1.',
     labelNames: ['consortium', 'control', 'scope', 'verdict'],
     registers: [registry],
     collect: () => {

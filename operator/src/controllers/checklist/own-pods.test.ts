@@ -65,7 +65,7 @@ describe('a signer', () => {
     ],
     [
       'client.tls',
-      /was not tried/,
+      /did not test the gateway port/,
       (door) => {
         door.evidence = changed(door.evidence, { listeners: [] });
       },
@@ -85,10 +85,10 @@ describe('a signer', () => {
 
   it.each([
     ['hsm.token-lookup', 'status.signer.hsmReady', 'false', 'a gateway does not find the token'],
-    ['hsm.any-node', 'status.signer', 'absent', 'a gateway does not sign for it'],
+    ['hsm.any-node', 'status.signer', 'absent', 'a gateway of this signer reports no signer status'],
     ['hsm.trust', 'evidence.door.foreignToken.status', '200', 'a gateway accepts a token of an unknown issuer'],
     ['hsm.low-s', 'evidence.door.selfTests.lowS.ok', 'false', 'the self-test of a gateway failed'],
-    ['hsm.concurrent-account', 'metrics', 'absent', 'the metrics of the gateways cannot be observed everywhere'],
+    ['hsm.concurrent-account', 'metrics', 'absent', 'the metrics of the gateways cannot be observed for every pod'],
   ])('fails at %s for one door of two', (id, path, value, reason) => {
     const seen = own((door) => breakWorld(door, { path, value }));
     expect(rowsAt(seen, id, 'alpha-signer')[0]).toMatchObject({
@@ -131,7 +131,12 @@ const OPEN_PORT = '+ {"address":"0.0.0.0","port":4444,"uid":1}';
 
 describe('a transaction manager with two pods, of which the second is wrong', () => {
   it.each<[string, string, string, RegExp]>([
-    ['tessera.mtls', 'evidence.listeners.0.withoutCertificate', accepted, /P2P admits callers without a certificate/],
+    [
+      'tessera.mtls',
+      'evidence.listeners.0.withoutCertificate',
+      accepted,
+      /P2P port accepts clients without a certificate/,
+    ],
     ['tessera.mtls', 'evidence.database.withoutCertificate.outcome', '"admitted"', /clients without a certificate/],
     ['tessera.segment', 'evidence.listening', OPEN_PORT, /port is open/],
     ['tessera.segment', 'outsider.tries.0.outcome', '"open"', /reaches port 9000/],
@@ -158,7 +163,7 @@ describe('a transaction manager with two pods, of which the second is wrong', ()
     const [debugged] = rowsAt(twoPods(['pod.ephemeral', '["debugger"]']), 'host.no-remote-management', 'demo');
     expect(debugged).toMatchObject({ verdict: 'Fail', evidence: 'alpha-tessera-1' });
     const [unseen] = rowsAt(twoPods(['pod', 'absent']), 'tessera.single-tenancy', 'demo');
-    expect(unseen).toMatchObject({ verdict: 'Fail', evidence: 'alpha-tessera-1: not yet' });
+    expect(unseen).toMatchObject({ verdict: 'Fail', evidence: 'alpha-tessera-1: not observed yet' });
   });
 
   it.each(CONTROLS.filter(({ id }) => id.startsWith('tessera.') && rowsAt(twoPods(), id, 'alpha-tessera').length > 0))(
@@ -261,7 +266,7 @@ describe('a pod that starts or ends', () => {
     });
     expect(rowsAt(restarting, 'hsm.any-node', 'alpha-signer')[0]).toMatchObject({
       verdict: 'Pass',
-      reason: 'a gateway is ready to sign, and another one restarts',
+      reason: 'a gateway is ready to sign, and another one is restarting',
     });
     for (const id of ['hsm.concurrent-account', 'hsm.token-lookup', 'hsm.trust', 'logs.backup'])
       expect(rowsAt(restarting, id, 'alpha-signer')[0]?.verdict, id).toBe('Pass');

@@ -11,22 +11,22 @@ export interface Release {
 export interface Vulnerability {
   /** CVE, or a name of ours for what has none. */
   readonly id: string;
-  /** Why it cannot be used here, or what is left of it. */
+  /** The risk and its mitigation. Keep it short: all of them and an attestation share the 1,000 characters of a row's evidence. */
   readonly until: string;
 }
 
 const sinceBase = [
-  { id: 'CVE-2022-23328', until: 'full pool by one sender: doors limit senders, peers are members' },
-  { id: 'CVE-2022-29177', until: 'crash by a peer with verbose logs: peers are members, verbosity 3' },
-  { id: 'CVE-2023-40591', until: 'memory by pings of a peer: peers are members' },
-  { id: 'CVE-2024-32972', until: 'memory by header requests of a peer: peers are members' },
+  { id: 'CVE-2022-23328', until: 'a sender can fill the pool; gateways limit senders, and peers are members' },
+  { id: 'CVE-2022-29177', until: 'a peer can crash geth at high verbosity; peers are members, default verbosity is 3' },
+  { id: 'CVE-2023-40591', until: 'pings can exhaust memory; peers are members' },
+  { id: 'CVE-2024-32972', until: 'header requests can exhaust memory; peers are members' },
   {
     id: 'CVE-2021-39137',
-    until: 'consensus split by a crafted call; whether 24.4.1 has the fix is for the attestation to say',
+    until: 'a crafted call can split consensus; attest whether 24.4.1 has the fix',
   },
   {
     id: 'payload-in-input',
-    until: 'private payload in field input is forwarded in the clear: the door refuses such calls',
+    until: 'a private payload in input is sent unencrypted; the gateway refuses it',
   },
 ] as const;
 

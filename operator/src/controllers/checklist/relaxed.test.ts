@@ -1,6 +1,3 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { describe, expect, it } from 'vitest';
 import { breakWorld } from '../../../test/checklist/broken-testing.ts';
 import { goodWorld, NOW } from '../../../test/checklist/testing.ts';
@@ -68,7 +65,7 @@ it('a Development that leaves everything out fails in what it relaxes alone, and
   expect(faults(production)).toEqual(failing(development).map((row) => `${row.control.id}: ${row.verdict.reason}`));
 });
 
-it('the page says which controls fail for want of what, and each part of the table has one', () => {
+it('each relaxed requirement lists the controls that fail without it', () => {
   const [saidNothing, backedUpNothing] = [structuredClone(goodWorld()), structuredClone(goodWorld())];
   breakWorld(saidNothing, { path: 'consortium.declared.spec.attestations', value: '[]' });
   breakWorld(saidNothing, { path: 'tesseras.0.declared.spec.database', value: '{"postgres":{"host":"db.example"}}' });
@@ -82,12 +79,10 @@ it('the page says which controls fail for want of what, and each part of the tab
     CONTROLS.map(({ id }) => id).filter((id) =>
       rows.some(({ control, verdict }) => control.id === id && verdict.lacks === requirement),
     );
-  const page = readFileSync(join(repository, 'docs/checklist.md'), 'utf8');
-  const table = [...page.matchAll(/^\| ([A-Z][^|]*\.) \| ([a-z]+\.[-a-z., ]+) \|$/gm)].map(([, text, ids]) => [
-    text,
-    ids,
-  ]);
-  expect(table).toEqual(Object.entries(RELAXED).map(([requirement, text]) => [text, lacking(requirement).join(', ')]));
+  for (const [requirement, { controls }] of Object.entries(RELAXED)) {
+    expect(controls, requirement).toEqual(lacking(requirement));
+    expect(controls, requirement).not.toHaveLength(0);
+  }
 });
 
 describe('a fault in Development stands out', () => {
@@ -130,9 +125,7 @@ describe('a fault in Development stands out', () => {
     const object = { apiVersion: 'v1', kind: 'X', metadata: { name: 'x' }, status: { observedGeneration: 1 } };
     const message = (of: readonly Row[]) =>
       (withChecklist(object, statusOf(of), NOW) as { conditions: { message: string }[] }).conditions[0]!.message;
-    expect(message(rows)).toMatch(
-      /^1 control of the checklist fails: host\.dos\. In addition, \d+ controls are not met/,
-    );
+    expect(message(rows)).toMatch(/^1 checklist control fails: host\.dos\. In addition, \d+ controls are not met/);
     expect(message(before)).toMatch(/^\d+ controls are not met; Development does not require them: /);
     const [quiet, broken] = [reportOf(before, NOW), reportOf(rows, NOW)];
     expect(turnsOf(quiet, broken)).toMatchObject([{ id: 'host.dos', from: 'relaxed Fail', to: 'Fail' }]);

@@ -1,20 +1,63 @@
 /**
  * What Production asks for and environment Development lets go, so that a network can be tried out on one machine, by one person. Things may be
  * left out there; what is there has to hold all the same. A row that fails for want of one of these is marked in the report of a Development.
+ * `controls` is for the reference page; a test compares it with the verdicts.
  */
 export const RELAXED = {
-  declarations:
-    'Documents, attestations, privacy policies, jurisdictions and promised service levels: what people have to say.',
-  client: 'GoQuorum itself: a stand-in may take its place, which says by its version that it is one.',
-  spread:
-    'Validators, transaction managers and databases on machines and in zones of their own, and enough validators.',
-  databases: 'Databases that are replicated.',
-  signers: 'An HsmSigner for every organization, whose doors observe the ledger.',
-  keys: 'Keys of transaction managers in an HSM or a vault.',
-  digests: 'Images by digest.',
-  resources: 'Resources that are kept free for each pod.',
-  backups: 'Backups.',
-  platform: 'What the platform runs: intrusion detection, collectors of logs, alert rules for Prometheus.',
+  declarations: {
+    text: 'Documents, attestations, privacy policies, jurisdictions and service levels.',
+    controls: [
+      'consortium.sla',
+      'consortium.geography',
+      'consortium.documents',
+      'consortium.privacy',
+      'host.patched',
+      'host.isolation',
+      'client.patched',
+      'logs.centralized',
+      'logs.alerts',
+      'tessera.key-rotation',
+      'tessera.allowlist-mfa',
+      'tessera.logs',
+      'hsm.redundancy',
+    ],
+  },
+  client: {
+    text: 'GoQuorum itself. A stand-in that identifies itself in its version string can replace it.',
+    controls: ['host.patched', 'client.patched'],
+  },
+  spread: {
+    text: 'Enough validators, and separate Kubernetes nodes and zones for validators, Tessera and databases.',
+    controls: ['consortium.bft', 'host.isolation'],
+  },
+  databases: {
+    text: 'Database replication.',
+    controls: ['hsm.redundancy'],
+  },
+  signers: {
+    text: 'An HsmSigner for each organization. Its gateways observe the ledger.',
+    controls: ['logs.accounts', 'logs.rates', 'logs.contracts', 'logs.consensus'],
+  },
+  keys: {
+    text: 'An HSM or a vault for Tessera keys.',
+    controls: ['tessera.keys'],
+  },
+  digests: {
+    text: 'Images pinned by digest.',
+    controls: ['tessera.immutable-upgrades'],
+  },
+  resources: {
+    text: 'Reserved CPU and memory for each pod (the Guaranteed QoS class).',
+    controls: ['host.dos'],
+  },
+  backups: {
+    text: 'Backups.',
+    controls: ['user.key-backup', 'logs.backup', 'tessera.key-backup', 'hsm.redundancy'],
+  },
+  platform: {
+    text: 'Intrusion detection, log collectors and Prometheus alert rules.',
+    controls: ['host.hids', 'logs.centralized', 'logs.alerts', 'tessera.logs'],
+  },
 } as const;
 
 export type Requirement = keyof typeof RELAXED;

@@ -58,7 +58,7 @@ it('the key of an account that signs no more may be gone, or do more than sign, 
   };
   const plain = { verdict: 'Pass', reason: 'all keys were generated in the token and never leave it' };
   expect(look({ signOnly: false })).toMatchObject([plain, plain]);
-  expect(look({ extractable: true })).toMatchObject([{ reason: 'key old can be shown or exported' }, plain]);
+  expect(look({ extractable: true })).toMatchObject([{ reason: 'key old can be read or exported' }, plain]);
 });
 
 it('a door that does not tell its keys is no proof', () => {
@@ -71,7 +71,7 @@ it('a door that does not tell its keys is no proof', () => {
 it('doors of an older sidecar, which do not tell their database, are as good as the replicas that they see', () => {
   expect(verdictOf(told({ database: undefined as never }), 'hsm.redundancy')).toMatchObject({
     verdict: 'Pass',
-    evidence: expect.stringContaining('database not told'),
+    evidence: expect.stringContaining('database not reported'),
   });
 });
 
@@ -110,7 +110,7 @@ describe('an imported key', () => {
     ['fails without an attestation', optIn, {}, 'Fail', /^imported, not generated in the HSM: first; no attestation/],
     ['is reported before any login', optIn, { loggedIn: false }, 'Fail', /^imported, not generated in the HSM/],
     ['is Attested, never Pass', optIn, { attested: true }, 'Attested', /^imported, not generated in the HSM: first/],
-    ['fails when it is extractable', optIn, { attested: true, extractable: true }, 'Fail', /can be shown or exported/],
+    ['fails when it is extractable', optIn, { attested: true, extractable: true }, 'Fail', /can be read or exported/],
     ['is still named when retired', { ...optIn, retired: true }, {}, 'Pass', /imported and retired: first$/],
     [
       'is not covered by the opt-in of another address',
@@ -138,7 +138,7 @@ describe('keys with backups', () => {
   }
 
   it.each([
-    ['exportable without the opt-in', {}, exportable, true, 'Fail', /can be shown or exported/],
+    ['exportable without the opt-in', {}, exportable, true, 'Fail', /can be read or exported/],
     [
       'exportable, not attested',
       { exportable: true },
@@ -147,8 +147,8 @@ describe('keys with backups', () => {
       'Fail',
       /^spec.token.exportable .*no attestation/,
     ],
-    ['exportable, attested', { exportable: true }, exportable, true, 'Attested', /^spec.token.exportable lets/],
-    ['not sensitive despite the opt-in', { exportable: true }, { sensitive: false }, true, 'Fail', /can be shown/],
+    ['exportable, attested', { exportable: true }, exportable, true, 'Attested', /^spec.token.exportable allows/],
+    ['not sensitive despite the opt-in', { exportable: true }, { sensitive: false }, true, 'Fail', /can be read/],
     ['restored, not attested', replaced, restored, false, 'Fail', /^restored from a backup: first; no attestation/],
     ['restored, attested', replaced, restored, true, 'Attested', /^restored from a backup: first/],
     [
@@ -157,7 +157,7 @@ describe('keys with backups', () => {
       { ...restored, ...exportable },
       true,
       'Fail',
-      /can be shown/,
+      /can be read/,
     ],
     ['cloned with their attributes', replaced, {}, false, 'Pass', /^all keys were generated in the token/],
   ])('%s', (_, token, attributes, attested, verdict, reason) => {

@@ -25,7 +25,7 @@ export function withChecklist(object: KubeObject, checklist: ChecklistStatus, no
       reason: failing === 0 ? checklistReasons.ControlsPass : checklistReasons.ControlsFail,
       message:
         failing === 0
-          ? `No control of the checklist fails: ${passing} pass, ${attested} are attested.`
+          ? `No checklist control fails: ${passing} ${passing === 1 ? 'passes' : 'pass'} and ${attested} ${attested === 1 ? 'is' : 'are'} attested.`
           : `${whatFails(checklist)} For details, run kubectl quorum checklist.`,
       observedGeneration: object.metadata.generation ?? 0,
     },
@@ -39,7 +39,7 @@ function whatFails({ failing, relaxed = 0, failingIds }: ChecklistStatus): strin
   const faults = failing - relaxed;
   const named = (ids: readonly string[]) =>
     `${ids.slice(0, NAMED).join(', ')}${ids.length > NAMED ? ` and ${ids.length - NAMED} more` : ''}`;
-  const failed = `${faults === 1 ? '1 control of the checklist fails' : `${faults} controls of the checklist fail`}: ${named(failingIds.slice(0, faults))}.`;
+  const failed = `${faults === 1 ? '1 checklist control fails' : `${faults} checklist controls fail`}: ${named(failingIds.slice(0, faults))}.`;
   const unmet = `${relaxed === 1 ? '1 control is' : `${relaxed} controls are`} not met; Development does not require ${relaxed === 1 ? 'it' : 'them'}`;
   if (faults === 0) return `${unmet}: ${named(failingIds)}.`;
   return relaxed === 0 ? failed : `${failed} In addition, ${unmet}.`;

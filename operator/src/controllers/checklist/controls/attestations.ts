@@ -22,7 +22,7 @@ export function attestation(seen: Seen, control: string, subject: string, asks: 
     return end !== undefined && end > seen.now && Date.parse(one.date) <= seen.now.getTime();
   });
   const shown = ({ by, date, expires, url, sha256 }: (typeof found)[number]) =>
-    `${by} on ${date}, until ${expires}: ${url} (SHA-256 ${sha256})`;
+    `attested by ${by} on ${date}, expires ${expires}: ${url} (SHA-256 ${sha256})`;
   const best = valid[0];
   if (best === undefined) return fail(`the attestation ${asks} is not valid today`, remedy, shown(found[0]!));
   return attested(`attested until ${best.expires} ${asks}`, shown(best));

@@ -12,7 +12,7 @@ const DAY_MS = 86_400_000;
  */
 export function backedUp(organization: OrganizationSeen, wanted: BackupContent): Verdict {
   if (!organization.declared.hosted)
-    return notApplicable('the organization runs in another cluster and makes its own backups');
+    return notApplicable('the organization runs in another cluster and is backed up there');
   const remedy = 'Create a QuorumBackup for the organization, with a schedule and restoreTest.';
   const seen = read(organization.backups, 'the backups', remedy);
   if (!seen.known) return seen.verdict;
@@ -48,10 +48,10 @@ function shown({ name, store }: BackupSeen): string {
   if ('error' in store) return `${name}: ${store.error}`;
   const { newest, damaged } = store.value;
   const found = [
-    ...damaged.map((each) => `${each} damaged`),
+    ...damaged.map((each) => `${each} is damaged`),
     newest
-      ? `${newest.name} of ${newest.time}, ${newest.verified ? '' : 'not '}restored (${newest.contents.join(', ')})`
-      : 'no other',
+      ? `${newest.name} from ${newest.time} (${newest.contents.join(', ')}) ${newest.verified ? 'passed' : 'has not passed'} its restore test`
+      : 'no intact backup was found',
   ];
-  return `${name}: at its destination ${found.join('; ')}, seen ${store.at.toISOString()}`;
+  return `destination of ${name}, checked at ${store.at.toISOString()}: ${found.join('; ')}`;
 }

@@ -6,14 +6,14 @@ import { LOOK_AT_POD } from './processes.ts';
 /** Calls that must be refused. */
 export const clientAuthorization: Control = {
   id: 'client.authorization',
-  sentence: 'Enterprise authorization for each ledger module.',
+  sentence: 'Each ledger module is protected by enterprise authorization.',
   enforcedBy:
-    'JWT or client certificate, scopes rpc://module_method from the token or from the grants of its issuer, deny by default; admin, miner and personal are never exposed. Of debug, only debug_traceTransaction is, on members with spec.rpc.tracing and to a scope that names it.',
+    "Clients authenticate with a JWT or a client certificate. A call is denied unless the token or its issuer's grants have a matching scope (rpc://module_method). The admin, miner and personal modules are never exposed. The only exposed debug method is debug_traceTransaction, which needs a member node with spec.rpc.tracing and a scope that names the method.",
   maxAgeSeconds: AGE.look,
   verify: { QuorumNode: verify },
 };
 
-const REMEDY = 'Check the issuers and the image of the gateway: it accepts calls that it should refuse.';
+const REMEDY = 'The gateway accepts calls that it should refuse. Check its issuers and its image.';
 
 function verify(node: NodeSeen): Verdict {
   const seen = doorOf(node);
@@ -22,20 +22,23 @@ function verify(node: NodeSeen): Verdict {
   const calls = [withoutToken, wrongScope, ...neverExposed];
   const evidence = calls.map(shownCall).join(', ');
   if (hasAnswer(withoutToken) && withoutToken.status !== 401)
-    return fail('a call without token is not refused', REMEDY, evidence, seen.at);
+    return fail('a call without a token is not refused', REMEDY, evidence, seen.at);
   if (isLetThrough(wrongScope, ACCESS_DENIED))
-    return fail('a call without the scope for it is not refused', REMEDY, evidence, seen.at);
+    return fail('a call without the required scope is not refused', REMEDY, evidence, seen.at);
   const answered = neverExposed
     .filter((call) => isLetThrough(call, ACCESS_DENIED, METHOD_NOT_FOUND))
     .map(({ what }) => what);
-  if (neverExposed.length === 0)
-    return fail('methods that are never exposed were not tried', REMEDY, evidence, seen.at);
-  if (answered.length > 0) return fail(`${answered.join(', ')} is answered`, REMEDY, evidence, seen.at);
+  if (neverExposed.length === 0) return fail('the blocked methods were not tested', REMEDY, evidence, seen.at);
+  if (answered.length > 0) return fail(`the gateway does not block ${answered.join(', ')}`, REMEDY, evidence, seen.at);
   if (!calls.every(hasAnswer)) return noAnswer(evidence, seen.at);
   const tracing = node.declared.spec.rpc.tracing?.enabled
-    ? '; debug_traceTransaction is enabled for its own scope'
+    ? '; debug_traceTransaction is enabled and needs a scope that names it'
     : '';
-  return pass(`calls without token, without scope and to closed modules are refused${tracing}`, evidence, seen.at);
+  return pass(
+    `calls without a token, without the required scope or to blocked modules are refused${tracing}`,
+    evidence,
+    seen.at,
+  );
 }
 
 /** What the door did with callers. */
@@ -81,6 +84,6 @@ export function shownCall(call: CallEvidence): string {
 }
 
 export function shownStatus({ status }: CallEvidence): string {
-  if (status === 0) return 'closed';
+  if (status === 0) return 'connection closed';
   return status < 0 ? 'no answer' : String(status);
 }

@@ -6,8 +6,8 @@ import { doorOf, hasAnswer, noAnswer, shownStatus } from './client-authorization
 /** Answers to a listed and to an unlisted web origin. */
 export const clientCors: Control = {
   id: 'client.cors',
-  sentence: 'Cross-domain access is configured.',
-  enforcedBy: 'Exact https origins only; * is refused.',
+  sentence: 'Cross-origin access (CORS) is configured.',
+  enforcedBy: 'Only exact https origins can be allowed. The schema rejects the wildcard origin.',
   maxAgeSeconds: AGE.look,
   verify: { QuorumNode: verify },
 };
@@ -18,24 +18,29 @@ function verify(node: NodeSeen): Verdict {
   const { listedOrigin, unlistedOrigin, origins } = door.value;
   const remedy = 'List the exact origins in spec.rpc.cors, and check which configuration the gateway runs with.';
   const shown = (call: CallEvidence & { readonly origin: string }) =>
-    `${call.origin}: ${shownStatus(call)}, allowed ${call.allowedOrigin ?? 'nothing'}`;
+    `${call.origin}: ${shownStatus(call)}, Access-Control-Allow-Origin ${call.allowedOrigin ?? 'not set'}`;
   const calls = listedOrigin ? [listedOrigin, unlistedOrigin] : [unlistedOrigin];
   const evidence = calls.map(shown).join('; ');
   if (hasAnswer(unlistedOrigin) && (unlistedOrigin.allowedOrigin !== undefined || unlistedOrigin.status < 400)) {
-    return fail('a web origin that is not listed is admitted', remedy, evidence, door.at);
+    return fail('an unlisted web origin is allowed', remedy, evidence, door.at);
   }
   const declared = [...node.declared.spec.rpc.cors].sort().join();
   if ([...origins].sort().join() !== declared) {
     return fail(
-      'the gateway admits other origins than spec.rpc.cors',
+      'the allowed origins of the gateway differ from spec.rpc.cors',
       remedy,
       `${origins.join(', ')}; ${evidence}`,
       door.at,
     );
   }
   if (listedOrigin && hasAnswer(listedOrigin) && listedOrigin.allowedOrigin !== listedOrigin.origin) {
-    return fail('a listed web origin is not admitted by its name', remedy, evidence, door.at);
+    return fail(
+      'the gateway does not return a listed origin in Access-Control-Allow-Origin',
+      remedy,
+      evidence,
+      door.at,
+    );
   }
   if (!calls.every(hasAnswer)) return noAnswer(evidence, door.at);
-  return pass('only listed web origins are admitted', evidence, door.at);
+  return pass('only listed web origins are allowed', evidence, door.at);
 }

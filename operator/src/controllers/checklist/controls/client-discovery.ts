@@ -6,8 +6,8 @@ import { strangersAt } from './world.ts';
 /** How the running geth finds peers, and whether they are members. */
 export const clientDiscovery: Control = {
   id: 'client.discovery',
-  sentence: 'Peers are discovered as the consortium requires.',
-  enforcedBy: 'discovery of the Consortium, set once: Static (default) or Enabled.',
+  sentence: 'Peer discovery is configured as the consortium requires.',
+  enforcedBy: "The Consortium's spec.discovery is Static (the default) or Enabled, and is immutable.",
   maxAgeSeconds: AGE.look,
   verify: { QuorumNode: verify },
 };
@@ -22,17 +22,17 @@ function verify(node: NodeSeen, seen: Seen): Verdict {
   const times = [geth.at, status.at];
   const { peerIds = [] } = status.value;
   const permissioned = hasFlag(geth.value, '--permissioned');
-  const evidence = `discovery ${off ? 'off' : 'on'}, permissioned ${permissioned ? 'on' : 'off'}; ${peerIds.length} peers`;
+  const evidence = `discovery ${off ? 'off' : 'on'}, permissioned ${permissioned ? 'on' : 'off'}, peers: ${peerIds.length}`;
   const remedy = 'Delete the pod. It is recreated from the spec.';
   if (off !== (discovery === 'Static'))
     return fail(
-      `discovery is ${off ? 'off' : 'on'}, and the consortium agreed on ${discovery}`,
+      `discovery is ${off ? 'off' : 'on'}, but spec.discovery of the Consortium is ${discovery}`,
       remedy,
       evidence,
       ...times,
     );
-  if (!permissioned) return fail('geth admits peers that are not listed', remedy, evidence, ...times);
+  if (!permissioned) return fail('geth accepts unlisted peers', remedy, evidence, ...times);
   const strangers = strangersAt([node], seen, evidence, status.at);
   if (strangers !== undefined) return strangers;
-  return pass(`peers are found as agreed (${discovery}), and all are members`, evidence, ...times);
+  return pass(`peer discovery matches the Consortium (${discovery}), and all peers are members`, evidence, ...times);
 }

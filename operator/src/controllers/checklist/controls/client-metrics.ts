@@ -6,8 +6,8 @@ import type { NodeSeen, Seen } from '../observations.ts';
 /** A scrape, made as Prometheus makes it. */
 export const clientMetrics: Control = {
   id: 'client.metrics',
-  sentence: 'Collection of metrics is on.',
-  enforcedBy: 'Metrics are always on; the door serves them by mutual TLS.',
+  sentence: 'Metrics collection is enabled.',
+  enforcedBy: 'Metrics cannot be disabled. The gateway serves them over mutual TLS.',
   maxAgeSeconds: AGE.look,
   verify: { QuorumNode: verify },
 };
@@ -25,12 +25,12 @@ function verify(node: NodeSeen, seen: Seen): Verdict {
   const evidence = `block ${block}, ${Math.round(age)} s old (limit ${limit} s)`;
   if (age > limit)
     return fail(
-      'the head of the chain that a scrape returns is too old',
+      'the latest block in the metrics is too old',
       'Check condition Sealing: the chain has halted, or the node is behind.',
       evidence,
       metrics.at,
     );
-  return pass('a scrape returns a recent head of the chain', evidence, metrics.at);
+  return pass('the metrics report a recent block', evidence, metrics.at);
 }
 
 /** Periods and time-outs that geth runs with; where it does not tell, those that are declared have to do. */

@@ -5,8 +5,8 @@ import { flagsLike, gethArguments, LOOK_AT_POD } from './processes.ts';
 /** The consensus that the node itself reports. */
 export const clientNoRaft: Control = {
   id: 'client.no-raft',
-  sentence: 'No Raft with third parties.',
-  enforcedBy: 'As consortium.bft; --raft and its kind cannot be expressed.',
+  sentence: 'Raft is not used in a network with third parties.',
+  enforcedBy: 'The measures of consortium.bft apply. The schema also rejects --raft and related flags.',
   maxAgeSeconds: AGE.look,
   verify: { QuorumNode: verify },
 };
@@ -18,7 +18,7 @@ function verify(node: NodeSeen): Verdict {
   if (!status.known) return status.verdict;
   const flags = flagsLike(geth.value, /^--raft/);
   const { validators } = status.value;
-  const evidence = `istanbul_getValidators: ${validators === undefined ? 'unanswered' : `${validators.length} validators`}; flags of Raft: ${flags.join(', ') || 'none'}`;
+  const evidence = `istanbul_getValidators: ${validators === undefined ? 'no answer' : `${validators.length} validators`}; Raft flags: ${flags.join(', ') || 'none'}`;
   if (flags.length > 0)
     return fail(
       `geth runs with ${flags.join(', ')}`,
@@ -29,7 +29,7 @@ function verify(node: NodeSeen): Verdict {
     );
   if (validators === undefined) {
     return fail(
-      'the node does not report its validators, as QBFT and IBFT do',
+      'the node does not report its validators, so it may not run QBFT or IBFT',
       'Check why geth does not answer, and which consensus its genesis names.',
       evidence,
       geth.at,

@@ -6,9 +6,9 @@ import { flagsLike, gethArguments } from './processes.ts';
 /** No accounts in geth, and nothing by which one could be opened. */
 export const clientNoUnlockedAccounts: Control = {
   id: 'client.no-unlocked-accounts',
-  sentence: 'No unlocked accounts.',
+  sentence: 'The client has no unlocked accounts.',
   enforcedBy:
-    '--unlock and its kind cannot be expressed; the keystore is empty and read-only; the module personal is off.',
+    'The schema rejects --unlock and related flags. The keystore is empty and read-only, and the personal module is disabled.',
   maxAgeSeconds: AGE.look,
   verify: { QuorumNode: verify },
 };
@@ -21,19 +21,18 @@ function verify(node: NodeSeen): Verdict {
   const door = doorOf(node);
   if (!door.known) return door.verdict;
   const remedy =
-    'Delete the pod. It is recreated from the spec. Remove the key from the node; user keys belong in the HSM.';
+    'Delete the pod. It is recreated from the spec. Remove the key from the node. User keys belong in the HSM.';
   const flags = flagsLike(geth.value, UNLOCKING);
   const { accounts, modules } = door.value;
-  const evidence = `eth_accounts ${accounts === undefined ? 'unanswered' : JSON.stringify(accounts)}; modules ${(modules ?? []).join(', ')}; flags that unlock: ${flags.join(', ') || 'none'}`;
+  const evidence = `eth_accounts: ${accounts === undefined ? 'no answer' : JSON.stringify(accounts)}; modules: ${(modules ?? []).join(', ')}; unlock flags: ${flags.join(', ') || 'none'}`;
   const times = [geth.at, door.at];
   if (flags.length > 0) return fail(`geth runs with ${flags.join(', ')}`, remedy, evidence, ...times);
-  if (accounts !== undefined && accounts.length > 0)
-    return fail('geth has accounts of its own', remedy, evidence, ...times);
-  if (modules?.includes('personal')) return fail('the module personal is on', remedy, evidence, ...times);
+  if (accounts !== undefined && accounts.length > 0) return fail('geth has local accounts', remedy, evidence, ...times);
+  if (modules?.includes('personal')) return fail('the personal module is enabled', remedy, evidence, ...times);
   if (node.pod !== undefined && 'value' in node.pod) {
     const keystore = node.pod.value.mounts.find(({ path }) => path.includes('keystore'));
     if (keystore !== undefined && !keystore.readOnly)
-      return fail('the keystore can be written to', remedy, evidence, ...times);
+      return fail('the keystore is writable', remedy, evidence, ...times);
   }
   if (accounts === undefined)
     return pending('geth does not report its accounts', 'Check why geth does not answer.', evidence, ...times);

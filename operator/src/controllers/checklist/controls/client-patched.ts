@@ -4,8 +4,8 @@ import { patched } from './patched.ts';
 /** As host.patched, of the client alone. */
 export const clientPatched: Control = {
   id: 'client.patched',
-  sentence: 'The client is patched.',
-  enforcedBy: 'As host.patched.',
+  sentence: 'The GoQuorum client is patched.',
+  enforcedBy: 'The measures of host.patched apply.',
   maxAgeSeconds: AGE.look,
   verify: { QuorumNode: (node, seen) => patched('client.patched', node, seen) },
 };

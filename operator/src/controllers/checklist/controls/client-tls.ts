@@ -6,18 +6,20 @@ import { everyPod, LOOK_AT_POD } from './processes.ts';
 /** Handshakes with the door's ports. */
 export const clientTls: Control = {
   id: 'client.tls',
-  sentence: 'TLS to and from JSON-RPC.',
-  enforcedBy: 'The sidecar is the only door; TLS 1.2 or later; certificates are rotated without a restart.',
+  sentence: 'JSON-RPC traffic is encrypted with TLS in both directions.',
+  enforcedBy:
+    'The gateway is the only way to reach JSON-RPC, and it requires TLS 1.2 or later. Certificates are rotated without a restart.',
   maxAgeSeconds: AGE.look,
   verify: { QuorumNode: verify, HsmSigner: verify },
 };
 
 function verify(subject: NodeSeen | SignerSeen, { now }: Seen): Verdict | undefined {
   return everyPod(subject, (door) => {
-    const evidence = read(door.evidence, 'the handshake', LOOK_AT_POD);
+    const evidence = read(door.evidence, 'the TLS handshake', LOOK_AT_POD);
     if (!evidence.known) return evidence.verdict;
     const { listeners } = evidence.value;
-    if (listeners === undefined) return fail('no handshake was tried', 'Update the sidecar.', '', evidence.at);
+    if (listeners === undefined)
+      return fail('the sidecar does not report TLS handshakes', 'Update the sidecar.', '', evidence.at);
     return listenersVerdict(listeners, ['door', 'ops'], now, evidence.at);
   });
 }

@@ -16,10 +16,10 @@ import type { MachineSeen, NodeSeen, Seen } from '../observations.ts';
 import { addressOf, atHead, readAll } from './world.ts';
 
 const REMEDY_SPREAD =
-  'Spread validators so that no organization, Kubernetes node or zone has more than f of n >= 3f + 1. Nodes without label topology.kubernetes.io/zone count as one zone.';
+  'Run at least 4 validators, and spread them so that every organization, Kubernetes node and zone has fewer than a third. Kubernetes nodes without the label topology.kubernetes.io/zone count as one zone.';
 
 /** Machines of which nobody says where they are may all be in one place. */
-const NO_ZONE = '(machines without a label)';
+const NO_ZONE = '(no zone label)';
 
 /** Validators of the chain that the Consortium does not declare may all be one's. */
 const NOBODY_KNOWS = '(not declared)';
@@ -30,9 +30,9 @@ const NEAR_BLOCKS = 10;
 /** Byzantine fault tolerance: what the nodes report, and who could stop the chain alone. */
 export const consortiumBft: Control = {
   id: 'consortium.bft',
-  sentence: 'Byzantine fault tolerant consensus where participants are not trusted.',
+  sentence: 'The network uses Byzantine fault tolerant consensus when participants do not trust each other.',
   enforcedBy:
-    'The schema admits QBFT and IBFT only, and no organization with more than f validators; Raft is refused for more than one organization and outside Development.',
+    'The schema requires QBFT or IBFT, and allows Raft only for a single organization in Development. In a Production network that was not imported, no organization may have more validators than the network tolerates losing.',
   maxAgeSeconds: AGE.look,
   verify: { Consortium: (_, seen) => verify(seen) },
 };
@@ -42,7 +42,7 @@ function verify(seen: Seen): Verdict {
   if (!status.known) return status.verdict;
   const machines = read(
     seen.cluster.machines,
-    'the machines',
+    'the Kubernetes nodes',
     'The operator cannot list Kubernetes nodes. Check its log.',
   );
   if (!machines.known) return machines.verdict;
@@ -55,7 +55,7 @@ function verify(seen: Seen): Verdict {
   const sets = [...new Set(reached.map(({ value }) => value.validators?.join() ?? ''))];
   const validators = atHead(reached)?.value.validators ?? [];
   const tolerated = Math.floor((validators.length - 1) / 3);
-  const evidence = `${validators.length} validators, f = ${tolerated}; genesis ${hashes.join(', ')}${untold.length > 0 ? `, not told by ${listed(untold)}` : ''}`;
+  const evidence = `${validators.length} validators, f = ${tolerated}; genesis ${hashes.join(', ')}${untold.length > 0 ? `, not reported by ${listed(untold)}` : ''}`;
   return firstFailure(
     [
       () =>
@@ -69,13 +69,13 @@ function verify(seen: Seen): Verdict {
           : undefined,
       () =>
         sets.includes('')
-          ? fail('a node reports no validators by istanbul_getValidators', 'Run QBFT or IBFT.', evidence, at)
+          ? fail('istanbul_getValidators returns no validators on a node', 'Run QBFT or IBFT.', evidence, at)
           : undefined,
       () =>
         hashes.length !== 1
           ? fail(
               'nodes run on different genesis blocks',
-              'Compare their genesis hashes: one of the nodes belongs to another network.',
+              'Compare the genesis hashes of the nodes. One of them belongs to another network.',
               evidence,
               at,
             )
@@ -84,7 +84,7 @@ function verify(seen: Seen): Verdict {
         settings.length > 0
           ? fail(
               'nodes run with different consensus settings',
-              'Roll the genesis out to all of them.',
+              'Roll out the current genesis to all nodes.',
               listed(settings),
               at,
             )
@@ -94,7 +94,7 @@ function verify(seen: Seen): Verdict {
         validatorSets(reached).size > 1
           ? pending(
               'nodes report different validators',
-              'Compare istanbul_getValidators of the nodes at one block: some may follow another chain.',
+              'Compare istanbul_getValidators of the nodes at the same block. Some nodes may follow another chain.',
               listed([...validatorSets(reached).values()]),
               at,
             )
@@ -181,6 +181,8 @@ function concentrations(
     count(counts.zone, machine === undefined ? undefined : (zones.get(machine) ?? NO_ZONE));
   }
   return Object.entries(counts).flatMap(([what, map]) =>
-    [...map].filter(([, held]) => held > f).map(([name, held]) => ({ what, shown: `${what} ${name}: ${held}` })),
+    [...map]
+      .filter(([, held]) => held > f)
+      .map(([name, held]) => ({ what, shown: `${what} ${name} has ${held} of ${validators.length} validators` })),
   );
 }

@@ -7,7 +7,8 @@ export const consortiumDocuments: Control = {
   id: 'consortium.documents',
   sentence:
     'Joining requirements, governance, ownership of intellectual property, liability, memberships and activities are documented.',
-  enforcedBy: 'spec.documents: each with link, SHA-256, who attests it, since when and until when.',
+  enforcedBy:
+    'Each entry of spec.documents has a URL, a SHA-256 digest, the name of the person who attests it, a date and an expiry date.',
   maxAgeSeconds: 0,
   verify: { Document: verify },
 };
@@ -16,11 +17,12 @@ function verify({ name, declared }: DocumentSeen, { now }: Seen): Verdict {
   const remedy = `Set spec.documents.${name} of the Consortium: url, sha256, by, date and expires.`;
   if (declared === undefined) return lacking('declarations', 'the document is not declared', remedy);
   const { url, sha256, by, date, expires } = declared;
-  const evidence = `${by ?? 'nobody'} on ${date ?? 'no day'}, until ${expires ?? 'no day'}: ${url} (SHA-256 ${sha256})`;
+  const evidence = `attested by ${by ?? '(not set)'} on ${date ?? '(not set)'}, expires ${expires ?? '(not set)'}: ${url} (SHA-256 ${sha256})`;
   const [ends] = attestationEnds({ documents: { [name]: declared } });
   if (by === undefined || date === undefined || ends === undefined)
     return lacking('declarations', 'the document is not attested', remedy, evidence);
-  if (ends.end <= now) return fail(`the document was attested until ${expires}`, remedy, evidence);
-  if (Date.parse(date) > now.getTime()) return fail(`the document is attested from ${date} on`, remedy, evidence);
+  if (ends.end <= now) return fail(`the attestation of the document expired on ${expires}`, remedy, evidence);
+  if (Date.parse(date) > now.getTime())
+    return fail(`the attestation of the document is not valid before ${date}`, remedy, evidence);
   return attested(`the document is attested until ${expires}`, evidence);
 }

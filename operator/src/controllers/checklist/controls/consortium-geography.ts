@@ -9,15 +9,15 @@ import { organizationOf } from './world.ts';
 /** Where the machines and volumes are of every pod and of the databases that keep payloads and what users did, by the labels that the cloud gave them. */
 export const consortiumGeography: Control = {
   id: 'consortium.geography',
-  sentence: 'Payload data stays in its legislation area.',
+  sentence: 'Payload data stays in its legal jurisdiction.',
   enforcedBy:
-    'organizations[].jurisdictions becomes required node affinity and storage topology of every pod with data.',
+    'The operator turns organizations[].jurisdictions into required node affinity and storage topology for every pod that holds data.',
   maxAgeSeconds: AGE.look,
   verify: { QuorumNode: verify, TesseraNode: verify, HsmSigner: verify },
 };
 
 const REMEDY =
-  'Move it to Kubernetes nodes and volumes whose label topology.kubernetes.io/region names an allowed region.';
+  'Move the pods and their data to Kubernetes nodes and volumes whose label topology.kubernetes.io/region names an allowed region.';
 
 function verify(subject: NodeSeen | TesseraSeen | SignerSeen, seen: Seen): Verdict | undefined {
   const allowed = organizationOf(seen, subject.organization)?.declared.jurisdictions ?? [];
@@ -30,7 +30,7 @@ function verify(subject: NodeSeen | TesseraSeen | SignerSeen, seen: Seen): Verdi
   }
   const machines = read(
     seen.cluster.machines,
-    'the machines',
+    'the Kubernetes nodes',
     'The operator cannot list Kubernetes nodes. Check its log.',
   );
   if (!machines.known) return machines.verdict;
@@ -46,7 +46,7 @@ function verify(subject: NodeSeen | TesseraSeen | SignerSeen, seen: Seen): Verdi
     if (database.verdict !== 'Pass' || pods === undefined) return database;
     return pass(pods.reason, `${pods.evidence}; ${database.evidence}`, pods.observedAt!, data.at);
   }
-  const what = subject.kind === 'HsmSigner' ? 'the data of users' : 'payloads';
+  const what = subject.kind === 'HsmSigner' ? 'user data' : 'payloads';
   const asks = `that the database ${data.host} keeps ${what} in ${listed(allowed)}`;
   const said = attestation(seen, 'consortium.geography', subject.organization, asks);
   return pods === undefined ? said : seenAndAttested(pods, said);
@@ -122,8 +122,8 @@ function placesOf(
   return [
     ...(pod.machine === undefined
       ? []
-      : [{ what: `machine ${pod.machine} of ${pod.name}`, regions: [region(pod.machine)] }]),
-    ...volumes.map((volume) => ({ what: `volume of ${volume.claim}`, regions: regionsOf(volume) })),
+      : [{ what: `Kubernetes node ${pod.machine} of pod ${pod.name}`, regions: [region(pod.machine)] }]),
+    ...volumes.map((volume) => ({ what: `volume of claim ${volume.claim}`, regions: regionsOf(volume) })),
   ];
 }
 

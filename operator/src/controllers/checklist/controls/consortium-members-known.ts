@@ -5,8 +5,9 @@ import { hasNeighbours, nodesOfOrganization, readAll, strangersAt } from './worl
 /** Whom the nodes of an organization are connected to, by their own words. */
 export const consortiumMembersKnown: Control = {
   id: 'consortium.members-known',
-  sentence: 'Members are known to every participant.',
-  enforcedBy: "The member directory is delivered to every organization's namespace; geth admits listed peers only.",
+  sentence: 'Every participant knows all members of the consortium.',
+  enforcedBy:
+    "The operator copies the member directory to every organization's namespace. geth accepts only listed peers.",
   maxAgeSeconds: AGE.look,
   verify: { Organization: verify },
 };
@@ -14,10 +15,10 @@ export const consortiumMembersKnown: Control = {
 function verify({ name, declared }: OrganizationSeen, seen: Seen): Verdict {
   if (!declared.hosted) return notApplicable('the organization runs in another cluster, where its nodes are checked');
   const nodes = nodesOfOrganization(seen, name);
-  if (nodes.length === 0) return notApplicable('the organization has no node here');
+  if (nodes.length === 0) return notApplicable('the organization has no node in this cluster');
   const status = readAll(nodes, (node) => node.status, 'the list of peers');
   if (!status.known) return status.verdict;
-  const evidence = listed(status.value.map(({ of, value }) => `${of.name}: ${value.peerIds?.length ?? 0} peers`));
+  const evidence = listed(status.value.map(({ of, value }) => `peers of ${of.name}: ${value.peerIds?.length ?? 0}`));
   const strangers = strangersAt(nodes, seen, evidence, status.at);
   if (strangers !== undefined) return strangers;
   const own = new Set(status.value.map(({ value }) => value.enodeId));

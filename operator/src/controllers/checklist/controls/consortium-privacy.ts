@@ -5,7 +5,8 @@ import { attestation } from './attestations.ts';
 export const consortiumPrivacy: Control = {
   id: 'consortium.privacy',
   sentence: 'Payload data complies with privacy policies.',
-  enforcedBy: 'organizations[].privacyPolicy, and an attestation that it is kept.',
+  enforcedBy:
+    'Each organization declares its policy in organizations[].privacyPolicy, and attests that it follows the policy.',
   maxAgeSeconds: 0,
   verify: {
     Organization: ({ declared }, seen) => {
@@ -14,7 +15,7 @@ export const consortiumPrivacy: Control = {
         return lacking(
           'declarations',
           'the organization declares no privacy policy',
-          'Write organizations[].privacyPolicy.',
+          'Set organizations[].privacyPolicy.',
         );
       }
       return attestation(seen, 'consortium.privacy', declared.name, 'that the privacy policy is followed');

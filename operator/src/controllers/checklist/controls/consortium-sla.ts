@@ -9,7 +9,7 @@ export const consortiumSla: Control = {
   id: 'consortium.sla',
   sentence: 'Members provide a reasonable service level.',
   enforcedBy:
-    'organizations[].sla.availability; disruption budgets; roll-outs that never stop more validators than the consensus bears.',
+    'Each organization declares its availability in organizations[].sla.availability. Disruption budgets and rollouts never stop more validators than the network tolerates losing.',
   maxAgeSeconds: AGE.look,
   verify: { Organization: verify },
 };
@@ -25,7 +25,7 @@ function verify({ name, declared }: OrganizationSeen, seen: Seen): Verdict {
       'Set organizations[].sla.availability, in percent.',
     );
   }
-  const status = readAll(seen.nodes, (node) => node.status, 'who seals');
+  const status = readAll(seen.nodes, (node) => node.status, 'the sealing activity');
   if (!status.known) return status.verdict;
   const counting = atHead(status.value.filter(({ value }) => value.sealers && value.sealersWindow));
   if (counting === undefined)
@@ -50,7 +50,7 @@ function verify({ name, declared }: OrganizationSeen, seen: Seen): Verdict {
     (blockAge(counting.value) ?? Infinity) <= freshBlockLimit({ spec }, blockNumber, settingsOf(counting.of, seen));
   if (!isFresh) {
     const remedy =
-      'Check condition ChainProgressing of the Consortium: too few validators seal, or they cannot reach each other.';
+      'Check condition ChainProgressing of the Consortium. Too few validators are sealing, or they cannot reach each other.';
     return fail('the chain produces no blocks', remedy, `block ${blockNumber}`, status.at);
   }
   const turns = sealersWindow / Math.max(1, validators.length);
@@ -67,7 +67,7 @@ function verify({ name, declared }: OrganizationSeen, seen: Seen): Verdict {
   const under = shares.filter(({ percent }) => percent < Number(target));
   if (under.length > 0) {
     const remedy = 'Check condition Sealing of its validators.';
-    return fail(`validators seal less than the promised ${target} %`, remedy, evidence, status.at);
+    return fail(`validators seal less than the promised ${target} % of their turns`, remedy, evidence, status.at);
   }
   return pass(`its validators seal at least ${target} % of their turns`, evidence, status.at);
 }

@@ -21,7 +21,7 @@ export function databasePlace({ declared, database }: TesseraSeen | SignerSeen):
   const { host, podLabels } = postgres;
   if (!podLabels || !database) return { kind: 'elsewhere', host };
   const remedy = `Set database.postgres.podLabels to the labels of the pods behind ${host}, and check that they run.`;
-  return placeOf(database, 'no pod carries the labels in database.postgres.podLabels', remedy);
+  return placeOf(database, 'no pod has the labels in database.postgres.podLabels', remedy);
 }
 
 /** @param none reason where there is no pod */

@@ -3,7 +3,7 @@ import { AGE, fail, pass, pending, type Verdict } from '../control.ts';
 import type { TesseraSeen } from '../observations.ts';
 
 const REMEDY =
-  'In pg_hba.conf, admit Tessera only by hostssl with method cert, and set its certificate in spec.database. See docs/tessera.md.';
+  'In pg_hba.conf, allow Tessera only through hostssl with method cert, and set its certificate in spec.database. See docs/tessera.md.';
 
 /**
  * Whom the database of a transaction manager lets in, as its companion has tried.
@@ -16,19 +16,22 @@ export function databaseRefuses(
   { now, at }: { readonly now: Date; readonly at: Date },
 ): Verdict {
   if (declared.spec.database.embedded !== undefined) return pass('it connects to no database', 'embedded database', at);
-  if (database === undefined) return pending('its database was not tried yet', REMEDY, '', at);
+  if (database === undefined) return pending('its database has not been tested yet', REMEDY, '', at);
   const { time, plaintext, withoutCertificate } = database;
-  const shown = `database, without TLS: ${answer(plaintext)}; without certificate: ${answer(withoutCertificate)}`;
+  const shown = `database login without TLS: ${answer(plaintext)}; without a certificate: ${answer(withoutCertificate)}`;
   if (now.getTime() - Date.parse(time) > AGE.burst * 1000)
-    return fail(`its database was last tried more than ${AGE.burst} seconds ago`, REMEDY, shown, at);
+    return fail(`its database was last tested more than ${AGE.burst} seconds ago`, REMEDY, shown, at);
   const tried = [plaintext, ...(closed.toStrangers ? [withoutCertificate] : [])];
   if (isOpen(plaintext)) return fail('its database accepts connections without TLS', REMEDY, shown, at);
   if (tried.some(isOpen)) return fail('its database accepts clients without a certificate', REMEDY, shown, at);
   if (tried.some(({ outcome }) => outcome === 'unreachable'))
     return pending('its database has not answered the connection test yet', REMEDY, shown, at);
-  return pass('its database refuses them', shown, at);
+  return pass('its database refuses insecure connections', shown, at);
 }
 
 const isOpen = ({ outcome }: DatabaseAnswer) => outcome === 'admitted' || outcome === 'asksPassword';
 
-const answer = (one: DatabaseAnswer) => ('error' in one ? `${one.outcome} (${one.error})` : one.outcome);
+function answer(one: DatabaseAnswer): string {
+  if ('error' in one) return `${one.outcome} (${one.error})`;
+  return one.outcome === 'asksPassword' ? 'password requested' : one.outcome;
+}

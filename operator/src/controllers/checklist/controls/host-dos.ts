@@ -5,8 +5,9 @@ import { LOOK_AT_POD } from './processes.ts';
 /** Limits of the running door, and what it did with a burst of requests. */
 export const hostDos: Control = {
   id: 'host.dos',
-  sentence: 'The service level holds against denial of service.',
-  enforcedBy: 'Rate, concurrency, body and batch limits at the door; Guaranteed quality of service; limits of peers.',
+  sentence: 'The service level is maintained during a denial-of-service attack.',
+  enforcedBy:
+    'The gateway limits the request rate, concurrency, body size and batch size. Pods have the Guaranteed QoS class, and geth limits its number of peers.',
   maxAgeSeconds: AGE.look,
   verify: { QuorumNode: verify },
 };
@@ -36,13 +37,14 @@ function verify(node: NodeSeen, { now }: Seen): Verdict {
   }
   const remedy =
     'Check the metrics quorum_door_* of the node. Its limits must refuse one caller and still serve the others.';
-  if (burst === undefined) return pending('no burst of requests was tried yet', remedy, limits, ...times);
-  const shown = `${limits}; of ${burst.sent} requests at once ${burst.refused} were refused; QoS ${pod.value.qosClass ?? 'unknown'}`;
+  if (burst === undefined) return pending('the rate limit has not been tested yet', remedy, limits, ...times);
+  const shown = `${limits}; refused ${burst.refused} of ${burst.sent} concurrent requests; QoS class ${pod.value.qosClass ?? 'unknown'}`;
   if (now.getTime() - Date.parse(burst.time) > AGE.burst * 1000) {
-    return fail(`the last burst is older than ${AGE.burst} seconds`, remedy, shown, ...times);
+    return fail(`the last rate limit test is older than ${AGE.burst} seconds`, remedy, shown, ...times);
   }
   if (burst.refused === 0) return fail('a burst of requests is not refused', remedy, shown, ...times);
-  if (!burst.othersServed) return fail('while a burst was refused, others were not served', remedy, shown, ...times);
+  if (!burst.othersServed)
+    return fail('other clients were not served during a burst of requests', remedy, shown, ...times);
   if (pod.value.qosClass !== 'Guaranteed') {
     return lacking(
       'resources',
@@ -52,5 +54,5 @@ function verify(node: NodeSeen, { now }: Seen): Verdict {
       ...times,
     );
   }
-  return pass('a burst is refused while others are served', shown, ...times);
+  return pass('a burst is refused while other clients are served', shown, ...times);
 }

@@ -7,9 +7,9 @@ import { everyPod, everyProcess, hardeningShown, LOOK_AT_POD, notHardened } from
 /** What the kernel says of the processes, and the API server of the pod. */
 export const hostHardened: Control = {
   id: 'host.hardened',
-  sentence: 'The host is hardened: nothing irrelevant runs, and nothing as root.',
+  sentence: 'The host is hardened: it runs no unnecessary service, and no process runs as root.',
   enforcedBy:
-    'Pod Security restricted; no root, read-only root file system, no capabilities, seccomp, no service account token.',
+    'Pods meet the restricted Pod Security Standard. They run as non-root users with a read-only root file system and a seccomp profile. They have no capabilities and no service account token.',
   maxAgeSeconds: AGE.look,
   verify: { QuorumNode: hardenedPods, HsmSigner: hardenedPods },
 };
@@ -44,7 +44,7 @@ function hardened(subject: ReplicaSeen, declared: readonly string[]): Verdict {
   const expected = [...declared, ...declaredDaemon(subject)];
   const added = pod.value.containers.filter(({ name }) => !expected.includes(name)).map(({ name }) => name);
   if (added.length > 0) {
-    const webhook = 'Check the admission webhooks of the cluster: one of them adds containers to new pods.';
+    const webhook = 'Check the admission webhooks of the cluster. One of them adds containers to new pods.';
     return fail('the pod has an undeclared container', webhook, listed(added), pod.at);
   }
   return (

@@ -7,9 +7,9 @@ import { watchedMachine } from './sensors.ts';
 /** A sensor on every machine that runs ledger pods. */
 export const hostHids: Control = {
   id: 'host.hids',
-  sentence: 'Host-based intrusion detection.',
+  sentence: 'Hosts run an intrusion detection system.',
   enforcedBy:
-    'A sensor that the platform runs on every machine; for Falco the chart has rules: unexpected processes, writes and connections in node, Tessera and signer pods.',
+    'Your platform runs a sensor on every Kubernetes node. The chart has Falco rules for unexpected processes, writes and connections in node, Tessera and signer pods.',
   maxAgeSeconds: AGE.look,
   verify: { QuorumNode: verify, TesseraNode: verify, HsmSigner: verify },
 };

@@ -9,8 +9,8 @@ import { tesseraOf } from './world.ts';
 /** Client, transaction manager and databases are on different machines. */
 export const hostIsolation: Control = {
   id: 'host.isolation',
-  sentence: 'Client, transaction manager and its database run on separate hosts.',
-  enforcedBy: 'Required pod anti-affinity; relaxed by environment Development only.',
+  sentence: "The GoQuorum client, Tessera and Tessera's database run on separate hosts.",
+  enforcedBy: 'The pods have required anti-affinity. Only environment Development relaxes it.',
   maxAgeSeconds: AGE.look,
   verify: { QuorumNode: verify },
 };
@@ -29,7 +29,7 @@ function verify(node: NodeSeen, seen: Seen): Verdict {
     ({ name, namespace }) => namespace === node.namespace && name === node.declared.spec.signerRef?.name,
   );
   const others: [string, Reading<PodSeen> | undefined][] = [];
-  for (const { pod } of tessera?.pods ?? []) others.push([`transaction manager ${tessera!.name}`, pod]);
+  for (const { pod } of tessera?.pods ?? []) others.push([`TesseraNode ${tessera!.name}`, pod]);
   if (signer?.declared.spec.database.provision !== undefined)
     others.push([`database of ${signer.name}`, signer.databasePod]);
   if (node.declared.spec.tesseraRef !== undefined && tessera === undefined) {
@@ -45,7 +45,7 @@ function verify(node: NodeSeen, seen: Seen): Verdict {
   }
   const places: Place[] = [];
   for (const [part, reading] of [['geth', node.pod] as const, ...others]) {
-    const pod = read(reading, `the machine of ${part === 'geth' ? 'the pod' : `the ${part}`}`, LOOK_AT_POD);
+    const pod = read(reading, `the Kubernetes node of ${part === 'geth' ? 'the pod' : `the ${part}`}`, LOOK_AT_POD);
     if (!pod.known) return pod.verdict;
     places.push({ part, pod: pod.value.name, machine: pod.value.machine, at: pod.at });
   }
@@ -58,14 +58,16 @@ function verify(node: NodeSeen, seen: Seen): Verdict {
   }
   const verdict = apart(places);
   if (verdict.verdict !== 'Pass' || payloads?.kind !== 'elsewhere') return verdict;
-  const asks = `that the database ${payloads.host} runs on hosts of its own`;
+  const asks = `that the database ${payloads.host} runs on separate hosts`;
   return seenAndAttested(verdict, attestation(seen, 'host.isolation', node.organization, asks));
 }
 
 /** Whether no two parts share a machine. The pods of one part may. */
 function apart(places: readonly Place[]): Verdict {
   const times = places.map(({ at }) => at);
-  const evidence = places.map(({ part, pod, machine }) => `${part} (${pod}) on ${machine ?? 'no machine'}`).join(', ');
+  const evidence = places
+    .map(({ part, pod, machine }) => `${part} (${pod}) on ${machine ?? 'no Kubernetes node'}`)
+    .join(', ');
   if (places.some(({ machine }) => machine === undefined))
     return pending('a pod has not been scheduled yet', LOOK_AT_POD, evidence, ...times);
   const byMachine = Map.groupBy(places, ({ machine }) => machine);
@@ -73,7 +75,7 @@ function apart(places: readonly Place[]): Verdict {
     return lacking(
       'spread',
       'geth, Tessera or a database share a Kubernetes node',
-      'Use environment Production with enough Kubernetes nodes. Give external database pods their own anti-affinity.',
+      'Use environment Production with enough Kubernetes nodes. Set pod anti-affinity on external database pods.',
       evidence,
       ...times,
     );

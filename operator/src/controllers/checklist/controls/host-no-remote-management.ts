@@ -5,9 +5,9 @@ import { podsOf } from '../transient.ts';
 /** The API server is asked, by a real request that it must refuse, and that would lead nowhere if it did not. */
 export const hostNoRemoteManagement: Control = {
   id: 'host.no-remote-management',
-  sentence: 'No direct remote access to the management interface.',
+  sentence: 'The management interface allows no direct remote access.',
   enforcedBy:
-    'Admission policies refuse exec, attach, port-forward, proxy and debug containers in organizations’ namespaces, and nodes/proxy; a break-glass group may, which is logged.',
+    "Admission policies refuse exec, attach, port-forward, proxy and debug containers in the organizations' namespaces. They also refuse nodes/proxy. A break-glass group is exempt, and its access is logged.",
   maxAgeSeconds: AGE.look,
   verify: { Consortium: (_, seen) => remoteManagementRefused(seen) },
 };
@@ -15,7 +15,7 @@ export const hostNoRemoteManagement: Control = {
 export function remoteManagementRefused(seen: Seen): Verdict {
   const remedy =
     'Set the Helm value admissionPolicies.enabled, and check that the ValidatingAdmissionPolicies quorum-operator-* and their bindings exist.';
-  const refusals = read(seen.cluster.remoteManagement, 'whether exec is refused', remedy);
+  const refusals = read(seen.cluster.remoteManagement, 'the admission of exec requests', remedy);
   if (!refusals.known) return refusals.verdict;
   const { value, at } = refusals;
   const [refused, admitted] = [value.filter((one) => one.refused), value.filter((one) => !one.refused)];
@@ -40,8 +40,8 @@ export function remoteManagementRefused(seen: Seen): Verdict {
       () =>
         debugged.length > 0
           ? fail(
-              'a debug container is in a pod',
-              'Delete the pod, and find out who did it.',
+              'a pod has a debug container',
+              'Delete the pod, and find out who added the container.',
               listed([...new Set(debugged)]),
               at,
             )

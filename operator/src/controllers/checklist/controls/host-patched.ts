@@ -3,18 +3,18 @@ import { patched } from './patched.ts';
 import { LOOK_AT_POD } from './processes.ts';
 
 /** A registry tells when an image was made; the API server has its digest and size alone. */
-const AGE_OF_IMAGE = 'how old the image is, only its registry knows';
+const AGE_OF_IMAGE = 'image age not checked (only the registry has it)';
 
 /** The image that runs is one that a digest names, and holds the newest release. */
 export const hostPatched: Control = {
   id: 'host.patched',
-  sentence: 'Patch management: the latest stable release runs.',
+  sentence: 'Patches are managed, and the host runs the latest stable release.',
   enforcedBy:
-    'Images by digest; a table of supported releases and known vulnerabilities; an expiring attestation for what is past its support.',
+    'Images are pinned by digest. The operator has a table of supported releases and known vulnerabilities. A release past its end of support needs an attestation, which expires.',
   maxAgeSeconds: AGE.look,
   verify: {
     QuorumNode: (node, seen) => {
-      const pod = read(node.pod, 'the image that runs', LOOK_AT_POD);
+      const pod = read(node.pod, 'the running image', LOOK_AT_POD);
       if (!pod.known) return pod.verdict;
       const geth = pod.value.containers.find(({ name }) => name === 'geth');
       if (geth?.digest === undefined) {

@@ -10,8 +10,8 @@ const MAY_LISTEN: readonly number[] = [ports.door, ports.ops, ports.probes, port
 /** Who listens in the pod, and what becomes of connections of strangers and of those that are listed. */
 export const hostRpcFirewall: Control = {
   id: 'host.rpc-firewall',
-  sentence: 'JSON-RPC is reachable from pre-identified systems only.',
-  enforcedBy: 'geth listens on loopback; one NetworkPolicy a node from spec.rpc.clients.',
+  sentence: 'Only previously identified systems can reach JSON-RPC.',
+  enforcedBy: 'geth listens on loopback. Each node has a NetworkPolicy that allows the clients in spec.rpc.clients.',
   maxAgeSeconds: AGE.outsider,
   restsOnPolicies: true,
   verify: { QuorumNode: verify },
@@ -40,7 +40,7 @@ function verify(node: NodeSeen, seen: Seen): Verdict {
   // The operator is listed, and has just been answered by the pod; so may be another node of the organization.
   const allowed = listedConnect(node, seen);
   if ('verdict' in allowed) return allowed.verdict;
-  const answered = ['the operator, which is listed, is answered', allowed.shown].filter(Boolean).join('; ');
+  const answered = ['the operator is an allowed client and can connect', allowed.shown].filter(Boolean).join('; ');
   return pass(
     'unauthorized clients cannot connect, and geth listens on loopback',
     `${outside.evidence}; ${answered}; listening: ${shown}`,

@@ -6,7 +6,7 @@ import { doorsSay } from './signers.ts';
 export const hsmAnyNode: Control = {
   id: 'hsm.any-node',
   sentence: 'Users are not tied to one node.',
-  enforcedBy: 'Any door of the organization that is ready serves; doors stand in for each other.',
+  enforcedBy: 'Any ready signing gateway of the organization can serve a user, so one gateway can replace another.',
   maxAgeSeconds: AGE.look,
   verify: { HsmSigner: verify },
 };
@@ -15,12 +15,12 @@ function verify(signer: SignerSeen): Verdict {
   const doors = doorsSay(signer);
   if (!doors.known) return doors.verdict;
   const ready = doors.value.filter((door) => door.ready).map(({ node }) => node);
-  const evidence = `ready: ${listed(ready) || 'none'} of ${doors.value.length}`;
+  const evidence = `ready gateways (${ready.length} of ${doors.value.length}): ${listed(ready) || 'none'}`;
   const remedy =
     'Name the HsmSigner in signerRef of at least two nodes on different Kubernetes nodes, and check why any of them is not Ready.';
   if (ready.length >= 2) return pass('two or more gateways are ready to sign', evidence, doors.at);
   if (ready.length === 1 && signer.restarting) {
-    return pass('a gateway is ready to sign, and another one restarts', evidence, doors.at);
+    return pass('a gateway is ready to sign, and another one is restarting', evidence, doors.at);
   }
   return fail('fewer than two gateways are ready to sign', remedy, evidence, doors.at);
 }

@@ -9,8 +9,8 @@ const STUCK_SECONDS = 300;
 /** Nonces that were given out and what became of them, at every door. */
 export const hsmConcurrentAccount: Control = {
   id: 'hsm.concurrent-account',
-  sentence: 'Many users of an organization transact at once from one account.',
-  enforcedBy: 'Nonces are allocated in the database and survive crashes; gaps are found and filled.',
+  sentence: 'Several users of an organization can send transactions from one account concurrently.',
+  enforcedBy: 'Nonces are allocated in the database and survive crashes. The signer detects and fills nonce gaps.',
   maxAgeSeconds: AGE.look,
   verify: { HsmSigner: verify },
 };
@@ -35,7 +35,8 @@ function verify(signer: SignerSeen): Verdict {
         : [],
     ),
   );
-  if (stuck.length > 0) return fail('a transaction is not mined for minutes', remedy, listed(stuck), at);
+  if (stuck.length > 0)
+    return fail(`a transaction has not been mined for more than ${STUCK_SECONDS} seconds`, remedy, listed(stuck), at);
   const evidence = value.flatMap(({ of, value: metrics }) =>
     answer(metrics, 'quorum_signer_nonce_gap').map((text) => `${of.name} ${text}`),
   );

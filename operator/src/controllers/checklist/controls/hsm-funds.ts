@@ -4,8 +4,8 @@ import { selfTest } from './user-passwords.ts';
 /** The running check of funds is asked about an account that has none, on the real chain. */
 export const hsmFunds: Control = {
   id: 'hsm.funds',
-  sentence: 'The contract is asked for funds before signing.',
-  enforcedBy: 'The transfer endpoint checks; too little is an error, and no nonce is used.',
+  sentence: "The sender's balance in the contract is checked before a transfer is signed.",
+  enforcedBy: 'The transfer endpoint checks the balance. If it is too low, the request fails and uses no nonce.',
   maxAgeSeconds: AGE.look,
   verify: {
     HsmSigner: (signer, seen) =>

@@ -14,7 +14,7 @@ export const hsmKeysInHsm: Control = {
   id: 'hsm.keys-in-hsm',
   sentence: 'Private keys are generated and kept in the HSM.',
   enforcedBy:
-    'PKCS#11 key generation in the token, SENSITIVE and not EXTRACTABLE. An imported or exportable key needs an opt-in and an attestation.',
+    'The signer generates keys in the PKCS#11 token as sensitive and not extractable. An imported or exportable key needs an explicit setting and an attestation.',
   maxAgeSeconds: AGE.look,
   verify: { HsmSigner: verify },
 };
@@ -22,7 +22,7 @@ export const hsmKeysInHsm: Control = {
 const REMEDY = 'Generate a new key in the token: add an entry to spec.keys, and transfer what the old account owns.';
 const IMPORT_REMEDY = 'Import the key again with the same CKA_ID, as sensitive and not extractable (docs/hsm.md).';
 
-const EXPORTABLE = 'spec.token.exportable lets new account, service and sealing keys be exported under wrap';
+const EXPORTABLE = 'spec.token.exportable allows wrapped exports of new account, service and sealing keys';
 
 const importsOf = ({ declared }: SignerSeen) => (declared.spec.keys ?? []).filter(({ imported }) => imported);
 
@@ -76,7 +76,7 @@ function verifyToken(signer: SignerSeen, restored: Set<string>): Verdict {
         if (isRetired) continue;
         return fail(lacks, remedy, node, doors.at);
       }
-      const shown = `${name}, ${node}: ${key.attributes === undefined ? 'unknown' : attributesShown(key.attributes)}`;
+      const shown = `key ${name} on ${node}: ${key.attributes === undefined ? 'attributes unknown' : attributesShown(key.attributes)}`;
       const wrong = wrongWith(name, key.attributes, exportable, isImported || exportable || replaced);
       if (wrong !== undefined) return fail(wrong, remedy, shown, doors.at);
       if (!sameText(key.address, address) && !isRetired) return fail(lacks, remedy, shown, doors.at);
@@ -115,7 +115,7 @@ function wrongWith(
   mayHaveCopies: boolean,
 ): string | undefined {
   if (attributes === undefined) return `the token does not report the attributes of key ${name}`;
-  if (!isProtected(attributes, exportable)) return `key ${name} can be shown or exported`;
+  if (!isProtected(attributes, exportable)) return `key ${name} can be read or exported`;
   if (!mayHaveCopies && !neverLeftToken(attributes)) return `key ${name} was not always in the token`;
   return undefined;
 }

@@ -5,10 +5,10 @@ import { selfTest } from './user-passwords.ts';
 export const hsmLowS: Control = {
   id: 'hsm.low-s',
   sentence: 'Signatures are in the range that the chain accepts.',
-  enforcedBy: 'Low s and recovery id, checked before anything is sent.',
+  enforcedBy: 'The signer checks the low s value and the recovery ID of each signature before it sends anything.',
   maxAgeSeconds: AGE.look,
   verify: {
     HsmSigner: (signer, seen) =>
-      selfTest(signer, seen, 'lowS', 'signatures of the HSM have a low s and recover to its key'),
+      selfTest(signer, seen, 'lowS', 'signatures of the HSM have a low s value and recover to its public key'),
   },
 };

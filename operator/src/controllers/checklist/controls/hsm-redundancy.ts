@@ -12,8 +12,9 @@ const MOST_LAG_BYTES = 64 * 1024 * 1024;
 /** Who follows the signer's database, whether it is backed up, and who says the same of the HSM; and of a database whose replicas do not show. */
 export const hsmRedundancy: Control = {
   id: 'hsm.redundancy',
-  sentence: 'Data are redundant.',
-  enforcedBy: 'Replication of the database and backup of the HSM, declared and checked.',
+  sentence: "The signer's data is stored redundantly.",
+  enforcedBy:
+    'The operator checks that the database is replicated and backed up. Replication or backup of the HSM needs an attestation.',
   maxAgeSeconds: AGE.look,
   verify: { HsmSigner: verify },
 };
@@ -26,11 +27,11 @@ function verify(signer: SignerSeen, seen: Seen): Verdict {
   const down = doors.value.filter(({ databaseReady }) => !databaseReady).map(({ node }) => node);
   const replication = nearest(doors.value.flatMap((door) => door.replication ?? []));
   const follows = replication !== undefined && replication.following > 0;
-  const evidence = `database ${databases.join(' and ') || 'not told'}, ${replicationShown(replication)}`;
+  const evidence = `database ${databases.join(' and ') || 'not reported'}, ${replicationShown(replication)}`;
   if (down.length > 0)
     return fail(
       'a gateway does not reach the database',
-      'Check the database server and the network policies on the way to it.',
+      'Check the database server and the NetworkPolicies between it and the gateway.',
       down.join(', '),
       doors.at,
     );
@@ -81,10 +82,10 @@ function nearest(seen: readonly ReplicationSeen[]): ReplicationSeen | undefined 
 }
 
 function replicationShown(seen: ReplicationSeen | undefined): string {
-  if (seen === undefined) return 'replicas not known';
+  if (seen === undefined) return 'replication status unknown';
   const { connected, following, lagBytes } = seen;
-  if (following > 0) return `${following} replicas follow, the nearest lacks ${lagBytes ?? 0} bytes`;
+  if (following > 0) return `streaming replicas: ${following}, smallest lag: ${lagBytes ?? 0} bytes`;
   return connected > 0
-    ? `${connected} replicas are connected, and how far they are is not shown to its user (GRANT pg_monitor)`
+    ? `connected replicas: ${connected}, lag unknown (grant pg_monitor to the database user)`
     : 'no replica is connected';
 }

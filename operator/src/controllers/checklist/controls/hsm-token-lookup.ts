@@ -7,8 +7,8 @@ import { readAll } from './world.ts';
 /** The token that each door has found, against label and serial that are declared. */
 export const hsmTokenLookup: Control = {
   id: 'hsm.token-lookup',
-  sentence: 'The slot is found by label and serial of the token.',
-  enforcedBy: 'Lookup by both; a token with another serial is an error.',
+  sentence: "The HSM slot is found by the token's label and serial number.",
+  enforcedBy: 'The gateway matches both values. A token with a different serial number is an error.',
   maxAgeSeconds: AGE.look,
   verify: { HsmSigner: verify },
 };
@@ -22,7 +22,7 @@ function verify(signer: SignerSeen): Verdict {
   const evidence = doors.value
     .map(({ node, hsmReady }) => {
       const token = told.get(node);
-      return `${node} ${hsmReady ? 'has' : 'has not'} ${token === undefined ? 'one' : `${token.label} ${token.serial}`}`;
+      return `${node} ${hsmReady ? 'found' : 'did not find'} ${token === undefined ? 'its token' : `token ${token.label} (serial ${token.serial})`}`;
     })
     .join(', ');
   const at = [doors.at, looked.at];

@@ -8,13 +8,14 @@ export const hsmTrust: Control = {
   id: 'hsm.trust',
   sentence: "Only the organization's users can use its account.",
   enforcedBy:
-    'Issuers of the organization, audience or client ID, policies, an audit entry for each signature. The service PIN cannot sign for accounts.',
+    "The gateway accepts only JWTs from the organization's issuers, with the expected audience or client ID. It applies policies and writes an audit entry for each signature. The service PIN cannot sign for accounts.",
   maxAgeSeconds: AGE.look,
   verify: { HsmSigner: verify },
 };
 
 function verify({ doors }: SignerSeen): Verdict {
-  if (doors.length === 0) return fail('no gateway signs for it', 'Name the HsmSigner in signerRef of a QuorumNode.');
+  if (doors.length === 0)
+    return fail('no gateway uses this signer', 'Name the HsmSigner in signerRef of a QuorumNode.');
   return verdictOfAll(doors, (door) => {
     const refuses = refusesStranger(door);
     return refuses.verdict === 'Fail' && !refuses.pending ? refuses : (serviceLoginProblem(door) ?? refuses);
@@ -27,13 +28,13 @@ function serviceLoginProblem({ status }: DoorSeen): Verdict | undefined {
   const separation = status.value.signer?.separation;
   if (separation === undefined || separation.state === 'separate') return undefined;
   if (separation.state === 'unchecked') {
-    const remedy = "See the gateway's log, and whether it reaches the service token and the database.";
+    const remedy = "Check the gateway's log, and whether it reaches the service token and the database.";
     return pending('the service login has not been tested yet', remedy, separation.problem, status.at);
   }
   return fail(
     'the service PIN can sign for accounts',
     'Give the service login no access to account keys (docs/runbooks/LoginsNotSeparated.md).',
-    `its login signed for ${listed(separation.accounts)}`,
+    `the service login signed for ${listed(separation.accounts)}`,
     status.at,
   );
 }

@@ -4,8 +4,9 @@ import { selfTest } from './user-passwords.ts';
 /** The running code seals and opens: the right password opens, a wrong one is told before any login to the HSM. */
 export const hsmUserSecrets: Control = {
   id: 'hsm.user-secrets',
-  sentence: 'A key derived from the password (PBKDF2) decrypts PIN, token id and serial.',
-  enforcedBy: 'A salt for each user, authenticated encryption, an iteration count by current guidance.',
+  sentence: "A key derived from the user's password (PBKDF2) decrypts the PIN, token ID and serial number.",
+  enforcedBy:
+    'The signer uses one salt per user, authenticated encryption, and an iteration count that follows current guidance.',
   maxAgeSeconds: AGE.look,
   verify: {
     HsmSigner: (signer, seen) =>

@@ -21,7 +21,7 @@ export function ledgerAnswers(organization: OrganizationSeen, seen: Seen, { quer
   if (!organization.declared.hosted)
     return notApplicable('the organization runs in another cluster, where it observes the ledger');
   const nodes = nodesOfOrganization(seen, organization.name);
-  if (nodes.length === 0) return notApplicable('the organization has no node here');
+  if (nodes.length === 0) return notApplicable('the organization has no node in this cluster');
   const scraped = [...nodes, ...ownPods(seen, organization.name)].flatMap(scrapeOf);
   if (scraped.length === 0) return fail('no gateway of the organization could be scraped', REMEDY);
   const oldest = new Date(Math.min(...scraped.map((one) => one.at.getTime())));
@@ -45,28 +45,32 @@ export function ledgerAnswers(organization: OrganizationSeen, seen: Seen, { quer
     const refused = answer(metrics, 'quorum_ledger_refused_total').filter((text) => !text.endsWith(' 0'));
     if (metrics.get('quorum_ledger_block') === undefined && refused.length > 0) {
       return fail(
-        'the observer rejects the blocks of its node',
-        'Check quorum_ledger_refused_total and the log of the gateway: a block does not match its hash or seals.',
+        'the ledger observer rejects the blocks of its node',
+        'Check quorum_ledger_refused_total and the log of the gateway. A block does not match its hash or seals.',
         `${node.name}: ${listed(refused)}, ${lag ?? 'unknown'} blocks behind`,
         oldest,
       );
     }
     // One that has just begun has not said where it stands.
     if (lag === undefined || metrics.get('quorum_ledger_block') === undefined) {
-      return pending('the observer of the ledger has read no block yet', REMEDY, node.name, oldest);
+      return pending('the ledger observer has read no block yet', REMEDY, node.name, oldest);
     }
     if (lag > MOST_LAG) {
-      return fail('the observer of the ledger is behind', REMEDY, `${node.name}: ${lag} blocks`, oldest);
+      return fail('the ledger observer is behind', REMEDY, `${node.name}: ${lag} blocks behind`, oldest);
     }
   }
   const asked = at === 'observer' ? observers : scraped;
   const answers = asked.flatMap(({ node, metrics }) => answer(metrics, series).map((text) => `${node.name} ${text}`));
   if (answers.length === 0 && query === 'accounts' && asked.every(({ metrics }) => nothingSent(metrics))) {
     // The queries over the ledger's whole age are answered by the database; a door counts from its own start on.
-    return pass(`the query ${query} is answered`, 'no transaction since the gateway began to observe', oldest);
+    return pass(
+      `the ${query} query returns a result`,
+      'no transaction since the gateway started observing the ledger',
+      oldest,
+    );
   }
-  if (answers.length === 0) return fail(`the query ${query} has no answer`, REMEDY, '', oldest);
-  return pass(`the query ${query} is answered`, listed(answers), oldest);
+  if (answers.length === 0) return fail(`the ${query} query returns no result`, REMEDY, '', oldest);
+  return pass(`the ${query} query returns a result`, listed(answers), oldest);
 }
 
 /** A door that signs restarts: if it was the observer, another one is within seconds, or it is again. */

@@ -4,17 +4,21 @@ import { fail, pass, type Verdict } from '../control.ts';
 /** A certificate has to hold for longer than this; it is renewed long before. */
 const LEAST_DAYS = 3;
 
+/** Sidecars report the gateway's listener as `door`. */
+const portName = (listener: string) => `the ${listener === 'door' ? 'gateway' : listener} port`;
+
 /** What is wrong with a TLS port; undefined when nothing is. */
 export function wrongWithListener(listener: ListenerEvidence, now: Date): string | undefined {
-  const { name, mutual, foreign, withoutCertificate, withCertificate, oldProtocol, plaintext } = listener;
+  const { mutual, foreign, withoutCertificate, withCertificate, oldProtocol, plaintext } = listener;
+  const name = portName(listener.name);
   if (plaintext === 'answered') return `${name} answers without TLS`;
   if (mutual && withoutCertificate.outcome === 'unreachable') return `${name} does not answer`;
-  if (mutual && withoutCertificate.outcome === 'accepted') return `${name} admits callers without a certificate`;
-  if (oldProtocol.outcome === 'accepted') return `${name} speaks TLS older than 1.2`;
-  if (foreign && withCertificate?.outcome === 'accepted') return `${name} admits a certificate of another CA`;
+  if (mutual && withoutCertificate.outcome === 'accepted') return `${name} accepts clients without a certificate`;
+  if (oldProtocol.outcome === 'accepted') return `${name} accepts TLS older than 1.2`;
+  if (foreign && withCertificate?.outcome === 'accepted') return `${name} accepts a certificate from another CA`;
   const handshake = serverShown(listener);
-  if (handshake === undefined) return `${name} has no TLS handshake`;
-  if (!/^TLSv1\.[23]$/.test(handshake.protocol)) return `${name} speaks ${handshake.protocol}`;
+  if (handshake === undefined) return `${name} does not complete a TLS handshake`;
+  if (!/^TLSv1\.[23]$/.test(handshake.protocol)) return `${name} uses ${handshake.protocol}`;
   if (!handshake.trusted) return `the certificate of ${name} is not from the CA of the organization`;
   if ((Date.parse(handshake.notAfter) - now.getTime()) / 86_400_000 < LEAST_DAYS)
     return `the certificate of ${name} expires within ${LEAST_DAYS} days`;
@@ -40,24 +44,25 @@ export function listenersVerdict(
     'Check condition CertificatesValid and the log of the sidecar. If another process answers on the port, delete the pod.';
   const evidence = listeners.map(shown).join('; ');
   const missing = needed.filter((name) => !listeners.some((one) => one.name === name));
-  if (missing.length > 0) return fail(`${missing.join(', ')} was not tried`, remedy, evidence, at);
+  if (missing.length > 0)
+    return fail(`the sidecar did not test ${missing.map(portName).join(', ')}`, remedy, evidence, at);
   const wrong = listeners
     .filter(({ name }) => needed.includes(name))
     .flatMap((one) => wrongWithListener(one, now) ?? []);
   if (wrong.length > 0) return fail(wrong.join(', '), remedy, evidence, at);
-  return pass('TLS 1.2 or later with a valid certificate; plain text is refused', evidence, at);
+  return pass('every port requires TLS 1.2 or later and has a valid certificate', evidence, at);
 }
 
 function shown({ name, port, foreign, withoutCertificate, withCertificate, plaintext }: ListenerEvidence): string {
-  const parts = [`without certificate ${handshake(withoutCertificate)}`];
+  const parts = [`without a client certificate ${handshake(withoutCertificate)}`];
   if (withCertificate !== undefined)
-    parts.push(`with certificate${foreign ? ' of another authority' : ''} ${handshake(withCertificate)}`);
-  return `${name} (${port}): ${parts.join(', ')}, plain text ${plaintext}`;
+    parts.push(`with a client certificate${foreign ? ' from another CA' : ''} ${handshake(withCertificate)}`);
+  return `${portName(name)} (${port}): ${parts.join(', ')}, plain text ${plaintext}`;
 }
 
 function handshake(evidence: HandshakeEvidence): string {
   const server = evidence.outcome === 'accepted' ? evidence : evidence.outcome === 'refused' && evidence.server;
-  const told = server ? `${server.protocol} until ${server.notAfter.slice(0, 10)}` : '';
-  if (evidence.outcome === 'accepted') return told;
+  const told = server ? `${server.protocol}, server certificate expires ${server.notAfter.slice(0, 10)}` : '';
+  if (evidence.outcome === 'accepted') return `accepted (${told})`;
   return `${evidence.outcome} (${[evidence.error, told].filter(Boolean).join('; ')})`;
 }

@@ -4,8 +4,8 @@ import { ledgerAnswers } from './ledger.ts';
 /** A live query of the ledger observer. */
 export const logsAccounts: Control = {
   id: 'logs.accounts',
-  sentence: 'Query: accounts on the network.',
-  enforcedBy: "The ledger observer in the organization's doors.",
+  sentence: 'Logs can be queried for the accounts on the network.',
+  enforcedBy: "The ledger observer in the organization's gateways answers this query.",
   maxAgeSeconds: AGE.look,
   verify: {
     Organization: (organization, seen) =>

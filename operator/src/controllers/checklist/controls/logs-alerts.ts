@@ -8,8 +8,8 @@ const NEEDED = ['QuorumChainStalled', 'QuorumProposerMissesTurns', 'QuorumValida
 /** The alert rules that are there for a Prometheus, and who says that one goes by them: the operator has no right to ask it. */
 export const logsAlerts: Control = {
   id: 'logs.alerts',
-  sentence: 'Alerts on anomalies of the consensus.',
-  enforcedBy: 'Alert rules in the chart, with unit tests.',
+  sentence: 'Consensus anomalies raise alerts.',
+  enforcedBy: 'The chart has Prometheus alert rules, which are covered by unit tests.',
   maxAgeSeconds: AGE.look,
   verify: { Consortium: (_, seen) => verify(seen) },
 };
@@ -22,8 +22,8 @@ function verify(seen: Seen): Verdict {
     return lacking('platform', 'the alert rules of the operator are not installed', remedy, '', alerts.at);
   const known = alerts.value;
   const missing = NEEDED.filter((name) => !known.includes(name));
-  const evidence = `${known.length} alerts: ${listed(known, 12)}`;
+  const evidence = `alert rules (${known.length}): ${listed(known, 12)}`;
   if (missing.length > 0) return fail(`the cluster has no rule for ${missing.join(', ')}`, remedy, evidence, alerts.at);
-  const there = pass('alert rules on the consensus are in the cluster', evidence, alerts.at);
-  return seenAndAttested(there, attestation(seen, 'logs.alerts', '', 'that a Prometheus evaluates the alert rules'));
+  const there = pass('the consensus alert rules are installed', evidence, alerts.at);
+  return seenAndAttested(there, attestation(seen, 'logs.alerts', '', 'that Prometheus evaluates the alert rules'));
 }

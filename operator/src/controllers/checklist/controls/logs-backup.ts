@@ -8,7 +8,7 @@ import { organizationOf } from './world.ts';
 export const logsBackup: Control = {
   id: 'logs.backup',
   sentence: 'Logs are backed up and verified.',
-  enforcedBy: 'A hash-chained audit log, signed checkpoints, and a scheduled export.',
+  enforcedBy: 'The audit log is hash-chained, has signed checkpoints, and is exported on a schedule.',
   maxAgeSeconds: AGE.look,
   verify: { HsmSigner: verify },
 };
@@ -28,7 +28,7 @@ function verify(signer: SignerSeen, seen: Seen): Verdict {
     const faults = metrics.get(FAULTS);
     return faults === undefined ? [] : [{ name, faults }];
   });
-  const evidence = listed(verified.map(({ name, faults }) => `${name}: ${faults} faults`));
+  const evidence = listed(verified.map(({ name, faults }) => `audit faults on ${name}: ${faults}`));
   if (verified.some(({ faults }) => faults > 0)) return fail('the audit log was changed', remedy, evidence, at);
   if (verified.length === 0)
     return fail(
@@ -40,7 +40,7 @@ function verify(signer: SignerSeen, seen: Seen): Verdict {
   if (value.every(({ value: metrics }) => !metrics.has(WHOLE)))
     return pending(
       'no gateway has verified the whole audit log yet',
-      'Wait: docs/audit.md says how long it takes.',
+      'Wait for the verification to finish. See docs/audit.md for its duration.',
       evidence,
       at,
     );
@@ -48,5 +48,5 @@ function verify(signer: SignerSeen, seen: Seen): Verdict {
   const backup =
     organization === undefined ? fail('the organization is not known', remedy) : backedUp(organization, 'AuditLog');
   if (backup.verdict !== 'Pass') return { ...backup, evidence: `${evidence}; ${backup.evidence}` };
-  return pass('the audit log is whole, and its backup passed a restore test', `${evidence}; ${backup.evidence}`, at);
+  return pass('the audit log is intact, and its backup passed a restore test', `${evidence}; ${backup.evidence}`, at);
 }

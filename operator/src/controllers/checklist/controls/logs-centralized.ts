@@ -16,7 +16,7 @@ export const logsCentralized: Control = {
   id: 'logs.centralized',
   sentence: 'All activity is logged centrally.',
   enforcedBy:
-    "Structured JSON on stdout of every container, shipped by the cluster's collector with the chart's configuration.",
+    "Every container writes structured JSON to standard output. The cluster's log collector ships it, using the configuration from the chart.",
   maxAgeSeconds: AGE.look,
   verify: { QuorumNode: collected, HsmSigner: collected },
 };
@@ -24,6 +24,6 @@ export const logsCentralized: Control = {
 export function collected(subject: WithPods, seen: Seen): Verdict | undefined {
   const ready = everyPod(subject, (pod) => watchedMachine(pod, seen.cluster.collectors, collector));
   if (ready?.verdict !== 'Pass') return ready;
-  const asks = 'that a line of each program has arrived in the log store';
+  const asks = 'that the logs of every program arrive in the log store';
   return seenAndAttested(ready, attestation(seen, 'logs.centralized', subject.organization, asks));
 }

@@ -4,8 +4,8 @@ import { ledgerAnswers } from './ledger.ts';
 /** A live query of the ledger observer. */
 export const logsConnections: Control = {
   id: 'logs.connections',
-  sentence: 'Query: connections to nodes and their metadata.',
-  enforcedBy: "The ledger observer in the organization's doors.",
+  sentence: 'Logs can be queried for connections to nodes and their metadata.',
+  enforcedBy: "The ledger observer in the organization's gateways answers this query.",
   maxAgeSeconds: AGE.look,
   verify: {
     Organization: (organization, seen) =>

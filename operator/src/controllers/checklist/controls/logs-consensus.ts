@@ -4,8 +4,8 @@ import { ledgerAnswers } from './ledger.ts';
 /** A live query of the ledger observer. */
 export const logsConsensus: Control = {
   id: 'logs.consensus',
-  sentence: 'Query: rate and source of blocks, rounds.',
-  enforcedBy: "The ledger observer in the organization's doors.",
+  sentence: 'Logs can be queried for the block rate, block proposers and consensus rounds.',
+  enforcedBy: "The ledger observer in the organization's gateways answers this query.",
   maxAgeSeconds: AGE.look,
   verify: {
     Organization: (organization, seen) =>

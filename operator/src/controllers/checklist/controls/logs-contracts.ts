@@ -4,8 +4,8 @@ import { ledgerAnswers } from './ledger.ts';
 /** A live query of the ledger observer. */
 export const logsContracts: Control = {
   id: 'logs.contracts',
-  sentence: 'Query: number of public contracts.',
-  enforcedBy: "The ledger observer in the organization's doors.",
+  sentence: 'Logs can be queried for the number of public contracts.',
+  enforcedBy: "The ledger observer in the organization's gateways answers this query.",
   maxAgeSeconds: AGE.look,
   verify: {
     Organization: (organization, seen) =>

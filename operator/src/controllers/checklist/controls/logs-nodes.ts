@@ -4,8 +4,8 @@ import { ledgerAnswers } from './ledger.ts';
 /** A live query of the ledger observer. */
 export const logsNodes: Control = {
   id: 'logs.nodes',
-  sentence: 'Query: active ledger and transaction manager nodes.',
-  enforcedBy: "The ledger observer in the organization's doors.",
+  sentence: 'Logs can be queried for the active GoQuorum and Tessera nodes.',
+  enforcedBy: "The ledger observer in the organization's gateways answers this query.",
   maxAgeSeconds: AGE.look,
   verify: {
     Organization: (organization, seen) =>

@@ -4,8 +4,8 @@ import { ledgerAnswers } from './ledger.ts';
 /** A live query of the ledger observer. */
 export const logsRates: Control = {
   id: 'logs.rates',
-  sentence: 'Query: rate of public and private transactions per account.',
-  enforcedBy: "The ledger observer in the organization's doors.",
+  sentence: "Logs can be queried for each account's rate of public and private transactions.",
+  enforcedBy: "The ledger observer in the organization's gateways answers this query.",
   maxAgeSeconds: AGE.look,
   verify: {
     Organization: (organization, seen) =>

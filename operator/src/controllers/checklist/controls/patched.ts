@@ -18,18 +18,23 @@ export function patched(control: string, node: NodeSeen, seen: Seen): Verdict {
   if (release === undefined) {
     return fail(
       'the operator does not know this version',
-      'Run a release of the table in docs/checklist.md.',
+      'Run a release that is listed in docs/reference/controls.md.',
       version,
       status.at,
     );
   }
   const known = release.vulnerabilities.map(({ id, until }) => `${id} (${until})`);
-  const evidence = `${version}; ${release.version}, supported until ${release.supportedUntil ?? 'it was replaced'}; known: ${listed(known) || 'none'}`;
+  const evidence = `${version}; end of support for ${release.version}: ${release.supportedUntil ?? 'superseded'}; known vulnerabilities: ${listed(known) || 'none'}`;
   if (!isCurrent(release)) {
-    return fail('a newer release exists', 'Roll out the newest release of the table.', evidence, status.at);
+    return fail(
+      'a newer release exists',
+      'Roll out the newest release that is listed in docs/reference/controls.md.',
+      evidence,
+      status.at,
+    );
   }
   if (Date.parse(release.supportedUntil ?? '') > seen.now.getTime()) {
-    return { verdict: 'Pass', reason: 'the newest supported release runs', evidence, observedAt: status.at };
+    return { verdict: 'Pass', reason: 'the node runs the newest supported release', evidence, observedAt: status.at };
   }
   const verdict = attestation(
     seen,

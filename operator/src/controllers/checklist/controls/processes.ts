@@ -73,7 +73,7 @@ export function notHardened(process: ProcessEvidence, evidence: Evidence): strin
 
 /** uid, capabilities and the rest of a process, short. */
 export function hardeningShown({ uid, capabilities, noNewPrivileges, seccomp, readOnlyRoot }: ProcessEvidence): string {
-  return `uid ${uid.effective}, CapEff ${capabilities.effective}, NoNewPrivs ${noNewPrivileges ? 1 : 0}, Seccomp ${seccomp}${readOnlyRoot === undefined ? '' : `, / ${readOnlyRoot ? 'read-only' : 'writable'}`}`;
+  return `uid ${uid.effective}, CapEff ${capabilities.effective}, NoNewPrivs ${noNewPrivileges ? 1 : 0}, Seccomp ${seccomp}${readOnlyRoot === undefined ? '' : `, root file system ${readOnlyRoot ? 'read-only' : 'writable'}`}`;
 }
 
 /** Why core dumps of a process are not off; undefined when they are. */

@@ -11,7 +11,7 @@ export function isLoopback(address: string): boolean {
 }
 
 export function shownReach({ what, outcome }: ReachSeen): string {
-  return `${what} ${outcome}`;
+  return `${what}: ${outcome}`;
 }
 
 /**
@@ -26,12 +26,12 @@ export function refusedOutside(
 ): Verdict {
   const seen = read(
     reading,
-    'what a pod that is not listed can reach',
+    'the result of the ingress probe',
     'Check the Jobs quorum-outsider-* in the namespace of the operator.',
   );
   if (!seen.known) return seen.verdict;
   const { from, control, tries } = seen.value;
-  const evidence = `from ${from}: ${listed(tries.map(shownReach), 12)}; ${shownReach(control)}`;
+  const evidence = `from probe pod ${from} to ${listed(tries.map(shownReach), 12)}; connectivity check to ${shownReach(control)}`;
   if (control.outcome !== 'open') {
     return fail(
       'the probe pod has no network, so its result proves nothing',
@@ -50,17 +50,17 @@ export function refusedOutside(
     );
   }
   if (!needed.some((port) => tries.some((one) => one.port === port))) {
-    return pending('no connection from outside was tried yet', REMEDY, evidence, seen.at);
+    return pending('the ingress probe has not tested this pod yet', REMEDY, evidence, seen.at);
   }
-  return outdatedBy(breach, seen.at) ?? pass('a pod that is not listed gets no connection', evidence, seen.at);
+  return outdatedBy(breach, seen.at) ?? pass('a pod that is not listed cannot connect', evidence, seen.at);
 }
 
 /** Connections from a pod to where it must not get, which come to nothing, and to where it may, which do not. */
 export function refusedEgress(reading: Reading<readonly ReachSeen[]> | undefined, breach?: PolicyBreach): Verdict {
   const seen = read(
     reading,
-    'what the pod can reach',
-    'The gateway runs this test for the operator. Check that it answers.',
+    'the result of the egress probe',
+    'The sidecar runs this probe for the operator. Check that it answers.',
   );
   if (!seen.known) return seen.verdict;
   const evidence = listed(seen.value.map(shownReach), 12);
@@ -68,12 +68,13 @@ export function refusedEgress(reading: Reading<readonly ReachSeen[]> | undefined
   const open = refused.filter(({ outcome }) => outcome === 'open');
   if (open.length > 0)
     return fail(`the pod reaches ${listed(open.map(({ what }) => what))}`, REMEDY, evidence, seen.at);
-  if (refused.length === 0) return fail('there was nothing to try a connection to', REMEDY, evidence, seen.at);
+  if (refused.length === 0)
+    return fail('the egress probe had no forbidden destination to test', REMEDY, evidence, seen.at);
   if (comesToNothing(seen.value)) {
-    const reason = 'the pod does not reach what it may either, so that refused connections prove nothing';
+    const reason = 'the pod cannot reach allowed destinations either, so the egress probe is inconclusive';
     return pending(reason, REMEDY, evidence, seen.at);
   }
-  return outdatedBy(breach, seen.at) ?? pass('the pod reaches nothing but what it needs', evidence, seen.at);
+  return outdatedBy(breach, seen.at) ?? pass('the pod reaches only allowed destinations', evidence, seen.at);
 }
 
 /** A probe that began before a forbidden connection was found does not show that policies are still enforced. */
@@ -98,9 +99,11 @@ export function listedConnect({ pod }: Pick<ReplicaSeen, 'pod'>, seen: Seen): { 
       ? egress.value.filter((one) => one.listed && one.target === address).map((one) => ({ ...one, from: name }))
       : [],
   );
-  const shown = listed(tries.map((one) => `from ${one.from}, which is listed: ${shownReach(one)}`));
+  const shown = listed(tries.map((one) => `from allowed pod ${one.from} to ${shownReach(one)}`));
   if (!comesToNothing(tries)) return { shown };
-  return { verdict: pending('a pod that is listed gets no connection either', REMEDY, shown) };
+  return {
+    verdict: pending('an allowed pod cannot connect either, so the ingress probe is inconclusive', REMEDY, shown),
+  };
 }
 
 /** Somebody who answers that nobody listens there was reached. */

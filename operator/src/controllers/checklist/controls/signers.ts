@@ -11,21 +11,24 @@ type Doors =
 /** What the doors of a signer say of it. */
 export function doorsSay(signer: SignerSeen): Doors {
   const remedy = 'Name the HsmSigner in signerRef of QuorumNodes, and check their condition Ready.';
-  if (signer.doors.length === 0) return { known: false, verdict: fail('no gateway signs for it', remedy) };
+  if (signer.doors.length === 0) return { known: false, verdict: fail('no gateway uses this signer', remedy) };
   const status = readAll(signer.doors, (node) => node.status, 'the status of the gateways');
   if (!status.known) return status;
   const value = status.value.flatMap(({ of, value: { signer: told } }) => (told ? [{ ...told, node: of.name }] : []));
   const silent = status.value.filter(({ value: { signer: told } }) => told === undefined).map(({ of }) => of.name);
-  if (value.length === 0) return { known: false, verdict: fail('no gateway signs for it', remedy, '', status.at) };
+  if (value.length === 0) return { known: false, verdict: fail('no gateway uses this signer', remedy, '', status.at) };
   if (silent.length > 0)
-    return { known: false, verdict: fail('a gateway does not sign for it', remedy, listed(silent), status.at) };
+    return {
+      known: false,
+      verdict: fail('a gateway of this signer reports no signer status', remedy, listed(silent), status.at),
+    };
   return { known: true, at: status.at, value };
 }
 
 /** Metrics of all doors of a signer: of one that is not scraped nobody knows what it would have said. */
 export function doorsCount({ doors }: SignerSeen) {
   const remedy = 'Check condition Ready of its nodes, and whether their gateways answer on port 9443.';
-  if (doors.length === 0) return { known: false as const, verdict: fail('no gateway signs for it', remedy) };
+  if (doors.length === 0) return { known: false as const, verdict: fail('no gateway uses this signer', remedy) };
   return readAll<DoorSeen, MetricsSeen>(doors, ({ metrics }) => metrics, 'the metrics of the gateways');
 }
 

@@ -6,8 +6,8 @@ import { tesseraVaultIsolated } from './tessera-vault-isolated.ts';
 /** Who administers the secret storage is for people to say; whether it can be reached is probed. */
 export const tesseraAllowlistMfa: Control = {
   id: 'tessera.allowlist-mfa',
-  sentence: 'Listed addresses and several factors for the secret storage.',
-  enforcedBy: 'Source ranges in policy; several factors are attested.',
+  sentence: 'Access to the secret storage requires an allowed address and multi-factor authentication.',
+  enforcedBy: 'A policy restricts the source address ranges. Multi-factor authentication needs an attestation.',
   maxAgeSeconds: AGE.outsider,
   restsOnPolicies: true,
   verify: { TesseraNode: verify },

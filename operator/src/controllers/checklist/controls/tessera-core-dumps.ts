@@ -9,7 +9,7 @@ export const tesseraCoreDumps: Control = {
   id: 'tessera.core-dumps',
   sentence: 'Core dumps are disabled.',
   enforcedBy:
-    'RLIMIT_CORE 0 and coredump_filter 0 before the program starts; a JVM without crash cores and heap dumps.',
+    'RLIMIT_CORE and coredump_filter are set to 0 before each program starts. The JVM writes neither crash dumps nor heap dumps.',
   maxAgeSeconds: AGE.look,
   verify: { TesseraNode: verify, QuorumNode: verify, HsmSigner: verify },
 };
@@ -18,7 +18,7 @@ const told = {
   reason: 'core dumps are off for every process',
   remedy: 'Delete the pod. It is recreated from the spec. Processes started by exec do not inherit its limits.',
   shown: ({ coreLimit, coredumpFilter }: ProcessEvidence) =>
-    `core limit ${coreLimit?.soft ?? 'unknown'}, filter ${coredumpFilter ?? 'private'}`,
+    `RLIMIT_CORE ${coreLimit?.soft ?? 'unknown'}, coredump_filter ${coredumpFilter ?? 'not readable'}`,
 };
 
 function verify(subject: WithPods): Verdict | undefined {
@@ -28,5 +28,5 @@ function verify(subject: WithPods): Verdict | undefined {
 /** Its start empties what a JVM would read of its environment, so its arguments say all. */
 function dumpsHeap({ command }: ProcessEvidence): string | undefined {
   const opened = isJava(command) ? heapOpenings(command) : [];
-  return opened.length > 0 ? `the heap of the JVM is open by ${opened.join(', ')}` : undefined;
+  return opened.length > 0 ? `JVM options expose the heap: ${opened.join(', ')}` : undefined;
 }

@@ -10,8 +10,8 @@ import { listedConnect, refusedEgress, refusedOutside } from './reach.ts';
 /** Connections in and out that must come to nothing, and others that must not. */
 export const tesseraFirewall: Control = {
   id: 'tessera.firewall',
-  sentence: 'In and out are limited to consumers, the vault, DNS and NTP.',
-  enforcedBy: 'A NetworkPolicy for in and out.',
+  sentence: 'Inbound and outbound connections are limited to consumers, the vault, DNS and NTP.',
+  enforcedBy: "A NetworkPolicy restricts Tessera's ingress and egress.",
   maxAgeSeconds: AGE.outsider,
   restsOnPolicies: true,
   verify: {
@@ -42,7 +42,7 @@ function verify(pod: ManagerPodSeen, seen: Seen): Verdict {
   if ('verdict' in allowed) return allowed.verdict;
   return pass(
     'unlisted connections are blocked in both directions',
-    [`out: ${out.evidence}`, `in: ${into.evidence}`, allowed.shown].filter(Boolean).join('; '),
+    [`egress: ${out.evidence}`, `ingress: ${into.evidence}`, allowed.shown].filter(Boolean).join('; '),
     out.observedAt!,
     into.observedAt!,
   );

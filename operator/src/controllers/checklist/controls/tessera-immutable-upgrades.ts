@@ -6,7 +6,8 @@ import { everyPod, LOOK_AT_POD } from './processes.ts';
 export const tesseraImmutableUpgrades: Control = {
   id: 'tessera.immutable-upgrades',
   sentence: 'Upgrades are frequent and immutable.',
-  enforcedBy: 'Images by digest only, configurations named by their hash; replaced, never changed in place.',
+  enforcedBy:
+    'Images are pinned by digest, and configurations are named by their hash. Pods are replaced, never changed in place.',
   maxAgeSeconds: AGE.look,
   verify: { TesseraNode: verify, QuorumNode: verify },
 };
@@ -16,7 +17,7 @@ function verify(subject: NodeSeen | TesseraSeen): Verdict | undefined {
 }
 
 function declaredRuns({ pod: reading }: ReplicaSeen, { declared }: NodeSeen | TesseraSeen): Verdict {
-  const pod = read(reading, 'the images that run', LOOK_AT_POD);
+  const pod = read(reading, 'the running images', LOOK_AT_POD);
   if (!pod.known) return pod.verdict;
   const main = declared.kind === 'TesseraNode' ? 'tessera' : 'geth';
   const evidence = listed(
@@ -33,7 +34,7 @@ function declaredRuns({ pod: reading }: ReplicaSeen, { declared }: NodeSeen | Te
     .map(({ name }) => name);
   if (wrong.length > 0)
     return fail(
-      `${listed(wrong)} runs another digest than its pod asks for`,
+      `the running digest of ${listed(wrong)} differs from the pod spec`,
       'Delete the pod, and check which registry served that image.',
       evidence,
       pod.at,
@@ -42,13 +43,13 @@ function declaredRuns({ pod: reading }: ReplicaSeen, { declared }: NodeSeen | Te
     return lacking('digests', `the image of ${listed(unpinned)} is not pinned by digest`, remedy, evidence, pod.at);
   const wanted = /@(sha256:[0-9a-f]{64})$/.exec(declared.spec.image ?? '')?.[1];
   const runs = pod.value.containers.find(({ name }) => name === main);
-  if (runs?.digest === undefined) return fail(`container ${main} does not run`, LOOK_AT_POD, evidence, pod.at);
+  if (runs?.digest === undefined) return fail(`container ${main} is not running`, LOOK_AT_POD, evidence, pod.at);
   if (wanted !== undefined && runs.digest !== wanted)
     return fail(
-      'another digest runs than spec.image names',
+      'the running digest differs from spec.image',
       'Wait for the rollout, or check what blocks it.',
       evidence,
       pod.at,
     );
-  return pass('the running digests are the declared ones', evidence, pod.at);
+  return pass('the running digests match the declared images', evidence, pod.at);
 }

@@ -5,8 +5,8 @@ import { organizationOf } from './world.ts';
 /** The backup that holds the keys of the transaction manager. */
 export const tesseraKeyBackup: Control = {
   id: 'tessera.key-backup',
-  sentence: 'Offline backups of keys.',
-  enforcedBy: 'An encrypted export to a named place, by QuorumBackup.',
+  sentence: "Tessera's keys have offline backups.",
+  enforcedBy: 'A QuorumBackup writes an encrypted export to the destination that you configure.',
   maxAgeSeconds: AGE.store,
   verify: {
     TesseraNode: ({ organization, backups }, seen) => {

@@ -10,8 +10,9 @@ const MOST_DAYS = 365;
 /** Age of the current key, and that every pod of the manager still serves every old one. */
 export const tesseraKeyRotation: Control = {
   id: 'tessera.key-rotation',
-  sentence: 'The secret storage supports rotation.',
-  enforcedBy: 'keys[] with a rotation that keeps old keys for decryption: kubectl quorum rotate tessera-key.',
+  sentence: 'The secret storage supports key rotation.',
+  enforcedBy:
+    'kubectl quorum rotate tessera-key creates a new key for an entry of spec.keys. Old keys are kept for decryption.',
   maxAgeSeconds: AGE.look,
   verify: { TesseraNode: (tessera, seen) => verdictOfAll(tessera.pods, (pod) => verify(pod, tessera, seen)) },
 };
@@ -26,7 +27,7 @@ function verify({ status }: ManagerPodSeen, { declared, organization, keys }: Te
   const gone = wanted.value.filter(({ publicKey }) => publicKey === undefined).map(({ name }) => name);
   if (gone.length > 0)
     return fail(
-      `a Secret of key ${listed(gone)} is gone, or holds none`,
+      `the Secret of key ${listed(gone)} is missing or holds no key`,
       'Check condition KeysAvailable of the TesseraNode.',
       evidence,
       ...at,
@@ -36,7 +37,7 @@ function verify({ status }: ManagerPodSeen, { declared, organization, keys }: Te
   const [current] = served;
   if (lost.length > 0 || current === undefined)
     return fail(
-      `Tessera does not serve key ${listed(lost.map(({ name }) => name))}: payloads for it cannot be read`,
+      `Tessera does not serve key ${listed(lost.map(({ name }) => name))}, so its payloads cannot be read`,
       'Check condition KeysAvailable of the TesseraNode, and delete the pod. It restarts with every key of spec.keys.',
       evidence,
       ...at,
@@ -53,7 +54,7 @@ function verify({ status }: ManagerPodSeen, { declared, organization, keys }: Te
 }
 
 function shown({ name, createdAt }: KeySeen): string {
-  return createdAt === undefined ? name : `${name} of ${createdAt}`;
+  return createdAt === undefined ? name : `${name} created ${createdAt}`;
 }
 
 /**
@@ -73,5 +74,5 @@ function remedy({ metadata, spec }: TesseraSeen['declared'], { name }: KeySeen):
   const key = spec.keys.find((one) => one.name === generationOf(name).lineage);
   if (key !== undefined && !isRotatable(key))
     return `Create a new key in a Secret, and list it in spec.keys before ${key.name}. Keep the old entry.`;
-  return `kubectl quorum rotate tessera-key ${metadata.name} -n ${metadata.namespace}`;
+  return `Rotate the key: kubectl quorum rotate tessera-key ${metadata.name} -n ${metadata.namespace}`;
 }

@@ -5,9 +5,9 @@ import { LOOK_AT_POD, verdictOfAll } from './processes.ts';
 /** Where each key comes from, and that neither a volume of the running pod nor a Secret holds a plain one. */
 export const tesseraKeys: Control = {
   id: 'tessera.keys',
-  sentence: 'Keys are in an HSM or a vault.',
+  sentence: "Tessera's keys are kept in an HSM or a vault.",
   enforcedBy:
-    "A key in a vault, or sealed by the organization's HSM and opened into memory only; a plain Secret in Development only.",
+    "A key is stored in a vault, or is sealed by the organization's HSM and decrypted only into memory. A plain Secret is allowed only in Development.",
   maxAgeSeconds: AGE.look,
   verify: { TesseraNode: (tessera) => verdictOfAll(tessera.pods, (pod) => verify(pod, tessera)) },
 };

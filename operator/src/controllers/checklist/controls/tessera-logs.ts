@@ -4,8 +4,8 @@ import { collected } from './logs-centralized.ts';
 /** As logs.centralized. */
 export const tesseraLogs: Control = {
   id: 'tessera.logs',
-  sentence: 'Logging is centralized.',
-  enforcedBy: 'As logs.centralized.',
+  sentence: "Tessera's logs are collected centrally.",
+  enforcedBy: 'The measures of logs.centralized apply.',
   maxAgeSeconds: AGE.look,
   verify: { TesseraNode: collected },
 };

@@ -11,9 +11,9 @@ import { tesseraOf } from './world.ts';
 /** Handshakes with every port of every pod of the transaction manager, and with its database. */
 export const tesseraMtls: Control = {
   id: 'tessera.mtls',
-  sentence: 'Mutual TLS with every dependency.',
+  sentence: 'Tessera uses mutual TLS with every dependency.',
   enforcedBy:
-    'STRICT on each of its ports, authorities of the consortium only, database verify-full with a client certificate.',
+    "Each Tessera port uses TLS mode STRICT and trusts only the consortium's CAs. The database connection uses verify-full and a client certificate.",
   maxAgeSeconds: AGE.look,
   verify: { TesseraNode: verify },
 };
@@ -28,10 +28,11 @@ function verify(tessera: TesseraSeen, seen: Seen): Verdict {
 }
 
 function mutual(pod: ManagerPodSeen, tessera: TesseraSeen, now: Date): Verdict {
-  const evidence = read(pod.evidence, 'the handshakes', LOOK_AT_POD);
+  const evidence = read(pod.evidence, 'the TLS handshakes', LOOK_AT_POD);
   if (!evidence.known) return evidence.verdict;
   const { listeners } = evidence.value;
-  if (listeners === undefined) return fail('no handshake was tried', 'Update the sidecar.', '', evidence.at);
+  if (listeners === undefined)
+    return fail('the sidecar does not report TLS handshakes', 'Update the sidecar.', '', evidence.at);
   const verdict = listenersVerdict(listeners, ['P2P', 'Q2T', 'ops'], now, evidence.at);
   if (verdict.verdict !== 'Pass') return verdict;
   const thirdParty = withoutPort(evidence.value, evidence.at);
@@ -49,13 +50,17 @@ function mutual(pod: ManagerPodSeen, tessera: TesseraSeen, now: Date): Verdict {
 function withoutPort({ unixSockets, listening }: Evidence, at: Date): Verdict {
   const socket = unixSockets?.find(({ name }) => name === 'ThirdParty');
   if (socket === undefined || listening === undefined)
-    return fail('the sidecar does not report how ThirdParty is reached', 'Update the sidecar.', '', at);
+    return fail('the sidecar does not report the socket of the ThirdParty API', 'Update the sidecar.', '', at);
   const shown = listed(listening.map(({ address, port }) => `${address}:${port}`));
   const remedy = 'Delete the pod. It is recreated from the spec.';
   if (undeclared(listening).length > 0)
-    return fail('a port is open with which no handshake was tried', remedy, shown, at);
-  if (!socket.answers) return fail(`ThirdParty does not answer at ${socket.path}`, remedy, shown, at);
-  return pass('ThirdParty has no port', `ThirdParty: no port, answers at unix socket ${socket.path}`, at);
+    return fail('an undeclared port is open and was not tested for TLS', remedy, shown, at);
+  if (!socket.answers) return fail(`the ThirdParty API does not answer at ${socket.path}`, remedy, shown, at);
+  return pass(
+    'the ThirdParty API has no TCP port',
+    `the ThirdParty API listens only on Unix socket ${socket.path}`,
+    at,
+  );
 }
 
 const TESSERA_UP = 'quorum_node_tessera_up';
@@ -71,9 +76,9 @@ function nodesAdmitted(tessera: TesseraSeen, seen: Seen): Verdict | undefined {
     return up === undefined ? [] : [{ name: node.name, up, at }];
   });
   const names = listed(users.map(({ name }) => name));
-  if (told.length === 0) return pending('no node that uses it has said yet whether it is admitted', remedy, names);
+  if (told.length === 0) return pending('no node that uses it has reported yet whether it can connect', remedy, names);
   const times = told.map(({ at }) => at);
   const admitted = told.filter(({ up }) => up === 1);
-  if (admitted.length === 0) return fail('Q2T admits no node that uses it', remedy, names, ...times);
-  return pass('a node is admitted', `Q2T answers ${listed(admitted.map(({ name }) => name))}`, ...times);
+  if (admitted.length === 0) return fail('no node that uses it can connect to the Q2T port', remedy, names, ...times);
+  return pass('a node can connect', `the Q2T port accepts ${listed(admitted.map(({ name }) => name))}`, ...times);
 }

@@ -6,9 +6,9 @@ import { LOOK_AT_POD, verdictOfAll } from './processes.ts';
 /** Arguments of the running processes, which every neighbour reads, and whether the database would take a connection in the clear. */
 export const tesseraNoPlaintextConnection: Control = {
   id: 'tessera.no-plaintext-connection',
-  sentence: 'No connection strings in the clear.',
+  sentence: 'No connection string is stored in plain text.',
   enforcedBy:
-    'Configuration in Secrets only; credentials encrypted (ENC(…)) or by client certificate; the schema refuses plain text.',
+    'The configuration is stored only in Secrets. Credentials are encrypted as ENC(…) or replaced by a client certificate. The schema rejects plaintext credentials.',
   maxAgeSeconds: AGE.look,
   verify: { TesseraNode: (tessera, seen) => verdictOfAll(tessera.pods, (pod) => verify(pod, tessera, seen)) },
 };

@@ -5,8 +5,8 @@ import { remoteManagementRefused } from './host-no-remote-management.ts';
 /** As host.hardened and host.no-remote-management. */
 export const tesseraNoRoot: Control = {
   id: 'tessera.no-root',
-  sentence: 'No remote root.',
-  enforcedBy: 'As host.hardened and host.no-remote-management.',
+  sentence: "Tessera's host allows no remote root access.",
+  enforcedBy: 'The measures of host.hardened and host.no-remote-management apply.',
   maxAgeSeconds: AGE.look,
   verify: {
     TesseraNode: (tessera, seen) => {

@@ -11,8 +11,9 @@ const MAY_LISTEN: readonly number[] = [...OF_TESSERA, ports.ops, ports.probes];
 /** Connections from outside the segment, and who listens in it. */
 export const tesseraSegment: Control = {
   id: 'tessera.segment',
-  sentence: 'The transaction manager is in an independent network segment.',
-  enforcedBy: 'A pod and policies of its own, in and out; a namespace of its own where asked for.',
+  sentence: 'Tessera runs in an independent network segment.',
+  enforcedBy:
+    'Tessera runs in separate pods, with NetworkPolicies for ingress and egress. It can also run in a separate namespace.',
   maxAgeSeconds: AGE.outsider,
   restsOnPolicies: true,
   verify: { TesseraNode: ({ pods }, seen) => verdictOfAll(pods, (pod) => verify(pod, seen)) },

@@ -9,7 +9,7 @@ import { readAll } from './world.ts';
 export const tesseraSingleTenancy: Control = {
   id: 'tessera.single-tenancy',
   sentence: 'The secret storage has a single tenant.',
-  enforcedBy: 'One transaction manager, one vault path and one token an organization.',
+  enforcedBy: 'Organizations do not share a Tessera, a vault path or a token.',
   maxAgeSeconds: AGE.look,
   verify: { Consortium: (_, seen) => verify(seen) },
 };
@@ -38,7 +38,7 @@ function verify(seen: Seen): Verdict {
   if (shared.length > 0) {
     return fail(
       `organizations share ${listed(shared.map(({ what }) => what))}`,
-      'Give each organization a path, a role and a token of its own.',
+      'Give each organization a separate vault path, vault role and token.',
       evidence,
       status.at,
     );
@@ -54,7 +54,7 @@ function verify(seen: Seen): Verdict {
     );
   return pass(
     'no vault path, credential or token is shared by two organizations',
-    evidence || 'none are used',
+    evidence || 'no vault or token is in use',
     status.at,
     ...credentials.at,
   );
@@ -74,7 +74,7 @@ function vaultPlaces({ tesseras }: Seen): Held[] {
 function vaultCredentials({ tesseras }: Seen) {
   const users = tesseras.filter(({ declared }) => declared.spec.keys.some(({ vault }) => vault !== undefined));
   if (users.length === 0) return { known: true as const, at: [], value: [] };
-  const all = readAll(users, (tessera) => tessera.credentials, 'the credentials of vaults');
+  const all = readAll(users, (tessera) => tessera.credentials, 'the vault credentials');
   if (!all.known) return all;
   const value = all.value.flatMap(({ of: { organization }, value: own }) =>
     own.map(({ what, fingerprint }): Held => ({ id: fingerprint, what, organization })),

@@ -8,7 +8,7 @@ import { refusedOutside } from './reach.ts';
 export const tesseraVaultIsolated: Control = {
   id: 'tessera.vault-isolated',
   sentence: 'The secret storage is isolated from the external network.',
-  enforcedBy: 'Policies around the vault; egress to it from its consumers only.',
+  enforcedBy: 'NetworkPolicies protect the vault. Only its consumers are allowed egress to it.',
   maxAgeSeconds: AGE.outsider,
   restsOnPolicies: true,
   verify: { TesseraNode: verify },
@@ -28,7 +28,7 @@ function isolated({ outsider }: ManagerPodSeen, vaults: readonly URL[], seen: Se
   const tries = outsider.value.tries.filter(({ target }) => hosts.includes(target));
   if (tries.length === 0)
     return fail(
-      'no connection to the vault was tried from outside',
+      'the ingress probe did not test the vault',
       'If the operator cannot resolve its name, set the Helm value networkPolicy.dns. Otherwise check the Jobs quorum-outsider-* in the namespace of the operator.',
       '',
       outsider.at,

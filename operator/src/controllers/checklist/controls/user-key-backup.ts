@@ -5,7 +5,8 @@ import { backedUp } from './backups.ts';
 export const userKeyBackup: Control = {
   id: 'user.key-backup',
   sentence: 'Encrypted private keys are backed up.',
-  enforcedBy: 'A QuorumBackup on a schedule, for recipients outside the cluster; HSM keys by the HSM itself.',
+  enforcedBy:
+    "A scheduled QuorumBackup encrypts the keys for recipients outside the cluster. Keys in the HSM are covered by the HSM's backup.",
   maxAgeSeconds: AGE.store,
   verify: { Organization: (organization) => backedUp(organization, 'NodeKeys') },
 };

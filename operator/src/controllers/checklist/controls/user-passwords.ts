@@ -7,13 +7,13 @@ import { verdictOfAll } from './processes.ts';
 /** What the running signer keeps of a password: it seals a canary, and what it would store is searched for it. */
 export const userPasswords: Control = {
   id: 'user.passwords',
-  sentence: 'Passwords of key encryption are never stored on the ledger host.',
+  sentence: 'Passwords that encrypt keys are never stored on the ledger host.',
   enforcedBy:
-    'The signer derives a key and drops the password; only salted ciphertext is in the database; logs are redacted.',
+    'The signer derives a key from the password and then discards the password. The database holds only salted ciphertext, and logs are redacted.',
   maxAgeSeconds: AGE.look,
   verify: {
     HsmSigner: (signer, seen) =>
-      selfTest(signer, seen, 'passwords', 'nothing that is stored, logged or shown holds the password'),
+      selfTest(signer, seen, 'passwords', 'the password appears in no stored data, log or output'),
   },
 };
 
@@ -24,7 +24,8 @@ type TestName = Exclude<keyof SelfTests, 'time'>;
 
 /** A self-test that every signing door of a signer makes of its running code. */
 export function selfTest({ doors }: SignerSeen, { now }: Seen, name: TestName, good: string): Verdict {
-  if (doors.length === 0) return fail('no gateway signs for it', 'Name the HsmSigner in signerRef of a QuorumNode.');
+  if (doors.length === 0)
+    return fail('no gateway uses this signer', 'Name the HsmSigner in signerRef of a QuorumNode.');
   return verdictOfAll(doors, (door) => selfTestOf(door, now, name, good));
 }
 

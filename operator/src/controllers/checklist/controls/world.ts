@@ -24,9 +24,9 @@ export function readAll<S extends Named, T>(
   const lacking = readings.filter(({ reading }) => reading === undefined || 'error' in reading);
   if (lacking.length > 0) {
     const why = lacking.map(
-      ({ of: { name }, reading }) => `${name}: ${reading && 'error' in reading ? reading.error : 'not yet'}`,
+      ({ of: { name }, reading }) => `${name}: ${reading && 'error' in reading ? reading.error : 'not observed yet'}`,
     );
-    return { known: false, verdict: fail(`${what} cannot be observed everywhere`, remedy, listed(why, 4)) };
+    return { known: false, verdict: fail(`${what} cannot be observed for every pod`, remedy, listed(why, 4)) };
   }
   const value = readings.flatMap(({ of: subject, reading }) =>
     reading !== undefined && 'value' in reading ? [{ of: subject, value: reading.value, at: reading.at }] : [],
@@ -98,7 +98,7 @@ export function strangersAt(nodes: readonly NodeSeen[], seen: Seen, evidence: st
   const strangers = nodes.flatMap((node) =>
     (told(node).peerIds ?? [])
       .filter((id) => !keys.has(id) && !seated.has(identityOfPublicKey(id).address))
-      .map((id) => `${id.slice(0, 16)} at ${node.name}`),
+      .map((id) => `peer ${id.slice(0, 16)} of ${node.name}`),
   );
   if (strangers.length === 0) return undefined;
   const remedy = 'Identify the peer, remove it with admin_removePeer, and find out why it was admitted.';
@@ -106,8 +106,8 @@ export function strangersAt(nodes: readonly NodeSeen[], seen: Seen, evidence: st
   const silent = seen.nodes.filter((node) => told(node).enodeId === undefined).map(({ name }) => name);
   const unknown = [...silent, ...seen.leaving];
   if (unknown.length > 0) {
-    const who = `${shown}; no key of ${listed(unknown)}`;
-    return pending('a peer may be a node that starts or leaves, whose key is not known yet', remedy, who, at);
+    const who = `${shown}; unknown node keys: ${listed(unknown)}`;
+    return pending('a peer may be a starting or stopping node whose key is not known yet', remedy, who, at);
   }
   return fail('a peer is not a member of the consortium', remedy, shown, at);
 }

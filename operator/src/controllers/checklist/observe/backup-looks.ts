@@ -32,7 +32,7 @@ type Deps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
 export async function observeStore(deps: Deps, backup: QuorumBackup): Promise<Reading<StoreFindings> | undefined> {
   const now = deps.now();
   // a volume that nobody has used yet is bound to the machine of its first pod, which is to be that of the backup
-  if (backup.status?.lastBackup === undefined) return { at: now, error: 'no backup was made yet' };
+  if (backup.status?.lastBackup === undefined) return { at: now, error: 'no backup has completed yet' };
   const looks = looksOf(deps.informers, backup);
   const newest = looks.find(({ outcome }) => outcome !== 'lost');
   const ended = looks.flatMap(({ job, outcome }) =>

@@ -20,7 +20,7 @@ export function observeBackups(
       .list(namespace)
       .filter(({ metadata, spec }) => spec?.organization === organization && !metadata.deletionTimestamp);
     if (backups.length > 0 && !deps.informers.isFollowing(namespace))
-      throw new Error(`the operator cannot read in namespace ${namespace}`);
+      throw new Error(`the operator cannot read resources in namespace ${namespace}`);
     return Promise.all(
       backups.map(async (backup) => {
         const store = await observeStore(deps, backup as unknown as QuorumBackup);

@@ -64,7 +64,7 @@ it('an answer that does not come is waited for until the last one is too old, an
   told['org-1'] = 'none';
   const seen = await rounds(look, 4);
   expect(seen.map(({ verdict }) => verdict)).toEqual(['Pass', 'Pass', 'Pass', 'Fail']);
-  expect(seen[3]!.reason).toBe('whether exec is refused cannot be observed');
+  expect(seen[3]!.reason).toBe('the admission of exec requests cannot be observed');
   told['org-2'] = 'admitted';
   const later = await rounds(look, 2);
   expect(later[1]!.reason).toBe('the API server does not refuse exec');

@@ -100,7 +100,8 @@ async function askRefusal({ client }: Deps, what: string, path: string): Promise
   } catch (error) {
     if (!(error instanceof KubeApiError)) throw error;
     const byPolicy = error.isForbidden && error.message.includes('ValidatingAdmissionPolicy');
-    if (error.isForbidden && !byPolicy) throw new Error(`the operator may not ask (${what}): ${error.message}`);
+    if (error.isForbidden && !byPolicy)
+      throw new Error(`the operator lacks the permission to test ${what}: ${error.message}`);
     return {
       what,
       refused: byPolicy,

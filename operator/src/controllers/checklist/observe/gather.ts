@@ -100,7 +100,7 @@ function leavingPods(
 function seePod(deps: ObserveDeps, readings: Readings, namespace: string, name: string): Promise<Reading<PodSeen>> {
   return readings.look(`pod ${namespace}/${name}`, async () => {
     const pod = deps.informers.of<KubeObject>(PODS).get({ namespace, name });
-    if (pod === undefined) throw new Error(`there is no pod ${name}`);
+    if (pod === undefined) throw new Error(`pod ${name} does not exist`);
     return podSeen(pod);
   });
 }

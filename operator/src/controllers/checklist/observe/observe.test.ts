@@ -121,9 +121,9 @@ describe('connections', () => {
     const world = goodWorld();
     expect(forbidden(world.tesseras[0]!, world, '10.96.0.1').map(({ what }) => what)).toEqual([
       'API server',
-      'metadata of the cloud',
-      'door of bravo-validator',
-      'door of charlie-validator',
+      'cloud metadata service',
+      'gateway of bravo-validator',
+      'gateway of charlie-validator',
     ]);
   });
 

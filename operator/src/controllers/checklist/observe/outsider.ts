@@ -174,7 +174,7 @@ export class Outsider {
     await client.delete(JOBS, { namespace: config.namespace, name: job }, { propagationPolicy: 'Background' });
     const findings = message === undefined ? undefined : parseFindings(message);
     if (findings === undefined) {
-      const why = `pod of Job ${job} in namespace ${config.namespace} said nothing: ${podState(pod)}`;
+      const why = `probe Job ${job} in namespace ${config.namespace} reported no result: ${podState(pod)}`;
       return new Map(targets.flatMap(({ pod: uid }) => (uid ? [[uid, { at: now(), error: why }] as const] : [])));
     }
     return told(targets, findings, `${pod?.metadata.name ?? job} in ${config.namespace}`, new Date(at));
@@ -297,7 +297,7 @@ function vaultNamespaces({ tesseras }: Pick<Seen, 'tesseras'>): string[] {
 function portsOf(subject: NodeSeen | TesseraSeen): { what: string; port: number }[] {
   if (subject.kind === 'QuorumNode') {
     return [
-      { what: 'door', port: ports.door },
+      { what: 'gateway', port: ports.door },
       { what: 'JSON-RPC', port: ports.gethHttp },
       { what: 'ops', port: ports.ops },
     ];
@@ -315,7 +315,7 @@ function terminationMessage(pod: KubeObject | undefined): string | undefined {
 }
 
 function podState(pod: KubeObject | undefined): string {
-  if (pod === undefined) return 'there is no pod';
+  if (pod === undefined) return 'it has no pod';
   const [status] = (pod.status?.containerStatuses ?? []) as { state?: { waiting?: { reason?: string } } }[];
   return `${pod.status?.phase ?? 'unknown'} ${status?.state?.waiting?.reason ?? ''}`.trim();
 }

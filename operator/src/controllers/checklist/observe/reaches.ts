@@ -64,7 +64,7 @@ export class Reaches {
         );
         return targets.map(({ what, address, port, listed }): ReachSeen => {
           const one = found.find((each) => each.address === address && each.port === port);
-          if (one === undefined) throw new Error(`the door did not try ${what}`);
+          if (one === undefined) throw new Error(`the sidecar did not test the connection to ${what}`);
           return { what, target: address, port, outcome: one.outcome, ...(listed ? { listed } : {}) };
         });
       });
@@ -116,9 +116,9 @@ export function forbidden(
   const managers = others.filter((one) => one.subject.kind === 'TesseraNode').slice(0, 2);
   return [
     ...(apiServer === undefined ? [] : [{ what: 'API server', address: apiServer, port: 443 }]),
-    { what: 'metadata of the cloud', address: '169.254.169.254', port: 80 },
+    { what: 'cloud metadata service', address: '169.254.169.254', port: 80 },
     ...doors.map(({ subject: { name }, pod }) => ({
-      what: `door of ${name}`,
+      what: `gateway of ${name}`,
       address: pod.address!,
       port: ports.door,
     })),
@@ -148,7 +148,7 @@ export function permitted(subject: NodeSeen | TesseraSeen, seen: Pick<Seen, 'nod
     const isManager = (other: NodeSeen | TesseraSeen) =>
       other.kind === 'TesseraNode' && other.name === name && other.namespace === namespace;
     return [
-      ...first('door', ports.door, (other) => other.kind === 'QuorumNode' && isOwn(other)),
+      ...first('gateway', ports.door, (other) => other.kind === 'QuorumNode' && isOwn(other)),
       ...first('Q2T', ports.tesseraQ2T, isManager),
     ];
   }

@@ -34,7 +34,7 @@ export async function observeCredentials(
         const own = vaultCredentials(vault).filter((key) => key !== 'tenantId');
         return own.map((key) => {
           const value = secretText(secret, key)?.trim();
-          if (!value) throw new Error(`Secret ${namespace}/${of} has no ${key}`);
+          if (!value) throw new Error(`Secret ${namespace}/${of} has no key ${key}`);
           // A role may be called the same in another vault.
           const text = key === 'roleId' ? `${host} ${value}` : value;
           const fingerprint = createHmac('sha256', KEY).update(text).digest('hex');
