@@ -5,24 +5,31 @@ import { cluster, clusterOptions, outputOption } from './options.ts';
 export const audit: Runnable = command({
   name: 'audit',
   usage: ['verify FILE [options]'],
-  description: `Verifies an export of a signer's audit log offline. Exits with 1 if it finds a fault. Record status.service.publicKey of the HsmSigner while you trust it, and pass each key that it has had.
+  description: `Verify an export of a signer's audit log offline. Exits with 1 if verification fails.
 
-Permissions: none; with --signer, get on hsmsigners in its namespace.`,
+Record status.service.publicKey of the HsmSigner while you trust the cluster. If the key has changed, pass every key that the signer has used.
+
+Permissions: none. With --signer, get on hsmsigners in the signer's namespace.`,
+  examples: {
+    'Verify an export with a public key that you recorded earlier': 'verify audit.jsonl --public-key "$PUBLIC_KEY"',
+    'Verify it with the keys that the cluster reports now': 'verify audit.jsonl --signer demo-alpha/alpha-signer',
+  },
   arguments: '<action> [file]',
-  actions: { 'verify FILE': 'the export; - reads standard input' },
+  actions: { 'verify FILE': 'Verify the export in FILE. Use - for standard input.' },
   options: {
-    '--public-key <KEY>': ['key that signs checkpoints: 0x04 and 128 hex digits', []],
-    '--signer <NS/NAME>': 'use the current keys of this HsmSigner',
-    '--checkpoint <FILE>': "last checkpoint known from a sidecar's log or an earlier export",
-    '--since <FILE>': 'checkpoint after which the export begins',
-    '--anchors <FILE>': 'blocks or transactions as JSON from a node; reveals an anchored end that was cut off',
-    '--anchor-account <ADDRESS>': ['account whose transactions count as anchors', []],
+    '--public-key <KEY>': ['Public key that signs checkpoints, as 0x04 and 128 hex digits', []],
+    '--signer <NS/NAME>': 'Use the current public keys of this HsmSigner',
+    '--checkpoint <FILE>': 'Gateway log or earlier export that contains the last known checkpoint',
+    '--since <FILE>': 'File with the checkpoint after which the export begins',
+    '--anchors <FILE>':
+      'Blocks or transactions from a node, as JSON. Detects an export that was truncated before an anchored checkpoint',
+    '--anchor-account <ADDRESS>': ['Account whose transactions count as anchors', []],
     ...outputOption,
     ...clusterOptions,
   },
   async run(values, [action, file]) {
     if (action !== 'verify' || file === undefined) {
-      throw new Error('write kubectl quorum audit verify FILE --public-key 0x04…');
+      throw new Error('usage: kubectl quorum audit verify FILE --public-key 0x04…');
     }
     const known = values.signer === undefined ? [] : await keysOfSigner(cluster(values), values.signer);
     const report = await verifyAuditFile({

@@ -33,8 +33,8 @@ test('an export is verified, with the checkpoint out of a log', async () => {
   const report = await verifyAuditFile({ file: whole, publicKeys, checkpoint });
   expect(report.ok).toBe(true);
   expect(renderAudit(report)).toBe(
-    `5 entries of 2 writers, 2 checkpoints\nlast checkpoint: 2 of 2026-01-01T00:01:00.000Z, ${last.hash}\n` +
-      '1 entries are behind the last checkpoint: only a later one proves their end\nNothing is wrong.\n',
+    `5 entries from 2 writers, 2 checkpoints\nLast checkpoint: 2 at 2026-01-01T00:01:00.000Z, hash ${last.hash}\n` +
+      'Entries after the last checkpoint: 1. Only a later checkpoint can prove that none were removed.\nNo problems found.\n',
   );
   const short = file('short.ndjson', `${lines.slice(0, 4).join('\n')}\n`);
   expect(renderAudit(await verifyAuditFile({ file: short, publicKeys, checkpoint }))).toContain(
@@ -53,7 +53,7 @@ test('a changed byte, a carriage return, an empty line: found', async () => {
   ]) {
     const report = await verifyAuditFile({ file: file('changed.ndjson', changed), publicKeys });
     expect(report.ok).toBe(false);
-    expect(renderAudit(report)).toContain('What is wrong');
+    expect(renderAudit(report)).toContain('Problems (');
   }
 });
 
@@ -61,7 +61,9 @@ test('what cannot be used is said', async () => {
   await expect(verifyAuditFile({ file: whole, publicKeys: [] })).rejects.toThrow('needs --public-key');
   await expect(verifyAuditFile({ file: whole, publicKeys: ['0x04'] })).rejects.toThrow('not a public key');
   const none = file('none.log', '{"msg":"door open"}\n');
-  await expect(verifyAuditFile({ file: whole, publicKeys, checkpoint: none })).rejects.toThrow('holds no checkpoint');
+  await expect(verifyAuditFile({ file: whole, publicKeys, checkpoint: none })).rejects.toThrow(
+    'contains no checkpoint',
+  );
   await expect(verifyAuditFile({ file: join(folder, 'gone'), publicKeys })).rejects.toThrow('ENOENT');
 });
 
@@ -74,7 +76,7 @@ test('the command: exit code 0 for a good export, 1 for a bad one', async () => 
       );
     });
   const key = ['--public-key', KEY.publicKey];
-  expect(await run([whole, ...key])).toMatchObject({ code: 0, out: expect.stringContaining('Nothing is wrong.') });
+  expect(await run([whole, ...key])).toMatchObject({ code: 0, out: expect.stringContaining('No problems found.') });
   const bad = file('bad.ndjson', lines.toSpliced(1, 1).join('\n'));
   const { code, out } = await run([bad, ...key, '-o', 'json']);
   expect([code, JSON.parse(out)]).toMatchObject([
@@ -90,7 +92,7 @@ test('anchors are read as a node answers them; those of others do not count', as
   const report = await verifyAuditFile({ file: whole, publicKeys, anchors, anchorAccounts: [account.toUpperCase()] });
   expect(renderAudit(report)).toContain('cut off: it is anchored on the chain');
   const others = { file: whole, publicKeys, anchors, anchorAccounts: [`0x${'01'.repeat(20)}`] };
-  await expect(verifyAuditFile(others)).rejects.toThrow('holds no anchor of 0x0101');
+  await expect(verifyAuditFile(others)).rejects.toThrow('contains no anchor transaction from 0x0101');
   await expect(verifyAuditFile({ file: whole, publicKeys, anchors })).rejects.toThrow('--anchor-account');
 });
 
@@ -103,5 +105,5 @@ test('keys come from the status of a signer, the service token first, and never 
   const client = { get } as never;
   expect(await keysOfSigner(client, 'demo-alpha/alpha-signer')).toEqual(['0x04aa', '0x04bb']);
   await expect(keysOfSigner(client, 'demo-alpha/other')).rejects.toThrow('does not exist');
-  await expect(keysOfSigner(client, 'alpha-signer')).rejects.toThrow('write NAMESPACE/NAME');
+  await expect(keysOfSigner(client, 'alpha-signer')).rejects.toThrow('expected NAMESPACE/NAME');
 });

@@ -12,6 +12,7 @@ import {
 } from '@quorum-operator/common/formats/audit/verify.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { count } from './table.ts';
 
 export interface VerifyArguments {
   /** An export, `-` for standard input. */
@@ -35,7 +36,7 @@ export async function verifyAuditFile(given: VerifyArguments): Promise<AuditRepo
   const { file, publicKeys, checkpoint, since } = given;
   if (publicKeys.length === 0) {
     throw new Error(
-      'audit verify needs --public-key 0x04…: status.service.publicKey of the HsmSigner, taken when you trusted it (or --signer)',
+      'audit verify needs --public-key or --signer. Pass the status.service.publicKey that you recorded from the HsmSigner while you trusted it',
     );
   }
   const options = {
@@ -50,7 +51,8 @@ export async function verifyAuditFile(given: VerifyArguments): Promise<AuditRepo
 /** JSON or a line of it each: what eth_getBlockByNumber (with transactions) or eth_getTransactionByHash answered. */
 async function readAnchors({ anchors: file, anchorAccounts = [] }: VerifyArguments): Promise<Anchor[] | undefined> {
   if (file === undefined) return undefined;
-  if (anchorAccounts.length === 0) throw new Error('--anchors needs --anchor-account 0x…: whose transactions count');
+  if (anchorAccounts.length === 0)
+    throw new Error('--anchors needs --anchor-account, the address of the account that sends the anchor transactions');
   const accounts = new Set(anchorAccounts.map((address) => address.toLowerCase()));
   const text = await readFile(file, 'utf8');
   let answers: unknown[];
@@ -65,7 +67,7 @@ async function readAnchors({ anchors: file, anchorAccounts = [] }: VerifyArgumen
     }
   }
   const found = findAnchors(answers, accounts);
-  if (found.length === 0) throw new Error(`${file} holds no anchor of ${[...accounts].join(', ')}`);
+  if (found.length === 0) throw new Error(`${file} contains no anchor transaction from ${[...accounts].join(', ')}`);
   return found;
 }
 
@@ -95,7 +97,7 @@ async function readCheckpoint(file: string): Promise<SignedCheckpoint> {
       // a line of something else
     }
   }
-  throw new Error(`${file} holds no checkpoint: give an export, or the line "audit checkpoint" of a sidecar's log`);
+  throw new Error(`${file} contains no checkpoint. Pass an export, or a gateway log with an "audit checkpoint" line`);
 }
 
 /**
@@ -105,7 +107,7 @@ async function readCheckpoint(file: string): Promise<SignedCheckpoint> {
  */
 export async function keysOfSigner(client: KubeClient, name: string): Promise<string[]> {
   const [namespace, signer, ...more] = name.split('/');
-  if (!namespace || !signer || more.length > 0) throw new Error(`--signer ${name}: write NAMESPACE/NAME`);
+  if (!namespace || !signer || more.length > 0) throw new Error(`--signer ${name}: expected NAMESPACE/NAME`);
   const found = await client.get<HsmSigner & KubeObject>(HSMSIGNERS, { namespace, name: signer });
   const { service, accounts = [] } = found?.status ?? {};
   // A copy of an imported key could forge checkpoints and reports.
@@ -117,16 +119,20 @@ export async function keysOfSigner(client: KubeClient, name: string): Promise<st
 /** For people. */
 export function renderAudit(report: AuditReport): string {
   const { entries, checkpoints, last, anchors, uncovered, heads, faults, faultsTotal } = report;
-  const lines = [`${entries} entries of ${heads.length} writers, ${checkpoints} checkpoints`];
-  if (last !== undefined) lines.push(`last checkpoint: ${last.number} of ${last.time}, ${last.hash}`);
-  if (anchors > 0) lines.push(`${anchors} of them are anchored on the chain`);
+  const lines = [
+    `${count(entries, 'entry', 'entries')} from ${count(heads.length, 'writer')}, ${count(checkpoints, 'checkpoint')}`,
+  ];
+  if (last !== undefined) lines.push(`Last checkpoint: ${last.number} at ${last.time}, hash ${last.hash}`);
+  if (anchors > 0) lines.push(`Checkpoints anchored on the chain: ${anchors}`);
   for (const { writer, sequence, found } of report.gaps ?? [])
-    lines.push(`the database lost entries of ${writer}: ${sequence} were committed, ${found} were left`);
+    lines.push(`The database lost entries of writer ${writer}: ${sequence} committed, ${found} remaining.`);
   if (uncovered > 0)
-    lines.push(`${uncovered} entries are behind the last checkpoint: only a later one proves their end`);
-  if (faultsTotal === 0) lines.push('Nothing is wrong.');
+    lines.push(
+      `Entries after the last checkpoint: ${uncovered}. Only a later checkpoint can prove that none were removed.`,
+    );
+  if (faultsTotal === 0) lines.push('No problems found.');
   else {
-    lines.push(`What is wrong (${faultsTotal}):`, ...faults.map((fault) => `  ${renderFault(fault)}`));
+    lines.push(`Problems (${faultsTotal}):`, ...faults.map((fault) => `  ${renderFault(fault)}`));
     if (faultsTotal > faults.length) lines.push(`  and ${faultsTotal - faults.length} more`);
   }
   return `${lines.join('\n')}\n`;

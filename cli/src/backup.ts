@@ -15,7 +15,7 @@ import { oneLine, table } from './table.ts';
 /** One line per QuorumBackup. */
 export function renderBackups(backups: readonly QuorumBackup[], namespace?: string): string {
   if (backups.length === 0)
-    return `No QuorumBackup${namespace ? ` in namespace ${namespace}` : ''}. Nothing is backed up${namespace ? ' there' : ''}.\n`;
+    return `No QuorumBackup found${namespace ? ` in namespace ${namespace}` : ''}. Nothing is backed up${namespace ? ' there' : ''}.\n`;
   const rows = backups.map(({ metadata, spec, status }) => [
     `${metadata.namespace}/${metadata.name}`,
     spec.schedule ?? 'on demand',
@@ -82,19 +82,23 @@ async function finished(
 export const backup: Runnable = command({
   name: 'backup',
   usage: ['[create] NAME -n NAMESPACE [options]', 'list [-n NAMESPACE | -A]'],
-  description: `Starts or lists backups. To read one, see kubectl quorum restore --help.
+  description: `Start a backup or list backups. To restore a backup, see kubectl quorum restore --help.
 
-Permissions: list on quorumbackups; patch to start a backup, and get with --wait.`,
+Permissions: list on quorumbackups. Starting a backup needs patch, and --wait also needs get.`,
+  examples: {
+    'Start a backup and wait for its restore test': 'create nightly -n demo-alpha --wait',
+    'List backups in all namespaces': 'list',
+  },
   arguments: '<name...>',
   actions: {
-    'create NAME': 'start a backup of this QuorumBackup now, in addition to its schedule',
-    list: 'show backups and their restore tests; exit with 1 if one is not current or the status is stale',
+    'create NAME': 'Start a backup of this QuorumBackup now, in addition to its schedule.',
+    list: 'List backups and their restore tests. Exits with 1 if a backup is not current or the status is stale.',
   },
   options: {
-    '-n, --namespace <NS>': 'namespace of the QuorumBackup; list defaults to all namespaces',
+    '-n, --namespace <NS>': 'Namespace of the QuorumBackup. Default for list: all namespaces',
     ...allNamespacesOption,
-    '--wait': 'wait for the backup and its restore test; exit with 1 if either fails',
-    '--timeout <SECONDS>': ['limit of --wait', '900'],
+    '--wait': 'Wait for the backup and its restore test. Exit with 1 if either fails',
+    '--timeout <SECONDS>': ['How long to wait with --wait', '900'],
     ...outputOption,
     ...clusterOptions,
   },
@@ -103,9 +107,9 @@ Permissions: list on quorumbackups; patch to start a backup, and get with --wait
     const { output } = values;
     const namespace = values['all-namespaces'] ? undefined : values.namespace || undefined;
     const seconds = Number(values.timeout);
-    if (!(seconds > 0)) throw new Error(`--timeout ${values.timeout}: write a number of seconds`);
+    if (!(seconds > 0)) throw new Error(`--timeout ${values.timeout}: expected a number of seconds`);
     const [name, ...more] = first === 'create' || first === 'list' ? rest : positionals;
-    if (first === 'list' && name !== undefined) throw new Error('write kubectl quorum backup list [-n NAMESPACE]');
+    if (first === 'list' && name !== undefined) throw new Error('usage: kubectl quorum backup list [-n NAMESPACE]');
     const client = cluster(values);
     try {
       if (first === 'list') {
@@ -119,7 +123,7 @@ Permissions: list on quorumbackups; patch to start a backup, and get with --wait
         return backups.every(isCurrent) && !freshness.stale ? 0 : 1;
       }
       if (name === undefined || namespace === undefined || more.length > 0)
-        throw new Error('write kubectl quorum backup NAME -n NAMESPACE');
+        throw new Error('usage: kubectl quorum backup NAME -n NAMESPACE');
       const asked = await request(client, namespace, name);
       if (!values.wait) {
         console.log(

@@ -1,7 +1,7 @@
 /** Builds commander commands from typed definitions, with this program's exit codes and error messages. */
-import { Argument, Command, CommanderError, Option } from 'commander';
+import { Argument, Command, CommanderError, Help, Option } from 'commander';
 
-/** Help text, or help text with a default value. An array as default makes the option repeatable; the first choice is the default. */
+/** Help text without its final full stop, or that with a default value. An array as default makes the option repeatable; the first choice is the default. */
 type OptionDefinition =
   | string
   | readonly [help: string, fallback: string | readonly []]
@@ -36,6 +36,8 @@ export interface Definition<O extends Options = Options> {
   /** The forms of the command, without its name. */
   readonly usage?: readonly string[];
   readonly description?: string;
+  /** By purpose: the arguments after the command's name. */
+  readonly examples?: Readonly<Record<string, string>>;
   /** In commander's syntax. A missing `<required>` argument shows the help. */
   readonly arguments?: string;
   /** First arguments that share the command's options, for help and completion. */
@@ -79,15 +81,16 @@ export function toCommander(
   const title = `kubectl quorum ${name}`.trim();
   const usage = (definition.usage ?? ['COMMAND [options]']).map((form) => `${title} ${form}`);
   const built = new Command(title.split(' ').at(-1)).summary(summary).description(description);
-  built.enablePositionalOptions().helpCommand(false).helpOption('-h, --help', 'show this help');
+  built.enablePositionalOptions().helpCommand(false).helpOption('-h, --help', 'Show this help');
   built.configureOutput({ writeErr: () => {} }).configureHelp({
     helpWidth: 120,
     commandUsage: () => usage.join('\n       '),
     optionTerm: ({ flags }) => flags.replace(/[<>]/g, ''),
     optionDescription: ({ description, argChoices, defaultValueDescription: fallback }) =>
-      [description, argChoices && `: ${argChoices.join(', ')}`, fallback && `; default: ${fallback}`].join(''),
+      `${[description.replace(/\.$/, ''), argChoices && `One of: ${argChoices.join(', ')}`, fallback && `Default: ${fallback}`].filter(Boolean).join('. ')}.`,
     subcommandTerm: (subcommand) => subcommand.name(),
     visibleArguments: () => Object.entries(actions).map(([term, help]) => new Argument(term, help)),
+    formatHelp: (shown, helper) => Help.prototype.formatHelp.call(helper, shown, helper) + examplesOf(definition),
   });
   built.exitOverride((error) => {
     if (error.exitCode === 0) throw error;
@@ -114,11 +117,18 @@ export function toCommander(
   });
 }
 
+function examplesOf({ name, examples = {} }: Definition): string {
+  const blocks = Object.entries(examples).map(
+    ([purpose, args]) => `  # ${purpose}\n  kubectl quorum ${name} ${args}\n`,
+  );
+  return blocks.length === 0 ? '' : `\nExamples:\n${blocks.join('\n')}`;
+}
+
 function toOption(flags: string, declared: OptionDefinition, args: readonly string[]): Option {
   const [help, fallback] =
     typeof declared === 'string' ? [declared] : 'choices' in declared ? [declared.help, declared.choices[0]] : declared;
   const repeatable = Array.isArray(fallback);
-  const option = new Option(flags, repeatable ? `${help}; repeatable` : help);
+  const option = new Option(flags, repeatable ? `${help.replace(/\.$/, '')}. Can be repeated` : help);
   if (!option.required) return option;
   if (typeof declared === 'object' && 'choices' in declared) option.choices(declared.choices);
   return option
@@ -131,23 +141,23 @@ function toOption(flags: string, declared: OptionDefinition, args: readonly stri
         (flag, index) => (flag === option.long || flag === option.short) && args[index + 1] === value,
       );
       if (separate && /^-./.test(value))
-        throw new Error(`${option.long} needs a value; write ${option.long}=-… if it starts with a dash`);
+        throw new Error(`${option.long} needs a value. For a value that starts with a dash, use ${option.long}=VALUE`);
       return Array.isArray(previous) ? [...previous, value] : value;
     });
 }
 
 /** commander's own messages repeat values, which can be secrets typed in the wrong place. */
 function usageError({ code, message }: CommanderError, title: string, usage: readonly string[]): Error {
-  if (code === 'commander.excessArguments') return new Error(`write ${usage.join(', or ')}`);
+  if (code === 'commander.excessArguments') return new Error(`too many arguments. Usage: ${usage.join(', or ')}`);
   const [, option] = /unknown option '(--[^=']*|-.)/.exec(message) ?? [];
   const [, name] = /unknown command '([^']*)/.exec(message) ?? [];
-  if (name !== undefined) return new Error(`unknown command ${name}; ${title} --help lists the commands`);
-  const problem = option === undefined ? message.replace('error: ', '') : `Unknown option '${option}'`;
-  return new Error(`${problem}; ${title} --help lists the options`);
+  if (name !== undefined) return new Error(`unknown command ${name}. See ${title} --help`);
+  const problem = option === undefined ? message.replace('error: ', '') : `unknown option '${option}'`;
+  return new Error(`${problem}. See ${title} --help`);
 }
 
 /** @throws Error that lists the allowed values */
 export function oneOf<T extends string>(option: string, value: string, allowed: readonly T[]): T {
   if (allowed.includes(value as T)) return value as T;
-  throw new Error(`--${option} ${value}: write ${allowed.join(', ')}`);
+  throw new Error(`--${option} ${value}: expected one of ${allowed.join(', ')}`);
 }

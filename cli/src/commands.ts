@@ -6,37 +6,45 @@ export const commands: readonly { name: string; summary: string; load(): Promise
   [
     [
       'status',
-      'show the state of each network, and its problems',
+      'Show the status and problems of each network',
       async () => (await import('./status-command.ts')).status,
     ],
     [
       'checklist',
-      'show, sign or verify the security checklist',
+      'Show, sign or verify the security checklist',
       async () => (await import('./checklist.ts')).checklist,
     ],
     [
       'validators',
-      'list declared, active and sealing validators',
+      'List declared, active and sealing validators',
       async () => (await import('./validators.ts')).validators,
     ],
+    ['proxy', 'Run a local JSON-RPC proxy for Ethereum tools', async () => (await import('./proxy/command.ts')).proxy],
+    ['logs', 'Print merged container logs, or verify exported logs', async () => (await import('./logs.ts')).logs],
+    ['query', "Query an organization's ledger", async () => (await import('./query.ts')).query],
+    ['rollout', 'Show, pause or resume a rollout', async () => (await import('./rollout.ts')).rolloutCommand],
     [
-      'proxy',
-      'serve JSON-RPC on loopback, for any Ethereum tool',
-      async () => (await import('./proxy/command.ts')).proxy,
+      'signer',
+      "Check a signer's HSM, and manage its users, sessions and PIN",
+      async () => (await import('./signer.ts')).signer,
     ],
-    ['logs', 'merge container logs, or verify exported logs', async () => (await import('./logs.ts')).logs],
-    ['query', "query an organization's ledger", async () => (await import('./query.ts')).query],
-    ['rollout', 'show, pause or resume a rollout', async () => (await import('./rollout.ts')).rolloutCommand],
-    ['signer', "check a signer's HSM; manage users and PIN", async () => (await import('./signer.ts')).signer],
-    ['backup', 'start a backup, or list backups', async () => (await import('./backup.ts')).backup],
-    ['restore', 'verify, extract or restore a backup', async () => (await import('./restore.ts')).restore],
-    ['rotate', 'replace an account key or a Tessera key', async () => (await import('./rotate.ts')).rotate],
-    ['seal', 'encrypt an existing Tessera key for the HSM', async () => (await import('./seal.ts')).seal],
-    ['relay', 'forward connections from a pod to a gateway', async () => (await import('./relay.ts')).relay],
-    ['audit', "verify an export of a signer's audit log", async () => (await import('./audit-command.ts')).audit],
-    ['import', 'plan the import of a running network', async () => (await import('./import/command.ts')).importCommand],
-    ['export', 'export a network; replay or verify an export', async () => (await import('./export.ts')).exportCommand],
-    ['completion', 'print the completion script for kubectl', async () => (await import('./completion.ts')).completion],
+    ['backup', 'Start a backup or list backups', async () => (await import('./backup.ts')).backup],
+    ['restore', 'Verify, extract or restore a backup', async () => (await import('./restore.ts')).restore],
+    ['rotate', 'Rotate an account key or a Tessera key', async () => (await import('./rotate.ts')).rotate],
+    ['seal', 'Encrypt an existing Tessera key for the HSM', async () => (await import('./seal.ts')).seal],
+    ['relay', 'Forward connections from a pod to a gateway', async () => (await import('./relay.ts')).relay],
+    ['audit', "Verify an export of a signer's audit log", async () => (await import('./audit-command.ts')).audit],
+    ['import', 'Plan the import of a running network', async () => (await import('./import/command.ts')).importCommand],
+    [
+      'export',
+      'Export a network, or replay or verify an export',
+      async () => (await import('./export.ts')).exportCommand,
+    ],
+    [
+      'completion',
+      'Print the shell completion script for kubectl',
+      async () => (await import('./completion.ts')).completion,
+    ],
   ] as const
 ).map(([name, summary, load]) => ({ name, summary, load }));
 
@@ -51,9 +59,9 @@ export async function rootCommand(wanted: readonly (string | undefined)[]): Prom
   return command({
     name: '',
     usage: ['COMMAND [options]', 'COMMAND --help', '--version'],
-    description: `Operates GoQuorum networks with your own kubeconfig and permissions.
+    description: `Manage GoQuorum networks that run under quorum-operator. Commands use your kubeconfig and your RBAC permissions.
 
-Exit codes: 0 success; 1 the command or its check failed; 2 the command is incomplete, and help is shown.`,
+Exit codes: 0 on success, 1 if the command or its check fails, 2 if arguments are missing (the help is printed).`,
     subcommands: await Promise.all(subcommands),
   });
 }

@@ -2,14 +2,14 @@ import { command, type Definition, type Runnable } from './command-line.ts';
 
 /** kubectl asks an executable of this name on the PATH what may follow. */
 const script = `#!/bin/sh
-# kubectl runs this to complete "kubectl quorum": save it as kubectl_complete-quorum on your PATH, executable.
+# Shell completion for "kubectl quorum". Save this as an executable file named kubectl_complete-quorum on your PATH.
 exec kubectl-quorum __complete "$@"
 `;
 
 export const completion: Runnable = command({
   name: 'completion',
   usage: ['> ~/bin/kubectl_complete-quorum && chmod 755 ~/bin/kubectl_complete-quorum'],
-  description: 'Prints the script that kubectl runs to complete these commands. Save it on the PATH under this name.',
+  description: `Print the shell completion script. Save it as an executable file named kubectl_complete-quorum on your PATH.`,
   async run() {
     process.stdout.write(script);
     return 0;

@@ -18,15 +18,17 @@ import { Source } from './export/source.ts';
 import { cluster } from './options.ts';
 import { withRoute } from './route/route.ts';
 import { gatewayOptions, tokenOf } from './signer-options.ts';
+import { count } from './table.ts';
 
 const options = {
-  '--node <NAME>': 'the QuorumNode; default: a ready one in the namespace, preferably a member with Tessera',
-  '--to <BLOCK>': 'last block; default: the head when the export starts',
-  '--blocks-per-file <N>': ['blocks in each file', '1000'],
-  '--private': "include, in plain text, the private payloads that the node's organization can read",
-  '--genesis-file <FILE>': "genesis.json, instead of the cluster's copy",
-  '--geth <FILE>': 'replay: the GoQuorum executable that runs the blocks',
-  '--datadir <DIRECTORY>': 'replay: its data directory; a repeated run resumes there',
+  '--node <NAME>':
+    'QuorumNode to export from. Default: a ready node in the namespace, preferably a member with Tessera',
+  '--to <BLOCK>': 'Last block to export. Default: the latest block when the export starts',
+  '--blocks-per-file <N>': ['Number of blocks per file', '1000'],
+  '--private': "Include, in plain text, the private payloads that the node's organization can read",
+  '--genesis-file <FILE>': 'Read genesis.json from this file instead of the cluster',
+  '--geth <FILE>': 'For replay: path to the GoQuorum executable',
+  '--datadir <DIRECTORY>': 'For replay: data directory of geth. Reuse it to resume a replay',
   ...gatewayOptions,
 } as const;
 
@@ -35,14 +37,21 @@ type Values = ValuesOf<typeof options>;
 export const exportCommand: Runnable = command({
   name: 'export',
   usage: ['DIRECTORY [options]', 'replay DIRECTORY --geth FILE --datadir DIRECTORY', 'verify DIRECTORY'],
-  description: `Exports a network through a node's gateway in open formats: blocks and receipts (RLP for geth import, and JSON lines), accounts, contracts, validators, permissions, and the genesis for GoQuorum and Besu. A repeated run resumes. The JWT needs scopes rpc://eth_* and rpc://istanbul_*. --url accepts http:// on loopback only. Formats: docs/export.md.
+  description: `Export a network in open formats through a node's gateway. The export contains blocks and receipts (as RLP for geth import, and as JSON lines), accounts, contracts, validators, permissions, and the genesis for GoQuorum and Besu. Run the command again to resume an export. See docs/export.md for the formats.
 
-Permissions: those of the route to the gateway (docs/route.md); get on quorumnodes in the namespace, and on consortiums; none with --url, --ca-file and --genesis-file.`,
+The JWT needs the scopes rpc://eth_* and rpc://istanbul_*. --url accepts http:// only for loopback addresses.
+
+Permissions: access to the gateway (docs/route.md), get on quorumnodes in the namespace, and get on consortiums. None are needed if you pass --url, --ca-file and --genesis-file.`,
+  examples: {
+    'Export the chain and the private payloads of an organization':
+      './export -n demo-alpha --token-file token.jwt --private',
+    'Compute the full state from the export': 'replay ./export --geth ./geth --datadir ./replay',
+  },
   arguments: '[action] [directory]',
   actions: {
     'replay DIRECTORY':
-      'compute every account and its storage offline, including private state if exported with --private',
-    'verify DIRECTORY': 'compare an export with its checksums',
+      'Compute every account and its storage offline. Includes private state if the export used --private.',
+    'verify DIRECTORY': 'Verify the checksums of an export.',
   },
   options,
   async run(values, [first, second], args) {
@@ -50,9 +59,9 @@ Permissions: those of the route to the gateway (docs/route.md); get on quorumnod
     if (first === 'verify' && second !== undefined) return verify(second);
     if (first === 'replay' && second !== undefined) return replayed(second, values);
     if (first === undefined || second !== undefined)
-      throw new Error('write kubectl quorum export DIRECTORY, or export replay or verify DIRECTORY');
+      throw new Error('usage: kubectl quorum export [replay | verify] DIRECTORY');
     await withSource(values, (source, node) => write(source, first, { ...values, node }, console.error));
-    console.log(`${first}: complete; kubectl quorum export verify ${first} compares it with its checksums`);
+    console.log(`Exported to ${first}. To verify the checksums, run kubectl quorum export verify ${first}`);
     return 0;
   },
 });
@@ -60,7 +69,7 @@ Permissions: those of the route to the gateway (docs/route.md); get on quorumnod
 async function replayed(path: string, { geth, datadir }: Values): Promise<number> {
   if (geth === undefined || datadir === undefined) throw new Error('replay needs --geth and --datadir');
   const written = await replay(path, { geth, datadir, tell: (words) => console.error(words) });
-  for (const name of written) console.log(`${join(path, name)}: with the root that the exported node had`);
+  for (const name of written) console.log(`Wrote ${join(path, name)}. Its state root matches the exported node.`);
   return 0;
 }
 
@@ -69,7 +78,7 @@ async function verify(path: string): Promise<number> {
   for (const problem of problems) console.error(problem);
   if (problems.length === 0)
     console.log(
-      `${manifest.files.length} files of chain ${manifest.chainId} are whole, up to block ${manifest.head.number} (${manifest.head.hash})`,
+      `Verified ${count(manifest.files.length, 'file')} of chain ${manifest.chainId}, up to block ${manifest.head.number} (${manifest.head.hash})`,
     );
   return problems.length === 0 ? 0 : 1;
 }
@@ -82,7 +91,7 @@ async function withSource(
   const { url } = values;
   if (url?.startsWith('http://')) {
     if (!/^http:\/\/(127\.0\.0\.1|\[::1\]|localhost)(:\d+)?\/?$/.test(url))
-      throw new Error(`--url ${url}: without TLS on loopback alone; write https://`);
+      throw new Error(`--url ${url}: http:// is allowed only for loopback addresses. Use https://`);
     return use(new Source({ url }), values.node);
   }
   const token = await tokenOf(values);
@@ -104,16 +113,16 @@ async function write(source: Source, path: string, values: Values, tell: (words:
   const { genesis, members } = await declared(values);
   const newest = Number(await source.one<string>('eth_blockNumber'));
   const to = values.to === undefined ? newest : whole('to', values.to, 0);
-  if (to > newest) throw new Error(`--to ${to}: the node is at block ${newest}`);
+  if (to > newest) throw new Error(`--to ${to}: the node's latest block is ${newest}`);
   await exportChain(source, folder, { to, perFile, tell });
   if (genesis !== undefined) await writeGenesis(folder, genesis, tell);
   const alloc = genesis === undefined ? [] : Object.keys((JSON.parse(genesis) as { alloc?: object }).alloc ?? {});
-  tell(`${await exportAccounts(source, folder, { block: to, alloc })} accounts`);
+  tell(`Exported ${count(await exportAccounts(source, folder, { block: to, alloc }), 'account')}`);
   await exportValidators(source, folder, to);
   await exportPermissions(source, folder, members);
   if (values.private) {
     const { found, readable } = await exportPrivate(source, folder, to);
-    tell(`${found} private transactions, payloads of ${readable}`);
+    tell(`Exported ${count(found, 'private transaction')}, ${readable} with a readable payload`);
   }
 }
 
@@ -122,7 +131,7 @@ async function writeGenesis(folder: ExportFolder, genesis: string, tell: (words:
   try {
     await folder.write('besu-genesis.json', [`${JSON.stringify(besuGenesis(genesis), null, 2)}\n`]);
   } catch (error) {
-    tell(`no besu-genesis.json: ${(error as Error).message}`);
+    tell(`Skipped besu-genesis.json: ${(error as Error).message}`);
   }
 }
 
@@ -136,7 +145,7 @@ async function declared(values: Values): Promise<{ genesis?: string | undefined;
   if (name === undefined || namespace === undefined) return {};
   const client = cluster(values);
   const node = await client.get<QuorumNode & KubeObject>(QUORUMNODES, { namespace, name });
-  if (!node) throw new Error(`there is no QuorumNode ${name} in namespace ${namespace}`);
+  if (!node) throw new Error(`QuorumNode ${namespace}/${name} does not exist`);
   const network = node.spec.consortiumRef.name;
   const consortium = await client.get<Consortium & KubeObject>(CONSORTIUMS, { name: network });
   const given = consortium?.status?.chainConfiguration?.configMap ?? `${network}-genesis`;
@@ -153,6 +162,6 @@ async function declared(values: Values): Promise<{ genesis?: string | undefined;
 function whole(option: string, value: string, least: number): number {
   const number = Number(value);
   if (!/^\d+$/.test(value) || number < least)
-    throw new Error(`--${option} ${value}: write a whole number of at least ${least}`);
+    throw new Error(`--${option} ${value}: expected an integer of at least ${least}`);
   return number;
 }

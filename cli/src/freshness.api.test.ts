@@ -101,7 +101,7 @@ test('-n and -A select namespaces as in kubectl', async () => {
 
 test('a user who may not read the Lease gets the status and a warning', async () => {
   const { code, stdout } = await run(`status -n ${namespace}`, member);
-  expect(stdout).toMatch(/^Status may be stale: .*You may not get Lease .*\/one +Member +yes/s);
+  expect(stdout).toMatch(/^Status may be stale: .*You lack permission to get Lease .*\/one +Member +yes/s);
   expect(code).toBeUndefined();
 });
 
@@ -117,7 +117,7 @@ test('after the operator has stopped, every command says so, also to an organiza
   ]);
   for (const { stdout } of [status, rollout, validators, organization]) {
     expect(stdout).toMatch(/^Status is stale: no operator is running.*scaled to 0/);
-    expect(stdout).not.toMatch(/Nothing is wrong|nodes are up to date/);
+    expect(stdout).not.toMatch(/No problems found|nodes are up to date/);
   }
   expect([status.code, rollout.code]).toEqual([1, 1]);
   expect(JSON.parse(json.stdout).freshness).toMatchObject({ stale: true, operator: { state: 'stopped' } });

@@ -29,7 +29,7 @@ test.each([
   ['expired', [lease(600)], 'stopped', 'has not been renewed for 10m'],
   ['last renewed by a fast clock', [lease(-600)], 'stopped', 'has not been renewed:'],
   ['deleted', [undefined], 'stopped', 'uninstalled'],
-  ['not readable', [forbidden], 'unknown', 'You may not get Lease ops/quorum-operator'],
+  ['not readable', [forbidden], 'unknown', 'You lack permission to get Lease ops/quorum-operator'],
 ])('a Lease that is %s', async (_, reads, state, text) => {
   const get = async () => {
     const read = reads.length > 1 ? reads.shift() : reads[0];

@@ -44,3 +44,18 @@ test('commands and options that the documentation writes are there', () => {
   expect(wrong).toEqual([]);
   expect(seen).toBeGreaterThan(50);
 });
+
+test('the examples in the help use options of their command', () => {
+  const examples = commands
+    .flatMap((command) => [command, ...command.commands])
+    .flatMap((command) => {
+      const lines =
+        command
+          .helpInformation()
+          .split('\nExamples:\n')[1]
+          ?.match(/^ {2}kubectl .*/gm) ?? [];
+      return lines.map((line) => ({ line, ...command.parseOptions(line.trim().split(' ')) }));
+    });
+  expect(examples.filter(({ unknown }) => unknown.length > 0)).toEqual([]);
+  expect(examples.length).toBeGreaterThan(20);
+});

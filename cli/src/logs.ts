@@ -12,23 +12,27 @@ const SECONDS: Record<string, number> = { s: 1, m: 60, h: 3_600, d: 86_400 };
 export const logs: Runnable = command({
   name: 'logs',
   usage: ['[NAME | NAMESPACE/NAME] [options]'],
-  description: `Merges the container logs of a node, Tessera or signer by time; without NAME, of all of them. JSON lines are parsed. With -o json, each line includes its source.
+  description: `Print the container logs of a QuorumNode, TesseraNode or HsmSigner, merged by time. Without NAME, print the logs of all of them. JSON log lines are parsed. With -o json, each line includes its source.
 
 Permissions: list on pods and get on pods/log in the selected namespaces.`,
+  examples: {
+    'Follow warnings and errors from all pods in a namespace': '-n demo-alpha --level warn -f',
+    'Print the last 10 minutes of gateway logs': '-n demo-alpha -c door --since 10m --tail=-1',
+  },
   arguments: '[name]',
   options: {
-    '-n, --namespace <NS>': 'namespace of the resource; default: all namespaces',
+    '-n, --namespace <NS>': 'Namespace of the resource. Default: all namespaces',
     ...allNamespacesOption,
-    '--organization <NAME>': 'all pods of an organization',
-    '--consortium <NAME>': 'all pods of a network',
-    '-c, --container <NAME>': 'only this container: geth, door, tessera, …',
-    '-f, --follow': 'stream new lines',
-    '--tail <N>': ['last N lines of each container; --tail=-1 for all', '50'],
-    '--since <DURATION>': 'only lines newer than this, such as 30s, 10m or 3h',
-    '--level <LEVEL>': { help: 'lowest level', choices: LEVELS },
-    '--grep <TEXT>': 'only lines that contain this text',
-    '-p, --previous': 'logs of the previous container instance',
-    '-o, --output <FORMAT>': { help: 'output format', choices: ['text', 'json', 'raw'] },
+    '--organization <NAME>': 'Select the pods of this organization',
+    '--consortium <NAME>': 'Select the pods of this Consortium',
+    '-c, --container <NAME>': 'Select only this container, such as geth, tessera or door (the gateway)',
+    '-f, --follow': 'Stream new lines',
+    '--tail <N>': ['Number of recent lines per container. Use --tail=-1 for all lines', '50'],
+    '--since <DURATION>': 'Print only lines newer than this duration, such as 30s, 10m or 3h',
+    '--level <LEVEL>': { help: 'Minimum log level', choices: LEVELS },
+    '--grep <TEXT>': 'Print only lines that contain this text',
+    '-p, --previous': 'Print the logs of the previous container instance',
+    '-o, --output <FORMAT>': { help: 'Output format', choices: ['text', 'json', 'raw'] },
     ...clusterOptions,
   },
   subcommands: [verifyCommand.definition],
@@ -99,9 +103,9 @@ function streamOptions(values: { follow: boolean; previous: boolean; tail: strin
   const { follow, previous, tail, since } = values;
   const lines = Number(tail);
   if (!Number.isSafeInteger(lines) || lines < -1)
-    throw new Error(`--tail ${tail}: write a number, or --tail=-1 for all`);
+    throw new Error(`--tail ${tail}: expected a number of lines. Use --tail=-1 for all lines`);
   const found = since === undefined ? undefined : /^(\d{1,6})([smhd])$/.exec(since);
-  if (found === null) throw new Error(`--since ${since}: write 30s, 10m, 3h or 2d`);
+  if (found === null) throw new Error(`--since ${since}: expected a duration such as 30s, 10m, 3h or 2d`);
   return {
     follow,
     previous,

@@ -3,11 +3,11 @@ import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { ValuesOf } from './command-line.ts';
 
 export const allNamespacesOption = {
-  '-A, --all-namespaces': 'all namespaces, which is the default; overrides -n',
+  '-A, --all-namespaces': 'Select all namespaces (the default). Overrides -n',
 } as const;
 
 export const namespaceOptions = {
-  '-n, --namespace <NS>': ['only this namespace', []],
+  '-n, --namespace <NS>': ['Select only this namespace', []],
   ...allNamespacesOption,
 } as const;
 
@@ -20,7 +20,9 @@ export function namespacesOf(values: ValuesOf<typeof namespaceOptions>): string[
   // As in kubectl, an empty value is the same as none.
   const namespaces = [...new Set(values.namespace)].filter((namespace) => namespace !== '');
   if (namespaces.some((namespace) => !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(namespace)))
-    throw new Error('--namespace takes one name of lowercase letters, digits and dashes; repeat it for several');
+    throw new Error(
+      '--namespace must be one name of lowercase letters, digits and dashes. Repeat the option for several namespaces',
+    );
   return namespaces;
 }
 

@@ -95,6 +95,6 @@ function whyUnknown(error: unknown): string {
   if (!missing) return `the operator's Lease cannot be read: ${(error as Error).message}`;
   const unknown = 'cannot determine whether the operator is running.';
   return missing.namespace === undefined
-    ? `${unknown} No status names its namespace, and you may not list Leases in all namespaces.`
-    : `${unknown} You may not get Lease ${missing.namespace}/${LEASE_NAME}: the operator is uninstalled, or you are in no group of the Helm value statusReaders.groups.`;
+    ? `${unknown} No status names its namespace, and you lack permission to list Leases in all namespaces.`
+    : `${unknown} You lack permission to get Lease ${missing.namespace}/${LEASE_NAME}. Either the operator is uninstalled, or the Helm value statusReaders.groups lists none of your groups.`;
 }

@@ -3,11 +3,11 @@ import { type AccessSource, clusterAccess } from '@quorum-operator/common/kube/c
 import { environmentProxy } from './environment-proxy.ts';
 
 export const clusterOptions = {
-  '--kubeconfig <FILE>': 'default: KUBECONFIG or ~/.kube/config',
-  '--context <NAME>': 'context of the kubeconfig',
+  '--kubeconfig <FILE>': 'Path to the kubeconfig file. Default: $KUBECONFIG or ~/.kube/config',
+  '--context <NAME>': 'Name of the kubeconfig context to use',
 } as const;
 
-export const outputOption = { '-o, --output <FORMAT>': { help: 'output format', choices: ['text', 'json'] } } as const;
+export const outputOption = { '-o, --output <FORMAT>': { help: 'Output format', choices: ['text', 'json'] } } as const;
 
 /** Access as kubectl has it. Unlike the operator, the CLI honours proxy variables. */
 export function accessOf(kubeconfig: string | undefined, context: string | undefined): AccessSource {

@@ -8,7 +8,7 @@ test('times are RFC 3339, days, or so long before now; anything else is refused 
     new URLSearchParams({ since: '2026-01-30T12:00:00.000Z', until: '2026-01-31T11:00:00.000Z' }).toString(),
   );
   expect(questionQuery({ since: '2026-01-01' }, now).get('since')).toBe('2026-01-01T00:00:00.000Z');
-  expect(() => questionQuery({ since: 'yesterday' }, now)).toThrow('--since yesterday: write a time such as');
+  expect(() => questionQuery({ since: 'yesterday' }, now)).toThrow('--since yesterday: expected a time such as');
   expect(() => questionQuery({ until: '5' }, now)).toThrow('--until 5');
 });
 
@@ -30,8 +30,8 @@ test('an answer is a table that says its range and how far the ledger was observ
     'ACCOUNT  PUBLIC  LAST SEEN',
     '0xa      3       -',
     '0xbb     12      2026-01-31T11:59:00.000Z',
-    'there are more rows: raise --limit, or narrow the range',
+    'More rows are available. Raise --limit, or narrow the time range.',
     '',
   ]);
-  expect(renderAnswer({ ...answer, rows: [], more: false })).toContain('nothing');
+  expect(renderAnswer({ ...answer, rows: [], more: false })).toContain('No results.');
 });

@@ -5,26 +5,31 @@ import { gatewayOptions, withGateway } from './signer-options.ts';
 
 export const query: Runnable = command({
   name: 'query',
-  usage: ['QUESTION [options]'],
-  description: `Queries an organization's ledger at a gateway of its signer. The JWT needs scope ledger:read.
+  usage: ['QUERY [options]'],
+  description: `Query an organization's ledger through a gateway of its signer. The JWT needs the scope ledger:read.
 
-Permissions: those of the route to the gateway (docs/route.md).`,
+Permissions: access to the gateway (docs/route.md).`,
+  examples: {
+    'List the accounts that sent transactions in the last 24 hours':
+      'accounts -n demo-alpha --token-file token.jwt --since 24h',
+  },
   arguments: '<question...>',
   actions: {
-    accounts: 'senders and what they sent: public, private, markers, contracts, failures',
-    nodes: 'validators that made blocks, connected nodes, Tessera instances that answered',
-    rates: 'public and private transactions per minute, by account',
-    contracts: 'public and private contracts that were created',
-    connections: "connections to the organization's nodes: peer, address, start and end",
-    consensus: 'blocks by proposer, seals, missed turns, round changes, seconds between blocks',
-    'rescan FROM TO': 'scan these blocks again; needs scope ledger:admin',
+    accounts: 'List senders with their public, private, privacy marker and failed transactions, and created contracts.',
+    nodes: 'List validators that proposed blocks, connected nodes, and Tessera instances that responded.',
+    rates: 'Show public and private transactions per minute for each account.',
+    contracts: 'List the public and private contracts that were created.',
+    connections: "List connections to the organization's nodes, with peer, address, start time and end time.",
+    consensus: 'Show blocks, seals, missed turns, round changes and seconds between blocks for each proposer.',
+    'rescan FROM TO': 'Scan this block range again. Needs the scope ledger:admin.',
   },
   options: {
-    '--since <TIME>': 'RFC 3339, or an age such as 90m, 24h or 7d; default: the beginning',
-    '--until <TIME>': 'exclusive; default: now',
-    '--limit <N>': 'maximum number of rows; default 1000, up to 10000',
+    '--since <TIME>':
+      'Start of the time range, as an RFC 3339 time or an age such as 90m, 24h or 7d. Default: no limit',
+    '--until <TIME>': 'End of the time range, exclusive. Default: now',
+    '--limit <N>': 'Maximum number of rows, up to 10000. Default: 1000',
     ...outputOption,
-    '--signer <NAME>': 'the HsmSigner; default: the only one in the namespace',
+    '--signer <NAME>': 'Name of the HsmSigner. Default: the only one in the namespace',
     ...gatewayOptions,
   },
   async run(values, [name = '', ...rest]) {
@@ -33,7 +38,7 @@ Permissions: those of the route to the gateway (docs/route.md).`,
     const parameters = questionQuery(values, new Date());
     if (rescan !== undefined) {
       await withGateway(values, (door) => door.call('POST', '/v1/ledger/rescans', rescan));
-      process.stdout.write(`blocks ${rescan.from} to ${rescan.to} will be looked at again\n`);
+      process.stdout.write(`Requested a rescan of blocks ${rescan.from} to ${rescan.to}.\n`);
       return 0;
     }
     const answer = await withGateway(values, (door) => door.call<Answer>('GET', `/v1/ledger/${name}?${parameters}`));
@@ -45,14 +50,14 @@ Permissions: those of the route to the gateway (docs/route.md).`,
 function checkQuestion(name: string, rest: string[]): void {
   if (QUESTIONS.includes(name as Question) && rest.length === 0) return;
   throw new Error(
-    `unknown question ${[name, ...rest].join(' ')}; there are ${QUESTIONS.join(', ')}, and rescan FROM TO`,
+    `unknown query ${[name, ...rest].join(' ')}. Expected one of ${QUESTIONS.join(', ')}, or rescan FROM TO`,
   );
 }
 
 function blocksOf(rest: string[]): { from: number; to: number } {
   const [from, to] = rest.map(Number);
   if (rest.length === 2 && Number.isSafeInteger(from) && Number.isSafeInteger(to)) return { from: from!, to: to! };
-  throw new Error('write kubectl quorum query rescan FROM TO, both numbers of blocks');
+  throw new Error('usage: kubectl quorum query rescan FROM TO, where FROM and TO are block numbers');
 }
 
 /** @throws Error for a time that is none */
@@ -78,7 +83,7 @@ function timeOf(name: string, given: string, now: Date): string {
   if (before !== null) return new Date(now.getTime() - Number(before[1]) * SECONDS[before[2]!]! * 1000).toISOString();
   const time = new Date(given);
   if (!/^\d{4}-\d{2}-\d{2}(T|$)/.test(given) || Number.isNaN(time.getTime())) {
-    throw new Error(`--${name} ${given}: write a time such as 2026-01-31T12:00:00Z, or 24h for a day ago`);
+    throw new Error(`--${name} ${given}: expected a time such as 2026-01-31T12:00:00Z, or an age such as 24h`);
   }
   return time.toISOString();
 }
@@ -87,7 +92,7 @@ function timeOf(name: string, given: string, now: Date): string {
 export function renderAnswer({ question, organization, since, until, block, rows, more }: Answer): string {
   const range = `${since ?? 'the beginning'} to ${until ?? 'now'}`;
   const head = `${question} of ${organization}, ${range}${block === null ? '' : `, observed up to block ${block}`}`;
-  if (rows.length === 0) return `${head}\nnothing\n`;
+  if (rows.length === 0) return `${head}\nNo results.\n`;
   const columns = Object.keys(rows[0]!);
   const cells = rows.map((row) => columns.map((column) => cellOf(row[column])));
   const titles = columns.map((column) => column.toUpperCase().replaceAll('_', ' '));
@@ -97,7 +102,7 @@ export function renderAnswer({ question, organization, since, until, block, rows
       .map((cell, at) => cell.padEnd(widths[at]!))
       .join('  ')
       .trimEnd();
-  const tail = more ? ['there are more rows: raise --limit, or narrow the range'] : [];
+  const tail = more ? ['More rows are available. Raise --limit, or narrow the time range.'] : [];
   return `${[head, line(titles), ...cells.map(line), ...tail].join('\n')}\n`;
 }
 

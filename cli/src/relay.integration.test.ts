@@ -41,7 +41,9 @@ const through = (serverName: string, port = (relay.address() as AddressInfo).por
 
 test('a door is reached through it, and its certificate is checked as ever', async () => {
   expect(await through('localhost')).toEqual({ users: 0 });
-  await expect(through('somebody.else.svc')).rejects.toThrow(/is for another name: give that as --tls-server-name/);
+  await expect(through('somebody.else.svc')).rejects.toThrow(
+    /issued for a different name\. Pass that name as --tls-server-name/,
+  );
 });
 
 test('a door that is not reached is said, with the way to it', async () => {
@@ -58,7 +60,7 @@ test('as a program it says where it leads, and ends when it is told to', async (
   const main = fileURLToPath(new URL('./main.ts', import.meta.url));
   const child = execFile(process.execPath, [main, 'relay', '--to', 'door.example:8443', '--listen', '0']);
   const [line] = await once(child.stdout!, 'data');
-  expect(line).toMatch(/^127\.0\.0\.1:\d+ leads to door\.example:8443\n$/);
+  expect(line).toMatch(/^Forwarding from 127\.0\.0\.1:\d+ to door\.example:8443\n$/);
   child.kill('SIGTERM');
   expect(await once(child, 'exit')).toEqual([0, null]);
 });

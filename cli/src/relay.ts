@@ -25,20 +25,28 @@ function join(from: Socket, to: Socket): void {
 export const relay: Runnable = command({
   name: 'relay',
   usage: ['--to HOST:PORT [--listen PORT]'],
-  description: `Forwards TCP connections to a gateway until it is stopped; TLS remains end to end. Commands set up their own route to a gateway, so this is needed only as a permanent relay for users who may not create Jobs. Run it in a namespace that spec.rpc.clients admits; see docs/route.md.`,
-  options: { '--to <HOST:PORT>': 'the gateway', '--listen <PORT>': ['loopback port for kubectl port-forward', '8443'] },
+  description: `Forward TCP connections to a gateway until stopped. TLS remains end to end.
+
+Other commands start a temporary relay automatically. Use this command to run a permanent relay for users who lack permission to create Jobs. Run it in a namespace that spec.rpc.clients allows. See docs/route.md.`,
+  examples: {
+    'Forward local port 8443 to the gateways of a signer': '--to alpha-signer.demo-alpha.svc:8443',
+  },
+  options: {
+    '--to <HOST:PORT>': 'Address of the gateway',
+    '--listen <PORT>': ['Loopback port to listen on, for kubectl port-forward', '8443'],
+  },
   async run(values) {
     if (values.to === undefined) return INCOMPLETE;
     const [, host, port] = /^([a-zA-Z0-9.-]+):(\d{1,5})$/.exec(values.to) ?? [];
     if (host === undefined)
-      throw new Error(`--to ${values.to}: write HOST:PORT, such as alpha-signer.demo-alpha.svc:8443`);
+      throw new Error(`--to ${values.to}: expected HOST:PORT, such as alpha-signer.demo-alpha.svc:8443`);
     if (!/^\d{1,5}$/.test(values.listen) || Number(values.listen) > 65_535)
-      throw new Error(`--listen ${values.listen}: write the number of a port`);
+      throw new Error(`--listen ${values.listen}: expected a port number`);
     // the first process of a container ends by a signal only when it says so
     for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => process.exit(0));
     const server = await startRelay({ host, port: Number(port) }, Number(values.listen));
     const { port: own } = server.address() as AddressInfo;
-    console.log(`127.0.0.1:${own} leads to ${values.to}`);
+    console.log(`Forwarding from 127.0.0.1:${own} to ${values.to}`);
     await once(server, 'close');
     return 0;
   },

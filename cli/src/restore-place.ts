@@ -6,13 +6,16 @@ import { openDestination } from '@quorum-operator/common/formats/backup/open-des
 import { VolumeDestination } from '@quorum-operator/common/formats/backup/volume.ts';
 
 export const bucketOptions = {
-  '--credentials <FOLDER>': 'bucket: files accessKeyId, secretAccessKey and optionally sessionToken, as in the Secret',
-  '--role-arn <ARN>': 'bucket: role to assume, instead of --credentials',
-  '--web-identity-token-file <FILE>': 'bucket: OIDC token that the role trusts, as kubectl create token writes it',
-  '--sts-endpoint <URL>': 'bucket: STS for --role-arn; default: AWS STS in the region for Amazon S3, otherwise SERVER',
-  '--region <NAME>': ['bucket: its region', 'us-east-1'],
-  '--virtual-hosted': 'bucket: send requests to https://BUCKET.SERVER',
-  '--ca <FILE>': 'bucket: CA certificates of the S3 and STS servers, PEM',
+  '--credentials <DIRECTORY>':
+    'For S3: directory with the files accessKeyId, secretAccessKey and optionally sessionToken, as in the Secret',
+  '--role-arn <ARN>': 'For S3: role to assume instead of using --credentials',
+  '--web-identity-token-file <FILE>':
+    'For S3: OIDC token that the role trusts, such as the output of kubectl create token',
+  '--sts-endpoint <URL>':
+    'For S3: STS endpoint for --role-arn. Default: the regional AWS STS endpoint for Amazon S3, otherwise SERVER',
+  '--region <NAME>': ['For S3: region of the bucket', 'us-east-1'],
+  '--virtual-hosted': 'For S3: use virtual-hosted URLs (https://BUCKET.SERVER)',
+  '--ca <FILE>': 'For S3: PEM file with the CA certificates of the S3 and STS servers',
 } as const;
 
 interface Options {
@@ -30,15 +33,15 @@ export function openPlace(options: Options): Destination {
   const { from, region } = options;
   if (from.startsWith('s3://'))
     throw new Error(
-      'write the place as https://SERVER/BUCKET/FOLDER; for Amazon S3, SERVER is s3.REGION.amazonaws.com',
+      '--from does not accept s3:// URLs. Use https://SERVER/BUCKET/FOLDER. For Amazon S3, SERVER is s3.REGION.amazonaws.com',
     );
   if (!/^https?:/.test(from)) {
-    if (!existsSync(from)) throw new Error(`there is no folder ${from}`);
-    return new VolumeDestination(from, `folder ${from}`);
+    if (!existsSync(from)) throw new Error(`directory ${from} does not exist`);
+    return new VolumeDestination(from, `directory ${from}`);
   }
   const url = new URL(from);
   const [bucket, ...folder] = url.pathname.split('/').filter((part) => part !== '');
-  if (bucket === undefined || folder.length === 0) throw new Error('write the place as https://SERVER/BUCKET/FOLDER');
+  if (bucket === undefined || folder.length === 0) throw new Error('--from: expected https://SERVER/BUCKET/FOLDER');
   return openDestination({
     kind: 's3',
     endpoint: url.origin,
@@ -56,14 +59,14 @@ function credentialsOf(options: Options) {
   if ((roleArn ?? tokenFile ?? sts) === undefined) {
     if (credentials !== undefined) return { credentialsDirectory: credentials };
     throw new Error(
-      '--credentials FOLDER is missing: files accessKeyId and secretAccessKey; or use --role-arn with --web-identity-token-file. AWS variables and profiles are not read',
+      'S3 credentials are missing. Pass --credentials DIRECTORY with the files accessKeyId and secretAccessKey, or --role-arn with --web-identity-token-file. AWS environment variables and profiles are not read',
     );
   }
   if (credentials !== undefined) throw new Error('use either --credentials or --role-arn with its options');
   if (roleArn === undefined || tokenFile === undefined)
     throw new Error('a web identity needs both --role-arn and --web-identity-token-file');
   if (sts !== undefined && URL.parse(sts)?.protocol !== 'https:')
-    throw new Error(`--sts-endpoint ${sts}: write https://HOST[:PORT]`);
+    throw new Error(`--sts-endpoint ${sts}: expected https://HOST[:PORT]`);
   const stsEndpoint = sts ?? defaultStsEndpoint(options.from, options.region);
   return { webIdentity: { roleArn, tokenFile, stsEndpoint, sessionName: 'kubectl-quorum' } };
 }

@@ -133,10 +133,10 @@ describe('kubectl quorum restore', () => {
       ].join('\n'),
     );
     expect((await run('partly', '--identity', identity)).text).toContain(
-      'VolumeSnapshot partly in the cluster (no restore test has opened it)',
+      'VolumeSnapshot partly in the cluster (not covered by a restore test)',
     );
     expect((await run('last', '--identity', identity)).text).toContain(
-      'Backup b1 of 2026-01-01T00:00:00Z is whole: 5 files',
+      'Backup b1 from 2026-01-01T00:00:00Z is intact: 5 files',
     );
   });
 
@@ -153,7 +153,7 @@ describe('kubectl quorum restore', () => {
 
   it('makes nothing when something exists, and says what', async () => {
     await expect(run('b2', '--identity', identity, '--apply')).rejects.toThrow(
-      'Secret/member-nodekey exists already and is not overwritten; nothing was created',
+      'Secret/member-nodekey already exists. Nothing was created or overwritten',
     );
     expect(await get('Secret', 'organization-ca')).toBeUndefined();
   });
@@ -177,7 +177,7 @@ describe('kubectl quorum restore', () => {
       await client.delete(SECRETS, { namespace, name }, {});
     }
     await client.patch(CONFIGMAPS, { namespace, name: 'demo-genesis' }, { data: { 'genesis.json': '{"other":1}' } });
-    await expect(run('b2', '--identity', identity, '--apply')).rejects.toThrow('ConfigMap/demo-genesis exists already');
+    await expect(run('b2', '--identity', identity, '--apply')).rejects.toThrow('ConfigMap/demo-genesis already exists');
     expect(await get('Secret', 'organization-ca')).toBeUndefined();
   });
 
@@ -187,14 +187,12 @@ describe('kubectl quorum restore', () => {
     expect(readFileSync(join(to, 'databases/signer-s.ndjson'), 'utf8')).toBe('one\ntwo\n');
     expect(readdirSync(join(to, 'objects'))).toHaveLength(3);
     expect(statSync(to).mode & 0o077).toBe(0);
-    await expect(run('b2', '--identity', identity, '--to', to)).rejects.toThrow('is not overwritten');
+    await expect(run('b2', '--identity', identity, '--to', to)).rejects.toThrow('already exists. Pass a new directory');
   });
 
   it('writes chain data as a data directory of geth, and nothing when a byte of it was changed', async () => {
     const to = join(folder, 'with-chain');
-    expect((await run('cold', '--identity', identity, '--to', to)).text).toContain(
-      'Chain data of member, with block 12',
-    );
+    expect((await run('cold', '--identity', identity, '--to', to)).text).toContain('Chain data of member at block 12');
     expect(readFileSync(join(to, 'chain/geth/chaindata/000001.ldb'), 'utf8')).toBe('blocks');
     const archive = join(place, 'cold', 'chain.tar.gz.age');
     const content = readFileSync(archive);
@@ -209,8 +207,8 @@ describe('kubectl quorum restore', () => {
   });
 
   it.each([
-    ['an object that is not in it', ['b2', '--apply', 'Secret/other'], 'not in the backup: Secret/other'],
-    ['a backup that is not there', ['b3'], 'holds no backup b3'],
+    ['an object that is not in it', ['b2', '--apply', 'Secret/other'], 'the backup does not contain Secret/other'],
+    ['a backup that is not there', ['b3'], 'contains no backup named b3'],
     ['both ways at once', ['b2', '--apply', '--to', '/x'], 'cannot be combined'],
   ])('%s is refused by name', async (_, args, words) => {
     await expect(run(...args, '--identity', identity)).rejects.toThrow(words);
@@ -246,6 +244,6 @@ describe('kubectl quorum restore', () => {
   it('a file without an identity is refused without its content', async () => {
     const wrong = join(folder, 'wrong');
     writeFileSync(wrong, 'age1publichalf');
-    await expect(run('b2', '--identity', wrong)).rejects.toThrow('holds no age identity');
+    await expect(run('b2', '--identity', wrong)).rejects.toThrow('contains no age identity');
   });
 });

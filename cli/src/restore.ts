@@ -24,7 +24,8 @@ export function readIdentities(file: string): string[] {
     .split('\n')
     .map((line) => line.trim());
   const found = lines.filter((line) => /^AGE-SECRET-KEY-/.test(line));
-  if (found.length === 0) throw new Error(`${file} holds no age identity: a line that begins with AGE-SECRET-KEY-`);
+  if (found.length === 0)
+    throw new Error(`${file} contains no age identity. Expected a line that begins with AGE-SECRET-KEY-`);
   return found;
 }
 
@@ -48,7 +49,7 @@ export async function readBackup(
     if (error instanceof BackupError || (error as NodeJS.ErrnoException).syscall !== undefined) throw error;
     const advice =
       error instanceof IdentityError
-        ? `Give --identity the key of one of these recipients: ${manifest.recipients.join(', ')}`
+        ? `Use --identity with the private key of one of these recipients: ${manifest.recipients.join(', ')}`
         : 'Copy it again, or choose another backup from --list';
     throw new Error(`backup ${name} cannot be used: ${(error as Error).message}. ${advice}`, { cause: error });
   }
@@ -69,7 +70,7 @@ async function openArchive(place: Destination, name: string, file: string): Prom
 
 /** Files of the archive into a folder that must not exist yet; pieces of a stream become one file. */
 async function writeTo(folder: string): Promise<(file: TarFile) => Promise<void>> {
-  if (existsSync(folder)) throw new Error(`${folder} exists already and is not overwritten; name a new folder`);
+  if (existsSync(folder)) throw new Error(`${folder} already exists. Pass a new directory to --to`);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   return async ({ path, body }) => {
     const target = join(folder, path.replace(/\.\d{6}$/, ''));
@@ -117,7 +118,7 @@ export async function apply(
   const idOf = ({ kind, metadata }: KubeObject) => `${kind}/${metadata.name}`;
   const unknown = wanted.filter((id) => !objects.some((object) => idOf(object) === id));
   if (unknown.length > 0)
-    throw new Error(`not in the backup: ${unknown.join(', ')}; it holds ${objects.map(idOf).join(', ')}`);
+    throw new Error(`the backup does not contain ${unknown.join(', ')}. It contains ${objects.map(idOf).join(', ')}`);
   const chosen = objects
     .filter((object) => wanted.length === 0 || wanted.includes(idOf(object)))
     .map((object) => ({ ...object, metadata: { ...object.metadata, ...(namespace ? { namespace } : {}) } }));
@@ -129,9 +130,9 @@ export async function apply(
     const isMadeAgain = chosen.map((object, index) => found[index] !== undefined && madeAgain(object, found[index]));
     const there = chosen.filter((_, index) => found[index] !== undefined && !isMadeAgain[index]).map(idOf);
     if (there.length > 0) {
-      const what = there.length === 1 ? 'exists already and is' : 'exist already and are';
+      const what = there.length === 1 ? 'already exists' : 'already exist';
       throw new Error(
-        `${there.join(', ')} ${what} not overwritten; nothing was created. Name only the missing objects, or first delete those that you know to be wrong`,
+        `${there.join(', ')} ${what}. Nothing was created or overwritten. Specify only the missing objects, or first delete those that you know to be wrong`,
       );
     }
     const made: string[] = [];
@@ -162,30 +163,38 @@ async function list(place: Destination): Promise<Stored[]> {
 async function nameOf(place: Destination, asked: string): Promise<string> {
   if (asked !== 'last') return asked;
   const newest = (await list(place)).find(({ restored }) => restored);
-  if (!newest) throw new Error(`${place.where} holds no verified backup; --list shows all backups`);
+  if (!newest) throw new Error(`${place.where} contains no verified backup. Use --list to see all backups`);
   return newest.name;
 }
 
 export const restore: Runnable = command({
   name: 'restore',
-  usage: ['--from PLACE --list', 'BACKUP --from PLACE --identity FILE [--to FOLDER | --apply [OBJECT…]]'],
-  description: `Decrypts and verifies a backup; it writes nothing without --to or --apply. BACKUP is a name from --list, or "last": the newest whose archive passed a restore test. OBJECT is Secret/NAME or ConfigMap/NAME; the default is all. Nothing is overwritten: if one of the objects exists, none is created. ConfigMaps that the operator has recreated are skipped. Guide: docs/RESTORE.md.
+  usage: ['--from LOCATION --list', 'BACKUP --from LOCATION --identity FILE [--to DIRECTORY | --apply [OBJECT…]]'],
+  description: `Decrypt and verify a backup. Nothing is written unless you pass --to or --apply. See docs/RESTORE.md.
 
-Permissions: none; with --apply, get and create on secrets and configmaps in the namespace.`,
+BACKUP is a name from --list, or "last" for the newest backup whose archive passed a restore test. OBJECT is Secret/NAME or ConfigMap/NAME. By default, --apply creates all objects. If one of them already exists, none is created. ConfigMaps that the operator has recreated are skipped.
+
+Permissions: none. With --apply, get and create on secrets and configmaps in the namespace.`,
+  examples: {
+    'List the backups on a mounted volume': '--from /mnt/backups/demo/alpha/nightly --list',
+    'Recreate the Secrets and ConfigMaps of the newest tested backup':
+      'last --from /mnt/backups/demo/alpha/nightly --identity key.txt --apply',
+  },
   arguments: '[backup] [objects...]',
   options: {
-    '--from <PLACE>': 'folder <volume>/<consortium>/<organization>/<name>, or https://SERVER/BUCKET/FOLDER',
-    '--list': 'list the backups',
-    '-i, --identity <FILE>': 'age identities (AGE-SECRET-KEY-1…), as age-keygen writes them',
-    '--to <FOLDER>': 'extract the backup into this new folder',
-    '--apply': 'create its Secrets and ConfigMaps in the cluster',
+    '--from <LOCATION>':
+      'Location of the backups: a directory <volume>/<consortium>/<organization>/<name>, or https://SERVER/BUCKET/FOLDER',
+    '--list': 'List the backups',
+    '-i, --identity <FILE>': 'File with age identities (AGE-SECRET-KEY-1…), as written by age-keygen',
+    '--to <DIRECTORY>': 'Extract the backup into this new directory',
+    '--apply': "Create the backup's Secrets and ConfigMaps in the cluster",
     ...bucketOptions,
-    '-n, --namespace <NS>': 'where objects are created; default: their original namespace',
+    '-n, --namespace <NS>': 'Namespace in which to create the objects. Default: their original namespace',
     ...clusterOptions,
   },
   async run(values, [asked, ...wanted], args) {
     if (args.length === 0) return INCOMPLETE;
-    if (values.from === undefined) throw new Error('--from PLACE is missing: where the backups are; see --help');
+    if (values.from === undefined) throw new Error('--from is required. Pass the directory or URL of the backups');
     const place = openPlace({ ...values, from: values.from });
     if (values.list) {
       const stored = await list(place);
@@ -193,13 +202,13 @@ Permissions: none; with --apply, get and create on secrets and configmaps in the
         const partly = restored ? 'archive passed a restore test; VolumeSnapshot not tested' : 'not verified';
         console.log(`${name}  ${time}  ${verified ? 'verified' : partly}`);
       }
-      if (stored.length === 0) console.log(`${place.where} holds no backup.`);
+      if (stored.length === 0) console.log(`${place.where} contains no backups.`);
       return stored.length === 0 ? 1 : 0;
     }
     if (asked === undefined || values.identity === undefined)
-      throw new Error('BACKUP and --identity FILE are needed; see --help');
+      throw new Error('BACKUP and --identity FILE are required. See kubectl quorum restore --help');
     if (values.apply && values.to !== undefined)
-      throw new Error('--to and --apply cannot be combined; run one after the other');
+      throw new Error('--to and --apply cannot be combined. Run the command once for each');
     if (wanted.length > 0 && !values.apply) throw new Error('OBJECT needs --apply');
     const name = await nameOf(place, asked);
     const identities = readIdentities(values.identity);
@@ -214,10 +223,12 @@ Permissions: none; with --apply, get and create on secrets and configmaps in the
       if (write) await write(file);
       else if (file.path.startsWith('objects/')) objects.push(JSON.parse((await bytes(file.body)).toString('utf8')));
     }).catch(discard);
-    console.log(`Backup ${name} of ${manifest.time} is whole: ${index.length} files, ${manifest.contents.join(', ')}.`);
+    console.log(
+      `Backup ${name} from ${manifest.time} is intact: ${index.length} files, ${manifest.contents.join(', ')}.`,
+    );
     if (manifest.snapshot) {
       const { name: snapshot, node, unopened } = manifest.snapshot;
-      const doubt = unopened === undefined ? '' : ' (no restore test has opened it)';
+      const doubt = unopened === undefined ? '' : ' (not covered by a restore test)';
       console.log(`Chain data of ${node}: VolumeSnapshot ${snapshot} in the cluster${doubt}.`);
     }
     const { chain } = manifest;
@@ -227,11 +238,11 @@ Permissions: none; with --apply, get and create on secrets and configmaps in the
       await unpackChain(await openArchive(place, name, chain.file).catch(discard), chain, identities, into).catch(
         discard,
       );
-      const where = into === undefined ? 'its archive is whole' : `written to ${into}, a data directory of geth`;
-      console.log(`Chain data of ${chain.node}, with block ${chain.block}: ${where}.`);
+      const where = into === undefined ? 'the archive is intact' : `extracted to geth data directory ${into}`;
+      console.log(`Chain data of ${chain.node} at block ${chain.block}: ${where}.`);
     }
     if (values.to !== undefined)
-      console.log(`Written to ${values.to}. It contains unencrypted keys; delete it when you are done.`);
+      console.log(`Extracted to ${values.to}. The directory contains unencrypted keys. Delete it when you are done.`);
     if (values.apply) for (const made of await apply(objects, wanted, values)) console.log(`created ${made}`);
     return 0;
   },

@@ -69,7 +69,7 @@ test('who may read nothing is told each right that is missing, and by which comm
   const { code, stdout } = await run('status');
   expect(code).toBe(0);
   for (const plural of ['consortiums', 'quorumnodes', 'tesseranodes', 'hsmsigners']) {
-    expect(stdout).toContain(`${user} lacks permission to list ${plural}.quorum-operator.io in the whole cluster`);
+    expect(stdout).toContain(`${user} lacks permission to list ${plural}.quorum-operator.io at the cluster scope`);
   }
   const inNamespace = await run('status', '-n', 'default');
   expect(inNamespace.stdout).toContain('list quorumnodes.quorum-operator.io in namespace default');
@@ -79,16 +79,16 @@ test('who may read nothing is told each right that is missing, and by which comm
 });
 
 test.each([
-  ['validators', 'list consortiums+ in the whole cluster', 'list quorumnodes+ in the whole cluster'],
-  ['validators -o json', 'list consortiums+ in the whole cluster'],
-  ['rollout status', 'list consortiums+ in the whole cluster', 'list quorumnodes+ in the whole cluster'],
-  ['rollout pause demo', 'patch consortiums+ in the whole cluster'],
+  ['validators', 'list consortiums+ at the cluster scope', 'list quorumnodes+ at the cluster scope'],
+  ['validators -o json', 'list consortiums+ at the cluster scope'],
+  ['rollout status', 'list consortiums+ at the cluster scope', 'list quorumnodes+ at the cluster scope'],
+  ['rollout pause demo', 'patch consortiums+ at the cluster scope'],
   ['rollout pause default/alpha-member', 'patch quorumnodes+ in namespace default'],
-  ['backup list', 'list quorumbackups+ in the whole cluster'],
+  ['backup list', 'list quorumbackups+ at the cluster scope'],
   ['backup nightly -n default', 'patch quorumbackups+ in namespace default'],
   ['rotate account old --to new --signer alpha-signer -n default', 'get hsmsigners+ in namespace default'],
   ['rotate tessera-key alpha-tessera -n default', 'get tesseranodes+ in namespace default'],
-  ['logs alpha-member', 'list pods in the whole cluster'],
+  ['logs alpha-member', 'list pods at the cluster scope'],
 ])('%s names what it lacks', async (command, ...rights) => {
   const { stdout, stderr } = await run(...command.split(' '));
   for (const right of rights) {
@@ -125,5 +125,5 @@ test('with that right, given as the message says, it shows the report; the exit 
   const page = join(folder, 'page.html');
   expect((await run('checklist', unique, '-o', 'html', '--to', page)).code).toBe(0);
   expect(readFileSync(page, 'utf8')).toContain('<section class="control" id="tessera.keys">');
-  expect((await run('checklist', 'nobody')).stderr).toContain('there is no ChecklistReport nobody');
+  expect((await run('checklist', 'nobody')).stderr).toContain('found no ChecklistReport nobody');
 });

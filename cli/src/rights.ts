@@ -30,7 +30,7 @@ export function tellRight({ user, verb, resource, group, namespace }: MissingRig
   const of = group === '' ? resource : `${resource}.${group}`;
   const [where, kind, scope] =
     namespace === undefined
-      ? ['in the whole cluster', 'cluster', '']
+      ? ['at the cluster scope', 'cluster', '']
       : [`in namespace ${namespace}`, '', ` -n ${namespace}`];
   const role = `quorum-${verb}-${resource.replace('/', '-')}`;
   // the role is there already when somebody else was given the same right, and the binding must not be
@@ -47,7 +47,7 @@ export function tellRight({ user, verb, resource, group, namespace }: MissingRig
 export function explain(error: unknown): string {
   const right = missingRight(error);
   if (right !== undefined) return tellRight(right);
-  if (error instanceof KubeApiError && error.code === 403) return `the cluster refused: ${error.message}`;
+  if (error instanceof KubeApiError && error.code === 403) return `the API server denied the request: ${error.message}`;
   if (error instanceof KubeApiError && error.code === 401) {
     return 'authentication failed: the credentials of the kubeconfig are wrong or have expired';
   }
@@ -55,9 +55,9 @@ export function explain(error: unknown): string {
     const { kind, group, name } = error.details ?? {};
     if (name !== undefined) {
       const resource = [kind, group].filter(Boolean).join('.');
-      return `${resource} ${name} does not exist (${error.request}); kubectl get ${resource} -A lists what there is`;
+      return `${resource} ${name} does not exist (${error.request}). List the existing ones with kubectl get ${resource} -A`;
     }
-    return 'this cluster has no resources of group quorum-operator.io: is the operator installed (helm install quorum-operator)?';
+    return 'this cluster does not serve the API group quorum-operator.io. Check that the operator is installed (helm install quorum-operator)';
   }
   if (error instanceof KubeConnectionError) return `the cluster cannot be reached: ${error.message}`;
   return error instanceof Error ? error.message : String(error);

@@ -43,8 +43,8 @@ test.each([
   ['a whole Consortium', consortium, paths.consortium, paths.node],
   ['one node', `${namespace}/${name}`, paths.node, paths.consortium],
 ])('roll-outs of %s are paused, and go on', async (_, target, path, other) => {
-  expect(await rollout('pause', target)).toContain(`${target} is paused`);
+  expect(await rollout('pause', target)).toContain(`${target} paused`);
   expect([await paused(path), await paused(other)]).toEqual([true, false]);
-  expect(await rollout('resume', target)).toContain(`${target} is resumed`);
+  expect(await rollout('resume', target)).toContain(`${target} resumed`);
   expect(await paused(path)).toBe(false);
 });

@@ -129,9 +129,10 @@ async function read(
 
 /** `NODE -n NAMESPACE` is the same as `NAMESPACE/NODE`. */
 function inNamespace(target: string, [namespace, ...more]: readonly string[]): string {
-  if (more.length > 0) throw new Error('pause and resume take one namespace');
+  if (more.length > 0) throw new Error('pause and resume accept only one namespace');
   if (namespace === undefined || target.startsWith(`${namespace}/`)) return target;
-  if (target.includes('/')) throw new Error(`${target} is not in namespace ${namespace}; name the namespace once`);
+  if (target.includes('/'))
+    throw new Error(`${target} is not in namespace ${namespace}. Specify the namespace only once`);
   return `${namespace}/${target}`;
 }
 
@@ -140,27 +141,33 @@ async function setPaused(client: KubeClient, target: string, paused: boolean): P
   const [type, key]: [ResourceType, { namespace?: string; name: string }] =
     name === undefined ? [CONSORTIUMS, { name: namespace }] : [QUORUMNODES, { namespace, name }];
   await client.patch(type, key, { spec: { rollout: { paused } } }, { fieldManager: 'kubectl-quorum' });
-  return `${type.kind} ${target} ${paused ? 'is paused' : 'is resumed'}\n`;
+  return `${type.kind} ${target} ${paused ? 'paused' : 'resumed'}\n`;
 }
 
 export const rolloutCommand: Runnable = command({
   name: 'rollout',
-  description: `Shows, pauses or resumes node restarts for a configuration change. pause and resume set spec.rollout.paused. With GitOps, set the field in the repository: the next synchronization reverts a change made here.
+  description: `Show, pause or resume the node restarts that follow a configuration change.
 
-Permissions: list on consortiums and quorumnodes for status; patch on the target of pause and resume.`,
+pause and resume set spec.rollout.paused. With GitOps, set that field in the repository, because the next sync reverts a change made with this command.
+
+Permissions: status needs list on consortiums and quorumnodes. pause and resume need patch on their target.`,
+  examples: {
+    'Show the progress of a rollout': 'status demo',
+    'Pause restarts in the whole network': 'pause demo',
+  },
   arguments: '<action> [target]',
   actions: {
     'status [CONSORTIUM]':
-      'progress of each node, in rollout order; exit with 1 if a rollout failed or is blocked (a rejected write, a stalled node), the chain has halted, or the status is stale',
-    'pause TARGET': 'suspend restarts of a CONSORTIUM, or of one node: NAMESPACE/NODE, or NODE with -n',
-    'resume TARGET': 'continue them',
+      'Show the progress of each node in rollout order. Exits with 1 if a rollout failed or is blocked (by a rejected write or a stalled node), the chain has halted, or the status is stale.',
+    'pause TARGET': 'Pause restarts. TARGET is CONSORTIUM, NAMESPACE/NODE, or NODE with -n.',
+    'resume TARGET': 'Resume restarts.',
   },
   options: { ...namespaceOptions, ...outputOption, ...clusterOptions },
   async run(values, [action = '', target]) {
     if (!['status', 'pause', 'resume'].includes(action))
-      throw new Error('write kubectl quorum rollout status, pause or resume');
+      throw new Error('usage: kubectl quorum rollout (status | pause | resume)');
     if (action !== 'status' && target === undefined)
-      throw new Error(`rollout ${action}: name a CONSORTIUM or NAMESPACE/NODE`);
+      throw new Error(`rollout ${action} needs a target: CONSORTIUM or NAMESPACE/NODE`);
     const namespaces = namespacesOf(values);
     const client = cluster(values);
     try {

@@ -48,17 +48,19 @@ interface Found {
 export function rotationSteps(signer: HsmSigner, rotation: Rotation): Step[] {
   assertSensible(signer, rotation);
   const all: [Step['id'], string, (signer: HsmSigner, rotation: Rotation) => Found][] = [
-    ['declare', `key ${rotation.to} is declared`, declared],
+    ['declare', `Add key ${rotation.to} to spec.keys`, declared],
     [
       'make',
-      isImported(signer, rotation.to) ? 'the imported key is found in the HSM' : 'the key is made in the HSM',
+      isImported(signer, rotation.to)
+        ? 'Wait until the imported key is found in the HSM'
+        : 'Wait until the key is generated in the HSM',
       made,
     ],
-    ['allow', 'policies that name the old account name the new one', allowed],
-    ['load', 'every door has these policies', loaded],
-    ['move', 'what the old account owns is moved', moved],
-    ['retire', 'policies name the old account no more, and it is retired', retired],
-    ['kept', 'the old key signs no more, and is kept to verify what it signed', kept],
+    ['allow', 'Add the new account to every policy that lists the old account', allowed],
+    ['load', 'Wait until every gateway has loaded the policies', loaded],
+    ['move', 'Transfer the assets of the old account', moved],
+    ['retire', 'Remove the old account from the policies and retire it', retired],
+    ['kept', 'Wait until the old key stops signing (it is kept to verify past signatures)', kept],
   ];
   let open = true;
   return all.map(([id, title, look]) => {
@@ -73,12 +75,12 @@ export function rotationSteps(signer: HsmSigner, rotation: Rotation): Step[] {
 export const isComplete = (steps: readonly Step[]): boolean => steps.every(({ state }) => state === 'done');
 
 function assertSensible({ spec, metadata }: HsmSigner, { from, to }: Rotation): void {
-  if (from === to) throw new Error('the new account needs another name than the old one');
+  if (from === to) throw new Error('the old and new accounts must have different names');
   const names = spec.keys.map(({ name }) => name);
   if (!names.includes(from)) {
-    throw new Error(`HsmSigner ${metadata.name} has no key ${from}; spec.keys has ${names.join(', ')}`);
+    throw new Error(`HsmSigner ${metadata.name} has no key ${from}. spec.keys lists ${names.join(', ')}`);
   }
-  if (spec.keys.find(({ name }) => name === to)?.retired) throw new Error(`key ${to} is retired; choose another name`);
+  if (spec.keys.find(({ name }) => name === to)?.retired) throw new Error(`key ${to} is retired. Choose another name`);
 }
 
 const account = ({ status }: HsmSigner, wanted: string) => status?.accounts?.find(({ name }) => name === wanted);
@@ -95,18 +97,18 @@ function declared({ spec }: HsmSigner, { to }: Rotation): Found {
 function notReady({ status, metadata }: HsmSigner): string | undefined {
   const conditions = status?.conditions ?? [];
   const ready = conditions.find(({ type }) => type === 'Ready');
-  if (status?.observedGeneration !== metadata.generation) return 'the operator has not looked at the change yet';
-  if (ready?.status !== 'True') return ready?.message ?? 'the signer is not Ready yet';
+  if (status?.observedGeneration !== metadata.generation) return 'The operator has not observed the change yet.';
+  if (ready?.status !== 'True') return ready?.message ?? 'The HsmSigner is not Ready yet.';
   const serving = conditions.find(({ type }) => type === 'SignersReady');
   return serving !== undefined && serving.status !== 'True' ? serving.message : undefined;
 }
 
 function made(signer: HsmSigner, { to, served }: Rotation): Found {
   const found = account(signer, to);
-  if (found === undefined) return { done: false, detail: notReady(signer) ?? 'the key is being made' };
+  if (found === undefined) return { done: false, detail: notReady(signer) ?? 'The key is being generated.' };
   const serves = served?.some((address) => address.toLowerCase() === found.address.toLowerCase()) ?? true;
   const trouble =
-    notReady(signer) ?? (serves ? undefined : 'the door that was asked has not been restarted for it yet');
+    notReady(signer) ?? (serves ? undefined : 'The queried gateway has not restarted with the new key yet.');
   return trouble === undefined ? { done: true, detail: found.address } : { done: false, detail: trouble };
 }
 
@@ -119,7 +121,7 @@ function allowed({ spec }: HsmSigner, { from, to }: Rotation): Found {
   const policies = spec.policies.map((policy) =>
     lacks(policy.accounts) ? { ...policy, accounts: [...policy.accounts, to] } : policy,
   );
-  return { done: false, detail: `policies ${lacking.join(', ')} do not`, patch: { spec: { policies } } };
+  return { done: false, detail: `Policies to update: ${lacking.join(', ')}`, patch: { spec: { policies } } };
 }
 
 function loaded(signer: HsmSigner): Found {
@@ -130,7 +132,7 @@ function loaded(signer: HsmSigner): Found {
   if (spec.policies.length === 0 || hash === undefined) return { done: true };
   const behind = doors.filter((door) => door.hash !== hash).map(({ node }) => node);
   if (behind.length === 0) return { done: true };
-  return { done: false, detail: `not yet: ${behind.join(', ')} (a change takes up to two minutes)` };
+  return { done: false, detail: `Waiting for ${behind.join(', ')}. This can take up to two minutes.` };
 }
 
 function moved(signer: HsmSigner, { from, moved: said, holdings }: Rotation): Found {
@@ -141,7 +143,7 @@ function moved(signer: HsmSigner, { from, moved: said, holdings }: Rotation): Fo
   return {
     done: false,
     detail:
-      'with the old account, move tokens, ownerships and roles of contracts to the new address, and give that to those who allow by address; then say --moved',
+      'Use the old account to transfer tokens, contract ownership and contract roles to the new address. Have the new address added to any allowlists. Then run this command with --moved.',
   };
 }
 
@@ -149,7 +151,7 @@ function remaining({ native, tokens, open }: Holdings): string[] {
   return [
     ...(native > 0n ? [`${native} wei`] : []),
     ...Object.entries(tokens).flatMap(([token, amount]) => (amount > 0n ? [`${amount} of token ${token}`] : [])),
-    ...(open > 0 ? [`${open} transactions on their way`] : []),
+    ...(open > 0 ? [`${open} pending ${open === 1 ? 'transaction' : 'transactions'}`] : []),
   ];
 }
 
@@ -168,8 +170,8 @@ function retired({ spec }: HsmSigner, { from, to }: Rotation): Found {
 
 function kept(signer: HsmSigner, { from }: Rotation): Found {
   const old = account(signer, from);
-  const trouble = notReady(signer) ?? (old?.retired ? undefined : 'the operator has not retired it yet');
+  const trouble = notReady(signer) ?? (old?.retired ? undefined : 'The operator has not retired the key yet.');
   if (trouble !== undefined) return { done: false, detail: trouble };
-  const copies = isImported(signer, from) ? '; it was imported, so copies outside the HSM can still sign' : '';
+  const copies = isImported(signer, from) ? '. The key was imported, so copies outside the HSM can still sign.' : '';
   return { done: true, detail: `${old?.address}, public key ${old?.publicKey}${copies}` };
 }

@@ -129,13 +129,13 @@ test('from one account to the next, step by step', async () => {
     await operatorLooks();
     return patch.apply(this, args) as never;
   });
-  expect((await run('--apply')).text).toContain('The change is made.');
+  expect((await run('--apply')).text).toContain('The change was applied.');
   expect(late).toHaveBeenCalledTimes(3);
   late.mockRestore();
   expect((await get()).spec.keys).toEqual([{ name: 'default' }, { name: 'second' }]);
   const early = (await run('--apply')).text;
-  expect(early).toContain('has not looked at the change yet');
-  expect(early).toContain('Nothing was changed: run this again');
+  expect(early).toContain('has not observed the change yet');
+  expect(early).toContain('Nothing was changed. Run the command again');
   await operatorLooks();
   await run('--apply');
   expect((await get()).spec.policies[0]?.accounts).toEqual(['default', 'second']);
@@ -155,7 +155,7 @@ test('from one account to the next, step by step', async () => {
   await operatorLooks();
   const over = await run('--check');
   expect(over).toMatchObject({ code: 0 });
-  expect(over.text).toContain('The account is rotated.');
+  expect(over.text).toContain('The rotation is complete.');
   expect(over.text).toContain(hsm.account.address);
 });
 
@@ -168,14 +168,14 @@ test('transactions on their way count as not moved', async () => {
   expect(sent.body.result).toMatch(/^0x/);
   await client.patch(HSMSIGNERS, { namespace, name }, { spec: { keys: [{ name: 'default' }, { name: 'second' }] } });
   await operatorLooks();
-  expect((await run('--moved', ...atTheDoor())).text).toMatch(/[1-9]\d* transactions on their way/);
+  expect((await run('--moved', ...atTheDoor())).text).toMatch(/[1-9]\d* pending transaction/);
 });
 
 test('what comes from a repository is changed there', async () => {
   const labels = { 'kustomize.toolkit.fluxcd.io/name': 'network' };
   await client.patch(HSMSIGNERS, { namespace, name }, { metadata: { labels } });
   const before = (await get()).metadata.resourceVersion;
-  await expect(run('--apply', '--moved')).rejects.toThrow(/comes from a repository \(kustomize.*: network\)/);
+  await expect(run('--apply', '--moved')).rejects.toThrow(/is managed by GitOps or Helm \(kustomize.*: network\)/);
   expect((await get()).metadata.resourceVersion).toBe(before);
-  expect((await run('--moved')).text).toContain('in the repository that the HsmSigner comes from');
+  expect((await run('--moved')).text).toContain('in the repository that manages the HsmSigner');
 });

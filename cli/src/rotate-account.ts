@@ -14,19 +14,25 @@ type Signer = HsmSigner & KubeObject;
 
 export const rotateAccount: Runnable = command({
   name: 'rotate account',
-  summary: "replace an HsmSigner's account: add a key, move its policies, keep the old key for verification",
+  summary: 'Replace an account key of an HsmSigner, and keep the old key for verification',
   usage: ['OLD --to NEW --signer NAME -n NAMESPACE [options]'],
-  description: `Reports the progress of a rotation and what to declare next; run it again after each step. The new key has a new address. OLD and NEW are names in spec.keys of the HsmSigner. With --token-file it shows what the old account still owns; scope signer:admin counts the transactions of all users.
+  description: `Show the progress of an account rotation and the next change to apply. Run the command again after each step. OLD and NEW are names in spec.keys of the HsmSigner. The new key has a new address.
 
-Permissions: get on hsmsigners, patch with --apply; with --token-file, those of the route to the gateway (docs/route.md).`,
+With --token-file, the command also shows what the old account still owns. With the scope signer:admin, it counts the pending transactions of all users.
+
+Permissions: get on hsmsigners, and patch with --apply. With --token-file, access to the gateway (docs/route.md).`,
+  examples: {
+    'Apply the next step of replacing key treasury with treasury-2':
+      'treasury --to treasury-2 --signer alpha-signer -n demo-alpha --apply',
+  },
   arguments: '<old>',
   options: {
-    '--to <NEW>': 'name of the new key',
-    '--signer <NAME>': 'the HsmSigner',
-    '--apply': 'make the next change to the HsmSigner; refused if GitOps or Helm manages it',
-    '--moved': "confirm that the old account's assets have been moved",
-    '--check': 'exit with 1 until the rotation is complete',
-    '--erc20 <ADDRESS>': ["also show the old account's balance of this token", []],
+    '--to <NEW>': 'Name of the new key',
+    '--signer <NAME>': 'Name of the HsmSigner',
+    '--apply': 'Apply the next change to the HsmSigner. Fails if GitOps or Helm manages the HsmSigner',
+    '--moved': "Confirm that the old account's assets have been transferred",
+    '--check': 'Exit with 1 unless the rotation is complete',
+    '--erc20 <ADDRESS>': ["Also show the old account's balance of this ERC-20 token", []],
     ...outputOption,
     ...gatewayOptions,
   },
@@ -48,7 +54,7 @@ Permissions: get on hsmsigners, patch with --apply; with --token-file, those of 
     if (apply && patch !== undefined) {
       if (source !== undefined) {
         throw new Error(
-          `HsmSigner ${namespace}/${name} comes from a repository (${source}): make the change there.\n\n${change(found, patch, true)}`,
+          `HsmSigner ${namespace}/${name} is managed by GitOps or Helm (${source}), so --apply cannot change it.\n\n${change(found, patch, true)}`,
         );
       }
       await declare(client, found, patch);
@@ -78,13 +84,13 @@ async function declare(client: KubeClient, found: Signer, patch: object): Promis
     }
   }
   throw new Error(
-    `HsmSigner ${namespace}/${name} was changed by somebody else in this moment: nothing was done; run this again`,
+    `HsmSigner ${namespace}/${name} was modified concurrently, so the change was not applied. Run the command again`,
   );
 }
 
 async function read(client: KubeClient, namespace: string, name: string): Promise<Signer> {
   const found = await client.get<Signer>(HSMSIGNERS, { namespace, name });
-  if (found === undefined) throw new Error(`there is no HsmSigner ${name} in namespace ${namespace}`);
+  if (found === undefined) throw new Error(`HsmSigner ${namespace}/${name} does not exist`);
   return found;
 }
 
@@ -124,7 +130,8 @@ async function askDoor(
   const tokens: Record<string, bigint> = {};
   for (const to of erc20) {
     const answer = await rpc('eth_call', [{ to, data: balanceOf }, 'latest']);
-    if (!/^0x[0-9a-f]{64}$/i.test(answer)) throw new Error(`--erc20 ${to}: there is no such token on this chain`);
+    if (!/^0x[0-9a-f]{64}$/i.test(answer))
+      throw new Error(`--erc20 ${to}: this chain has no ERC-20 contract at that address`);
     tokens[to] = BigInt(answer);
   }
   const [native, mined, pending] = [
@@ -166,10 +173,10 @@ function render(signer: Signer, steps: readonly Step[], how: 'own' | 'repository
   });
   const patch = steps.find(({ state }) => state === 'now')?.patch;
   const next = [
-    ...(how === 'applied' ? ['The change is made.'] : []),
-    ...(isComplete(steps) ? ['The account is rotated.'] : []),
+    ...(how === 'applied' ? ['The change was applied.'] : []),
+    ...(isComplete(steps) ? ['The rotation is complete.'] : []),
     ...(how === 'waiting' && !isComplete(steps)
-      ? ['Nothing was changed: run this again when the present step is done.']
+      ? ['Nothing was changed. Run the command again when the current step is complete.']
       : []),
     ...(patch === undefined ? [] : [change(signer, patch, how === 'repository')]),
   ];
@@ -178,7 +185,7 @@ function render(signer: Signer, steps: readonly Step[], how: 'own' | 'repository
 
 function change({ metadata }: Signer, patch: object, repository: boolean): string {
   const where = repository
-    ? 'Declare this in the repository that the HsmSigner comes from'
-    : 'Declare this next, in the HsmSigner’s manifest or with --apply';
-  return `${where} (JSON is YAML, too; lists are whole):\n\n${JSON.stringify({ metadata: { name: metadata.name, namespace: metadata.namespace }, ...patch }, null, 2)}`;
+    ? 'Make this change in the repository that manages the HsmSigner'
+    : 'Next, make this change in the HsmSigner manifest, or run the command with --apply';
+  return `${where}. The JSON is valid YAML, and each list replaces the existing one:\n\n${JSON.stringify({ metadata: { name: metadata.name, namespace: metadata.namespace }, ...patch }, null, 2)}`;
 }

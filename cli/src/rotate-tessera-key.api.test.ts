@@ -84,7 +84,7 @@ test('asks by annotation, leaves spec alone, and waits until the new key is in u
   await setKeys('default-g2', 'default');
   const { code, text } = await waiting;
   expect(code).toBe(0);
-  expect(text).toMatch(/default-g2 +in use[\s\S]*default +decrypts/);
+  expect(text).toMatch(/default-g2 +in use[\s\S]*default +decrypt only/);
   const after = (await client.get(TESSERANODES, { namespace, name }))!;
   expect(after.spec).toEqual(before.spec);
   expect(after.metadata.generation).toBe(before.metadata.generation);

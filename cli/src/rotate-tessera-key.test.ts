@@ -21,22 +21,22 @@ test('each time another value is asked with, for all keys or one', () => {
 });
 
 test('what the operator cannot make is not asked for', () => {
-  expect(() => rotationValue(manager(sealed), 'nope', now)).toThrow(/no key nope; spec\.keys lists default/);
-  expect(() => rotationValue(manager(sealed, inVault), 'other', now)).toThrow(/other: kept in a vault/);
+  expect(() => rotationValue(manager(sealed), 'nope', now)).toThrow(/no key nope\. spec\.keys lists default/);
+  expect(() => rotationValue(manager(sealed, inVault), 'other', now)).toThrow(/cannot rotate other: .* in a vault/);
   expect(() =>
     rotationValue(manager({ name: 'own', secretRef: { name: 'x', generate: false } }), undefined, now),
-  ).toThrow(/own: kept in a vault or in a Secret of your own/);
+  ).toThrow(/cannot rotate own: .* in a vault or in a user-provided Secret/);
 });
 
 test('keys are listed with use and age, and nothing is said of an age that is not known', () => {
   const keys = [key('default-g2', true, '2026-02-01T12:00:00Z'), key('default', false)];
   expect(renderKeys(keys, now)).toMatchInlineSnapshot(`
-    "KEY         USE       SOURCE     DAYS  PUBLIC KEY
-    default-g2  in use    hsmSealed  28    default-g2=
-    default     decrypts  hsmSealed  -     default=
+    "KEY         STATUS        SOURCE     AGE (DAYS)  PUBLIC KEY
+    default-g2  in use        hsmSealed  28          default-g2=
+    default     decrypt only  hsmSealed  -           default=
     "
   `);
-  expect(renderKeys([], now)).toBe('No keys are known yet.\n');
+  expect(renderKeys([], now)).toBe('The TesseraNode reports no keys yet.\n');
 });
 
 test('a key is new when it is in use and was not there before', () => {

@@ -18,10 +18,10 @@ type Keys = NonNullable<NonNullable<TesseraNode['status']>['keys']>;
 export function rotationValue({ spec, metadata }: TesseraNode, key: string | undefined, now: Date): string {
   const listed = spec.keys.map(({ name }) => name).join(', ');
   const wanted = spec.keys.filter(({ name }) => key === undefined || name === key);
-  if (wanted.length === 0) throw new Error(`TesseraNode ${metadata.name} has no key ${key}; spec.keys lists ${listed}`);
+  if (wanted.length === 0) throw new Error(`TesseraNode ${metadata.name} has no key ${key}. spec.keys lists ${listed}`);
   if (!wanted.some(isRotatable)) {
     throw new Error(
-      `${wanted.map(({ name }) => name).join(', ')}: kept in a vault or in a Secret of your own, so make the new key there and list it in spec.keys before the old one, which stays`,
+      `cannot rotate ${wanted.map(({ name }) => name).join(', ')}: the operator does not manage keys in a vault or in a user-provided Secret. Create the new key there, add it to spec.keys before the old key, and keep the old key`,
     );
   }
   return key === undefined ? now.toISOString() : `${key}@${now.toISOString()}`;
@@ -29,17 +29,17 @@ export function rotationValue({ spec, metadata }: TesseraNode, key: string | und
 
 /** One line a key: the current ones first. */
 export function renderKeys(keys: Keys, now: Date): string {
-  if (keys.length === 0) return 'No keys are known yet.\n';
+  if (keys.length === 0) return 'The TesseraNode reports no keys yet.\n';
   const days = (createdAt: string | undefined) =>
     createdAt === undefined ? '-' : String(Math.floor((now.getTime() - Date.parse(createdAt)) / 86_400_000));
   const rows = keys.map(({ name, publicKey, source, createdAt, current }) => [
     name,
-    current ? 'in use' : 'decrypts',
+    current ? 'in use' : 'decrypt only',
     source,
     days(createdAt),
     publicKey,
   ]);
-  return table([['KEY', 'USE', 'SOURCE', 'DAYS', 'PUBLIC KEY'], ...rows]);
+  return table([['KEY', 'STATUS', 'SOURCE', 'AGE (DAYS)', 'PUBLIC KEY'], ...rows]);
 }
 
 /** Names of the keys that are in use now and were not before. */
@@ -80,17 +80,22 @@ async function read(client: KubeClient, key: { namespace: string; name: string }
 
 export const rotateTesseraKey: Runnable = command({
   name: 'rotate tessera-key',
-  summary: 'add a key to a TesseraNode; earlier keys still decrypt',
+  summary: 'Add a new key to a TesseraNode, and keep earlier keys for decryption',
   usage: ['NAME -n NAMESPACE [options]'],
-  description: `Requests a new key for a TesseraNode. The operator generates and seals it, and restarts Tessera when that is safe. Once every pod has the key, a second restart makes it the sending key. Earlier keys are kept for decryption. The command sets the annotation ${ROTATE_KEY_ANNOTATION}, which you can also set through GitOps; each new value requests one rotation.
+  description: `Request a new key for a TesseraNode. The operator generates and seals the key, and restarts Tessera when that is safe. Once every pod has the key, a second restart makes it the sending key. Earlier keys are kept for decryption.
+
+The command sets the annotation ${ROTATE_KEY_ANNOTATION}, which you can also set through GitOps. Each new value requests one rotation.
 
 Permissions: get and patch on tesseranodes.`,
+  examples: {
+    'Rotate all sealed keys and wait up to 10 minutes': 'alpha-tessera -n demo-alpha --wait 600',
+  },
   arguments: '<name>',
   options: {
-    '-n, --namespace <NS>': 'namespace of the organization',
-    '--key <KEY>': 'only this entry of spec.keys; default: all sealed keys',
-    '--wait <SECONDS>': 'wait until the new key is in use; fail after this time',
-    '--list': 'only show the keys and their age',
+    '-n, --namespace <NS>': 'Namespace of the TesseraNode',
+    '--key <KEY>': 'Rotate only this entry of spec.keys. Default: all sealed keys',
+    '--wait <SECONDS>': 'Wait until the new key is in use, and fail after this many seconds',
+    '--list': 'List the keys and their age without rotating them',
     ...outputOption,
     ...clusterOptions,
   },
@@ -98,7 +103,7 @@ Permissions: get and patch on tesseranodes.`,
     if (values.namespace === undefined) throw new Error('-n NAMESPACE is required');
     const { output } = values;
     const seconds = values.wait === undefined ? undefined : Number(values.wait);
-    if (seconds !== undefined && !(seconds > 0)) throw new Error(`--wait ${values.wait}: write a number of seconds`);
+    if (seconds !== undefined && !(seconds > 0)) throw new Error(`--wait ${values.wait}: expected a number of seconds`);
     const client = cluster(values);
     const key = { namespace: values.namespace, name };
     const tell = (keys: Keys) =>
@@ -126,7 +131,7 @@ Permissions: get and patch on tesseranodes.`,
       process.stdout.write(
         output === 'json'
           ? `${JSON.stringify({ requested: value })}\n`
-          : `A new key of ${name} is asked for${asked ? ` (${asked})` : ''}; see kubectl quorum rotate tessera-key ${name} -n ${key.namespace} --list\n`,
+          : `Requested a new key for TesseraNode ${name}${asked ? ` (${asked})` : ''}. Follow the rotation with kubectl quorum rotate tessera-key ${name} -n ${key.namespace} --list\n`,
       );
       return 0;
     } finally {

@@ -4,6 +4,6 @@ import { rotateTesseraKey } from './rotate-tessera-key.ts';
 
 export const rotate: Runnable = command({
   name: 'rotate',
-  description: 'Replaces a key.',
+  description: `Rotate an account key or a Tessera key.`,
   subcommands: [rotateAccount.definition, rotateTesseraKey.definition],
 });

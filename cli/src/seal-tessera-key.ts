@@ -33,19 +33,19 @@ export function sealTesseraKey(target: SealTarget, key: TesseraKey): KubeObject 
   }
   if (tessera && tessera.spec.organization !== organization) {
     throw new Error(
-      `HsmSigner ${signerRef.name} belongs to organization ${organization}; use a signer of ${tessera.spec.organization}`,
+      `HsmSigner ${signerRef.name} belongs to organization ${organization}. Use a signer of ${tessera.spec.organization}`,
     );
   }
   const used = tessera?.status?.keys?.find((one) => one.name === keyName)?.publicKey ?? key.publicKey;
   if (used !== key.publicKey) {
     throw new Error(
-      `key ${keyName} of TesseraNode ${name} is already ${used}; choose another name with --key, create the Secret, then add that name to spec.keys`,
+      `key ${keyName} of TesseraNode ${name} already exists with public key ${used}. Choose another name with --key, create the Secret, then add that name to spec.keys`,
     );
   }
   const declared = tessera?.spec.keys.find((one) => one.name === keyName)?.hsmSealed;
   if (declared && declared.signerRef.name !== signerRef.name)
     throw new Error(
-      `key ${keyName} of TesseraNode ${name} names another signer; use --signer ${declared.signerRef.name}`,
+      `key ${keyName} of TesseraNode ${name} refers to a different HsmSigner. Use --signer ${declared.signerRef.name}`,
     );
   const secretName = baseSecretName(name, { name: keyName, hsmSealed: declared ?? { signerRef } })!;
   const identity = { name, namespace, organization, consortium: consortiumRef.name };

@@ -4,6 +4,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { OAEP_HASH, openKey, sealedKeySchema } from '@quorum-operator/common/formats/sealed-key.ts';
+import { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { savedAs, unlockedKeyFile } from '@quorum-operator/common/test/key-file-fixture.ts';
 import { secretText } from '@quorum-operator/operator/domain/pki/secrets.ts';
 import { readKeySecrets } from '@quorum-operator/operator/domain/tessera/gather-keys.ts';
@@ -13,14 +15,12 @@ import { afterAll, beforeEach, expect, test, vi } from 'vitest';
 import { seal } from './seal.ts';
 
 /** By `<namespace>/<name>`. */
-const objects = vi.hoisted(() => new Map<string, object>());
-vi.mock('./options.ts', async (original) => ({
-  ...(await original<object>()),
-  cluster: () => ({
-    get: async (_: unknown, key: { namespace: string; name: string }) => objects.get(`${key.namespace}/${key.name}`),
-    close: async () => {},
-  }),
-}));
+const objects = new Map<string, object>();
+// Test files share their imports, so vi.mock would miss a command that an earlier file has loaded.
+const get = vi
+  .spyOn(KubeClient.prototype, 'get')
+  .mockImplementation(async (_, key) => objects.get(`${key.namespace}/${key.name}`) as KubeObject | undefined);
+afterAll(() => get.mockRestore());
 
 const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 });
 const signer = {
@@ -89,8 +89,12 @@ test.each([
 
 test.each([
   ['alpha-signer', { ...signer, status: {} }, /no sealing key yet/],
-  ['alpha-tessera', tesseraNode({ organization: 'bravo' }), /use a signer of bravo/],
-  ['alpha-tessera', { ...tessera, status: { keys: [{ name: 'default', publicKey: PUBLIC_KEY }] } }, /is already/],
+  ['alpha-tessera', tesseraNode({ organization: 'bravo' }), /Use a signer of bravo/],
+  [
+    'alpha-tessera',
+    { ...tessera, status: { keys: [{ name: 'default', publicKey: PUBLIC_KEY }] } },
+    /already exists with public key/,
+  ],
   [
     'alpha-tessera',
     tesseraNode({ keys: [{ name: 'default', hsmSealed: { signerRef: { name: 'b' } } }] }),

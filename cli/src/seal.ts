@@ -11,25 +11,31 @@ import { sealTesseraKey } from './seal-tessera-key.ts';
 /** The error omits the path, in case the key itself was passed in its place. */
 function readKeyFile(option: string, path: string): Promise<Buffer> {
   return readFile(path).catch(({ code }: NodeJS.ErrnoException) => {
-    throw new Error(`${option}: the file cannot be read (${code}); pass the path of the key file`);
+    throw new Error(`${option}: the file cannot be read (${code}). Pass the path of the key file`);
   });
 }
 
 export const seal: Runnable = command({
   name: 'seal',
   usage: ['tessera-key NAME -n NAMESPACE --signer SIGNER --private-key FILE --public-key FILE [options]'],
-  description: `Encrypts an existing Tessera key on this computer with the public sealing key of the HsmSigner; only its HSM can decrypt the result. The command changes nothing in the cluster. Create the Secret before you list the key in spec.keys: the operator generates a new key when the Secret is missing.
+  description: `Encrypt an existing Tessera key locally with the public sealing key of an HsmSigner. Only the signer's HSM can decrypt the result. The command changes nothing in the cluster.
+
+Create the Secret before you add the key to spec.keys. If the Secret is missing, the operator generates a new key.
 
 Permissions: get on hsmsigners and tesseranodes.`,
+  examples: {
+    'Print the Secret for an existing key pair':
+      'tessera-key alpha-tessera -n demo-alpha --signer alpha-signer --private-key tm.key --public-key tm.pub',
+  },
   arguments: '<target> [name]',
-  actions: { 'tessera-key NAME': 'print the Secret for this TesseraNode as JSON' },
+  actions: { 'tessera-key NAME': 'Print the Secret for this TesseraNode as JSON.' },
   options: {
-    '-n, --namespace <NS>': 'namespace of the TesseraNode',
-    '--signer <SIGNER>': 'HsmSigner named in spec.keys[].hsmSealed.signerRef',
-    '--signer-namespace <NS>': 'namespace of the HsmSigner; default: that of the TesseraNode',
-    '--private-key <FILE>': "Tessera's unlocked .key file",
-    '--public-key <FILE>': 'its .pub file',
-    '--key <KEY>': ['name of the entry in spec.keys', 'default'],
+    '-n, --namespace <NS>': 'Namespace of the TesseraNode',
+    '--signer <SIGNER>': 'Name of the HsmSigner, as in spec.keys[].hsmSealed.signerRef',
+    '--signer-namespace <NS>': 'Namespace of the HsmSigner. Default: the namespace of the TesseraNode',
+    '--private-key <FILE>': 'Tessera private key file (.key), without password protection',
+    '--public-key <FILE>': 'Tessera public key file (.pub)',
+    '--key <KEY>': ['Name of the entry in spec.keys', 'default'],
     ...clusterOptions,
   },
   async run(values, [target, name]) {
@@ -48,7 +54,7 @@ Permissions: get on hsmsigners and tesseranodes.`,
       const home = values['signer-namespace'] ?? namespace;
       const signer = await client.get<HsmSigner & KubeObject>(HSMSIGNERS, { namespace: home, name: signerName });
       if (!signer)
-        throw new Error(`HsmSigner ${home}/${signerName} does not exist; check --signer and --signer-namespace`);
+        throw new Error(`HsmSigner ${home}/${signerName} does not exist. Check --signer and --signer-namespace`);
       const tessera = await client.get<TesseraNode & KubeObject>(TESSERANODES, { namespace, name });
       const secret = sealTesseraKey({ name, namespace, keyName: values.key, signer, tessera }, pair);
       console.log(JSON.stringify(secret, null, 2));

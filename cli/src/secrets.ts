@@ -24,7 +24,7 @@ export async function readSecret(
   output: Writable = process.stderr,
 ): Promise<string> {
   const secret = file === undefined ? await askHidden(prompt, option, input, output) : await fromFile(file, input);
-  if (secret === '') throw new Error(`${file ?? 'what was typed'} is empty: there is no ${prompt}`);
+  if (secret === '') throw new Error(`${prompt}: ${file ?? 'the input'} is empty`);
   return secret;
 }
 
@@ -42,7 +42,7 @@ export async function readNewSecret(source: SecretSource, input?: Terminal, outp
   const first = await readSecret(source, input, output);
   if (source.file !== undefined) return first;
   const second = await readSecret({ ...source, prompt: `${source.prompt}, again` }, input, output);
-  if (first !== second) throw new Error('the two are not the same; nothing was changed');
+  if (first !== second) throw new Error('the two entries do not match. Nothing was changed');
   return first;
 }
 
@@ -53,7 +53,9 @@ const BACKSPACE = new Set(['\u007f', '\b']);
 export function askHidden(prompt: string, option: string, input: Terminal, output: Writable): Promise<string> {
   if (input.isTTY !== true || input.setRawMode === undefined) {
     return Promise.reject(
-      new Error(`no terminal to ask at (${prompt}): give it with ${option} FILE (- reads standard input)`),
+      new Error(
+        `cannot prompt for "${prompt}" without a terminal. Use ${option} FILE, or ${option} - to read standard input`,
+      ),
     );
   }
   // Echo goes off first, or input that follows the prompt at once would be shown.
@@ -71,7 +73,7 @@ export function askHidden(prompt: string, option: string, input: Terminal, outpu
     const read = (chunk: Buffer | string) => {
       for (const character of chunk.toString()) {
         if (ENTER.has(character)) return end(() => resolve(typed));
-        if (character === '\u0003') return end(() => reject(new Error('stopped')));
+        if (character === '\u0003') return end(() => reject(new Error('interrupted')));
         if (BACKSPACE.has(character)) typed = [...typed].slice(0, -1).join('');
         else typed += character;
       }

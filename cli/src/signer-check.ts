@@ -17,14 +17,14 @@ export async function check(values: Values, rest: readonly string[]): Promise<nu
   const { namespace } = values;
   const [name = values.signer, ...more] = rest;
   if (name === undefined || namespace === undefined || more.length > 0 || (values.signer ?? name) !== name) {
-    throw new Error('write kubectl quorum signer check --signer NAME -n NAMESPACE');
+    throw new Error('usage: kubectl quorum signer check --signer NAME -n NAMESPACE');
   }
   const seconds = Number(values.timeout);
-  if (!(seconds > 0)) throw new Error(`--timeout ${values.timeout}: write a number of seconds`);
+  if (!(seconds > 0)) throw new Error(`--timeout ${values.timeout}: expected a number of seconds`);
   const client = cluster(values);
   try {
     const signer = await client.get(HSMSIGNERS, { namespace, name });
-    if (signer === undefined) throw new Error(`there is no HsmSigner ${name} in namespace ${namespace}`);
+    if (signer === undefined) throw new Error(`HsmSigner ${namespace}/${name} does not exist`);
     await client.apply(CONFIGMAPS, checkRequest(signer), { fieldManager: 'kubectl-quorum' });
     if (values.output !== 'json') process.stderr.write(`Waiting for Job ${namespace}/${checkNames.job(name)}.\n`);
     const report = await waitForReport(client, namespace, name, seconds);
@@ -67,7 +67,7 @@ async function waitForReport(
     await sleep(POLL_MS);
   }
   throw new Error(
-    `no report after ${seconds} s. Check that the operator runs and is as new as this command, and see kubectl describe job ${checkNames.job(signer)} -n ${namespace}`,
+    `no report after ${seconds} s. Check that the operator is running and is not older than this plugin. See kubectl describe job ${checkNames.job(signer)} -n ${namespace}`,
   );
 }
 

@@ -13,7 +13,9 @@ export class DoorError extends Error {
   readonly reason: string;
 
   constructor(status: number, { title, action, reason }: { title?: string; action?: string; reason?: string }) {
-    super(`the gateway refused (${status}): ${[title, action].filter((part) => part !== undefined).join('. ')}`);
+    super(
+      `the gateway rejected the request (${status}): ${[title, action].filter((part) => part !== undefined).join('. ')}`,
+    );
     this.reason = reason ?? '';
   }
 }
@@ -75,7 +77,7 @@ export class SignerDoor {
 
 /** For a failure after the connection was made. The agent explains the earlier ones. */
 function interrupted(url: string, error: Error): Error {
-  return new Error(`the request to ${url} got no answer and may have been carried out: ${error.message}`, {
+  return new Error(`the request to ${url} got no response and may have been executed: ${error.message}`, {
     cause: error,
   });
 }

@@ -11,24 +11,26 @@ import { readSecret } from './secrets.ts';
 import { SignerDoor } from './signer-door.ts';
 
 /** How to reach a gateway, and the caller's identity. */
-export const gatewayOptions = { '--token-file <FILE>': 'your JWT', ...routeOptions } as const;
+export const gatewayOptions = { '--token-file <FILE>': 'File that contains your JWT', ...routeOptions } as const;
 
 export const signerOptions = {
-  '--signer <NAME>': 'the HsmSigner; default, except for check: the only one in the namespace',
+  '--signer <NAME>': 'Name of the HsmSigner. Default, except for check: the only one in the namespace',
   ...gatewayOptions,
-  '--password-file <FILE>': 'your password; - reads standard input; default: prompt at the terminal',
-  '--session-file <FILE>': 'secret of an open session, instead of the password',
-  '--new-password-file <FILE>': 'enrol, init, password: the new password',
-  '--pin-file <FILE>': "init: the PIN, instead of the Secret's; pin rotate: the new PIN, instead of a random one",
-  '--changed-at-token': 'pin rotate: the token already has that PIN',
-  '--code-file <FILE>': 'enrol: the invitation code; invite: where to write it',
-  '--secret-file <FILE>': 'session: where to write the secret, with mode 0600',
-  '--issuer <URL>': "invite: issuer of the user's tokens; default: the issuer of yours",
-  '--role <ROLE>': ['invite: user or administrator', 'user'],
-  '--seconds <N>': 'invite, session: lifetime',
-  '--all': 'sessions: those of all users',
-  '--force': 'disable, delete: even the last administrator; the organization then starts again from the PIN',
-  '--timeout <SECONDS>': ['check: how long to wait for the report', '600'],
+  '--password-file <FILE>': 'File that contains your password, or - for standard input. Default: prompt for it',
+  '--session-file <FILE>': 'File that contains a session secret to use instead of the password',
+  '--new-password-file <FILE>': 'For enrol, init and password: file that contains the new password',
+  '--pin-file <FILE>':
+    'For init: file with the current PIN, instead of the PIN in the Secret. For pin rotate: file with the new PIN, instead of a random one',
+  '--changed-at-token': 'For pin rotate: the HSM token already has the PIN in --pin-file',
+  '--code-file <FILE>': 'For enrol: file that contains the invitation code. For invite: file to write the code to',
+  '--secret-file <FILE>': 'For session: file to write the session secret to, with mode 0600',
+  '--issuer <URL>': "For invite: issuer of the user's JWTs. Default: the issuer of your JWT",
+  '--role <ROLE>': ['For invite: role of the user, either user or administrator', 'user'],
+  '--seconds <N>': 'For invite and session: lifetime of the invitation or session',
+  '--all': 'For sessions: list the sessions of all users',
+  '--force':
+    'For disable and delete: allow removing the last administrator. The organization must then run init again with the PIN',
+  '--timeout <SECONDS>': ['For check: how long to wait for the report', '600'],
   ...outputOption,
 } as const;
 
@@ -39,10 +41,11 @@ export type DoorValues = Partial<ValuesOf<typeof gatewayOptions> & Pick<Values, 
 /** The caller's JWT. @throws Error when there is no token */
 export async function tokenOf(values: DoorValues): Promise<string> {
   const file = values['token-file'];
-  if (file === undefined) throw new Error('--token-file FILE is missing: your JWT for this organization');
+  if (file === undefined)
+    throw new Error('--token-file is required. Pass a file that contains your JWT for this organization');
   const token = (await readFile(file, 'utf8')).trim();
   if (!/^[\x21-\x7e]+$/.test(token))
-    throw new Error(`--token-file ${file}: no token is in it; a JWT is one line without blanks`);
+    throw new Error(`--token-file ${file}: the file does not contain a JWT. Expected one line without spaces`);
   return token;
 }
 
@@ -60,17 +63,17 @@ type Data = KubeObject & { data?: Record<string, string> };
 /** The PIN of init: of a file, or out of the signer's Secret with the caller's own rights. */
 export async function initialPin(values: Values): Promise<string> {
   const { namespace, signer: name } = values;
-  if (values['pin-file'] !== undefined) return readSecret(sourceOf(values, 'pin-file', 'PIN of the account token'));
+  if (values['pin-file'] !== undefined) return readSecret(sourceOf(values, 'pin-file', 'Account token PIN'));
   if (!name || !namespace)
-    throw new Error('init needs --pin-file FILE, or --signer NAME and -n NAMESPACE to read its Secret');
+    throw new Error('init needs --pin-file FILE, or --signer NAME and -n NAMESPACE to read the PIN from its Secret');
   const client = cluster(values);
   const found = await client.get<HsmSigner & KubeObject>(HSMSIGNERS, { namespace, name });
-  if (found === undefined) throw new Error(`there is no HsmSigner ${name} in namespace ${namespace}`);
+  if (found === undefined) throw new Error(`HsmSigner ${namespace}/${name} does not exist`);
   const secretName = found.spec.token.pinSecretRef?.name ?? `${name}-pin`;
   const secret = await client.get<Data>(SECRETS, { namespace, name: secretName });
   const encoded = secret?.data?.['account-pin'];
   if (encoded === undefined)
-    throw new Error(`Secret ${namespace}/${secretName} has no account-pin; give --pin-file FILE`);
+    throw new Error(`Secret ${namespace}/${secretName} has no key account-pin. Pass the PIN with --pin-file FILE`);
   return Buffer.from(encoded, 'base64').toString('utf8').trim();
 }
 

@@ -115,7 +115,7 @@ describe('the life of a user', () => {
     expect(statSync(code).mode & 0o777).toBe(0o600);
     expect(invited.stdout).not.toContain(readFileSync(code, 'utf8').trim());
     const enrolled = await as('alice', 'enrol', '--code-file', code, ...fresh('alice'));
-    expect(enrolled.stdout).toBe('alice is enrolled as user. Next: kubectl quorum signer session.\n');
+    expect(enrolled.stdout).toBe('alice is enrolled as user. To open a session, run kubectl quorum signer session.\n');
     const secret = join(folder, 'alice.session');
     expect(await as('alice', 'session', ...password('alice'), '--secret-file', secret)).toMatchObject({ code: 0 });
     const session = readFileSync(secret, 'utf8').trim();
@@ -131,17 +131,17 @@ describe('the life of a user', () => {
     const secret = join(folder, 'admin.session');
     await as('admin', 'session', ...password('admin'), '--secret-file', secret);
     const rotated = await as('admin', 'pin', 'rotate', '--session-file', secret);
-    expect(rotated.stdout).toContain('credential 2 is in force');
+    expect(rotated.stdout).toContain('PIN was changed (credential version 2)');
     const { stdout } = await as('admin', 'users', '-o', 'json');
     const { users } = JSON.parse(stdout) as { users: { subject: string; state: string }[] };
     expect(users.map(({ subject, state }) => [subject, state])).toEqual([
       ['admin', 'active'],
       ['alice', 'active'],
     ]);
-    expect((await as('admin', 'disable', 'alice')).stdout).toBe('alice is disabled; sessions have ended.\n');
+    expect((await as('admin', 'disable', 'alice')).stdout).toBe('alice is disabled, and their sessions are closed.\n');
     const refused = await as('alice', 'session', ...password('alice'));
     expect(refused).toMatchObject({ code: 1, stdout: '' });
-    expect(refused.stderr).toContain('the password is wrong, or this user is not enrolled here or is disabled');
+    expect(refused.stderr).toContain('the password is wrong, or the user is not enrolled or is disabled');
     expect((await as('admin', 'enable', 'alice')).code).toBe(0);
     expect((await as('alice', 'session', ...password('alice'), '-o', 'json')).stdout).toContain('"secret"');
     file('alice.next', 'other words of alice\n');
@@ -158,14 +158,16 @@ describe('the life of a user', () => {
 });
 
 test('what is missing is said, and secrets are no arguments', async () => {
-  await expect(signer(['session'])).rejects.toThrow('--token-file FILE is missing');
-  await expect(signer(['session', '--token-file', join(folder, 'alice.jwt')])).rejects.toThrow('which gateway?');
+  await expect(signer(['session'])).rejects.toThrow('--token-file is required');
+  await expect(signer(['session', '--token-file', join(folder, 'alice.jwt')])).rejects.toThrow(
+    'no gateway is specified',
+  );
   await expect(signer(['nothing'])).rejects.toThrow('unknown command signer nothing');
   const argument = await quorum(['signer', 'session', '--password', 'x']);
   expect(argument).toMatchObject({ code: 1, stdout: '' });
-  expect(argument.stderr).toContain("Unknown option '--password'");
+  expect(argument.stderr).toContain("unknown option '--password'");
   const noTerminal = await as('alice', 'session');
-  expect(noTerminal.stderr).toContain('no terminal to ask at (your password): give it with --password-file FILE');
+  expect(noTerminal.stderr).toContain('cannot prompt for "Password" without a terminal. Use --password-file FILE');
   const stranger = signer([
     ...['sessions', '--url', `https://127.0.0.1:${door.ports.door}`],
     ...['--ca-file', pki.file('operator-ca.crt'), '--token-file', join(folder, 'alice.jwt')],
@@ -196,14 +198,14 @@ describe('at a terminal', () => {
     const reading = readNewSecret(source, input, output);
     input.write('first\r');
     setTimeout(() => input.write('second\r'), 20);
-    await expect(reading).rejects.toThrow('not the same');
+    await expect(reading).rejects.toThrow('do not match');
   });
 
   test('Ctrl-C stops', async () => {
     const { input, output, raw } = terminal();
     const reading = readSecret({ prompt: 'your password', option: '--password-file' }, input, output);
     input.write('abc\u0003');
-    await expect(reading).rejects.toThrow('stopped');
+    await expect(reading).rejects.toThrow('interrupted');
     expect(raw).toEqual([true, false]);
   });
 });

@@ -47,31 +47,37 @@ const commands: Record<string, (run: Run) => Promise<void>> = {
 
 export const signer: Runnable = command({
   name: 'signer',
-  description: `Checks a signer's PKCS#11 module, and manages its users, their sessions, and the account token's PIN. Administration needs scope signer:admin in the JWT. Passwords, PINs and codes are never arguments, because other processes can read arguments.
+  description: `Check a signer's PKCS#11 module, and manage its users, their sessions and the account token's PIN.
 
-Permissions: those of the route to the gateway (docs/route.md); for init also get on hsmsigners and secrets, unless --pin-file is given. check needs no JWT: get on hsmsigners; get, create and patch on ConfigMap NAME.check-request; get on ConfigMap NAME.check.`,
+Administrative actions need the scope signer:admin in the JWT. Passwords, PINs and codes are read from files or the terminal, because other processes can read command-line arguments.
+
+Permissions: access to the gateway (docs/route.md). init also needs get on hsmsigners and secrets, unless you pass --pin-file. check needs no JWT, but needs get on hsmsigners, get on ConfigMap NAME.check, and get, create and patch on ConfigMap NAME.check-request.`,
+  examples: {
+    'Test the connection to the HSM': 'check --signer alpha-signer -n demo-alpha',
+    'Invite the user whose JWTs have the subject alice': 'invite alice -n demo-alpha --token-file token.jwt',
+    'Open a session and save its secret': 'session -n demo-alpha --token-file token.jwt --secret-file session.txt',
+  },
   arguments: '<action...>',
   actions: {
-    check: 'try the PKCS#11 module in a Job and say what to change; exit with 1 if a step fails',
-    init: "become the first administrator, with the account token's PIN and a new password",
-    'invite SUBJECT': 'invite a user, or let one replace a lost password; prints a single-use code',
-    enrol: 'redeem your invitation code and choose a password',
-    session: 'open a session with your password; prints the secret for the Quorum-Session header',
-    'session close': 'end the session in --session-file',
-    sessions: 'list your open sessions',
-    password: 'change your password',
-    'pin rotate': "change the account token's PIN; passwords and sessions stay valid",
-    users: "list the organization's users",
-    'disable SUBJECT|ID': 'disable a user and end their sessions',
-    'enable SUBJECT|ID': 'enable a user',
-    'delete SUBJECT|ID': 'delete a user',
+    check: 'Test the PKCS#11 module in a Job and suggest fixes. Exits with 1 if a step fails.',
+    init: "Become the first administrator, using the account token's PIN and a new password.",
+    'invite SUBJECT': 'Invite a user, or reset a lost password. Prints a single-use code.',
+    enrol: 'Redeem your invitation code and choose a password.',
+    session: 'Open a session with your password. Prints the secret for the Quorum-Session header.',
+    'session close': 'Close the session in --session-file.',
+    sessions: 'List your open sessions.',
+    password: 'Change your password.',
+    'pin rotate': "Change the account token's PIN. Passwords and sessions remain valid.",
+    users: "List the organization's users.",
+    'disable SUBJECT|ID': 'Disable a user and close their sessions.',
+    'enable SUBJECT|ID': 'Enable a user.',
+    'delete SUBJECT|ID': 'Delete a user.',
   },
   options: signerOptions,
   async run(values, [name = '', ...rest]) {
     if (name === 'check') return check(values, rest);
     const action = Object.hasOwn(commands, name) ? commands[name] : undefined;
-    if (action === undefined)
-      throw new Error(`unknown command signer ${name}; kubectl quorum signer --help lists what there is`);
+    if (action === undefined) throw new Error(`unknown command signer ${name}. See kubectl quorum signer --help`);
     const print = (value: unknown, text: string) => {
       process.stdout.write(values.output === 'json' ? `${JSON.stringify(value, null, 2)}\n` : `${text}\n`);
     };
@@ -86,25 +92,23 @@ Permissions: those of the route to the gateway (docs/route.md); for init also ge
 async function proof({ values }: Run): Promise<Record<string, string>> {
   const file = values['session-file'];
   if (file !== undefined) return { 'quorum-session': (await readFile(file, 'utf8')).trim() };
-  const given = await readSecret(sourceOf(values, 'password-file', 'your password'));
+  const given = await readSecret(sourceOf(values, 'password-file', 'Password'));
   return { 'quorum-password': encodeURIComponent(given) };
 }
 
 function seconds({ seconds: text }: Values): { seconds?: number } {
   if (text === undefined) return {};
-  if (!/^\d+$/.test(text)) throw new Error(`--seconds ${text}: write a whole number`);
+  if (!/^\d+$/.test(text)) throw new Error(`--seconds ${text}: expected a whole number of seconds`);
   return { seconds: Number(text) };
 }
 
 async function init({ values, door, print }: Run): Promise<void> {
   const given = await initialPin(values);
-  const chosen = await readNewSecret(
-    sourceOf(values, 'new-password-file', 'a password of your own (12 characters or more)'),
-  );
+  const chosen = await readNewSecret(sourceOf(values, 'new-password-file', 'New password (at least 12 characters)'));
   const user = await door.call<User>('POST', '/v1/bootstrap', { pin: given, password: chosen });
   print(
     user,
-    `${user.subject} is the first administrator. Next: kubectl quorum signer invite, and pin rotate, so that the Secret's PIN opens nothing.`,
+    `${user.subject} is the first administrator. Next, invite users with kubectl quorum signer invite. Then run kubectl quorum signer pin rotate to invalidate the PIN in the Secret.`,
   );
 }
 
@@ -112,7 +116,7 @@ async function invite(run: Run): Promise<void> {
   const { values, rest, door, token, print } = run;
   const [subject] = rest;
   if (subject === undefined)
-    throw new Error('write kubectl quorum signer invite SUBJECT: the claim "sub" of the user’s tokens');
+    throw new Error('usage: kubectl quorum signer invite SUBJECT, where SUBJECT is the "sub" claim of the user’s JWTs');
   const body = { issuer: values.issuer ?? issuerOf(token), subject, role: values.role, ...seconds(values) };
   const made = await door.call<{ code: string; expiresAt: string; user: User }>(
     'POST',
@@ -122,11 +126,14 @@ async function invite(run: Run): Promise<void> {
   );
   const file = values['code-file'];
   if (file === undefined)
-    return print(made, `${made.code}\n\nGood once, until ${made.expiresAt}, for ${subject} alone.`);
+    return print(
+      made,
+      `${made.code}\n\nOnly ${subject} can use this code, and only once. It expires at ${made.expiresAt}.`,
+    );
   await writePrivate(file, made.code);
   print(
     { user: made.user, expiresAt: made.expiresAt },
-    `The code for ${subject} is in ${file}, good until ${made.expiresAt}.`,
+    `Wrote the invitation code for ${subject} to ${file}. It expires at ${made.expiresAt}.`,
   );
 }
 
@@ -138,7 +145,7 @@ function issuerOf(token: string): string {
   } catch {
     // said below
   }
-  throw new Error('the token of --token-file is no JWT with an issuer; give --issuer URL');
+  throw new Error('--token-file does not contain a JWT with an "iss" claim. Pass --issuer URL');
 }
 
 async function writePrivate(file: string, secret: string): Promise<void> {
@@ -147,12 +154,10 @@ async function writePrivate(file: string, secret: string): Promise<void> {
 }
 
 async function enrol({ values, door, print }: Run): Promise<void> {
-  const code = (await readSecret(sourceOf(values, 'code-file', 'code of your invitation'))).trim();
-  const chosen = await readNewSecret(
-    sourceOf(values, 'new-password-file', 'a password of your own (12 characters or more)'),
-  );
+  const code = (await readSecret(sourceOf(values, 'code-file', 'Invitation code'))).trim();
+  const chosen = await readNewSecret(sourceOf(values, 'new-password-file', 'New password (at least 12 characters)'));
   const user = await door.call<User>('POST', '/v1/enrolments', { code, password: chosen });
-  print(user, `${user.subject} is enrolled as ${user.role}. Next: kubectl quorum signer session.`);
+  print(user, `${user.subject} is enrolled as ${user.role}. To open a session, run kubectl quorum signer session.`);
 }
 
 async function session(run: Run): Promise<void> {
@@ -162,7 +167,7 @@ async function session(run: Run): Promise<void> {
     await door.call('DELETE', '/v1/sessions/current', undefined, await proof(run));
     return print({ closed: true }, 'The session is closed.');
   }
-  const given = await readSecret(sourceOf(values, 'password-file', 'your password'));
+  const given = await readSecret(sourceOf(values, 'password-file', 'Password'));
   const opened = await door.call<{ id: string; secret: string; expiresAt: string }>('POST', '/v1/sessions', {
     password: given,
     ...seconds(values),
@@ -170,7 +175,10 @@ async function session(run: Run): Promise<void> {
   const file = values['secret-file'];
   if (file === undefined) return print(opened, opened.secret);
   await writePrivate(file, opened.secret);
-  print({ id: opened.id, expiresAt: opened.expiresAt }, `The secret is in ${file}, good until ${opened.expiresAt}.`);
+  print(
+    { id: opened.id, expiresAt: opened.expiresAt },
+    `Wrote the session secret to ${file}. The session expires at ${opened.expiresAt}.`,
+  );
 }
 
 async function sessions({ values, door, print }: Run): Promise<void> {
@@ -178,24 +186,24 @@ async function sessions({ values, door, print }: Run): Promise<void> {
   const rows = found.sessions.map(
     ({ id, subject, node, expiresAt }) => `${id}  ${subject}  ${node}  until ${expiresAt}`,
   );
-  print(found, rows.join('\n') || 'No session is open.');
+  print(found, rows.join('\n') || 'No open sessions.');
 }
 
 async function password({ values, door, print }: Run): Promise<void> {
-  const given = await readSecret(sourceOf(values, 'password-file', 'your password'));
-  const chosen = await readNewSecret(sourceOf(values, 'new-password-file', 'the new password (12 characters or more)'));
+  const given = await readSecret(sourceOf(values, 'password-file', 'Password'));
+  const chosen = await readNewSecret(sourceOf(values, 'new-password-file', 'New password (at least 12 characters)'));
   await door.call('POST', '/v1/password', { password: given, newPassword: chosen });
-  print({ changed: true }, 'The password is changed; your sessions have ended.');
+  print({ changed: true }, 'The password was changed, and your sessions were closed.');
 }
 
 async function pin(run: Run): Promise<void> {
   const { values, rest, door, print } = run;
-  if (rest[0] !== 'rotate') throw new Error('write kubectl quorum signer pin rotate');
+  if (rest[0] !== 'rotate') throw new Error('usage: kubectl quorum signer pin rotate');
   const given =
-    values['pin-file'] === undefined ? {} : { pin: await readSecret(sourceOf(values, 'pin-file', 'new PIN')) };
+    values['pin-file'] === undefined ? {} : { pin: await readSecret(sourceOf(values, 'pin-file', 'New PIN')) };
   const body = { ...given, changedAtToken: values['changed-at-token'] };
   const { version } = await door.call<{ version: number }>('POST', '/v1/pin', body, await proof(run));
-  print({ version }, `The PIN is changed: credential ${version} is in force. Passwords and sessions stay.`);
+  print({ version }, `The PIN was changed (credential version ${version}). Passwords and sessions remain valid.`);
 }
 
 const listUsers = (door: SignerDoor) => door.call<{ users: User[] }>('GET', '/v1/users');
@@ -203,21 +211,22 @@ const listUsers = (door: SignerDoor) => door.call<{ users: User[] }>('GET', '/v1
 async function users({ door, print }: Run): Promise<void> {
   const found = await listUsers(door);
   const rows = found.users.map(({ id, subject, role, state }) => `${id}  ${role}  ${state}  ${subject}`);
-  print(found, rows.join('\n') || 'There is no user: begin with kubectl quorum signer init.');
+  print(found, rows.join('\n') || 'No users found. Create the first administrator with kubectl quorum signer init.');
 }
 
 async function changeUser({ values, rest, door, print }: Run, action: 'disable' | 'enable' | 'delete'): Promise<void> {
   const [who] = rest;
-  if (who === undefined) throw new Error(`write kubectl quorum signer ${action} SUBJECT, or the user's id`);
+  if (who === undefined) throw new Error(`usage: kubectl quorum signer ${action} SUBJECT|ID`);
   const found = (await listUsers(door)).users.filter(
     ({ id, subject, issuer }) => id === who || (subject === who && (values.issuer ?? issuer) === issuer),
   );
   const [user, ...others] = found;
-  if (user === undefined) throw new Error(`there is no user ${who}; kubectl quorum signer users lists them`);
-  if (others.length > 0) throw new Error(`${found.length} users are called ${who}: give --issuer URL, or the id`);
+  if (user === undefined) throw new Error(`user ${who} does not exist. List users with kubectl quorum signer users`);
+  if (others.length > 0)
+    throw new Error(`${found.length} users have the subject ${who}. Pass --issuer URL, or use the user's ID`);
   const force = values.force ? '?force=true' : '';
   if (action === 'delete') await door.call('DELETE', `/v1/users/${user.id}${force}`);
   else await door.call('POST', `/v1/users/${user.id}/${action}${force}`);
-  const done = { disable: 'disabled; sessions have ended', enable: 'enabled', delete: 'deleted' }[action];
+  const done = { disable: 'disabled, and their sessions are closed', enable: 'enabled', delete: 'deleted' }[action];
   print({ id: user.id, action }, `${user.subject} is ${done}.`);
 }

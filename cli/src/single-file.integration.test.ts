@@ -117,26 +117,28 @@ test('what is wrong is told in a line and by the exit code', () => {
   for (const args of [[], ['rotate', 'account'], ['export']])
     expect(run(...args)).toMatchObject({ status: 2, stdout: expect.stringContaining('Usage:') });
   expect(run('status', '--nmespace', 'a').stderr).toBe(
-    "kubectl quorum: Unknown option '--nmespace'; kubectl quorum status --help lists the options\n",
+    "kubectl quorum: unknown option '--nmespace'. See kubectl quorum status --help\n",
   );
   expect(run('status').stderr).toContain('There is no kubeconfig');
   expect(run('audit', 'verify', 'none', '--public-key', '0x04').stderr).toMatch(
     /^kubectl quorum: not a public key[^\n]+\n$/,
   );
-  expect(run('checklist', '--output', 'pdf').stderr).toContain('--output pdf: write text, json, markdown, html');
+  expect(run('checklist', '--output', 'pdf').stderr).toContain(
+    '--output pdf: expected one of text, json, markdown, html',
+  );
 });
 
 test.each([
   ['checklist verify page --signer alpha-signer', 'must be given together'],
-  ['backup nightly -n demo-alpha --timeout soon', '--timeout soon: write a number of seconds'],
-  ['rollout status -o yaml', '--output yaml: write text, json'],
-  ['restore last', '--from PLACE is missing'],
+  ['backup nightly -n demo-alpha --timeout soon', '--timeout soon: expected a number of seconds'],
+  ['rollout status -o yaml', '--output yaml: expected one of text, json'],
+  ['restore last', '--from is required'],
   ['restore last --to --apply', '--to needs a value'],
-  ['signer session --password=secret', "Unknown option '--password';"],
-  ['logs -n demo verify --tail=-2', '--tail -2: write a number'],
-  ['relay --to alpha-signer', '--to alpha-signer: write HOST:PORT'],
-  ['relay --to alpha-signer:8443 --listen 99999', '--listen 99999: write the number of a port'],
-  ['signer users --token-file LICENSE', '--token-file LICENSE: no token is in it'],
+  ['signer session --password=secret', "unknown option '--password'."],
+  ['logs -n demo verify --tail=-2', '--tail -2: expected a number'],
+  ['relay --to alpha-signer', '--to alpha-signer: expected HOST:PORT'],
+  ['relay --to alpha-signer:8443 --listen 99999', '--listen 99999: expected a port number'],
+  ['signer users --token-file LICENSE', '--token-file LICENSE: the file does not contain a JWT'],
 ])('%s: it says what to write', (command, told) => {
   copyFileSync(join(root, 'LICENSE'), join(folder, 'LICENSE'));
   expect(run(...command.split(' '))).toMatchObject({ status: 1, stderr: expect.stringContaining(told) });

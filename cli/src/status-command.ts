@@ -8,13 +8,17 @@ import { isHealthy, renderStatus, unattended } from './status.ts';
 export const status: Runnable = command({
   name: 'status',
   usage: ['[CONSORTIUM] [options]'],
-  description: `Shows organizations, nodes, Tessera and signers, and each problem once with its runbook. The first lines warn when the status is stale: no operator is running, or it has not seen the latest spec. Guide: docs/status.md.
+  description: `Show the status of organizations, nodes, Tessera and signers. Each problem is listed once, with its runbook. The output starts with a warning if no operator is running or the operator has not observed the latest spec. See docs/status.md.
 
-Permissions: list on consortiums, quorumnodes, tesseranodes and hsmsigners; optionally on checklistreports, to detect a stale checklist. Resources that you cannot read are named and omitted.`,
+Permissions: list on consortiums, quorumnodes, tesseranodes and hsmsigners. With list on checklistreports, the command also detects a stale checklist. Resource types that you cannot list are reported and skipped.`,
+  examples: {
+    'Show all networks': '-A',
+    'Check one organization from a script': '-n demo-alpha --exit-code',
+  },
   arguments: '[consortium]',
   options: {
     ...namespaceOptions,
-    '--exit-code': 'exit with 1 if there is a problem, the status is stale, or -n selects nothing',
+    '--exit-code': 'Exit with 1 if there is a problem, the status is stale, or -n selects no resources',
     ...outputOption,
     ...clusterOptions,
   },

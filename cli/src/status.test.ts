@@ -62,7 +62,7 @@ function set(state: NetworkState, name: string, conditions: Condition[], fields:
   return state;
 }
 
-const problems = (state: NetworkState) => renderStatus(state, now).split('What is wrong, and why:\n')[1];
+const problems = (state: NetworkState) => renderStatus(state, now).split('Problems:\n')[1];
 
 function inNamespace(state: NetworkState, namespace: string): NetworkState {
   const only = <T extends { metadata: { namespace?: string } }>(all: readonly T[]) =>
@@ -101,7 +101,7 @@ describe('a healthy network', () => {
       SIGNER                   READY  TOKEN  ACCOUNTS
       demo-alpha/alpha-signer  yes    -      -
 
-      Nothing is wrong.
+      No problems found.
       "
     `);
   });
@@ -211,7 +211,7 @@ test('a node that does not answer has a recorded height, and no block age', () =
 test('a namespace shows its organization, and does not count the other validators as down', () => {
   const state = inNamespace(network(), 'demo-bravo');
   const text = renderStatus(state, now, undefined, undefined, ['demo-bravo']);
-  expect(text).toContain('1 of 1 shown here sealing; the network has 4 and needs 3');
+  expect(text).toContain('1 of 1 selected are sealing; the network has 4 and needs 3');
   expect(text + renderValidators(state, ['demo-bravo'])).not.toMatch(/alpha|does not exist/);
   expect(renderValidators(state, ['demo-bravo'])).toContain('4 validators declared, 3 needed');
   expect(renderStatus(inNamespace(network(), 'other'), now, undefined, undefined, ['other'])).toBe(
@@ -221,14 +221,16 @@ test('a namespace shows its organization, and does not count the other validator
 
 test('a repeated namespace counts once, and a list with commas is refused', () => {
   expect(namespacesOf({ namespace: ['a', 'a', ''], 'all-namespaces': false })).toEqual(['a']);
-  expect(() => namespacesOf({ namespace: ['a,b'], 'all-namespaces': false })).toThrow('repeat it for several');
+  expect(() => namespacesOf({ namespace: ['a,b'], 'all-namespaces': false })).toThrow('Repeat the option for several');
 });
 
 test('a missing permission is named, and the rest is shown', () => {
   const missing = [{ user: 'eve', verb: 'list', resource: 'consortiums', group: 'quorum-operator.io' }];
   const text = renderStatus({ ...network(), consortiums: [], missing }, now);
   expect(text).toContain('demo-alpha/alpha-validator');
-  expect(text).toContain('Not shown: eve lacks permission to list consortiums.quorum-operator.io in the whole cluster');
+  expect(text).toContain(
+    'Incomplete output: eve lacks permission to list consortiums.quorum-operator.io at the cluster scope',
+  );
   expect(text).toContain('--verb=list --resource=consortiums.quorum-operator.io');
 });
 
@@ -239,7 +241,7 @@ test('a network that no operator checks is not healthy, whatever its conditions 
   expect(isHealthy(state, now, fresh)).toBe(true);
   expect(isHealthy(state, now, old)).toBe(false);
   const text = renderStatus(state, now, old);
-  expect(text).toContain('Consortium demo: no operator has checked it for 3h');
+  expect(text).toContain('Consortium demo: the operator last updated the checklist 3h ago');
   expect(text).toContain('stale; 3h ago, 31 controls pass');
   expect(text).not.toContain('blocks are arriving');
   Object.assign(state.consortiums[0]!.spec, { suspend: true });

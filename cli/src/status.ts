@@ -44,7 +44,7 @@ export function renderStatus(
   namespaces: readonly string[] = [],
 ): string {
   const warning = freshness ? renderFreshness(freshness) : '';
-  const missing = state.missing.map((right) => `Not shown: ${tellRight(right)}\n`).join('');
+  const missing = state.missing.map((right) => `Incomplete output: ${tellRight(right)}\n`).join('');
   const networks = networksOf(state, checklists).map((one) => renderNetwork(one, { now, freshness, namespaces }));
   const nothing = noneFound(namespaces.length === 0 ? 'Consortium' : 'resources', namespaces);
   return `${warning}${networks.join('\n') + missing || nothing}`;
@@ -84,7 +84,7 @@ function overdue({ consortium, checklist }: Network, now: Date): Problem[] {
   if (!consortium || !checklist || consortium.spec.suspend === true || consortium.metadata.deletionTimestamp) return [];
   if (staleness(checklist, now) === undefined) return [];
   const since = age(new Date(checklist.generatedAt), now);
-  const text = `no operator has checked it for ${since}, so this status may be as old. Check the operator's pods and logs.`;
+  const text = `the operator last updated the checklist ${since} ago, so this status may be equally old. Check the operator's pods and logs.`;
   return [{ resources: [consortium], text, affects: [] }];
 }
 
@@ -189,10 +189,10 @@ function findings(network: Network, { now, freshness }: Context): string {
   const problems = allProblems(network, now);
   const fine =
     freshness && renderFreshness(freshness) !== ''
-      ? 'The stored status reports no fault, but is not known to be current.\n'
-      : 'Nothing is wrong.\n';
+      ? 'The stored status reports no problems, but it may be out of date.\n'
+      : 'No problems found.\n';
   return [
     ...section('Warnings:', warningsAbout(network.resources)),
-    ...(problems.length === 0 ? [fine] : section('What is wrong, and why:', problems)),
+    ...(problems.length === 0 ? [fine] : section('Problems:', problems)),
   ].join('\n');
 }

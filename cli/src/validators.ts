@@ -79,7 +79,7 @@ export function renderValidators(
   state: Pick<NetworkState, 'consortiums' | 'quorumNodes' | 'missing'>,
   namespaces: readonly string[] = [],
 ): string {
-  const missing = state.missing.map((right) => `Not shown: ${tellRight(right)}\n`).join('');
+  const missing = state.missing.map((right) => `Incomplete output: ${tellRight(right)}\n`).join('');
   if (state.consortiums.length === 0)
     return missing || noneFound(namespaces.length === 0 ? 'Consortium' : 'validators', namespaces);
   const word = (value: boolean | undefined) => (value === undefined ? '-' : value ? 'yes' : 'no');
@@ -89,7 +89,7 @@ export function renderValidators(
     const needed = Math.ceil((2 * declared) / 3);
     const sealing = rows.filter((row) => row.sealing === true && row.inSet !== false).length;
     return [
-      `Consortium ${consortium.metadata.name}: ${count(declared, 'validator')} declared, ${needed} needed; the network tolerates losing ${Math.floor((declared - 1) / 3)}. Sealing: ${sealing} of the ${rows.length} shown.`,
+      `Consortium ${consortium.metadata.name}: ${count(declared, 'validator')} declared, ${needed} needed; the network tolerates losing ${Math.floor((declared - 1) / 3)}. Sealing: ${sealing} of the ${rows.length} listed.`,
       '',
       table([
         ['ORGANIZATION', 'NODE', 'ADDRESS', 'DECLARED', 'IN SET', 'SEALING', 'PROBLEM'],
@@ -111,9 +111,12 @@ export function renderValidators(
 export const validators: Runnable = command({
   name: 'validators',
   usage: ['[CONSORTIUM] [options]'],
-  description: `Shows which validators are declared, which are in the chain's validator set, and which seal blocks. Guide: docs/validators.md.
+  description: `List the validators that are declared, that are in the chain's validator set, and that seal blocks. See docs/validators.md.
 
 Permissions: list on consortiums and quorumnodes.`,
+  examples: {
+    'List the validators of Consortium demo': 'demo',
+  },
   arguments: '[consortium]',
   options: { ...namespaceOptions, ...outputOption, ...clusterOptions },
   async run(values, [name]) {
@@ -131,7 +134,7 @@ Permissions: list on consortiums and quorumnodes.`,
         process.stderr.write(renderFreshness(freshness));
         process.stdout.write(`${JSON.stringify(rows, null, 2)}\n`);
         // a list has no place for it, and an empty one would say that there are none
-        for (const right of missing) console.error(`Not shown: ${tellRight(right)}`);
+        for (const right of missing) console.error(`Incomplete output: ${tellRight(right)}`);
       } else process.stdout.write(renderFreshness(freshness) + renderValidators({ ...state, missing }, namespaces));
       return 0;
     } finally {

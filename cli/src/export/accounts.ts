@@ -21,7 +21,7 @@ function parseLine(line: string, file: string): BlockLine {
   try {
     return JSON.parse(line) as BlockLine;
   } catch (cause) {
-    throw new Error(`${file} is damaged. kubectl quorum export verify lists all damaged files`, { cause });
+    throw new Error(`${file} is damaged. Run kubectl quorum export verify to list all damaged files`, { cause });
   }
 }
 

@@ -14,7 +14,7 @@ const FORKS = [
 export function besuGenesis(text: string): Json {
   const genesis = JSON.parse(text) as Json & { config: Json };
   const qbft = genesis.config.qbft as Json | undefined;
-  if (!qbft) throw new Error('Besu has no IBFT of this kind: a Besu genesis is made of a QBFT genesis only');
+  if (!qbft) throw new Error('only a QBFT genesis can be converted, because Besu does not support GoQuorum’s IBFT');
   const transitions = (genesis.config.transitions as Json[] | undefined) ?? [];
   const periods = transitions.filter(({ blockperiodseconds }) => blockperiodseconds !== undefined);
   const [size] = (genesis.config.maxCodeSizeConfig as { size: number }[] | undefined) ?? [];

@@ -43,7 +43,7 @@ export async function exportChain(
         for (const line of await fetchBlocks(source, start, Math.min(last, start + STEP - 1))) {
           if (line.block.parentHash !== tip)
             throw new Error(
-              `block ${Number(line.block.number)} does not follow ${tip}: the node has another chain than the export`,
+              `block ${Number(line.block.number)} is not a child of ${tip}. The node and the export are on different chains`,
             );
           tip = line.block.hash;
           lines.push(`${JSON.stringify(line)}\n`);
@@ -57,7 +57,7 @@ export async function exportChain(
     await mergeShort(folder, from, last);
     [number, hash] = [last, tip];
     await folder.reached({ number, hash });
-    tell(`blocks up to ${number} of ${to}`);
+    tell(`Exported ${number} of ${to} blocks`);
   }
 }
 
@@ -70,10 +70,12 @@ async function reached(source: Source, folder: ExportFolder): Promise<{ number: 
   const number = last?.to ?? 0;
   const block = await source.one<RpcBlock | null>('eth_getBlockByNumber', hex(number), false);
   if (!block)
-    throw new Error(`the node has no block ${number}, which the export has: it has not caught up, or is another chain`);
+    throw new Error(
+      `the export contains block ${number}, but the node does not. The node is still syncing or is on a different chain`,
+    );
   if (last && block.hash !== last.lastHash)
     throw new Error(
-      `block ${number} of the node is ${block.hash}, in the export it is ${last.lastHash}: another chain`,
+      `block ${number} is ${block.hash} on the node and ${last.lastHash} in the export. The node and the export are on different chains`,
     );
   return { number, hash: block.hash };
 }
@@ -92,7 +94,7 @@ async function fetchBlocks(source: Source, from: number, to: number): Promise<Bl
     numbers.map((number) => ({ method: 'eth_getBlockByNumber', params: [hex(number), true] })),
   );
   const calls = blocks.flatMap((block, index) => {
-    if (!block) throw new Error(`the node has no block ${from + index} any more`);
+    if (!block) throw new Error(`the node no longer has block ${from + index}`);
     return block.transactions.map(({ hash }) => ({ method: 'eth_getTransactionReceipt', params: [hash] }));
   });
   const receipts = await source.all<unknown>(calls);
@@ -101,7 +103,7 @@ async function fetchBlocks(source: Source, from: number, to: number): Promise<Bl
     const own = receipts.slice(next, next + block!.transactions.length);
     next += own.length;
     if (own.some((receipt) => receipt === null))
-      throw new Error(`block ${Number(block!.number)} has a transaction without receipt`);
+      throw new Error(`the node returned no receipt for a transaction in block ${Number(block!.number)}`);
     return { block: block!, receipts: own };
   });
 }

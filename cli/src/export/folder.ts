@@ -57,7 +57,7 @@ export class ExportFolder {
     const before = text === undefined ? undefined : parseManifest(text, path);
     if (before && (before.chainId !== chain.chainId || before.genesisHash !== chain.genesisHash)) {
       throw new Error(
-        `${path} holds an export of chain ${before.chainId} with block 0 ${before.genesisHash}; this one is ${chain.chainId}, ${chain.genesisHash}`,
+        `${path} contains an export of chain ${before.chainId} (genesis ${before.genesisHash}), but the node is on chain ${chain.chainId} (genesis ${chain.genesisHash}). Export into a new directory`,
       );
     }
     return new ExportFolder(path, chain, before);
@@ -143,7 +143,7 @@ function parseManifest(text: string, path: string): Manifest {
     manifestShape.parse(manifest);
     return manifest as Manifest;
   } catch (cause) {
-    throw new Error(`${join(path, MANIFEST)} is damaged. Copy the export again, or export into a new folder`, {
+    throw new Error(`${join(path, MANIFEST)} is damaged. Copy the export again, or export into a new directory`, {
       cause,
     });
   }
@@ -157,14 +157,14 @@ export async function verifyFolder(path: string): Promise<{ manifest: Manifest; 
     const file = join(path, name);
     const size = (await stat(file).catch(() => undefined))?.size;
     if (size === undefined) problems.push(`${name} is missing`);
-    else if (size !== bytes) problems.push(`${name} has ${size} bytes, not ${bytes}: it is damaged`);
-    else if ((await sha256Of(file)) !== sha256) problems.push(`${name} has another checksum: it is damaged`);
+    else if (size !== bytes) problems.push(`${name} is damaged: it has ${size} bytes, expected ${bytes}`);
+    else if ((await sha256Of(file)) !== sha256) problems.push(`${name} is damaged: its checksum does not match`);
     else if (name === PUBLIC_STATE || name === PRIVATE_STATE) problems.push(...(await checkState(file)));
   }
   const chain = manifest.files.filter(({ name }) => name.endsWith('.rlp')).sort((a, b) => a.from! - b.from!);
   let next = 1;
   for (const { name, from, to } of chain) {
-    if (from !== next) problems.push(`before ${name} blocks ${next} to ${(from ?? 0) - 1} are missing`);
+    if (from !== next) problems.push(`blocks ${next} to ${(from ?? 0) - 1} are missing before ${name}`);
     next = (to ?? 0) + 1;
   }
   return { manifest, problems };

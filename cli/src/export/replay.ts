@@ -26,13 +26,13 @@ export async function replay(path: string, { geth, datadir, tell }: ReplayOption
   const manifest = await readManifest(path);
   const folder = await ExportFolder.open(path, manifest);
   const block = manifest.head.number;
-  if (block === 0) throw new Error(`${path} has no blocks: export some first`);
+  if (block === 0) throw new Error(`${path} contains no blocks. Export at least one block before you replay`);
   const secret = await privateRoot(folder, block);
   const door = secret && (await openPayloadDoor(join(path, 'private.jsonl')));
   const run = (...args: string[]) => linesOf(geth, ['--datadir', resolve(datadir), ...args], door?.socket ?? 'ignore');
   try {
     for await (const _ of run('init', join(path, 'genesis.json')));
-    tell(`running the blocks up to ${block}`);
+    tell(`Replaying blocks up to ${block}`);
     const chain = folder.files.filter(({ name }) => name.endsWith('.rlp')).map(({ name }) => join(path, name));
     // As an archive it notes which slot is behind each hash.
     for await (const _ of run('--gcmode', 'archive', 'import', ...chain));
@@ -55,7 +55,9 @@ async function privateRoot({ path, files }: ExportFolder, head: number): Promise
   if (!files.some(({ name }) => name === 'private-root.json')) return undefined;
   const found = await json<PrivateRoot>(path, 'private-root.json');
   if (found.block === head) return found;
-  throw new Error(`payloads are there up to block ${found.block}, blocks up to ${head}: export with --private again`);
+  throw new Error(
+    `the export has blocks up to ${head}, but private payloads up to block ${found.block}. Run the export again with --private`,
+  );
 }
 
 /** As the last block has it, whose hash was compared when it was exported. */
@@ -93,7 +95,7 @@ async function* linesOf(geth: string, args: readonly string[], privateConfig: st
   try {
     yield* createInterface({ input: child.stdout });
     const code = await ended;
-    if (code !== 0) throw new Error(`${geth} ended with ${code}: ${complaint}`);
+    if (code !== 0) throw new Error(`${geth} exited with code ${code}: ${complaint}`);
   } finally {
     child.kill();
   }

@@ -54,10 +54,10 @@ export class Source {
         | { id: number; result?: T; error?: { code: number; message: string } }[]
         | { error?: { code: number; message: string } };
       if (!Array.isArray(replies))
-        throw new RpcFailure(batch[0]!.method, replies.error ?? { code: 0, message: 'no answer' });
+        throw new RpcFailure(batch[0]!.method, replies.error ?? { code: 0, message: 'no response' });
       for (const [id, { method }] of batch.entries()) {
         const reply = replies.find((one) => one.id === id);
-        if (reply?.error || !reply) throw new RpcFailure(method, reply?.error ?? { code: 0, message: 'no answer' });
+        if (reply?.error || !reply) throw new RpcFailure(method, reply?.error ?? { code: 0, message: 'no response' });
         answers.push(reply.result as T);
       }
     }
@@ -70,7 +70,7 @@ export class Source {
         const { status, body, retryAfter } = await this.#post(text);
         if (status === 200) return body;
         if (![429, 502, 503, 504].includes(status) || attempt === TRIES)
-          throw new Error(`${this.#door.url} answered with ${status}: ${body.slice(0, 300)}`);
+          throw new Error(`${this.#door.url} returned HTTP ${status}: ${body.slice(0, 300)}`);
         await sleep(Math.min(retryAfter ?? 2 ** attempt, 30) * 1000);
       } catch (error) {
         const code = (error as NodeJS.ErrnoException).code ?? '';
@@ -105,7 +105,7 @@ export class Source {
         }
       });
       outgoing.setTimeout(60_000, () =>
-        outgoing.destroy(Object.assign(new Error('no answer within 60 s'), { code: 'ETIMEDOUT' })),
+        outgoing.destroy(Object.assign(new Error('no response within 60 s'), { code: 'ETIMEDOUT' })),
       );
       outgoing.on('error', reject);
       outgoing.end(text);

@@ -47,7 +47,7 @@ const write = (dumped: readonly DumpedAccount[]) =>
   folder.write(PRIVATE_STATE, stateLines({ block: 5, root }, each(dumped)));
 
 it('is written when it has the root of the exported node, and is not when a contract is missing or has other storage', async () => {
-  await expect(write(accounts.slice(1))).rejects.toThrow(`at the exported node it had ${root}`);
+  await expect(write(accounts.slice(1))).rejects.toThrow(`but the exported node had ${root}`);
   const [parent, ...others] = accounts;
   await expect(write([{ ...parent!, storage: {} }, ...others])).rejects.toThrow('has root');
   expect(folder.files).toEqual([]);
@@ -59,7 +59,7 @@ it('is told from one that was changed together with its checksum', async () => {
   await write(accounts);
   const changed = readFileSync(join(path, PRIVATE_STATE), 'utf8').replace(toBeHex(7, 32), toBeHex(8, 32));
   await folder.write(PRIVATE_STATE, [changed]);
-  expect((await verifyFolder(path)).problems).toEqual([expect.stringContaining(`not ${root}`)]);
+  expect((await verifyFolder(path)).problems).toEqual([expect.stringContaining(`expected ${root}`)]);
 });
 
 it('reckons roots of storage as nodes do', async () => {
@@ -124,7 +124,7 @@ function standIn(dumped: readonly DumpedAccount[]): string {
 it('is that of every account and contract, also where no payloads were exported', async () => {
   const options = { geth: standIn(accounts), datadir: join(path, 'data'), tell: () => undefined };
   await folder.reached({ number: 0, hash: '0x00' });
-  await expect(replay(path, options)).rejects.toThrow('has no blocks');
+  await expect(replay(path, options)).rejects.toThrow('contains no blocks');
   const line = JSON.stringify({ block: { number: '0x5', stateRoot: root, transactions: [] }, receipts: [] });
   await folder.write('blocks-0000000001-0000000004.jsonl', ['not read: a chain is long'], () => ({ from: 1, to: 4 }));
   await folder.write('blocks-0000000005-0000000005.jsonl', [line], () => ({ from: 5, to: 5 }));
@@ -143,7 +143,7 @@ it('says what a replay lacks', async () => {
   await folder.write('private.jsonl', []);
   const tell = (block: number) => folder.write('private-root.json', [JSON.stringify({ block, root })]);
   await tell(4);
-  await expect(replay(path, options)).rejects.toThrow('payloads are there up to block 4, blocks up to 5');
+  await expect(replay(path, options)).rejects.toThrow('blocks up to 5, but private payloads up to block 4');
   await tell(5);
   await expect(replay(path, options)).rejects.toThrow('ENOENT');
 });

@@ -34,7 +34,7 @@ export async function* stateLines(head: Head, accounts: AsyncIterable<DumpedAcco
   }
   const root = trieRoot(leaves);
   if (root !== head.root)
-    throw new Error(`the state at block ${head.block} has root ${root}, at the exported node it had ${head.root}`);
+    throw new Error(`the state at block ${head.block} has root ${root}, but the exported node had ${head.root}`);
 }
 
 /** Reckons the root of the file again. @returns what is wrong with it */
@@ -46,7 +46,7 @@ export async function checkState(file: string): Promise<string[]> {
     else leaves.push(accountLeaf(JSON.parse(line) as StateAccount));
   }
   const root = trieRoot(leaves);
-  return root === head?.root ? [] : [`${basename(file)} has root ${root}, not ${head?.root}`];
+  return root === head?.root ? [] : [`${basename(file)} has state root ${root}, expected ${head?.root}`];
 }
 
 /** Nonce and balance as quantities, values in 32 bytes: as the `alloc` of a genesis takes them. */

@@ -282,8 +282,8 @@ describe('output', () => {
   test.each([
     [401, 'give --token-file or --header-file'],
     [302, 'HTTP 302'],
-    [503, 'try again'],
-    [200, 'the answer is not JSON-RPC'],
+    [503, 'Try again'],
+    [200, 'the response is not JSON-RPC'],
   ])('HTTP %i is explained without the credentials', async (status, explanation) => {
     const { url } = await standInNode({ status });
     const failure = await runPlan('--rpc', url.replace('//', '//user:s3cret@'), '--out', out).catch(String);

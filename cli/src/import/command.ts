@@ -8,19 +8,27 @@ import { writeManifests } from './write-manifests.ts';
 
 const DEVELOPMENT = warning(
   'environment',
-  'The manifests use environment Development, which cannot be changed later. For Production, give --image NAME@sha256:DIGEST.',
+  'The manifests use environment Development, which cannot be changed later. For Production, pass --image NAME@sha256:DIGEST.',
 );
 
 export const importCommand: Runnable = command({
   name: 'import',
   usage: ['plan --rpc URL [--rpc URL ...] --out DIRECTORY [options]'],
-  description: `Checks whether a running GoQuorum network can move to the operator. It only reads from the nodes and needs no cluster or permissions. ADDRESS is the address of a node key, as istanbul_nodeAddress returns it. Guide: docs/import.md.`,
+  description: `Check whether a running GoQuorum network can be migrated to the operator, and write the manifests. The command only reads from the nodes. See docs/import.md.
+
+ADDRESS is the address of a node key, as returned by istanbul_nodeAddress.
+
+Permissions: none. The command does not connect to a cluster.`,
+  examples: {
+    'Plan the import from one node and the genesis file':
+      'plan --rpc https://node1.example.com:8545 --genesis genesis.json --out ./manifests',
+  },
   arguments: '<action>',
-  actions: { plan: 'write the manifests and list the steps; exit with 1 if the move is blocked or the check fails' },
+  actions: { plan: 'Write the manifests and list the steps. Exits with 1 if the move is blocked or the check fails.' },
   options: importOptions,
   async run(values, [action]) {
     if (action !== 'plan' || values.rpc.length === 0 || !values.out)
-      throw new Error('write kubectl quorum import plan --rpc URL --out DIRECTORY');
+      throw new Error('usage: kubectl quorum import plan --rpc URL --out DIRECTORY');
     const options = await planOptions(values);
     const endpoints = await rpcEndpoints(values);
     const now = Date.now() / 1000;

@@ -17,30 +17,36 @@ import type { PlanOptions } from './plan.ts';
 import type { RpcEndpoint } from './rpc.ts';
 
 export const importOptions = {
-  '--rpc <URL>': ['HTTP(S) JSON-RPC of each of your nodes; APIs: eth (required), net, web3, admin, istanbul', []],
-  '--genesis <FILE>': "the network's genesis.json; default: rebuilt from the admin and debug APIs",
+  '--rpc <URL>': [
+    'HTTP(S) JSON-RPC URL of one of your nodes. Uses the APIs eth (required), net, web3, admin and istanbul',
+    [],
+  ],
+  '--genesis <FILE>': "The network's genesis.json. Default: rebuilt from the admin and debug APIs",
   '--command-line <FILE>':
-    'how the first --rpc node is started: /proc/PID/cmdline, a shell script or a list of arguments. Use a validator. Its settings apply to all moved nodes',
-  '--static-nodes <FILE>': ['static-nodes.json or permissioned-nodes.json, for peers that RPC does not show', []],
-  '--token-file <FILE>': 'bearer token for every --rpc URL',
-  '--header-file <FILE>': 'HTTP headers for every --rpc URL, one "Name: value" per line',
-  '--ca-file <FILE>': 'CA certificate of https URLs, PEM',
-  '--out <DIRECTORY>': 'where to write the manifests; only unedited files of an earlier run are replaced',
-  '--name <CONSORTIUM>': ['name of the Consortium', 'imported'],
-  '--organization <NAME>': ['your organization; the namespace is CONSORTIUM-NAME', 'main'],
-  '--environment <ENVIRONMENT>': 'Development or Production; default: Production with --image, otherwise Development',
-  '--image <IMAGE>': 'GoQuorum image; Production requires a digest',
-  '--data-path <PATH>': "geth's data directory inside each volume; default: the root",
-  '--move <ADDRESS>': ['move only these nodes instead of all validators and all --rpc nodes', []],
-  '--stay <ADDRESS[=ORG]>': ['leave this node with another member; ORG defaults to other-members', []],
-  '--node-name <ADDRESS=NAME>': ['name of its QuorumNode instead of the role and the start of the address', []],
+    'Command line of the first --rpc node, as /proc/PID/cmdline, a shell script or a list of arguments. Use a validator. Its settings apply to all moved nodes',
+  '--static-nodes <FILE>': [
+    'A static-nodes.json or permissioned-nodes.json file, for peers that RPC does not report',
+    [],
+  ],
+  '--token-file <FILE>': 'File with a bearer token for every --rpc URL',
+  '--header-file <FILE>': 'File with HTTP headers for every --rpc URL, one "Name: value" per line',
+  '--ca-file <FILE>': 'PEM file with the CA certificate for https:// URLs',
+  '--out <DIRECTORY>': 'Directory to write the manifests to. Only unedited files from an earlier run are replaced',
+  '--name <CONSORTIUM>': ['Name of the Consortium', 'imported'],
+  '--organization <NAME>': ['Name of your organization. Its namespace is CONSORTIUM-NAME', 'main'],
+  '--environment <ENVIRONMENT>': 'Development or Production. Default: Production with --image, otherwise Development',
+  '--image <IMAGE>': 'GoQuorum image. Production requires a digest',
+  '--data-path <PATH>': "Path of the geth data directory inside each volume. Default: the volume's root",
+  '--move <ADDRESS>': ['Move this node. Default: all validators and all --rpc nodes', []],
+  '--stay <ADDRESS[=ORG]>': ['Leave this node with another member organization. ORG defaults to other-members', []],
+  '--node-name <ADDRESS=NAME>': ["Name of this node's QuorumNode. Default: its role and the start of its address", []],
   '--tessera <ADDRESS=NAME>': [
-    `TesseraNode that replaces this member's Tessera; "none" moves the node without one`,
+    'TesseraNode that replaces this member\'s Tessera. Use "none" to move the node without Tessera',
     [],
   ],
   '--peer <ADDRESS=HOST:PORT>': ['P2P address at which the cluster reaches an old node, or an enode URL', []],
-  '--peer-host <HOST>': 'replaces 127.0.0.1 and 0.0.0.0 in enodes',
-  '--cidr <RANGE>': ['address range of the old nodes, in addition to the addresses found', []],
+  '--peer-host <HOST>': 'Host that replaces 127.0.0.1 and 0.0.0.0 in enode URLs',
+  '--cidr <RANGE>': ['Address range of the old nodes, in addition to the discovered addresses', []],
   ...outputOption,
 } as const;
 
@@ -73,9 +79,9 @@ export async function planOptions(values: Values): Promise<PlanOptions> {
     'Production',
   ]);
   if (environment === 'Production' && !image?.includes('@sha256:'))
-    throw new Error('Production requires --image NAME@sha256:DIGEST; to try it out, give --environment Development');
+    throw new Error('Production requires --image NAME@sha256:DIGEST. For a test, pass --environment Development');
   if (/^kube(-|$)/.test(values.name))
-    throw new Error('--name would give a kube-* namespace, which Kubernetes reserves');
+    throw new Error('--name would result in a kube-* namespace, which Kubernetes reserves');
   const commandLineFile = values['command-line'];
   const commandLine = commandLineFile ? parseCommandLine(await readText('command-line', commandLineFile)) : undefined;
   if (commandLineFile && !commandLine) throw new Error(`--command-line ${commandLineFile} contains no geth command`);

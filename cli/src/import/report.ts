@@ -65,7 +65,7 @@ export function renderReport({ canMove, blockers, warnings, unseen, files, nodes
       : 'The move is blocked. No manifests were written.',
     ...section('Blockers', blockers),
     ...section('Warnings', warnings),
-    ...section('Not seen or inferred', unseen),
+    ...section('Not checked, or inferred', unseen),
     ...(canMove ? [table([['NODE', 'ROLE', 'ADDRESS', 'MANIFEST'], ...rows]).trimEnd()] : []),
     ...steps.map(({ title, instructions, commands }, index) =>
       [

@@ -34,7 +34,7 @@ export async function call(endpoint: RpcEndpoint, method: string, params: readon
       throw new Error(`${method} at ${endpoint.url.origin} failed (${cause}); check ${hint}`);
     },
   );
-  if (status === 429 || status >= 500) throw new Error(`${endpoint.url.origin} answered HTTP ${status}; try again`);
+  if (status === 429 || status >= 500) throw new Error(`${endpoint.url.origin} returned HTTP ${status}. Try again`);
   if (status === 401 || status === 403)
     return { reason: `HTTP ${status}; give --token-file or --header-file, or check geth's --http.vhosts` };
   if (status !== 200) return { reason: `HTTP ${status}` };
@@ -42,7 +42,7 @@ export async function call(endpoint: RpcEndpoint, method: string, params: readon
     const { result, error } = reply.parse(JSON.parse(body));
     return error ? { reason: `JSON-RPC error ${error.code}`, message: error.message } : { result };
   } catch {
-    return { reason: 'the answer is not JSON-RPC' };
+    return { reason: 'the response is not JSON-RPC' };
   }
 }
 

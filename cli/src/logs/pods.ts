@@ -38,8 +38,8 @@ export async function sourcesOf(client: KubeClient, target: Target): Promise<Sou
   const there = [...new Set(sources.map((source) => source.container))].join(', ');
   throw new Error(
     sources.length === 0
-      ? `no pod is meant by this (${selector}${namespace === undefined ? '' : ` in namespace ${namespace}`})`
-      : `no container is called ${container}; there are ${there}`,
+      ? `no pod with a started container matches selector ${selector}${namespace === undefined ? '' : ` in namespace ${namespace}`}`
+      : `container ${container} was not found. Available containers: ${there}`,
   );
 }
 

@@ -2,21 +2,29 @@ import type { LogReport } from '@quorum-operator/common/formats/logs/verify.ts';
 import { type SealReport, verifyLogs } from '@quorum-operator/common/formats/logs/verify-files.ts';
 import { command, type Runnable } from '../command-line.ts';
 import { outputOption } from '../options.ts';
+import { count } from '../table.ts';
 
 export const verifyCommand: Runnable = command({
   name: 'logs verify',
-  summary: 'verify exported logs offline',
+  summary: 'Verify exported logs offline',
   usage: ['PATH… --public-key 0x04…'],
-  description: `Verifies exported logs offline. Exits with 1 if it finds a fault. PATH is an export folder or a file of lines, either raw or from a collector (with the line in "message" or "log"). Give files in order.`,
+  description: `Verify exported logs offline. Exits with 1 if verification fails.
+
+PATH is an export directory or a log file. A file can contain raw lines, or collector records with the line in a "message" or "log" field. Pass files in chronological order.`,
+  examples: {
+    'Verify an export with a public key that you recorded earlier': './logs --public-key "$PUBLIC_KEY"',
+  },
   arguments: '<paths...>',
   options: {
-    '--public-key <KEY>': ['key that signs checkpoints or exports: 0x04 and 128 hex digits', []],
-    '--from-middle': 'the files begin in the middle of a log; earlier lines are not required',
+    '--public-key <KEY>': ['Public key that signs checkpoints or exports, as 0x04 and 128 hex digits', []],
+    '--from-middle': 'Accept files that begin in the middle of a log',
     ...outputOption,
   },
   async run(values, paths) {
     if (values['public-key'].length === 0) {
-      throw new Error('logs verify needs --public-key 0x04…: of the key that signs, noted when you trusted it');
+      throw new Error(
+        'logs verify needs --public-key. Pass the public signing key (0x04…) that you recorded while you trusted it',
+      );
     }
     const report = await verifyLogs(paths, {
       publicKeys: values['public-key'],
@@ -33,13 +41,13 @@ function renderLogs(report: LogReport & SealReport): string {
   const chained = lines - unchained;
   const covered = writers.filter((writer) => writer.covered > 0).length;
   const text = [
-    `${lines} lines: ${chained} in chains of ${writers.length} writers, ${unchained} of programs without a chain, ${repeated} there twice`,
-    `${checkpoints} checkpoints; ${covered} of ${writers.length} writers are covered by one`,
+    `${count(lines, 'line')}: ${chained} hash-chained by ${count(writers.length, 'writer')}, ${unchained} from programs without a hash chain, ${repeated} duplicated`,
+    `${count(checkpoints, 'checkpoint')}, covering ${covered} of ${count(writers.length, 'writer')}`,
   ];
-  if (segments > 0) text.push(`${segments} sealed pieces, ${removed} of them not kept any more`);
-  if (faultsTotal === 0) text.push('Nothing is wrong.');
+  if (segments > 0) text.push(`${count(segments, 'sealed segment')}, ${removed} removed after the retention period`);
+  if (faultsTotal === 0) text.push('No problems found.');
   else {
-    text.push(`What is wrong (${faultsTotal}):`);
+    text.push(`Problems (${faultsTotal}):`);
     for (const { file, line, writer, sequence, what } of faults) {
       text.push(`  ${file}:${line}${writer === undefined ? '' : `, ${writer} line ${sequence}`}: ${what}`);
     }

@@ -13,17 +13,18 @@ const DEFAULT_PORT = 8545;
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 const options = {
-  '--signer <NAME>': "use this HsmSigner's gateways; default: a signer in the namespace, or else a node",
-  '--node <NAME>': "use this QuorumNode's gateway",
+  '--signer <NAME>': 'Use the gateways of this HsmSigner. Default: a signer in the namespace, or else a node',
+  '--node <NAME>': 'Use the gateway of this QuorumNode',
   ...tokenOptions,
-  '--password-file <FILE>': 'your password; - reads standard input; default: prompt at the terminal',
-  '--session-file <FILE>': 'secret of an open session, instead of the password; read again for every signature',
-  '--read-only': 'ask for no password, and refuse to sign or send transactions',
-  '--port <PORT>': `port on 127.0.0.1, or 0 for any; default: ${DEFAULT_PORT}, or any if that is taken`,
-  '--secret-file <FILE>': "keep the URL's secret here, so that the URL is the same at each start",
-  '--url-file <FILE>': 'also write the URL to this file, which is removed on exit',
-  '--allow-origin <ORIGIN>': ['accept requests from this web page or browser extension', []],
-  '--shapes <SHAPES>': { help: 'format of errors and of eth_signTransaction', choices: ['geth', 'gateway'] },
+  '--password-file <FILE>': 'File that contains your password, or - for standard input. Default: prompt for it',
+  '--session-file <FILE>':
+    'File that contains a session secret to use instead of the password. It is read again for every signature',
+  '--read-only': 'Do not prompt for a password, and refuse to sign or send transactions',
+  '--port <PORT>': `Port on 127.0.0.1, or 0 for any free port. Default: ${DEFAULT_PORT}, or any free port if that is in use`,
+  '--secret-file <FILE>': "Store the URL's secret in this file, so that the URL stays the same across restarts",
+  '--url-file <FILE>': 'Also write the URL to this file, which is removed on exit',
+  '--allow-origin <ORIGIN>': ['Accept requests from this web page or browser extension', []],
+  '--shapes <SHAPES>': { help: 'Format of errors and of eth_signTransaction results', choices: ['geth', 'gateway'] },
   ...routeOptions,
 } as const;
 
@@ -36,9 +37,13 @@ export const proxy: Runnable = command({
   usage: ['--token-file FILE', '--token-command COMMAND', '--oidc-issuer URL --oidc-client-id ID'].map(
     (source) => `-n NS ${source} [options]`,
   ),
-  description: `Serves plain JSON-RPC, WebSocket and REST on loopback, for any Ethereum tool. It adds TLS, your token and a session, and renews them. Without a password it cannot sign.
+  description: `Run a local proxy that serves plain JSON-RPC, WebSocket and REST to any Ethereum tool. The proxy adds TLS, your JWT and a session to each request, and renews the JWT and the session. It cannot sign without a password or a session.
 
-It prints its URL on standard output and runs until it is stopped. The URL contains a secret: whoever has it can sign as you.`,
+The proxy prints its URL to standard output and runs until stopped. The URL contains a secret. Anyone who has the URL can sign as you.`,
+  examples: {
+    'Start a proxy that can sign, and enter your password at the prompt': '-n demo-alpha --token-file token.jwt',
+    'Start a read-only proxy on any free port': '-n demo-alpha --token-file token.jwt --read-only --port 0',
+  },
   options,
   async run(values) {
     const local = await localOptions(values);
@@ -70,9 +75,9 @@ It prints its URL on standard output and runs until it is stopped. The URL conta
 async function localOptions(values: Values): Promise<Omit<ProxyOptions, 'gateway' | 'token'>> {
   const { port = `${DEFAULT_PORT}`, 'secret-file': secretFile, 'url-file': urlFile, 'read-only': readOnly } = values;
   if (!/^\d{1,5}$/.test(port) || Number(port) > 65_535)
-    throw new Error(`--port ${port}: write a number from 0 to 65535`);
+    throw new Error(`--port ${port}: expected a number from 0 to 65535`);
   if ([values['password-file'], values['session-file'], readOnly].filter(Boolean).length > 1) {
-    throw new Error('give only one of --password-file, --session-file and --read-only');
+    throw new Error('specify only one of --password-file, --session-file and --read-only');
   }
   checkRouteValues(values);
   const origins = values['allow-origin'].map(originOf);

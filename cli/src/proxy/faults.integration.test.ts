@@ -157,7 +157,7 @@ test('a gateway without the geth path is asked at /, and its advice is moved int
     (response) => refuse(response, rateLimited(3, 'subject')),
   );
   const denied = await ask(url, rpc('eth_call', [], 5));
-  const error = { code: -32001, message: expect.stringContaining('Ask your token issuer') };
+  const error = { code: -32001, message: expect.stringContaining('from your token issuer') };
   expect([denied.status, denied.json]).toEqual([200, { jsonrpc: '2.0', id: 5, error }]);
   expect((await ask(url, rpc('eth_call'))).status).toBe(429);
   expect(gateway.seen.at(-1)!.target).toBe('POST /');
@@ -223,15 +223,15 @@ test('a secret file gives the same secret at each start', async () => {
 });
 
 test.each([
-  [[], 'give one of --token-file'],
-  [['--token-file', 'a', '--token-command', 'b'], 'give one of --token-file'],
+  [[], 'specify one of --token-file'],
+  [['--token-file', 'a', '--token-command', 'b'], 'specify one of --token-file'],
   [['--oidc-client-id', 'a'], 'needs both'],
   [['--oidc-client-id', 'a', '--oidc-issuer', 'login'], 'https:// URL'],
   [['--port', '65536'], '--port 65536'],
   [['--read-only', '--password-file', 'a'], 'only one of'],
   [['--secret-file', file('short', 'short')], '32 to 200'],
-  [['--url-file', file('notes', 'my notes')], 'Name a new file'],
-  [['--token-file', 'eyJhbGc.eyJzdWI.c2ln'], 'takes a file, not the token'],
+  [['--url-file', file('notes', 'my notes')], 'Specify a new file'],
+  [['--token-file', 'eyJhbGc.eyJzdWI.c2ln'], 'expects a file, not the token'],
 ])('wrong options are refused before any request (case %#)', async (args, problem) => {
   const gateway = await startStandInGateway(pki);
   onTestFinished(gateway.close);

@@ -19,7 +19,7 @@ export async function keptSecret(file: string): Promise<string> {
   const secret = asciiText(await readFile(file).catch(fail));
   if (/^[\w-]{32,200}$/.test(secret)) return secret;
   throw new Error(
-    `--secret-file ${file}: expected 32 to 200 letters, digits, - or _. Name a new file to get a random secret.`,
+    `--secret-file ${file}: expected 32 to 200 letters, digits, - or _. Specify a new file to get a random secret.`,
   );
 }
 
@@ -40,7 +40,7 @@ export async function removeUrl(file: string): Promise<void> {
   const found = await lstat(file).catch(() => undefined);
   if (found === undefined) return;
   if (!found.isFile() || !/^(http:\/\/127\.0\.0\.1:\S+)?\s*$/.test(await readFile(file, 'utf8'))) {
-    throw new Error(`--url-file ${file} exists and does not hold a proxy's URL. Name a new file.`);
+    throw new Error(`--url-file ${file} exists and does not contain a proxy URL. Specify a new file.`);
   }
   await rm(file, { force: true });
 }
@@ -49,7 +49,7 @@ export async function readSession(file: string): Promise<string> {
   const secret = asciiText(await readFile(file).catch(fileError('--session-file', file)));
   if (/^[\w-]{20,200}$/.test(secret)) return secret;
   throw new Error(
-    `--session-file ${file} holds no session. Write one with kubectl quorum signer session --secret-file.`,
+    `--session-file ${file} contains no session secret. Write one with kubectl quorum signer session --secret-file.`,
   );
 }
 

@@ -58,7 +58,7 @@ export async function forwardCalls(upstream: Upstream, message: Message, idempot
     // The gateway binds the key to each call's position in the batch.
     if (idempotencyKey !== undefined && again.length < calls.length) {
       throw new Error(
-        'the session had ended, and the proxy has opened another. Send the batch again with the same key.',
+        'the session was no longer valid, and the proxy has opened a new one. Send the batch again with the same key.',
       );
     }
     return (await exchange(gateway, { batch, calls: again }, renewed, idempotencyKey)).texts;

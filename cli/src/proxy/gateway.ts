@@ -143,7 +143,7 @@ async function replyOf(response: IncomingMessage): Promise<Reply> {
 export function refusalOf({ status, text }: Reply): ProxyError {
   const problem = (jsonIn(text) ?? {}) as { title?: string; code?: number; reason?: string; action?: string };
   const {
-    title = `the answer (HTTP ${status}) is not a gateway's; the request may have been executed. Check --url`,
+    title = `the response (HTTP ${status}) did not come from a gateway. The request may have been executed. Check --url`,
     code = -32000,
   } = problem;
   const error = errorIn(text) ?? { code, message: title, data: problem };
@@ -157,7 +157,7 @@ function unreachable({ message }: Error): ProxyError {
 
 function lost({ message }: Error): ProxyError {
   return new ProxyError(
-    `the proxy got no answer from the gateway (${message}); the request may have been executed. ` +
+    `the proxy got no response from the gateway (${message}). The request may have been executed. ` +
       "Before you repeat a transaction, check the account's transactions or give its nonce.",
   );
 }

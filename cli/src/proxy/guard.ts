@@ -35,13 +35,14 @@ export function admit({ url = '', headers }: Request, { port, secret, origins }:
   const [, given = '', rest = ''] = /^\/([^/?]*)(.*)$/.exec(url) ?? [];
   if (timingSafeEqual(digest(given), digest(secret))) return rest;
   throw forbidden(
-    "the URL's secret is missing or wrong. Use the whole URL that kubectl quorum proxy printed; it changes at each start unless you give --secret-file.",
+    "the URL's secret is missing or wrong. Use the whole URL that kubectl quorum proxy printed. It changes at each start unless you pass --secret-file.",
   );
 }
 
 /** The value of `--allow-origin` as a browser sends it. @throws Error for a wildcard, `null`, or a URL with a path */
 export function originOf(text: string): string {
   const [, origin] = /^([a-z][a-z0-9+.-]*:\/\/[^/*?#@\s]+)\/?$/.exec(text.toLowerCase()) ?? [];
-  if (origin === undefined) throw new Error(`--allow-origin ${text}: write one origin, such as http://localhost:3000`);
+  if (origin === undefined)
+    throw new Error(`--allow-origin ${text}: expected one origin, such as http://localhost:3000`);
   return origin;
 }

@@ -74,7 +74,7 @@ async function discover({ issuer, clientId, clientSecret }: OidcSettings): Promi
   const url = URL.canParse(issuer) ? new URL(issuer) : undefined;
   const plain = url?.protocol === 'http:' && ['127.0.0.1', '[::1]', 'localhost'].includes(url.hostname);
   if (url === undefined || (url.protocol !== 'https:' && !plain)) {
-    throw new Error(`--oidc-issuer ${issuer}: write the issuer's https:// URL`);
+    throw new Error(`--oidc-issuer ${issuer}: expected the issuer's https:// URL`);
   }
   const provider = await client
     .discovery(url, clientId, clientSecret, undefined, { execute: plain ? [client.allowInsecureRequests] : [] })

@@ -16,7 +16,7 @@ export function fileTokens(file: string): TokenSource {
       if (last !== undefined && Date.now() < expiryOf(last)) return last;
       const problem = (error as NodeJS.ErrnoException).code ?? messageOf(error);
       // A token that was given in place of a file name must not be printed.
-      const name = tokenIn(file) !== undefined && file.startsWith('eyJ') ? 'takes a file, not the token' : file;
+      const name = tokenIn(file) !== undefined && file.startsWith('eyJ') ? 'expects a file, not the token' : file;
       throw new Error(`--token-file ${name}: ${problem}. Write a current token to the file.`);
     }
   };

@@ -7,13 +7,13 @@ import { runTokenCommand, wordsOf } from './token-command.ts';
 import { fileTokens } from './token-file.ts';
 
 export const tokenOptions = {
-  '--token-file <FILE>': 'file with your JWT; read again for every request',
-  '--token-command <COMMAND>': 'program that prints a JWT or an ExecCredential; runs without a shell',
-  '--oidc-issuer <URL>': 'log in at this OpenID provider with a device code',
-  '--oidc-client-id <ID>': 'client at that provider',
-  '--oidc-client-secret-file <FILE>': 'secret of that client, unless it is a public client',
-  '--oidc-scope <SCOPES>': ['scopes to request', 'openid offline_access'],
-  '--oidc-parameter <NAME=VALUE>': ['parameter of the login, such as audience or resource', []],
+  '--token-file <FILE>': 'File that contains your JWT. It is read again for every request',
+  '--token-command <COMMAND>': 'Command that prints a JWT or an ExecCredential. It runs without a shell',
+  '--oidc-issuer <URL>': 'Log in at this OpenID provider with a device code',
+  '--oidc-client-id <ID>': 'Client ID at the OpenID provider',
+  '--oidc-client-secret-file <FILE>': 'File that contains the client secret. Omit it for a public client',
+  '--oidc-scope <SCOPES>': ['Scopes to request', 'openid offline_access'],
+  '--oidc-parameter <NAME=VALUE>': ['Additional login parameter, such as audience or resource', []],
 } as const;
 
 /** @param signal stops a login or a command @throws Error unless the options name exactly one source */
@@ -24,7 +24,7 @@ export async function tokenSourceOf(
 ): Promise<TokenSource> {
   const { 'token-file': file, 'token-command': line, 'oidc-issuer': issuer, 'oidc-client-id': clientId } = values;
   if ([file, line, issuer ?? clientId].filter((source) => source !== undefined).length !== 1) {
-    throw new Error('give one of --token-file, --token-command and --oidc-issuer');
+    throw new Error('specify one of --token-file, --token-command and --oidc-issuer');
   }
   if (file !== undefined) return fileTokens(file);
   if (line !== undefined) {
@@ -42,6 +42,6 @@ export async function tokenSourceOf(
 
 function nameAndValue(text: string): [string, string] {
   const [, name, value] = /^([^=]+)=(.*)$/s.exec(text) ?? [];
-  if (name === undefined) throw new Error('--oidc-parameter: write NAME=VALUE, such as audience=quorum');
+  if (name === undefined) throw new Error('--oidc-parameter: expected NAME=VALUE, such as audience=quorum');
   return [name, value!];
 }

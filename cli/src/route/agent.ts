@@ -58,7 +58,7 @@ export class GatewayAgent extends Agent {
 export async function handshake(stream: Duplex, ca: string, name: string, timeoutMs = CONNECT_MS): Promise<TLSSocket> {
   const socket = connectTls({ socket: stream, ca, host: name, ...(isIP(name) ? {} : { servername: name }) });
   const timer = setTimeout(
-    () => socket.destroy(failure(`no answer within ${timeoutMs / 1000} s`, 'ETIMEDOUT')),
+    () => socket.destroy(failure(`no response within ${timeoutMs / 1000} s`, 'ETIMEDOUT')),
     timeoutMs,
   );
   try {
@@ -104,8 +104,8 @@ export async function connectDirectly(
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     const advice = isCertificateError(error)
-      ? 'Its certificate is not signed by the CA of --ca-file (ConfigMap organization-ca), or is for another name: give that as --tls-server-name.'
-      : 'Gateways admit only the pods in spec.rpc.clients. With -n NAMESPACE and without --url, this command sets up its own route; for a permanent one see kubectl quorum relay --help.';
+      ? 'Its certificate is not signed by the CA of --ca-file (ConfigMap organization-ca), or was issued for a different name. Pass that name as --tls-server-name.'
+      : 'Gateways admit only the pods in spec.rpc.clients. With -n NAMESPACE and without --url, this command starts a temporary relay. For a permanent relay, see kubectl quorum relay --help.';
     throw failure(`${url} cannot be reached: ${message || code}. ${advice}`, code, error);
   }
 }

@@ -71,8 +71,18 @@ test.each<Case<string[]>>([
 test.each<Case<string>>([
   ['an empty namespace', [], {}, 'namespace org has no QuorumNode or HsmSigner'],
   ['no signer', [member('x')], {}, 'namespace org has no HsmSigner'],
-  ['two signers', [signer, resource('HsmSigner', 'other', [])], {}, 'HsmSigners signer, other; give --signer NAME'],
-  ['an unknown name', [validator(), member()], { node: 'c' }, 'no QuorumNode c in namespace org; it has: a, b'],
+  [
+    'two signers',
+    [signer, resource('HsmSigner', 'other', [])],
+    {},
+    'HsmSigners signer, other. Select one with --signer NAME',
+  ],
+  [
+    'an unknown name',
+    [validator(), member()],
+    { node: 'c' },
+    'QuorumNode org/c does not exist. Available in that namespace: a, b',
+  ],
   ['a node of another signer', [member('x')], { node: 'b', signer: 'other' }, 'does not name HsmSigner other'],
   ['no ready gateway', [signer, down(member('x'))], {}, 'HsmSigner org/signer has no ready gateway'],
   ['no ready node', [down(member('x'))], { needs: 'node' }, 'no QuorumNode in namespace org is ready'],

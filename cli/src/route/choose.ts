@@ -95,7 +95,9 @@ function identify(organization: Organization, wanted: Wanted, all: readonly Gate
   const { namespace } = organization;
   const [signers, nodes] = [organization.signers.map(nameOf), organization.nodes.map(nameOf)];
   if (signers.length + nodes.length === 0)
-    throw new Error(`namespace ${namespace} has no QuorumNode or HsmSigner; kubectl get quorumnodes -A lists them`);
+    throw new Error(
+      `namespace ${namespace} has no QuorumNode or HsmSigner. Find the right namespace with kubectl get quorumnodes -A`,
+    );
   const name = wanted.node ?? wanted.signer;
   if (name !== undefined) {
     const node = organization.nodes.find((one) => nameOf(one) === name);
@@ -104,11 +106,14 @@ function identify(organization: Organization, wanted: Wanted, all: readonly Gate
     // Both kinds have a Service of their name, so either flag takes either kind.
     if (node || signers.includes(name)) return { kind: node ? 'QuorumNode' : 'HsmSigner', name };
     const [kind, known] = wanted.node === undefined ? ['HsmSigner', signers] : ['QuorumNode', nodes];
-    throw new Error(`there is no ${kind} ${name} in namespace ${namespace}; it has: ${known.join(', ') || 'none'}`);
+    throw new Error(
+      `${kind} ${namespace}/${name} does not exist. Available in that namespace: ${known.join(', ') || 'none'}`,
+    );
   }
   if (wanted.needs === 'signer' || (wanted.needs === 'any' && signers.length > 0)) {
     if (signers.length === 1) return { kind: 'HsmSigner', name: signers[0]! };
-    const problem = signers.length === 0 ? 'no HsmSigner' : `HsmSigners ${signers.join(', ')}; give --signer NAME`;
+    const problem =
+      signers.length === 0 ? 'no HsmSigner' : `HsmSigners ${signers.join(', ')}. Select one with --signer NAME`;
     throw new Error(`namespace ${namespace} has ${problem}`);
   }
   const ready = all.filter((gateway) => gateway.kind === 'QuorumNode' && isReady(gateway));

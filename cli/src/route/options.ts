@@ -3,12 +3,13 @@ import { clusterOptions } from '../options.ts';
 
 /** How to reach a gateway. Commands add `--signer`, `--node` or both. */
 export const routeOptions = {
-  '-n, --namespace <NS>': 'namespace of the organization',
-  '--relay-namespace <NS>': 'where to run the relay pod; default: the first usable entry of spec.rpc.clients',
-  '--relay-image <IMAGE>': "image with /usr/local/bin/node for the relay pod; default: the gateway's image",
-  '--url <URL>': 'connect directly to this address of the gateway, without a relay',
-  '--ca-file <FILE>': "the organization's CA; default: ConfigMap organization-ca in the cluster",
-  '--tls-server-name <NAME>': "name in the gateway's certificate, if it is not the host of --url",
+  '-n, --namespace <NS>': 'Namespace of the organization',
+  '--relay-namespace <NS>': 'Namespace for the relay pod. Default: the first usable entry of spec.rpc.clients',
+  '--relay-image <IMAGE>':
+    "Image for the relay pod, which must contain /usr/local/bin/node. Default: the gateway's image",
+  '--url <URL>': 'Connect directly to this gateway URL, without a relay',
+  '--ca-file <FILE>': "File with the organization's CA certificate. Default: ConfigMap organization-ca in the cluster",
+  '--tls-server-name <NAME>': "Server name in the gateway's certificate, if it differs from the host of --url",
   ...clusterOptions,
 } as const;
 
@@ -25,16 +26,16 @@ export function checkRouteValues(values: RouteValues): void {
   for (const option of ['namespace', 'relay-namespace', 'signer', 'node'] as const) {
     const name = values[option];
     if (name !== undefined && !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(name))
-      throw new Error(`--${option} ${name}: write a Kubernetes name: up to 63 lowercase letters, digits and "-"`);
+      throw new Error(`--${option} ${name}: expected a Kubernetes name of up to 63 lowercase letters, digits and "-"`);
   }
   if (url === undefined) {
     if (namespace === undefined)
-      throw new Error('which gateway? Give -n NAMESPACE of the organization, or --url https://…');
+      throw new Error('no gateway is specified. Pass the namespace of the organization with -n, or --url https://…');
     return;
   }
-  if (!url.startsWith('https://') || !URL.canParse(url)) throw new Error(`--url ${url}: write https://HOST:PORT`);
+  if (!url.startsWith('https://') || !URL.canParse(url)) throw new Error(`--url ${url}: expected https://HOST:PORT`);
   if ((values['relay-namespace'] ?? values['relay-image']) !== undefined)
-    throw new Error('--url connects without a relay; omit it, or omit --relay-namespace and --relay-image');
+    throw new Error('--url connects without a relay, so it cannot be combined with --relay-namespace or --relay-image');
   if ((values['ca-file'] ?? namespace) === undefined)
-    throw new Error('--url needs the CA: give --ca-file FILE, or -n NAMESPACE of the organization');
+    throw new Error('--url needs a CA certificate. Pass --ca-file FILE, or the namespace of the organization with -n');
 }

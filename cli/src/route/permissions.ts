@@ -58,7 +58,7 @@ export async function requirePermissions(
     });
     const words = list.map(({ verb, resource }) => `${verb} ${resource}`).join(', ');
     const problem = `${user} lacks permissions in namespace ${namespace} ${purpose}: ${words}.`;
-    return [`${problem} An administrator grants them with`, ...commands].join('\n');
+    return [`${problem} An administrator can grant them with`, ...commands].join('\n');
   });
   throw new Error(paragraphs.join('\n'));
 }

@@ -51,7 +51,8 @@ async function upgrade(access: ApiServerAccess, path: string, port: number): Pro
 function streamOf(socket: WebSocket): Duplex {
   let heard = true;
   const pings = setInterval(() => {
-    if (!heard && !socket.isPaused) return void stream.destroy(failure('the port-forward is dead', 'ECONNRESET'));
+    if (!heard && !socket.isPaused)
+      return void stream.destroy(failure('the port-forward stopped responding', 'ECONNRESET'));
     heard = false;
     socket.ping();
   }, PING_MS).unref();

@@ -223,7 +223,9 @@ test('a pod that does not reach the Service uses a relay', async () => {
   const asked = redirectServices(1);
   expect(await echo(await open({ signer: 'signer' }))).toBe('hello');
   expect(asked).toEqual([`signer.${namespace}.svc`]);
-  await expect(open({ signer: 'other' })).rejects.toThrow(/from this pod .*ECONNREFUSED.*no HsmSigner other/);
+  await expect(open({ signer: 'other' })).rejects.toThrow(
+    /from this pod .*ECONNREFUSED.*HsmSigner \S+\/other does not exist/,
+  );
 });
 
 test('--url and --ca-file need no cluster, and a burst shares a limited number of connections', async () => {

@@ -160,7 +160,7 @@ class OpenRoute {
     return direct().catch((first: Error) =>
       this.#relayedPath().catch((error: unknown) => {
         const { message, code } = first.cause as NodeJS.ErrnoException;
-        const problem = `${url} cannot be reached from this pod (${message || code}); is the pod in spec.rpc.clients?`;
+        const problem = `${url} cannot be reached from this pod (${message || code}). Check that spec.rpc.clients allows the pod.`;
         throw new Error(`${problem} A relay failed too: ${explain(error)}`, { cause: error });
       }),
     );
@@ -233,7 +233,7 @@ class OpenRoute {
     const ca = map?.data?.['ca.crt'];
     if (ca === undefined)
       throw new Error(
-        `namespace ${namespace} has no ConfigMap ${name}; give -n with an organization's namespace, or --ca-file FILE`,
+        `namespace ${namespace} has no ConfigMap ${name}. Pass -n with an organization's namespace, or --ca-file FILE`,
       );
     return ca;
   }
