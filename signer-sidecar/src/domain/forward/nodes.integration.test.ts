@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { Wallet } from 'ethers';
 import { pino } from 'pino';
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { MemoryHsm } from '../../../test/accounts/memory-hsm-fixture.ts';
 import { TestNode } from '../../../test/forward/node-fixture.ts';
@@ -21,7 +21,7 @@ import {
   testSigner,
   until,
 } from '../../../test/gateway/door-fixture.ts';
-import { UpstreamRpcError } from '../../adapters/geth/upstream.ts';
+import { Upstream, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { readTlsFiles } from '../../base/tls-files.ts';
 import { type RunningDoor, startDoor } from '../../programs/door.ts';
@@ -182,10 +182,12 @@ describe('two doors of an organization', () => {
   test('no node at all: a clean error soon, and doors do not ask each other in circles', async () => {
     near.kill();
     far.kill();
-    const started = performance.now();
+    const pass = vi.spyOn(Upstream.prototype, 'pass');
+    onTestFinished(() => pass.mockRestore());
     const { status, body } = await ask(signing, 'eth_blockNumber');
     expect([status, body.error.data.reason]).toEqual([502, 'node_unavailable']);
-    expect(performance.now() - started).toBeLessThan(5_000);
+    // One attempt each: the local node, the other gateway, and that gateway's node.
+    expect(pass.mock.calls.map(([{ method }]) => method)).toEqual(Array(3).fill('eth_blockNumber'));
   });
 
   test('a node that takes transactions, loses them and dies under load: all are mined once', async () => {

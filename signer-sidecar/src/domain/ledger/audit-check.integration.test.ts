@@ -302,20 +302,31 @@ test('a round through a long log begins anew and hurries once somebody has chang
   log.checkpoint();
   await restore(store, log.lines.slice(-1));
   let changes = 0;
+  /** `rested`: a timer of half the normal pause, started at the statement before, has fired. */
+  const statements: { to: number; rested: boolean }[] = [];
+  let pause = { over: true };
   /** A database in which they all are, and good. */
   const query: EmbeddedStore['query'] = async <Row extends object>(sql: string, parameters?: unknown[]) => {
     if (sql.includes('pg_stat')) return [{ counts: String(changes) }] as unknown as Row[];
     if (!sql.includes('sha256')) return store.query<Row>(sql, parameters);
     const [from, to] = parameters as [number, number];
+    if (to - from === 250) statements.push({ to, rested: pause.over });
+    const started = { over: false };
+    setTimeout(() => Object.assign(started, { over: true }), 50);
+    pause = started;
     return [{ found: to - from, wrong: 0, at: null, previous: '' }] as unknown as Row[];
   };
   const parts = { publicKeys: () => [KEY.publicKey], registry: new Registry(), log: silent };
   const check = new AuditCheck({ ...parts, store: { kind: 'embedded', query } });
   await check.look();
-  const started = performance.now();
   const round = check.lookBack();
   changes += 1;
   expect(await round).toBe(0);
-  // two hundred statements with 100 ms between them are 20 s; timers are never early
-  expect(performance.now() - started).toBeLessThan(18_000);
+  const restart = statements.findLastIndex(({ to }) => to === statements[0]!.to);
+  const [interrupted, hurried] = [statements.slice(0, restart), statements.slice(restart)];
+  expect(interrupted.length).toBeGreaterThan(0);
+  expect(hurried).toHaveLength(200);
+  // Timers fire in the order in which they are due, so a normal pause never ends before the shorter timer.
+  expect(interrupted.slice(1).every(({ rested }) => rested)).toBe(true);
+  expect(hurried.slice(1).some(({ rested }) => !rested)).toBe(true);
 });

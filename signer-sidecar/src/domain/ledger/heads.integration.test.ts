@@ -10,38 +10,43 @@ beforeAll(async () => {
 });
 afterAll(() => network.remove());
 
-/** Whether it woke before the time was over. */
-async function wakes(heads: HeadSignal, milliseconds: number): Promise<boolean> {
-  const began = performance.now();
-  await heads.next(milliseconds);
-  return performance.now() - began < milliseconds - 50;
+/** Far beyond the test's timeout, so only a head can end such a wait. */
+const DAY_MS = 86_400_000;
+
+/** What ends first: the wait, or a shorter timer that starts before it. */
+async function firstToEnd(heads: HeadSignal, milliseconds: number): Promise<string> {
+  const timer = sleep(milliseconds - 50, 'timer');
+  const wait = heads.next(milliseconds).then(() => 'wait');
+  const first = await Promise.race([timer, wait]);
+  await wait;
+  return first;
 }
 
 test('a new head wakes at once; so does one that came in between', async () => {
   const heads = new HeadSignal(`ws://127.0.0.1:${network.nodes[1]!.wsPort}`, silent);
-  expect(await wakes(heads, 20_000)).toBe(true);
-  expect(await wakes(heads, 20_000)).toBe(true);
+  await heads.next(DAY_MS);
+  await heads.next(DAY_MS);
   await sleep(300);
-  expect(await wakes(heads, 20_000)).toBe(true);
+  await heads.next(DAY_MS);
   heads.close();
 });
 
 test('without a subscription the clock wakes, and the subscription comes back with the node', async () => {
   const node = network.nodes[1]!;
   const heads = new HeadSignal(`ws://127.0.0.1:${node.wsPort}`, silent);
-  expect(await wakes(heads, 20_000)).toBe(true);
+  await heads.next(DAY_MS);
   await network.stop(node);
   await heads.next(0); // what came before
-  expect(await wakes(heads, 200)).toBe(false);
+  expect(await firstToEnd(heads, 200)).toBe('timer');
   await network.run(node);
-  expect(await wakes(heads, 20_000)).toBe(true);
+  await heads.next(DAY_MS);
   heads.close();
 });
 
 test('closing lets go whoever waits, and a door without a node has the clock alone', async () => {
   const heads = new HeadSignal(undefined, silent);
-  expect(await wakes(heads, 100)).toBe(false);
-  const waiting = heads.next(60_000);
+  expect(await firstToEnd(heads, 100)).toBe('timer');
+  const waiting = heads.next(DAY_MS);
   heads.close();
   await waiting;
 });
