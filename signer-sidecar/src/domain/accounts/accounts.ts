@@ -53,7 +53,7 @@ export class Accounts {
     const account = this.#byAddress.get(address.toLowerCase());
     if (account !== undefined && !account.retired) return account;
     const addresses = this.list().map((each) => each.address);
-    const what = account === undefined ? 'not an account of this signer' : 'a retired account, which signs no more';
+    const what = account === undefined ? 'not an account of this signer' : 'a retired account and can no longer sign';
     throw invalidParams(`${field}: ${address} is ${what}`, {
       reason: account === undefined ? 'unknown_account' : 'retired_account',
       account: address.toLowerCase(),
@@ -90,7 +90,7 @@ export async function bindAccounts(store: Store, accounts: Accounts, chain: Door
       throw new AccountBoundElsewhereError(
         `account ${account.address} belongs to chain ${known?.chain_id} (configuration ${known?.config_hash}), ` +
           `but this node is on chain ${chain.chainId} (configuration ${chain.configHash}). ` +
-          'Use a new key for a new chain: name it in spec.keys of the HsmSigner.',
+          'Add a new key for the new chain to spec.keys of the HsmSigner.',
       );
     }
   }

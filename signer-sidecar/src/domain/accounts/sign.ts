@@ -72,7 +72,11 @@ export async function signDigest(hsm: HsmClient, account: Account, digest: Uint8
     throw hsmUnavailable(typeof code === 'string' ? code : 'HSM_FAILURE', retryable !== false, error);
   }
   if (addressOf(hsm, account.keyId) !== account.address) {
-    throw hsmUnavailable('KEY_MISMATCH', false, new Error(`key ${account.keyId} is not the key of ${account.address}`));
+    throw hsmUnavailable(
+      'KEY_MISMATCH',
+      false,
+      new Error(`key ${account.keyId} does not belong to account ${account.address}`),
+    );
   }
   return signature;
 }

@@ -127,7 +127,7 @@ export class Checkpointer {
     } catch (error) {
       onFailure?.();
       const reason = (error as Error).message;
-      if (reason !== this.#lastFailure) log.warn({ err: error }, 'no audit checkpoint could be made; tried again');
+      if (reason !== this.#lastFailure) log.warn({ err: error }, 'failed to create an audit checkpoint; retrying');
       this.#lastFailure = reason;
     }
   }
@@ -164,7 +164,7 @@ export class Checkpointer {
     const { audit, key, organization, chainId } = this.#parts;
     const signedBy = key.name();
     if (signedBy === undefined)
-      throw new Error('the key for checkpoints is not known yet: the HSM was not logged in to');
+      throw new Error('the checkpoint key is not known until the gateway has logged in to the HSM');
     const checkpoint: Checkpoint = {
       format: 1,
       number: (state.last?.number ?? 0) + 1,

@@ -58,7 +58,7 @@ export async function exportAudit(
 async function headsAt(store: Queries, number: number): Promise<Map<string, number>> {
   if (number === 0) return new Map();
   const signed = await readCheckpoint(store, number);
-  if (signed === undefined) throw new UnknownCheckpointError(`there is no checkpoint ${number}`);
+  if (signed === undefined) throw new UnknownCheckpointError(`checkpoint ${number} does not exist`);
   return sequences(signed.checkpoint.heads);
 }
 

@@ -131,7 +131,9 @@ export class AuditLog {
         writer = await this.#chain(queries, lane);
         head = await readHead(queries, writer);
       }
-      throw new Error(`the chain ${writer} moved ${MAX_TRIES} times while it was appended to`);
+      throw new Error(
+        `failed to append to audit chain ${writer}: its head changed ${MAX_TRIES} times during the write`,
+      );
     } catch (error) {
       this.#options.onFailure?.();
       throw error instanceof StoreUnavailableError ? error : auditUnavailable(error);

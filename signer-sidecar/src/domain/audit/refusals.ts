@@ -49,7 +49,7 @@ export class RefusalLog {
       await this.#audit.write({ ...entry, verdict: { ...entry.verdict, rules: told } });
     } catch (error) {
       this.#leftOut += leftOut;
-      this.#log.error({ err: error, issuer, subject, rules }, 'a refusal has no audit entry');
+      this.#log.error({ err: error, issuer, subject, rules }, 'failed to write the audit entry for a refused request');
     }
   }
 }

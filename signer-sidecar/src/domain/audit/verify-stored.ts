@@ -88,7 +88,7 @@ async function* verifyChain(
     const rows = to - from;
     const faults = Math.max(Number(wrong), rows - Number(found));
     expected = previous;
-    const fault = describe(writer, Number(at ?? to), `${faults} of ${from + 1} to ${to}`);
+    const fault = describe(writer, Number(at ?? to), `${faults} in the range ${from + 1} to ${to}`);
     yield { rows, tookMs, faults, ...(faults > 0 && { fault }) };
   }
 }
@@ -110,7 +110,9 @@ export async function* verifySignatures(store: Queries, to: number, count: numbe
   for (const { checkpoint: text, signature } of rows) {
     const checkpoint = JSON.parse(text) as Checkpoint;
     const good = signerOf(checkpointDigest(checkpoint), signature) === checkpoint.signedBy.publicKey;
-    yield good ? undefined : { checkpoint: checkpoint.number, what: 'its signature is not of the key that it names' };
+    yield good
+      ? undefined
+      : { checkpoint: checkpoint.number, what: 'the signature does not match the key named in the checkpoint' };
   }
 }
 

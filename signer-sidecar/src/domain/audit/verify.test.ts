@@ -95,13 +95,13 @@ test('says which writer, which entry, and what', async () => {
   const verify = (changed: string[]) => verifyAudit(changed, { publicKey });
   const where = { line: index + 1, writer: 'n2', sequence: 2 };
   expect((await verify(lines.with(index, lines[index]!.replace('alice', 'mallo')))).faults).toEqual([
-    { ...where, what: 'changed: its hash is not the one of its text' },
+    { ...where, what: 'changed: its hash does not match its content' },
   ]);
   expect((await verify(lines.toSpliced(index, 1))).faults).toEqual([
     { ...where, sequence: 3, what: 'missing before it: 2' },
   ]);
   const swapped = lines.with(index, lines[index + 1]!).with(index + 1, lines[index]!);
-  expect(whats(await verify(swapped))).toBe('missing before it: 2; doubled or moved: it stands behind entry 3');
+  expect(whats(await verify(swapped))).toBe('missing before it: 2; doubled or moved: it follows entry 3');
 });
 
 test('a log made anew from some entry on, all hashes right, is found by the checkpoints', async () => {
@@ -114,16 +114,22 @@ test('a log made anew from some entry on, all hashes right, is found by the chec
   honest.entry('n1');
   honest.checkpoint();
   const own = await verifyAudit(forged.end(), { publicKey });
-  expect(whats(own)).toBe('forged or of another key: its signature is not of the given public key');
+  expect(whats(own)).toBe('invalid signature: it does not match the given public key');
   const mixed = await verifyAudit([...forged.lines.slice(0, 2), honest.lines[2]!], { publicKey });
   expect(mixed.faults).toEqual([
-    { line: 3, checkpoint: 1, writer: 'n1', sequence: 2, what: 'changed: it covers another entry here' },
+    {
+      line: 3,
+      checkpoint: 1,
+      writer: 'n1',
+      sequence: 2,
+      what: 'changed: the checkpoint covers a different entry at this position',
+    },
   ]);
   const known = await verifyAudit(forged.lines, {
     publicKey: [publicKey, forged.checkpoints[0]!.checkpoint.signedBy.publicKey],
     lastCheckpoint: honest.checkpoints[0],
   });
-  expect(whats(known)).toBe('it is another one than the checkpoint that is known');
+  expect(whats(known)).toBe('it differs from the known checkpoint');
 });
 
 test('an end that was cut off is found with the last checkpoint, and says what is gone', async () => {
@@ -145,11 +151,15 @@ test('the other form of a signature (high s), another key, a checkpoint that is 
   const s = (order - BigInt(`0x${signed.signature.slice(66, 130)}`)).toString(16).padStart(64, '0');
   const v = signed.signature.endsWith('1b') ? '1c' : '1b';
   const high = { ...signed, signature: signed.signature.slice(0, 66) + s + v };
-  expect(whats(await verifyAudit(lines.with(index, canonicalJson(high)), { publicKey }))).toContain('forged');
+  expect(whats(await verifyAudit(lines.with(index, canonicalJson(high)), { publicKey }))).toContain(
+    'invalid signature',
+  );
   const other = new SigningKey(`0x${'55'.repeat(32)}`).publicKey;
   expect((await verifyAudit(lines, { publicKey: other })).faultsTotal).toBe(3);
   expect((await verifyAudit(lines, { publicKey: [other, publicKey] })).ok).toBe(true);
-  expect(whats(await verifyAudit(lines, { publicKey, lastCheckpoint: high }))).toContain('lastCheckpoint: forged');
+  expect(whats(await verifyAudit(lines, { publicKey, lastCheckpoint: high }))).toContain(
+    'lastCheckpoint: invalid signature',
+  );
   for (const none of ['0x02ab', `0x04${'ab'.repeat(64)}`]) {
     await expect(verifyAudit(lines, { publicKey: none })).rejects.toThrow('not a public key');
   }

@@ -93,12 +93,12 @@ describe("a signer's database", () => {
 
   it('that is cut off, lacks a row, or is of a newer program is refused', async () => {
     const lines = await signerLines();
-    await expect(load(lines.slice(0, -1))).rejects.toThrow('cut off');
+    await expect(load(lines.slice(0, -1))).rejects.toThrow('truncated');
     await expect(load(lines.filter((line) => !line.includes('"t":"audit_heads"')))).rejects.toThrow(
       'audit_heads has 0 rows',
     );
     const newer = lines[0]!.replace(/"version":\d+/, '"version":999');
-    await expect(load([newer, ...lines.slice(1)])).rejects.toThrow('newer program');
+    await expect(load([newer, ...lines.slice(1)])).rejects.toThrow('newer version');
   });
 
   it('is not loaded over another', async () => {
@@ -108,7 +108,7 @@ describe("a signer's database", () => {
       await exec(SIGNER_ROWS);
       await loadDatabase(queries, stream(lines), { exec, migrate: () => migrate(queries, exec) });
     });
-    await expect(over).rejects.toThrow('nothing is overwritten');
+    await expect(over).rejects.toThrow('Load the dump into an empty database');
   });
 });
 

@@ -168,7 +168,7 @@ describe('an embedded database', () => {
           writeSync(database, 'x', 0);
         }
       })(),
-    ).rejects.toThrow('written to');
+    ).rejects.toThrow('modified');
     closeSync(database);
     expect(got.length).toBe(1);
   });

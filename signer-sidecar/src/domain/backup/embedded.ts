@@ -67,8 +67,8 @@ export async function unpackDatabases(
   });
   for (const manager of managers) {
     const password = passwords.get(manager);
-    if (!unpacked.has(manager)) throw damaged(manager, 'it is not in the archive');
-    if (!password) throw damaged(manager, `its password, Secret ${manager}-database, is not in the archive`);
+    if (!unpacked.has(manager)) throw damaged(manager, 'it is missing from the archive');
+    if (!password) throw damaged(manager, `its password Secret ${manager}-database is missing from the archive`);
     const folder = join(directory, manager);
     writeFileSync(join(folder, trialFiles.arguments), readerArguments(folder, password), { mode: 0o600 });
   }
@@ -100,7 +100,7 @@ export async function judgeDatabase(directory: string, manager: string): Promise
     if (read(trialFiles.exit) !== '0')
       throw new BackupError(
         'BackupFailed',
-        `no restore of the embedded database of ${manager} could be tried: its image must have Java and H2. It said: ${log.slice(-600) || 'nothing'}`,
+        `the restore test of the embedded database of ${manager} could not run. The Tessera image must contain Java and H2. Output: ${log.slice(-600) || 'none'}`,
       );
     return await countRows(manager, join(folder, ROWS));
   } finally {
@@ -120,7 +120,7 @@ async function countRows(manager: string, file: string): Promise<number> {
     // long values stand in a table of the script's own
     if (line.startsWith('INSERT INTO ') && !line.startsWith('INSERT INTO SYSTEM_LOB_STREAM')) rows += 1;
   }
-  if (tables === 0) throw damaged(manager, 'there is no table in it');
-  if (rows !== told) throw damaged(manager, `its tables have ${told} rows, and ${rows} can be read`);
+  if (tables === 0) throw damaged(manager, 'it contains no tables');
+  if (rows !== told) throw damaged(manager, `its tables report ${told} rows, but ${rows} can be read`);
   return rows;
 }

@@ -38,19 +38,20 @@ export async function loadDatabase(
     }
     const table = parseLine<string>(row[1]!)!;
     if (!header.tables.includes(table))
-      throw new Error(`the dump has rows of ${table}, which its header does not name`);
+      throw new Error(`the dump contains rows of table ${table}, which is not listed in its header`);
     if (table !== pending.table || pending.rows.length >= ROWS_AT_ONCE) await flush();
     pending = { table, rows: [...(table === pending.table ? pending.rows : []), row[2]!] };
   }
   await flush();
-  if (header === undefined || expected === undefined) throw new Error('the dump is cut off: its last line is missing');
+  if (header === undefined || expected === undefined)
+    throw new Error('the dump is truncated: its last line is missing');
   for (const sql of header.after ?? []) await exec(sql);
   const rows: Record<string, number> = {};
   for (const table of header.tables) {
     const [row] = await queries.query<{ count: string | number }>(`SELECT count(*) AS count FROM ${quoted(table)}`);
     rows[table] = Number(row!.count);
     if (rows[table] !== expected[table])
-      throw new Error(`${table} has ${rows[table]} rows after loading, and the dump says ${expected[table]}`);
+      throw new Error(`table ${table} has ${rows[table]} rows after loading, but the dump records ${expected[table]}`);
   }
   return { header, rows };
 }
@@ -60,7 +61,7 @@ function parseLine<T>(text: string): T | null {
   try {
     return JSON.parse(text) as T | null;
   } catch {
-    throw new Error('the dump is damaged or cut off: a line is not valid JSON. Extract it from the backup again');
+    throw new Error('the dump is damaged or truncated: a line is not valid JSON. Extract it from the backup again');
   }
 }
 
@@ -71,15 +72,18 @@ async function prepare(
   exec: (sql: string) => Promise<unknown>,
 ): Promise<DumpHeader> {
   const header = parseLine<{ header?: DumpHeader }>(line)?.header;
-  if (header?.format !== 1) throw new Error('this is no dump of a database that this program knows');
+  if (header?.format !== 1) throw new Error('the input is not a database dump in a supported format');
   if (header.kind === 'signer') {
     await migrate();
     const [row] = await queries.query<{ version: number }>('SELECT max(version) AS version FROM schema_migrations');
     if (Number(row?.version) < (header.version ?? 0))
-      throw new Error(`the dump is of a newer program (migration ${header.version}): load it with that one`);
+      throw new Error(
+        `the dump was written by a newer version (migration ${header.version}). Load it with that version`,
+      );
     for (const table of header.tables) {
       const [found] = await queries.query<{ some: boolean }>(`SELECT EXISTS (SELECT 1 FROM ${quoted(table)}) AS some`);
-      if (found?.some) throw new Error(`the database is not empty: ${table} has rows; nothing is overwritten`);
+      if (found?.some)
+        throw new Error(`the database is not empty: table ${table} has rows. Load the dump into an empty database`);
     }
     return header;
   }

@@ -76,27 +76,42 @@ it('objects of a backup pass when each gives what the network knows', async () =
 it('a compressed genesis is checked by its text', async () => {
   const compressed = (text: string) => ({ 'ConfigMap-genesis': secret({ 'genesis.json.gz': gzipSync(text) }) });
   await expect(check(compressed(GENESIS))).resolves.toBeUndefined();
-  await expect(check(compressed('{}'))).rejects.toThrow('and that of the network is');
+  await expect(check(compressed('{}'))).rejects.toThrow("but the network's genesis has");
 });
 
 const otherKey = randomBytes(32);
 it.each<[string, string, StoredData | undefined, string]>([
-  ['an object that is missing', 'Secret-token', undefined, 'Secret token (SignerToken) is not in it'],
+  ['an object that is missing', 'Secret-token', undefined, 'Secret token (SignerToken) is missing from the archive'],
   ['an object without data', 'Secret-plain', {}, 'Secret plain (TesseraKeys) is empty'],
-  ["another node's key", 'Secret-member-nodekey', secret({ nodekey: '43'.repeat(32) }), 'the node is known as'],
-  ['no node key', 'Secret-member-nodekey', secret({ nodekey: 'x' }), 'holds no node key'],
-  ['an authority without its key', 'Secret-organization-ca', secret({ 'tls.crt': 'x' }), 'no certificate with its key'],
-  ["another manager's key", 'Secret-plain', secret({ privateKey: otherKey.toString('base64') }), 'is known by'],
-  ['half a key', 'Secret-plain', secret({ privateKey: 'AAAA' }), 'holds no key of a transaction manager'],
+  ["another node's key", 'Secret-member-nodekey', secret({ nodekey: '43'.repeat(32) }), "the node's address is"],
+  ['no node key', 'Secret-member-nodekey', secret({ nodekey: 'x' }), 'does not contain a valid node key'],
+  [
+    'an authority without its key',
+    'Secret-organization-ca',
+    secret({ 'tls.crt': 'x' }),
+    'does not contain a certificate with a matching private key',
+  ],
+  [
+    "another manager's key",
+    'Secret-plain',
+    secret({ privateKey: otherKey.toString('base64') }),
+    "Tessera's public key is",
+  ],
+  ['half a key', 'Secret-plain', secret({ privateKey: 'AAAA' }), 'does not contain a valid Tessera key'],
   [
     'a sealed key that is damaged',
     'Secret-sealed',
     secret({ 'main.json': '{"v":1}' }),
-    'holds no key of a transaction',
+    'does not contain a valid Tessera key',
   ],
-  ['another genesis', 'ConfigMap-genesis', { 'genesis.json': '{}' }, 'and that of the network is'],
-  ['a token without the account', 'Secret-token', secret({ 'token.json': '{}' }), `no token with account ${ACCOUNT}`],
-  ['a token without files', 'Secret-token', await token([]), 'holds an empty token'],
+  ['another genesis', 'ConfigMap-genesis', { 'genesis.json': '{}' }, "but the network's genesis has"],
+  [
+    'a token without the account',
+    'Secret-token',
+    secret({ 'token.json': '{}' }),
+    `does not contain a token with account ${ACCOUNT}`,
+  ],
+  ['a token without files', 'Secret-token', await token([]), 'contains an empty token'],
 ])('%s fails it by name', async (_, name, data, words) => {
   await expect(check({ [name]: data })).rejects.toThrow(words);
 });

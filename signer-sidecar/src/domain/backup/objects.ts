@@ -24,7 +24,7 @@ export async function checkObjects(
     const { kind, metadata } = manifest;
     const what = `${kind} ${metadata.name} (${content})`;
     const data = stored.get(`objects/${kind}-${metadata.name}.json`);
-    if (!data) throw new Error(`${what} is not in it`);
+    if (!data) throw new Error(`${what} is missing from the archive`);
     if (Object.keys(data).length === 0) throw new Error(`${what} is empty`);
     if (content === 'Authority') checkAuthority(what, data);
   }
@@ -39,7 +39,7 @@ export async function checkObjects(
     const found = createHash('sha256').update(text).digest('hex');
     if (!found.startsWith(sha256))
       throw new Error(
-        `the genesis in ConfigMap ${configMap} has SHA-256 ${found}, and that of the network is ${sha256}`,
+        `the genesis in ConfigMap ${configMap} has SHA-256 ${found}, but the network's genesis has ${sha256}`,
       );
   }
 }
@@ -53,14 +53,14 @@ function text(data: StoredData, key: string): string {
 /** The key gives the address, and the identity among peers, by which the network knows the node. */
 function checkNodeKey({ secret, address, enodeId }: Expected['nodeKeys'][number], data: StoredData): void {
   const key = text(data, 'nodekey');
-  if (!/^[0-9a-f]{64}$/i.test(key)) throw new Error(`Secret ${secret} holds no node key`);
+  if (!/^[0-9a-f]{64}$/i.test(key)) throw new Error(`Secret ${secret} does not contain a valid node key`);
   const found = computeAddress(`0x${key}`);
   if (address !== undefined && found.toLowerCase() !== address.toLowerCase())
-    throw new Error(`Secret ${secret} holds the key of ${found}, and the node is known as ${address}`);
+    throw new Error(`Secret ${secret} contains the key of ${found}, but the node's address is ${address}`);
   const id = new SigningKey(`0x${key}`).publicKey.slice(4);
   if (enodeId !== undefined && id !== enodeId)
     throw new Error(
-      `Secret ${secret} gives the enode ${id.slice(0, 16)}…, and the node is known as ${enodeId.slice(0, 16)}…`,
+      `Secret ${secret} contains the key of enode ${id.slice(0, 16)}…, but the node's enode is ${enodeId.slice(0, 16)}…`,
     );
 }
 
@@ -73,10 +73,10 @@ function checkTesseraKey({ secret, publicKey }: Expected['tesseraKeys'][number],
       ? sealedKeySchema.parse(JSON.parse(text(data, sealed))).publicKey
       : publicKeyOf(parsePrivateKey(Buffer.from(data.privateKey ?? '', 'base64'), 'privateKey'));
   } catch {
-    throw new Error(`Secret ${secret} holds no key of a transaction manager`);
+    throw new Error(`Secret ${secret} does not contain a valid Tessera key`);
   }
   if (found !== publicKey)
-    throw new Error(`Secret ${secret} holds the key of ${found}, and the transaction manager is known by ${publicKey}`);
+    throw new Error(`Secret ${secret} contains the key of ${found}, but Tessera's public key is ${publicKey}`);
 }
 
 /** The authority can issue: its key is that of its certificate. */
@@ -87,16 +87,16 @@ function checkAuthority(what: string, data: StoredData): void {
   } catch {
     // neither certificate nor key
   }
-  if (!fits) throw new Error(`${what} holds no certificate with its key`);
+  if (!fits) throw new Error(`${what} does not contain a certificate with a matching private key`);
 }
 
 /** Tokens of SoftHSM unpack, and are those with the organization's accounts. Their keys open with the PINs alone. */
 async function checkToken({ secret, addresses }: Expected['tokens'][number], data: StoredData): Promise<void> {
   const record = text(data, 'token.json').toLowerCase();
   const missing = addresses.find((address) => !record.includes(address.toLowerCase()));
-  if (missing !== undefined) throw new Error(`Secret ${secret} holds no token with account ${missing}`);
+  if (missing !== undefined) throw new Error(`Secret ${secret} does not contain a token with account ${missing}`);
   const packed = data['token.tar.gz'];
   if (packed === undefined) return;
   const files = (await unpack(Buffer.from(packed, 'base64'))).filter(({ kind }) => kind === 'file');
-  if (files.length === 0) throw new Error(`Secret ${secret} holds an empty token`);
+  if (files.length === 0) throw new Error(`Secret ${secret} contains an empty token`);
 }

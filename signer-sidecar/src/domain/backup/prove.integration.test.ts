@@ -121,28 +121,32 @@ describe('a restore that is tried', () => {
     [
       'a Secret that is missing',
       () => ({ 'objects/Secret-member-nodekey.json': undefined }),
-      'Secret member-nodekey (NodeKeys) is not in it',
+      'Secret member-nodekey (NodeKeys) is missing from the archive',
     ],
     [
       'a database that is missing',
       () => ({ 'databases/signer-s.ndjson.000000': undefined, 'databases/signer-s.ndjson.000001': undefined }),
-      'databases/signer-s.ndjson is not in it',
+      'databases/signer-s.ndjson is missing from the archive',
     ],
     [
       'a database that is cut off',
       () => ({ 'databases/signer-s.ndjson.000001': database.slice(100).split('\n').slice(0, -2).join('\n') }),
-      'cut off',
+      'truncated',
     ],
     [
       'an audit log of which an entry was changed',
       () => ({ 'audit/s.ndjson.000000': audit.replace('alice', 'mallo') }),
       'audit/s.ndjson: changed',
     ],
-    ['an audit log that is missing', () => ({ 'audit/s.ndjson.000000': undefined }), 'audit/s.ndjson is not in it'],
+    [
+      'an audit log that is missing',
+      () => ({ 'audit/s.ndjson.000000': undefined }),
+      'audit/s.ndjson is missing from the archive',
+    ],
   ])(
     '%s fails it by name',
     async (_, changes, words) => {
-      const withDatabase = words === 'cut off';
+      const withDatabase = words === 'truncated';
       const signers = config.signers.map((signer) => ({
         ...signer,
         database: withDatabase || words.startsWith('databases'),

@@ -69,7 +69,8 @@ class Trials {
     const [, stream] = /^((?:databases|audit)\/.*\.ndjson)\.\d{6}$/.exec(path) ?? [];
     if (stream === undefined) return;
     const loading = this.#streams.get(stream) ?? (await this.#begin(stream));
-    if (loading.input.writableEnded) throw new Error(`${path} is not with the other pieces`);
+    if (loading.input.writableEnded)
+      throw new Error(`${path} is not adjacent to the other parts of its file in the archive`);
     for await (const chunk of body) {
       if (!loading.input.write(chunk)) await Promise.race([drained(loading.input), loading.done]);
     }
@@ -114,7 +115,7 @@ class Trials {
   }
 
   #assertThere(stream: string): void {
-    if (!this.#streams.has(stream)) throw new Error(`${stream} is not in it`);
+    if (!this.#streams.has(stream)) throw new Error(`${stream} is missing from the archive`);
   }
 
   async close(): Promise<void> {

@@ -123,7 +123,7 @@ async function* doorText(signer: SignerSource, path: string): AsyncGenerator<Uin
     const { statusCode, body } = await request(`${url}${path}`, { dispatcher: agent });
     if (statusCode !== 200) {
       const text = (await body.text()).slice(0, 300);
-      throw new BackupError('SourceUnreadable', `${what}: its door answered ${statusCode} ${text}`);
+      throw new BackupError('SourceUnreadable', `${what}: the gateway returned HTTP ${statusCode} ${text}`);
     }
     yield* body;
   } catch (error) {
@@ -143,7 +143,8 @@ async function databaseFile(manager: EmbeddedSource, withinMs = EMBEDDED_MS): Pr
     for (;;) {
       const found = await request(`${url}/backup/database`, { dispatcher: agent })
         .then(async ({ statusCode, headers, body }) => {
-          if (statusCode !== 200) return `its companion answered ${statusCode} ${(await body.text()).slice(0, 300)}`;
+          if (statusCode !== 200)
+            return `the Tessera sidecar returned HTTP ${statusCode} ${(await body.text()).slice(0, 300)}`;
           const file = /filename="([\w.]+)"/.exec(String(headers['content-disposition']))?.[1];
           return { file, content: Buffer.from(await body.arrayBuffer()) };
         })

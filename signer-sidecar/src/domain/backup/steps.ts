@@ -60,7 +60,7 @@ export async function unpack(config: BackupConfig, destination: Destination): Pr
   }
   if (!config.chain) return undefined;
   const { chain } = await readManifest(destination, config.name);
-  if (!chain) throw new BackupError('RestoreFailed', `backup ${config.name} holds no chain data`);
+  if (!chain) throw new BackupError('RestoreFailed', `backup ${config.name} contains no chain data`);
   const archive = await destination.read(`${config.name}/${chain.file}`);
   await unpackChain(archive, chain, [identity], config.chain.trialDirectory);
   return undefined;
@@ -121,7 +121,7 @@ function spoolFailure(error: NodeJS.ErrnoException): never {
   if (error.code !== 'ENOSPC') throw error;
   throw new BackupError(
     'BackupFailed',
-    "the machine's disk is full: the encrypted archive did not fit while it was made",
+    "the Kubernetes node's disk filled up while the encrypted archive was being written",
   );
 }
 
@@ -131,7 +131,7 @@ async function readBack(config: BackupConfig, destination: Destination): Promise
     return await readManifest(destination, config.name);
   } catch (error) {
     if (!(error instanceof AccessDeniedError)) throw error;
-    if (config.restoreTest) throw new AccessDeniedError(`the restore test needs permission to read: ${error.message}`);
+    if (config.restoreTest) throw new AccessDeniedError(`the restore test needs read permission: ${error.message}`);
     return JSON.parse(readFileSync(join(config.proofDirectory, MANIFEST_FILE), 'utf8')) as Manifest;
   }
 }

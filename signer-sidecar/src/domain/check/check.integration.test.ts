@@ -124,7 +124,7 @@ describe('a faulty module gets advice, and keeps no object', () => {
   it.each<Fault>([
     ['a crash in C_Login', { fault: 'login-crash' }, /^fail login: .*crashed \(SIGKILL\) during C_Login/, 'unknown', 1],
     ['a kill while a test key exists', { fault: 'sign-crash' }, /^fail mechanisms: .*during C_Sign/, 'accepted', 1],
-    ['the final try', { fault: 'final-try' }, /^fail login: .*one more wrong PIN/, 'untried', 0],
+    ['the final try', { fault: 'final-try' }, /^fail login: .*one more failed login/, 'untried', 0],
     ['session keys that are stored', { fault: 'stores-keys' }, /^warn mechanisms: .*ignores CKA_TOKEN/, 'accepted', 1],
     ['a service PIN that signs', sharedLogin, /^fail separation: service-pin can sign for default/, 'accepted', 2],
   ])('%s', expectFault);
@@ -135,7 +135,7 @@ describe('a faulty module gets advice, and keeps no object', () => {
     ['a locked PIN', { fault: 'locked' }, /^fail login: .*is locked.*unlock/, 'untried', 0],
     ['a device error in C_Login', { fault: 'login-error' }, /^fail login: .*CKR_DEVICE_ERROR/, 'unknown', 1],
     ['a rotated account PIN', { pins: { account: 'outdated' } }, /^warn login: .*pin rotate/, 'refused', 1],
-    ['no ECDSA', { fault: 'no-ecdsa' }, /^fail mechanisms: The token lacks CKM_ECDSA/, 'accepted', 1],
+    ['no ECDSA', { fault: 'no-ecdsa' }, /^fail mechanisms: The token does not support CKM_ECDSA/, 'accepted', 1],
     ['no secp256k1', { fault: 'no-curve' }, /^fail mechanisms: No secp256k1 key.*FIPS/, 'accepted', 1],
     ['no RSA', { fault: 'no-rsa', accountOnly: false }, /^warn mechanisms: Tessera keys cannot/, 'accepted', 2],
     ['no session keys', { fault: 'no-session-keys' }, /^warn mechanisms: .*session keys/, 'accepted', 1],
@@ -153,7 +153,7 @@ describe('a faulty module gets advice, and keeps no object', () => {
   it('a hang', async () => {
     const { config } = await deviceOf(token, { fault: 'init-hang' });
     const result = await checkModule(config, { callMs: 200, daemonMs: 0 }, () => {});
-    expect(problems(result)).toEqual([expect.stringMatching(/^fail load: The module did not answer within 0.2 s/)]);
+    expect(problems(result)).toEqual([expect.stringMatching(/^fail load: The module did not respond within 0.2 s/)]);
   });
 
   it('two missing libraries', async () => {

@@ -92,7 +92,7 @@ async function checkTokens(run: Run, seen: readonly TokenName[]): Promise<void> 
   // The service PIN goes first: the account PIN in the Secret is outdated after a rotation.
   if (service) await checkToken(run, 'service', service);
   if (oneToken && (progress.pins.service === 'refused' || progress.pins.service === 'unknown')) {
-    const message = 'account-pin was not tried: the token may count wrong PINs of all users together.';
+    const message = 'account-pin was not tried, because the token may share one failed-login counter among all users.';
     stepsOf(emit, 'account').report('login', 'skip', message);
   } else if (account) {
     await checkToken(run, 'account', account);

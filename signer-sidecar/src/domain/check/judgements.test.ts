@@ -62,7 +62,7 @@ it.each([
   [{ label: 'hsm', serial: '' }, /^pass/],
   [{ label: 'twin', serial: '2' }, /^pass.*"2"/],
   [{ label: 'twin' }, /^fail.*Set spec.token.service.serial/],
-  [{ label: 'other' }, /^fail.*shows "hsm" \(serial ""\), "twin"/],
+  [{ label: 'other' }, /^fail.*reports "hsm" \(serial ""\), "twin"/],
 ])('selecting token %j', (wanted, expected) => {
   expect(selectToken(seen, wanted, 'service', false).judgement.join()).toMatch(expected);
 });

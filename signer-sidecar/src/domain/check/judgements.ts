@@ -22,11 +22,15 @@ export function judgeAttributes(key: HsmKeyAttributes, exportable: boolean): Jud
   }
   if (!key.signOnly) {
     const advice = 'Signing works, but control hsm.keys-in-hsm reports such keys. Restrict key usage on the HSM.';
-    return ['warn', 'A new key may also derive, decrypt or unwrap, or the module does not say.', advice];
+    return [
+      'warn',
+      'A new key can also derive, decrypt or unwrap, or the module does not report these attributes.',
+      advice,
+    ];
   }
   return [
     'pass',
-    `A new key is sensitive, ${exportable ? 'exportable under wrap' : 'not extractable'}, and only signs.`,
+    `A new key is sensitive, ${exportable ? 'exportable under wrap' : 'not extractable'}, and can only sign.`,
   ];
 }
 
@@ -47,7 +51,7 @@ export function judgeLatency(
     return [median > signTimeoutMs ? 'fail' : 'warn', message, advice];
   }
   if (sessionLimit > 0 && sessionLimit < sessions) {
-    const advice = `Lower spec.module.sessions (${sessions}), so that one signing pod cannot take every session.`;
+    const advice = `Lower spec.module.sessions (${sessions}), so that one signing pod cannot use up all sessions.`;
     return ['warn', `${message} The token allows ${sessionLimit} sessions.`, advice];
   }
   return ['pass', message];
@@ -69,7 +73,7 @@ export function judgeLibraries(trace: string, loadError: string): Judgement {
     const advice = 'Add their paths in the module image to spec.module.libraries, with exactly these file names.';
     return ['fail', `Missing: ${[...missing].join(', ')}.`, advice];
   }
-  return ['pass', 'No library that the module links to is missing.'];
+  return ['pass', 'All libraries that the module links to are present.'];
 }
 
 /** @param problem the error, followed by the module's own output */
@@ -79,7 +83,7 @@ export function loadAdvice(problem: string, daemon: boolean): string {
   }
   if (/chdir/.test(problem)) return 'spec.module.workingDir must exist, for example as config.mountPath.';
   if (/Read-only file system|Permission denied/i.test(problem)) {
-    return 'Add the directory that the module writes to to spec.module.writablePaths.';
+    return "Add the module's output directory to spec.module.writablePaths.";
   }
   const service = daemon
     ? 'the log of container hsm-daemon, and that its socket is in spec.module.writablePaths and group-writable'
@@ -99,14 +103,15 @@ export function selectToken(
   const found = seen.filter(({ label, serial }) => label === wanted.label && (wanted.serial ?? serial) === serial);
   const [token] = found;
   if (token && found.length === 1) return { token, judgement: ['pass', `Found ${show(token)}.`] };
-  if (token) return { judgement: ['fail', `Several match: ${found.map(show).join(', ')}.`, `Set ${field}.serial.`] };
-  if (seen.length === 0) return { judgement: ['fail', 'The module shows no token.', loadAdvice('', daemon)] };
+  if (token)
+    return { judgement: ['fail', `Several tokens match: ${found.map(show).join(', ')}.`, `Set ${field}.serial.`] };
+  if (seen.length === 0) return { judgement: ['fail', 'The module reports no tokens.', loadAdvice('', daemon)] };
   const name = wanted.serial === undefined ? `"${wanted.label}"` : show({ ...wanted, serial: wanted.serial });
   const recreate = role === 'account' ? ' The label is immutable: create the HsmSigner again.' : '';
   return {
     judgement: [
       'fail',
-      `No token is ${name}. The module shows ${seen.map(show).join(', ')}.`,
+      `Token ${name} was not found. The module reports ${seen.map(show).join(', ')}.`,
       `Correct ${field}.label and ${field}.serial.${recreate}`,
     ],
   };
@@ -115,6 +120,6 @@ export function selectToken(
 /** What is known before any account key exists. */
 export function judgeSeparationWithoutKeys(oneToken: boolean): Judgement {
   if (!oneToken) return ['pass', 'Accounts and the service key use different tokens.'];
-  const message = 'Both PINs log in to one token. The token Job tests their separation once keys exist.';
+  const message = 'Both PINs log in to the same token. The token Job tests their separation once keys exist.';
   return ['warn', message, SEPARATION_REMEDY];
 }

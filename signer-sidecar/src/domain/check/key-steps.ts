@@ -64,7 +64,7 @@ async function checkNewKeys(
     steps.report('mechanisms', 'fail', `Signing with a new key failed: ${messageOf(error)}.`, ENABLE_ECDSA);
     return;
   }
-  steps.report('mechanisms', 'pass', 'Generates secp256k1 keys, and their signatures verify.');
+  steps.report('mechanisms', 'pass', 'The token generates secp256k1 keys, and their signatures verify.');
   steps.report('attributes', ...judgeAttributes(key.attributes, config.exportable));
   // The service token is used by one session.
   const limit = role === 'account' ? slot.getToken().maxRwSessionCount : 0;
@@ -99,7 +99,8 @@ function listsMechanisms(slot: Slot, steps: Steps): boolean {
     return true; // The signer never asks for the list.
   }
   const missing = Object.entries(MECHANISMS).flatMap(([name, type]) => (listed.includes(type) ? [] : [name]));
-  if (missing.length > 0) steps.report('mechanisms', 'fail', `The token lacks ${missing.join(' and ')}.`, ENABLE_ECDSA);
+  if (missing.length > 0)
+    steps.report('mechanisms', 'fail', `The token does not support ${missing.join(' and ')}.`, ENABLE_ECDSA);
   return missing.length === 0;
 }
 
@@ -111,7 +112,8 @@ function generate(temporary: Session, exportable: boolean, steps: Steps): HsmKey
     steps.begin('attributes', 'C_GetAttributeValue');
     const key = readKey(temporary, { id: id.toString('hex') });
     if (key !== undefined) return key;
-    const advice = 'The module must find both halves by CKA_ID, and return a named curve and an uncompressed point.';
+    const advice =
+      'The module must find the public and private key by CKA_ID, and return a named curve and an uncompressed point.';
     steps.report('attributes', 'fail', 'A new key cannot be read back.', advice);
   } catch (error) {
     const message = messageOf(error);
@@ -153,8 +155,9 @@ async function checkSealing(temporary: Session, exportable: boolean, steps: Step
     if (key === undefined) throw new Error('the new key cannot be read back');
     const secret = randomBytes(32);
     const sealed = publicEncrypt({ key, padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: 'sha1' }, secret);
-    if (!secret.equals(await unwrap(temporary, sealed))) throw new Error('decryption returned other bytes');
-    steps.report('mechanisms', 'pass', 'Decrypts with RSA-OAEP, for sealed Tessera keys.');
+    if (!secret.equals(await unwrap(temporary, sealed)))
+      throw new Error('the decrypted data does not match the original');
+    steps.report('mechanisms', 'pass', 'The token decrypts with RSA-OAEP, which sealed Tessera keys require.');
   } catch (error) {
     const left = error instanceof KeyStoredError ? error.left : undefined;
     steps.report(

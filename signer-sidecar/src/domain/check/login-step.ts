@@ -6,11 +6,11 @@ import { readPin } from '../../adapters/hsm/pin.ts';
 import { type Emit, messageOf, stepsOf } from './probe-messages.ts';
 
 const RESET_COUNT =
-  "Log in once with the correct PIN in the vendor's tool, which resets the count, and run the check again.";
+  "Log in once with the correct PIN in the vendor's tool to reset the failed-login counter, then run the check again.";
 
 const RISKY_FLAGS: readonly [flag: number, state: string, advice: string][] = [
-  [TokenFlag.USER_PIN_LOCKED, 'the PIN is locked', 'Have the HSM administrator unlock it.'],
-  [TokenFlag.USER_PIN_FINAL_TRY, 'one more wrong PIN locks it', RESET_COUNT],
+  [TokenFlag.USER_PIN_LOCKED, 'the PIN is locked', 'Ask the HSM administrator to unlock it.'],
+  [TokenFlag.USER_PIN_FINAL_TRY, 'one more failed login will lock the PIN', RESET_COUNT],
   [TokenFlag.USER_PIN_COUNT_LOW, 'a wrong PIN was entered since the last login', RESET_COUNT],
 ];
 
@@ -61,13 +61,13 @@ function reportFailure(error: unknown, config: CheckConfig, role: TokenRole, emi
   emit({ kind: 'pin', outcome: 'refused' });
   const refused = `The token refused ${role}-pin (${result}).`;
   if (code === 'PIN_LOCKED') {
-    steps.report('login', 'fail', refused, 'Have the HSM administrator unlock the PIN.');
+    steps.report('login', 'fail', refused, 'Ask the HSM administrator to unlock the PIN.');
   } else if (role === 'account' && config.account.keys.length > 0) {
     steps.report(
       'login',
       'warn',
       refused,
-      'This is expected after signer pin rotate. Otherwise correct the PIN Secret.',
+      'This is expected after kubectl quorum signer pin rotate. Otherwise, correct the PIN Secret.',
     );
   } else {
     const formats = 'CloudHSM expects user:password; YubiHSM expects four hex digits followed by the password.';

@@ -54,7 +54,7 @@ export function runProbeProcess(
   return new Promise((resolve, reject) => {
     child.on('error', reject).on('close', (code, signal) => {
       clearTimeout(deadline);
-      const how = hung ? `did not answer within ${callMs / 1000} s` : `crashed (${signal ?? `exit code ${code}`})`;
+      const how = hung ? `did not respond within ${callMs / 1000} s` : `crashed (${signal ?? `exit code ${code}`})`;
       const died = { step: at.step, message: `The module ${how} during ${at.call}.` };
       resolve({ ...(done ? {} : { died }), output: output.replace(/\s+/g, ' ').trim() });
     });

@@ -128,7 +128,10 @@ export class Access implements Authorizer {
 
   #refusal(error: unknown, { identity: { issuer, subject } }: Caller): RpcError {
     if (error instanceof CredentialError && error.code === 'TAMPERED') {
-      this.#organization.log.error({ err: error, issuer, subject }, 'a sealed row does not open');
+      this.#organization.log.error(
+        { err: error, issuer, subject },
+        'failed to decrypt a stored credential; it may have been tampered with',
+      );
     }
     return toRefusal(error);
   }

@@ -35,7 +35,7 @@ export interface CredentialParts {
 export function openCredentials({ node, signer, store, hsm, audit, metrics, log }: CredentialParts): Credentials {
   const wrong = new Counter({
     name: 'quorum_signer_wrong_passwords_total',
-    help: 'Passwords that opened nothing.',
+    help: 'Password attempts that failed.',
     registers: [metrics.registry],
   });
   const replacement =
@@ -56,7 +56,11 @@ export function openCredentials({ node, signer, store, hsm, audit, metrics, log 
   const access = new Access(organization);
   const sessions = new Sessions(organization, access, signer.sessions);
   const users = new Users(organization, access);
-  metrics.gauge('quorum_signer_open_grants', 'Sessions and passwords that are open at this door.', () => access.size);
+  metrics.gauge(
+    'quorum_signer_open_grants',
+    'Sessions and passwords that are currently unlocked on this gateway.',
+    () => access.size,
+  );
   access.start();
   return {
     access,

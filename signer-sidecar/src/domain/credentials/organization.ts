@@ -164,7 +164,7 @@ export class Organization {
       }
       this.#parts.onWrongPassword?.();
       const repeated = (await this.failed(attempt, error.fingerprint() ?? name)) === 'repeated';
-      this.log.warn({ issuer, subject, address, repeated }, 'a password opened nothing');
+      this.log.warn({ issuer, subject, address, repeated }, 'password authentication failed');
       const rules = repeated ? ['password', 'repeated'] : ['password'];
       await this.record(this.store, { who: identity, method, rules, result: 'refused' }, 'wrong-password');
       this.#knownWrong.add(name);
@@ -213,7 +213,7 @@ export class Organization {
         throw error;
       }
       const { issuer, subject } = identity;
-      this.log.warn({ issuer, subject, address }, 'a PIN that is not the token’s');
+      this.log.warn({ issuer, subject, address }, 'wrong PIN for the account token');
       throw wrongPin(error);
     }
   }
@@ -247,7 +247,7 @@ export class Organization {
       await putCredential(queries, this.name, 'active', pending);
       await deleteOutdatedSessions(queries, this.name, pending.version);
     });
-    this.log.info({ version }, 'the token has the PIN of a change that was interrupted: it is in force');
+    this.log.info({ version }, 'completed an interrupted PIN change; the token already has the new PIN');
     return kept;
   }
 

@@ -95,8 +95,8 @@ async function resume(
 const notBegun = () =>
   conflict(
     'not_begun',
-    'the organization has no credential yet',
-    'Begin with POST /v1/bootstrap (kubectl quorum signer init).',
+    'the signer has not been initialized for this organization',
+    'Initialize it with POST /v1/bootstrap (kubectl quorum signer init).',
   );
 
 /** Puts the new credential beside the one in force. */
@@ -126,7 +126,7 @@ async function assertNothingBegun(organization: Organization, queries: Queries):
 }
 
 const busy = () =>
-  conflict('pin_changed', 'somebody else is changing the PIN', 'Look at the result before you try it again.');
+  conflict('pin_changed', 'another PIN change is in progress', 'Check the result of that change before you retry.');
 
 async function assertInForce(organization: Organization, queries: Queries, active: CredentialRow): Promise<void> {
   const [now] = await credentialRows(queries, organization.name);

@@ -6,13 +6,13 @@ import { CommitUnknownError, StoreUnavailableError } from '../../adapters/store/
 import { codes, databaseError, hsmUnavailable, internalError, RpcError } from '../../base/errors.ts';
 
 const HOW_TO_OPEN =
-  'Open a session with POST /v1/sessions (or "kubectl quorum signer session") and send its secret in the header ' +
-  'Quorum-Session, on a WebSocket as sub-protocol "session.<secret>"; or send the header Quorum-Password.';
+  'Open a session with POST /v1/sessions (or "kubectl quorum signer session") and send its secret in the Quorum-Session ' +
+  'header. On a WebSocket, use the subprotocol "session.<secret>". Alternatively, send the Quorum-Password header.';
 
 export const sessionRequired = () =>
   new RpcError(
     codes.access,
-    'signing needs an open session',
+    'signing requires an open session',
     { reason: 'session_required', action: HOW_TO_OPEN },
     { httpStatus: 401 },
   );
@@ -20,7 +20,7 @@ export const sessionRequired = () =>
 export const sessionInvalid = (cause?: unknown) =>
   new RpcError(
     codes.access,
-    'this session is not open: it has ended, was revoked, or belongs to somebody else',
+    'the session has expired, was revoked, or belongs to another user',
     { reason: 'session_invalid', action: HOW_TO_OPEN },
     { httpStatus: 401, cause },
   );
@@ -29,10 +29,11 @@ export const sessionInvalid = (cause?: unknown) =>
 export const wrongPassword = () =>
   new RpcError(
     codes.access,
-    'the password is wrong, or this user is not enrolled here or is disabled',
+    'the password is wrong, or the user is not enrolled or is disabled',
     {
       reason: 'wrong_password',
-      action: 'Check the password. Who has none yet asks an administrator of the organization for an invitation.',
+      action:
+        'Check the password. If you do not have one yet, ask an administrator of the organization for an invitation.',
     },
     { httpStatus: 401 },
   );
@@ -45,7 +46,7 @@ export const tooManyPasswords = (retryAfterSeconds: number) =>
       reason: 'too_many_passwords',
       retryable: true,
       retryAfterSeconds,
-      action: 'Wait as long as retryAfterSeconds says. The wait grows with every further wrong password.',
+      action: 'Retry after retryAfterSeconds. The delay increases with each wrong password.',
     },
     { httpStatus: 429 },
   );
@@ -53,7 +54,7 @@ export const tooManyPasswords = (retryAfterSeconds: number) =>
 const derivationsBusy = (cause: unknown) =>
   new RpcError(
     codes.limit,
-    'too many passwords are being checked at this door',
+    'this gateway is checking too many passwords at once',
     { reason: 'derivations_busy', retryable: true, action: 'Retry after a second, or use an open session.' },
     { httpStatus: 503, cause },
   );
@@ -61,10 +62,11 @@ const derivationsBusy = (cause: unknown) =>
 export const administratorRequired = () =>
   new RpcError(
     codes.access,
-    'this needs the open session of an administrator',
+    'this request requires an administrator session',
     {
       reason: 'administrator_required',
-      action: 'Open a session as an administrator of the organization and send it in the header Quorum-Session.',
+      action:
+        'Open a session as an administrator of the organization and send its secret in the Quorum-Session header.',
     },
     { httpStatus: 403 },
   );
@@ -73,14 +75,14 @@ export const userDisabled = () =>
   new RpcError(
     codes.access,
     'this user is disabled',
-    { reason: 'user_disabled', action: 'Ask an administrator of the organization to enable you again.' },
+    { reason: 'user_disabled', action: 'Ask an administrator of the organization to enable your user.' },
     { httpStatus: 403 },
   );
 
 export const invitationInvalid = () =>
   new RpcError(
     codes.access,
-    'this invitation is not good: used, expired, or for somebody else',
+    'the invitation has been used, has expired, or is for another user',
     { reason: 'invitation_invalid', action: 'Ask an administrator for a new invitation for your user.' },
     { httpStatus: 401 },
   );
@@ -88,8 +90,8 @@ export const invitationInvalid = () =>
 export const wrongPin = (cause: unknown) =>
   new RpcError(
     codes.access,
-    'this is not the PIN of the account token',
-    { reason: 'wrong_pin', action: 'Check the PIN before you try again: the token locks after a few wrong ones.' },
+    'wrong PIN for the account token',
+    { reason: 'wrong_pin', action: 'Check the PIN before you retry. The token locks after a few failed attempts.' },
     { httpStatus: 401, cause },
   );
 
@@ -100,7 +102,7 @@ export const conflict = (reason: string, message: string, action: string) =>
 export const noSuchUser = () =>
   new RpcError(
     codes.invalidParams,
-    'there is no such user',
+    'user not found',
     { reason: 'no_such_user', action: 'GET /v1/users lists users with their ids.' },
     { httpStatus: 404 },
   );
@@ -113,9 +115,9 @@ const pinProblem = (error: CredentialError, reason: string, action: string, http
     { httpStatus, cause: error },
   );
 
-const ROTATED = 'Open a new session with the password: the PIN may have been changed since this one was opened.';
+const ROTATED = 'Open a new session with your password. The PIN may have changed since this session was opened.';
 const AT_THE_TOKEN =
-  'Compare the PIN of the token with the organization: an administrator sets the right one with POST /v1/pin.';
+  "The token's PIN differs from the one stored for the organization. An administrator can set the correct PIN with POST /v1/pin.";
 
 /** The door's answer to whatever was thrown while a credential was opened. */
 export function toRefusal(error: unknown): RpcError {
@@ -139,7 +141,7 @@ export function toRefusal(error: unknown): RpcError {
     case 'PIN_REFUSED':
       return pinProblem(error, 'pin_refused', AT_THE_TOKEN);
     case 'PIN_LOCKED':
-      return pinProblem(error, 'pin_locked', "Unlock it with the HSM's security officer, then retry.");
+      return pinProblem(error, 'pin_locked', "Ask the HSM's security officer to unlock the PIN, then retry.");
     case 'TOKEN_MISMATCH':
       return pinProblem(
         error,
@@ -154,12 +156,7 @@ export function toRefusal(error: unknown): RpcError {
         422,
       );
     case 'PIN_CHANGE_REFUSED':
-      return pinProblem(
-        error,
-        'pin_change_refused',
-        'The old PIN is still in force. Look at the rules of the token for PINs.',
-        422,
-      );
+      return pinProblem(error, 'pin_change_refused', "The old PIN is still valid. Check the token's PIN policy.", 422);
     case 'TAMPERED':
       return internalError(error);
   }

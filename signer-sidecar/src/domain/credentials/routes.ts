@@ -22,8 +22,8 @@ const DAY_SECONDS = 86_400;
 const password = z
   .string()
   .min(1)
-  .refine((text) => Buffer.byteLength(text) <= MAX_PASSWORD_BYTES, `must have at most ${MAX_PASSWORD_BYTES} bytes`);
-const newPassword = password.min(MIN_NEW_PASSWORD, `must have at least ${MIN_NEW_PASSWORD} characters`);
+  .refine((text) => Buffer.byteLength(text) <= MAX_PASSWORD_BYTES, `must be at most ${MAX_PASSWORD_BYTES} bytes`);
+const newPassword = password.min(MIN_NEW_PASSWORD, `must be at least ${MIN_NEW_PASSWORD} characters`);
 const pin = z.string().min(1).max(255);
 const name = z.string().min(1).max(500);
 
@@ -36,7 +36,7 @@ const sessionBody = z.strictObject({
     .optional(),
 });
 const enrolmentBody = z.strictObject({
-  code: z.string().regex(/^[A-Za-z0-9_-]{43}$/, 'is not a code'),
+  code: z.string().regex(/^[A-Za-z0-9_-]{43}$/, 'must be an invitation code'),
   password: newPassword,
 });
 const bootstrapBody = z.strictObject({ pin, password: newPassword });
@@ -54,7 +54,10 @@ const inviteBody = z.strictObject({
 });
 const pinBody = z
   .strictObject({ pin: pin.optional(), changedAtToken: z.boolean().default(false) })
-  .refine((body) => !body.changedAtToken || body.pin !== undefined, 'changedAtToken needs the pin that the token has');
+  .refine(
+    (body) => !body.changedAtToken || body.pin !== undefined,
+    "pin must be set to the token's current PIN when changedAtToken is true",
+  );
 
 export interface CredentialServices {
   organization: Organization;
@@ -92,7 +95,10 @@ const done = { status: 204 };
 
 function uuid(text: string | undefined): string {
   if (text !== undefined && z.uuid().safeParse(text).success) return text;
-  throw invalidParams('id: is not an id', { field: 'id', action: 'Take the id from the list.' });
+  throw invalidParams('id: must be a UUID', {
+    field: 'id',
+    action: 'Use an id from GET /v1/users or GET /v1/sessions.',
+  });
 }
 
 /** All routes that need the account token's credential. */
@@ -107,7 +113,7 @@ function sessionRoutes({ sessions }: CredentialServices): RestRoute[] {
       path: '/v1/sessions',
       scope: USER_SCOPE,
       body: sessionBody,
-      summary: 'Opens a session with the password; its secret goes into the header Quorum-Session.',
+      summary: "Opens a session with the caller's password. Send the returned secret in the Quorum-Session header.",
       async handle(request): Promise<RestAnswer> {
         const { password: given, seconds } = request.body;
         const { id, secret, expiresAt } = await sessions.open(asker('POST /v1/sessions', request), given, seconds);
@@ -118,7 +124,7 @@ function sessionRoutes({ sessions }: CredentialServices): RestRoute[] {
       method: 'GET',
       path: '/v1/sessions',
       scope: USER_SCOPE,
-      summary: 'Open sessions of the caller; with ?all=true and scope signer:admin those of all users.',
+      summary: "Lists the caller's open sessions. With ?all=true and scope signer:admin, lists those of all users.",
       async handle(request) {
         const all = flag(request, 'all') && isAdministrator(request);
         const open = await sessions.list(asker('GET /v1/sessions', request), all);
@@ -129,7 +135,7 @@ function sessionRoutes({ sessions }: CredentialServices): RestRoute[] {
       method: 'DELETE',
       path: '/v1/sessions/current',
       scope: USER_SCOPE,
-      summary: 'Ends the session of the header Quorum-Session, at all sidecars within seconds.',
+      summary: 'Closes the session in the Quorum-Session header. All gateways apply this within seconds.',
       async handle(request) {
         const { access } = request.caller;
         if (access?.kind !== 'session') throw sessionRequired();
@@ -141,7 +147,7 @@ function sessionRoutes({ sessions }: CredentialServices): RestRoute[] {
       method: 'DELETE',
       path: '/v1/sessions/{id}',
       scope: USER_SCOPE,
-      summary: "Ends one of the caller's own sessions; with scope signer:admin anybody's.",
+      summary: "Revokes one of the caller's sessions. With scope signer:admin, revokes any user's session.",
       async handle(request) {
         const id = uuid(request.params.id);
         await sessions.revoke(asker('DELETE /v1/sessions/{id}', request), id, isAdministrator(request));
@@ -158,7 +164,7 @@ function enrolmentRoutes({ users }: CredentialServices): RestRoute[] {
       path: '/v1/bootstrap',
       scope: ADMIN_SCOPE,
       body: bootstrapBody,
-      summary: "Makes the caller the first administrator, with the account token's PIN and a password of his own.",
+      summary: "Enrolls the caller as the first administrator. Requires the account token's PIN and a new password.",
       async handle(request) {
         const { pin: given, password: chosen } = request.body;
         const user = await users.bootstrap(asker('POST /v1/bootstrap', request), given, chosen);
@@ -170,7 +176,7 @@ function enrolmentRoutes({ users }: CredentialServices): RestRoute[] {
       path: '/v1/enrolments',
       scope: USER_SCOPE,
       body: enrolmentBody,
-      summary: "Redeems the caller's invitation with a password of his own choice.",
+      summary: "Redeems the caller's invitation and sets their password.",
       async handle(request) {
         const { code, password: chosen } = request.body;
         const user = await users.enrol(asker('POST /v1/enrolments', request), code, chosen);
@@ -182,7 +188,7 @@ function enrolmentRoutes({ users }: CredentialServices): RestRoute[] {
       path: '/v1/password',
       scope: USER_SCOPE,
       body: passwordBody,
-      summary: "Changes the caller's password; his open sessions end.",
+      summary: "Changes the caller's password and revokes their open sessions.",
       async handle(request) {
         const { password: given, newPassword: chosen } = request.body;
         await users.changePassword(asker('POST /v1/password', request), given, chosen);
@@ -198,7 +204,7 @@ function userRoutes({ organization, users }: CredentialServices): RestRoute[] {
       method: 'POST',
       path: `/v1/users/{id}/${action}`,
       scope: ADMIN_SCOPE,
-      summary: action === 'disable' ? 'Shuts a user out; his sessions end.' : 'Lets a disabled user in again.',
+      summary: action === 'disable' ? 'Disables a user and revokes their sessions.' : 'Enables a disabled user.',
       async handle(request) {
         const id = uuid(request.params.id);
         const asked = asker(`POST /v1/users/{id}/${action}`, request);
@@ -211,8 +217,7 @@ function userRoutes({ organization, users }: CredentialServices): RestRoute[] {
       path: '/v1/users',
       scope: ADMIN_SCOPE,
       body: inviteBody,
-      summary:
-        'Invites a user, or lets one whose password is lost choose another: answers with a code that is good once.',
+      summary: 'Invites a user, or lets an existing user replace a lost password. Returns a single-use code.',
       async handle(request) {
         const { caller, body } = request;
         const { code, user, expiresAt } = await users.invite(asker('POST /v1/users', request), caller.access, body);
@@ -223,7 +228,7 @@ function userRoutes({ organization, users }: CredentialServices): RestRoute[] {
       method: 'GET',
       path: '/v1/users',
       scope: ADMIN_SCOPE,
-      summary: 'The organization’s users.',
+      summary: "Lists the organization's users.",
       async handle() {
         return { status: 200, body: { users: (await users.list()).map(userJson) } };
       },
@@ -234,7 +239,7 @@ function userRoutes({ organization, users }: CredentialServices): RestRoute[] {
       method: 'DELETE',
       path: '/v1/users/{id}',
       scope: ADMIN_SCOPE,
-      summary: 'Removes a user with what his password opened.',
+      summary: 'Deletes a user and the credential that their password unlocks.',
       async handle(request) {
         const id = uuid(request.params.id);
         await users.remove(asker('DELETE /v1/users/{id}', request), id, flag(request, 'force'));
@@ -246,7 +251,7 @@ function userRoutes({ organization, users }: CredentialServices): RestRoute[] {
       path: '/v1/pin',
       scope: ADMIN_SCOPE,
       body: pinBody,
-      summary: "Changes the account token's PIN; passwords and sessions stay.",
+      summary: "Changes the account token's PIN. Passwords and sessions remain valid.",
       async handle(request) {
         const { caller, body } = request;
         const changed = await changePin(organization, asker('POST /v1/pin', request), caller.access, body);

@@ -57,7 +57,7 @@ export class SeparationWatch {
       this.#latest = exposed.length === 0 ? { state: 'separate' } : { state: 'shared', accounts: exposed };
       return CHECK_MS;
     } catch (error) {
-      if (!this.#stopped) log.warn({ err: error }, 'the separation of the service login could not be tested');
+      if (!this.#stopped) log.warn({ err: error }, 'failed to test whether the service PIN can sign for accounts');
       // A failure must not hide a finding.
       if (this.#latest.state !== 'shared') this.#latest = { state: 'unchecked', problem: (error as Error).message };
       return RETRY_MS;

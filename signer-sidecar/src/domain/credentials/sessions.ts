@@ -77,7 +77,7 @@ export class Sessions {
         [organization.name],
       );
       if (active?.version !== session.credentialVersion) {
-        throw conflict('pin_changed', 'the PIN of the token has just been changed', 'Open the session again.');
+        throw conflict('pin_changed', "the token's PIN has just been changed", 'Open the session again.');
       }
       // nor must a session outlive the password that opened it: those that are there end with it
       if ((await findWrap(queries, session.user.id))?.salt !== wrap.salt) {

@@ -46,7 +46,7 @@ export class SharedPinMemory implements PinMemory {
         if (waited > AWAY_MS) throw error;
       }
       if (waited > PATIENCE_MS)
-        throw new Error('another sidecar is logging in with the same PIN, and does not come to an end');
+        throw new Error('timed out waiting for another gateway to finish logging in with the same PIN');
     }
   }
 

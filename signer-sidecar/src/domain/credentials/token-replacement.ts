@@ -113,7 +113,10 @@ export class TokenReplacement {
       'UPDATE token_replacements SET proven = true WHERE organization = $1 AND id = $2 AND NOT proven RETURNING id';
     await this.#once('token-replace', sql);
     this.#proven = true;
-    log.info({ accounts: accounts.map(({ address }) => address) }, 'the replacement token signs for all accounts');
+    log.info(
+      { accounts: accounts.map(({ address }) => address) },
+      'verified that the replacement token can sign for all accounts',
+    );
   }
 
   #accounts(): SignerConfig['accounts'] {

@@ -114,7 +114,7 @@ export class Users {
         throw conflict(
           'user_disabled',
           'this user is disabled',
-          'Enable him first: an invitation would not let him in.',
+          'Enable the user first. An invitation does not enable a disabled user.',
         );
       }
       const invitee: UserRef = { organization: name, id: known?.user.id ?? randomUUID(), issuer, subject, role };
@@ -253,7 +253,7 @@ export class Users {
     throw conflict(
       'last_administrator',
       'this is the last administrator of the organization',
-      'Invite another administrator first; or repeat it with ?force=true, after which the organization begins anew with the PIN.',
+      'Invite another administrator first, or retry with ?force=true. After that, the signer must be initialized again with the PIN.',
     );
   }
 
@@ -267,13 +267,13 @@ export class Users {
 const changedMeanwhile = () =>
   conflict(
     'password_changed',
-    'the password has just been changed elsewhere',
-    'Try it again with the present password.',
+    'the password has just been changed by another request',
+    'Retry with the current password.',
   );
 
 const begun = () =>
   conflict(
     'has_administrator',
-    'the organization has an administrator already',
+    'the organization already has an administrator',
     'Ask an administrator for an invitation (POST /v1/users).',
   );

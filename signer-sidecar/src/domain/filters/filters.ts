@@ -77,7 +77,7 @@ export class Filters {
   async #find(owner: string, id: unknown): Promise<Filter | undefined> {
     if (typeof id !== 'string') {
       throw invalidParams('invalid argument 0: the filter id must be a string', {
-        action: 'Send the id as you received it.',
+        action: 'Send the id exactly as it was returned.',
       });
     }
     const filter = /^0x[0-9a-f]{32}$/.test(id) ? await this.#store.find(owner, id) : undefined;

@@ -30,10 +30,13 @@ export class DoorsFile {
       const { doors } = otherDoorsSchema.parse(JSON.parse(text));
       this.#text = text;
       this.#apply(doors);
-      this.#log.info({ doors: doors.map(({ name }) => name) }, 'other doors of the organization');
+      this.#log.info({ doors: doors.map(({ name }) => name) }, "loaded the list of the organization's other gateways");
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
-      this.#log.error({ err: error, file: this.#file }, 'the list of other doors cannot be used; the former stays');
+      this.#log.error(
+        { err: error, file: this.#file },
+        'failed to load the list of other gateways; keeping the previous list',
+      );
     }
   }
 

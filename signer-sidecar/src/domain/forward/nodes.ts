@@ -86,7 +86,7 @@ export class KnownNode implements NodeView {
   async look(): Promise<void> {
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<never>((_, reject) => {
-      timer = setTimeout(() => reject(new Error('no answer in time')), ANSWER_MS);
+      timer = setTimeout(() => reject(new Error('the request timed out')), ANSWER_MS);
     });
     try {
       const block = await Promise.race([this.upstream.call('eth_getBlockByNumber', ['latest', false]), late]);
@@ -196,7 +196,7 @@ export class Nodes implements ChainClient, CallPasser {
         last = error;
       }
     }
-    throw last ?? upstreamUnavailable(new Error('there is no node to ask'));
+    throw last ?? upstreamUnavailable(new Error('no node is available'));
   }
 
   call(method: string, params: unknown[]): Promise<unknown> {
@@ -251,7 +251,7 @@ export class Nodes implements ChainClient, CallPasser {
   /** A WebSocket to the first node in order. @throws Error when there is none */
   openWebSocket(ownOnly: boolean): WebSocket {
     const node = ownOnly ? this.own : this.first();
-    if (node === undefined) throw new Error('there is no node to ask');
+    if (node === undefined) throw new Error('no node is available');
     return this.connect(node);
   }
 
@@ -270,7 +270,7 @@ export class Nodes implements ChainClient, CallPasser {
       to: first?.name,
       nodes: this.all().map(({ name, up, head, lastFailure }) => ({ name, up, head, lastFailure })),
     };
-    if (this.#first !== undefined) log.warn(fields, 'another node is asked first now');
+    if (this.#first !== undefined) log.warn(fields, 'the preferred node changed');
     this.#first = first?.name;
   }
 

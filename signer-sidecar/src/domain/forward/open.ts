@@ -39,12 +39,16 @@ export function openForwarding(
       ? undefined
       : new DoorsFile(config.doorsFile, (doors) => nodes.setOthers(doors), log, options.lookMs);
   nodes.start();
-  metrics.gauge('quorum_door_nodes_up', 'Nodes that answer, the own one and through other doors.', () => {
-    return nodes.all().filter(({ up, head }) => up && head !== undefined).length;
-  });
+  metrics.gauge(
+    'quorum_door_nodes_up',
+    "Nodes that respond, including the gateway's own node and those behind other gateways.",
+    () => {
+      return nodes.all().filter(({ up, head }) => up && head !== undefined).length;
+    },
+  );
   metrics.gauge(
     'quorum_door_own_node_lags',
-    '1 when the own node is down or behind, and others are asked first.',
+    "1 when the gateway's own node is down or behind, so that requests go to other nodes first.",
     () => (nodes.ownLags() ? 1 : 0),
   );
   const close = async () => {

@@ -67,7 +67,7 @@ export class PrivateRoute implements PayloadKeeper {
         last = error;
       }
     }
-    throw upstreamUnavailable(last ?? new Error(`no node with the transaction manager ${manager} is at hand`));
+    throw upstreamUnavailable(last ?? new Error(`no node that uses Tessera ${manager} is available`));
   }
 
   /**
@@ -77,7 +77,7 @@ export class PrivateRoute implements PayloadKeeper {
   async handle(method: PrivateMethod, params: unknown, identity: Identity): Promise<unknown> {
     if (method === 'eth_sendRawPrivateTransaction') return this.#raw(params, identity.isNode === true);
     if (!identity.isNode) {
-      throw methodNotExposed(method, 'it is for the doors of this organization', 'Use eth_sendTransaction.');
+      throw methodNotExposed(method, 'only gateways of this organization may call it', 'Use eth_sendTransaction.');
     }
     if (this.#tessera === undefined) throw privateNotAvailable();
     const [first, second] = Array.isArray(params) ? params : [];
@@ -99,12 +99,12 @@ export class PrivateRoute implements PayloadKeeper {
     const { stored, distributed } = await this.#tessera.knows(digest);
     if (!stored && !distributed) {
       throw privateRefused(
-        'the transaction manager knows no payload by the data of this transaction',
-        'Store the payload first (/storeraw), or let eth_sendTransaction do all of it.',
+        "Tessera has no payload for the digest in this transaction's data",
+        'Store the payload first (/storeraw), or use eth_sendTransaction, which stores it for you.',
       );
     }
     const { own } = this.#nodes;
-    if (own === undefined) throw upstreamUnavailable(new Error('this door has no node'));
+    if (own === undefined) throw upstreamUnavailable(new Error('this gateway has no local node'));
     const answer = await this.#sendOwn(own, raw, args);
     if (!('error' in answer)) return answer.result;
     if (ENHANCEMENTS_DISABLED.test(answer.error.message)) throw privacyEnhancementsDisabled(answer.error.message);
@@ -178,5 +178,5 @@ function storedOf(value: unknown): StoredPayload {
   if (typeof digest === 'string' && /^0x[0-9a-f]{128}$/.test(digest) && typeof manager === 'string') {
     return { digest, manager };
   }
-  throw invalidParams('the digest must be 64 bytes: 0x and hex', { action: 'Send {digest, manager}.' });
+  throw invalidParams('the digest must be 64 bytes of 0x-prefixed hex', { action: 'Send {digest, manager}.' });
 }

@@ -237,8 +237,8 @@ export class PrivateState implements ChainClient, CallPasser {
     if (unavailable !== undefined) kinds.push(await this.kindOf(address));
     if (kinds.includes('private')) {
       throw privateRefused(
-        `${address} is a private contract, and this transaction is public: it would change nothing and publish its arguments`,
-        'Add privateFor. If you did, your client library dropped the field: send the JSON-RPC request directly.',
+        `${address} is a private contract, but this transaction is public. It would have no effect and would publish its arguments`,
+        'Add privateFor. If you already set it, your client library dropped the field. In that case, send the JSON-RPC request directly.',
       );
     }
     if (unavailable !== undefined && data !== '0x' && !kinds.includes('public')) throw unavailable;

@@ -84,14 +84,14 @@ export class AuditCheck {
     this.#now = parts.now ?? (() => performance.now());
     this.#faults = new Gauge({
       name: 'quorum_signer_audit_faults',
-      help: 'What is wrong with the audit log: entries or checkpoints that were changed, removed or moved. Absent while it is not verified.',
+      help: 'Audit log entries or checkpoints that were changed, removed or moved. Absent while the log is unverified.',
       registers: [parts.registry],
       collect: () => this.#tell(),
     });
     this.#faults.remove();
     const verified: Gauge = new Gauge({
       name: 'quorum_signer_audit_verified_timestamp_seconds',
-      help: 'When this door had verified the audit log from its beginning to its end. Absent until it has done so for the first time since its start.',
+      help: 'When this gateway last verified the whole audit log. Absent until the first full verification after startup.',
       registers: [parts.registry],
       collect: () => {
         if (this.#endAt !== undefined && this.#beginningAt !== undefined)
@@ -114,7 +114,7 @@ export class AuditCheck {
     while (!signal.aborted) {
       const began = performance.now();
       const found = await work().catch((error: unknown) => {
-        this.#parts.log.debug({ err: error }, 'the audit log cannot be verified now');
+        this.#parts.log.debug({ err: error }, 'failed to verify the audit log; retrying');
         return undefined;
       });
       // a door that starts has neither database nor key yet
@@ -265,7 +265,7 @@ export class AuditCheck {
         return rows;
       } catch (error) {
         this.#silentSince ??= this.#now();
-        this.#parts.log.debug({ err: error }, 'the audit log cannot be verified now');
+        this.#parts.log.debug({ err: error }, 'failed to verify the audit log; retrying');
         await sleep(AGAIN_MS, undefined, { signal: this.#stopping.signal });
       }
     }

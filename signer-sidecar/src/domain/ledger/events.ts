@@ -100,7 +100,7 @@ export function blockEvents(
   }
   if (receipts.length !== block.transactions.length) {
     throw new MalformedBlockError(
-      `block ${number} has ${block.transactions.length} transactions, ${receipts.length} receipts`,
+      `block ${number} has ${block.transactions.length} transactions but ${receipts.length} receipts`,
     );
   }
   const seconds = previous === undefined ? undefined : timestamp - previous.timestamp;
@@ -192,7 +192,7 @@ export function outcomeOf(
 }
 
 function malformed(hash: string): MalformedBlockError {
-  return new MalformedBlockError(`the transaction ${String(hash).slice(0, 70)} is malformed`);
+  return new MalformedBlockError(`transaction ${String(hash).slice(0, 70)} is malformed`);
 }
 
 function chainEvents(block: number, sealing: Sealing, previous: Previous | undefined, context: LineContext): object[] {

@@ -201,13 +201,13 @@ function number(value: Uint8Array): number {
 /** RLP (Ethereum yellow paper, appendix B). @throws Error when bytes are missing or left over */
 function decode(input: Uint8Array): RlpItem {
   const { item, end } = decodeAt(input, 0, 0);
-  if (end !== input.length) throw new Error('bytes behind the RLP');
+  if (end !== input.length) throw new Error('trailing bytes after the RLP data');
   return item;
 }
 
 function decodeAt(input: Uint8Array, at: number, depth: number): { item: RlpItem; end: number } {
   const head = input[at];
-  if (head === undefined || depth > 4) throw new Error('RLP is cut off or too deep');
+  if (head === undefined || depth > 4) throw new Error('RLP data is truncated or nested too deeply');
   if (head < 0x80) return { item: input.subarray(at, at + 1), end: at + 1 };
   const list = head >= 0xc0;
   const short = head - (list ? 0xc0 : 0x80);
@@ -217,12 +217,12 @@ function decodeAt(input: Uint8Array, at: number, depth: number): { item: RlpItem
     length = number(input.subarray(at + 1, start));
   }
   const end = start + length;
-  if (end > input.length) throw new Error('RLP is cut off');
+  if (end > input.length) throw new Error('RLP data is truncated');
   if (!list) return { item: input.subarray(start, end), end };
   const items: RlpItem[] = [];
   for (let next = start; next < end; ) {
     const child = decodeAt(input, next, depth + 1);
-    if (child.end > end) throw new Error('RLP is cut off');
+    if (child.end > end) throw new Error('RLP data is truncated');
     items.push(child.item);
     next = child.end;
   }

@@ -57,7 +57,7 @@ export class HeadSignal {
       if (this.#wake === undefined) this.#pending = true;
       else this.#wake();
     });
-    socket.on('error', (error) => this.#log.debug({ reason: error.message }, 'no subscription to new heads'));
+    socket.on('error', (error) => this.#log.debug({ reason: error.message }, 'the newHeads subscription failed'));
     socket.on('close', () => {
       clearTimeout(silence);
       if (!this.#closed) this.#timer = setTimeout(() => this.#open(), RECONNECT_MS).unref();

@@ -51,7 +51,10 @@ export class Members implements Declared {
       this.#validators = members.filter(({ validator }) => validator).map(({ address }) => address);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
-      this.#log.error({ err: error, file: this.#file }, 'the member directory cannot be used; the former stays');
+      this.#log.error(
+        { err: error, file: this.#file },
+        'failed to load the member directory; keeping the previous version',
+      );
     }
   }
 

@@ -24,18 +24,21 @@ export interface Declared {
 function gauges(registry: Registry) {
   const gauge = (name: string, help: string) => new Gauge({ name, help, registers: [registry] });
   return {
-    leader: gauge('quorum_ledger_leader', '1 while this door observes the ledger for its organization.'),
-    block: gauge('quorum_ledger_block', 'Last block that was taken in.'),
-    blockTime: gauge('quorum_ledger_block_timestamp_seconds', 'Time of that block, as the chain has it.'),
-    lag: gauge('quorum_ledger_lag_blocks', "Blocks between the node's head and the last one taken in."),
-    fill: gauge('quorum_ledger_fill_blocks', 'Older blocks that are still to be taken in.'),
-    skew: gauge('quorum_ledger_block_arrival_seconds', "Clock of this host minus a new block's time, when it came."),
-    set: gauge('quorum_ledger_validators', 'Validators of the last block.'),
+    leader: gauge('quorum_ledger_leader', '1 while this gateway is the ledger observer of its organization.'),
+    block: gauge('quorum_ledger_block', 'Number of the last indexed block.'),
+    blockTime: gauge('quorum_ledger_block_timestamp_seconds', 'Timestamp of the last indexed block.'),
+    lag: gauge('quorum_ledger_lag_blocks', "Blocks between the node's head and the last indexed block."),
+    fill: gauge('quorum_ledger_fill_blocks', 'Older blocks that remain to be indexed.'),
+    skew: gauge(
+      'quorum_ledger_block_arrival_seconds',
+      "Local arrival time of a new block minus the block's timestamp.",
+    ),
+    set: gauge('quorum_ledger_validators', 'Size of the validator set at the last block.'),
     sealing: gauge('quorum_ledger_sealing_validators', 'Validators that proposed a block in their last three turns.'),
-    quorum: gauge('quorum_ledger_quorum_validators', 'Validators without which no block is made: 2n/3, rounded up.'),
+    quorum: gauge('quorum_ledger_quorum_validators', 'Validators required to produce a block: 2n/3, rounded up.'),
     difference: new Gauge({
       name: 'quorum_ledger_validator_difference',
-      help: 'Validators of the chain that the Consortium does not declare (undeclared), and declared ones that are not in the set (missing).',
+      help: 'Validators on the chain that the Consortium does not declare (undeclared), and declared validators that are not in the validator set (missing).',
       labelNames: ['validator', 'member', 'difference'],
       registers: [registry],
     }),
@@ -72,17 +75,17 @@ export class LedgerMetrics {
     this.#blocks = this.#counter('quorum_ledger_blocks_total', 'Blocks by proposer.', validator);
     this.#missed = this.#counter(
       'quorum_ledger_missed_turns_total',
-      'Turns to propose that a validator let go by.',
+      'Turns in which a validator failed to propose a block.',
       validator,
     );
     this.#commits = this.#counter(
       'quorum_ledger_commits_total',
-      'Seals in blocks, by validator; a block holds the first quorum only.',
+      'Commit seals in blocks, by validator. A block contains only the first quorum of seals.',
       validator,
     );
     this.#rounds = this.#counter(
       'quorum_ledger_round_changes_total',
-      'Rounds that were given up before a block was made.',
+      'Consensus rounds that were abandoned before a block was produced.',
       [],
     );
     this.#transactions = this.#counter('quorum_ledger_transactions_total', 'Transactions by kind.', ['kind']);
@@ -95,23 +98,23 @@ export class LedgerMetrics {
     this.#gas = this.#counter('quorum_ledger_gas_total', 'Gas used by blocks.', []);
     this.#seconds = new Histogram({
       name: 'quorum_ledger_block_seconds',
-      help: 'Time between a block and the one before, by the times of the chain.',
+      help: 'Time between consecutive blocks, from their timestamps.',
       buckets: [1, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 60, 120, 300, 600],
       registers: [registry],
     });
     this.#reorganizations = this.#counter(
       'quorum_ledger_reorganizations_total',
-      'Reorganizations; with QBFT and IBFT there is none.',
+      'Chain reorganizations. None are expected with QBFT or IBFT.',
       [],
     );
     this.#refused = this.#counter(
       'quorum_ledger_refused_total',
-      'What the node said and was not believed, by reason.',
+      'Responses from the node that failed validation, by reason.',
       ['reason'],
     );
     const accounts: Counter = new Counter({
       name: 'quorum_ledger_account_transactions_total',
-      help: 'Transactions by sender: the busiest accounts, all others as "other".',
+      help: 'Transactions by sender. The busiest accounts are listed individually, and the rest as "other".',
       labelNames: ['account', 'kind'],
       registers: [registry],
       collect: () => {

@@ -5,31 +5,31 @@ import { Gauge, type Registry } from 'prom-client';
 import type { StatusPoller } from '../../adapters/geth/status-poller.ts';
 
 const gauges: { name: string; help: string; read: (status: NodeStatus) => number | undefined }[] = [
-  { name: 'quorum_node_block', help: "The node's head.", read: ({ blockNumber }) => blockNumber },
+  { name: 'quorum_node_block', help: "Number of the node's head block.", read: ({ blockNumber }) => blockNumber },
   {
     name: 'quorum_node_block_timestamp_seconds',
-    help: 'Time of the head, as the chain has it.',
+    help: "Timestamp of the node's head block.",
     read: ({ blockTime }) => blockTime,
   },
   {
     name: 'quorum_node_validator',
-    help: '1 when the node is in the set of validators.',
+    help: '1 when the node is in the validator set.',
     read: ({ isValidator }) => (isValidator === undefined ? undefined : Number(isValidator)),
   },
   {
     name: 'quorum_node_validators',
-    help: 'Validators that the node knows.',
+    help: 'Size of the validator set, as reported by the node.',
     read: ({ validators }) => validators?.length,
   },
   {
     name: 'quorum_node_sealed_blocks',
-    help: 'Blocks of the last hundred that this node proposed.',
+    help: 'Number of the last 100 blocks that this node proposed.',
     read: ({ sealers, address }) =>
       sealers === undefined || address === undefined ? undefined : (sealers[address] ?? 0),
   },
   {
     name: 'quorum_node_syncing',
-    help: '1 while the node says that it synchronizes.',
+    help: '1 while the node reports that it is syncing.',
     read: ({ syncing }) => (syncing === undefined ? undefined : Number(syncing)),
   },
 ];

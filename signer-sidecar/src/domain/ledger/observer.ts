@@ -105,8 +105,8 @@ export class Observer {
     this.#lastFailure = reason;
     const known = error instanceof RpcError || error instanceof StoreUnavailableError || error instanceof RefusedError;
     if (known || error instanceof MalformedBlockError)
-      log.warn({ reason }, 'the ledger cannot be observed now; tried again');
-    else log.error({ err: error }, 'the ledger cannot be observed; tried again');
+      log.warn({ reason }, 'the ledger cannot be observed at the moment; retrying');
+    else log.error({ err: error }, 'the ledger cannot be observed; retrying');
   }
 
   /** One batch of the head, and one of what is to be filled. @returns whether there is more to do at once */
@@ -155,7 +155,7 @@ export class Observer {
     const { store, log } = this.#parts;
     const to = Math.max(top - 16, head.next);
     await store.skipAhead(head, to);
-    log.info({ from: head.next, to: to - 1 }, 'the head is followed at once; older blocks are taken in beside it');
+    log.info({ from: head.next, to: to - 1 }, 'skipping ahead to the chain head; older blocks will be backfilled');
     this.#scans = undefined;
     return true;
   }
@@ -175,7 +175,7 @@ export class Observer {
     } catch (error) {
       this.#lead(false);
       if (error instanceof OtherChainError)
-        log.error('the ledger in the database is of another chain; nothing is observed');
+        log.error('the database contains the ledger of another chain; indexing is stopped');
       throw error;
     }
     this.#leasedUntil = now + leaseSeconds * 333;
@@ -197,7 +197,8 @@ export class Observer {
     if (full.length === 0) return false; // the node claims a head that it does not have
     if (scan.previous !== undefined && full[0]!.block.parentHash !== scan.previous.hash) {
       if (scan.kind === 'head') await this.#reorganize(scan);
-      else throw new RefusedError('unlinked', `block ${scan.next} does not continue the one before`);
+      else
+        throw new RefusedError('unlinked', `the parent hash of block ${scan.next} does not match the previous block`);
       return true;
     }
     const batch = this.#events(scan, (await this.#parts.outcomes?.apply(full)) ?? full);
@@ -225,7 +226,10 @@ export class Observer {
       if (fault !== undefined || !linked) {
         if (batch.length > 0) return batch; // what is good before it is taken in
         const reason = fault ?? 'unlinked';
-        throw new RefusedError(reason, `block ${events.number} is not believed (${reason}): the node errs, or lies`);
+        throw new RefusedError(
+          reason,
+          `block ${events.number} is not believed: it failed validation (${reason}). The node is faulty or compromised`,
+        );
       }
       batch.push(events);
       previous = previousOf(events);
@@ -250,7 +254,7 @@ export class Observer {
         if (error instanceof CursorMovedError && tries > 1 && (await this.#isStored(scan, batch))) return new Set();
         if (!(error instanceof StoreUnavailableError) && !(error instanceof CommitUnknownError)) throw error;
         if (this.#stopped) throw error;
-        if (tries === 1) log.warn({ reason: error.message }, 'the ledger waits for the database');
+        if (tries === 1) log.warn({ reason: error.message }, 'ledger indexing is waiting for the database');
         await new Promise((resolve) => setTimeout(resolve, this.#options.retryMs));
       }
     }
@@ -295,10 +299,7 @@ export class Observer {
     const parent = await store.parentOf(last.number + 1);
     if (parent === undefined || parent === last.hash) return;
     metrics.refused('unlinked');
-    log.error(
-      { block: last.number },
-      'a block that was filled in is not the parent of the next; the range is scanned again',
-    );
+    log.error({ block: last.number }, 'a backfilled block is not the parent of the next block; rescanning the range');
     await store.requestRescan(Math.max(last.number - 1_000, 0), last.number + 1);
   }
 
@@ -307,6 +308,7 @@ export class Observer {
     if (this.#retainedAt !== 0 && now - this.#retainedAt < RETAIN_EVERY_MS) return;
     this.#retainedAt = now;
     const dropped = await this.#parts.store.retain(this.#options.retentionDays);
-    if (dropped.length > 0) this.#parts.log.info({ dropped }, 'old months of the ledger were dropped');
+    if (dropped.length > 0)
+      this.#parts.log.info({ dropped }, 'deleted ledger months that are past the retention period');
   }
 }

@@ -64,7 +64,7 @@ export class PeerWatcher {
   start(everyMs = 5_000): void {
     const turn = () => {
       this.#running = this.look()
-        .catch((error: unknown) => this.#parts.log.debug({ err: error }, 'peers cannot be looked at now'))
+        .catch((error: unknown) => this.#parts.log.debug({ err: error }, "failed to check the node's peers"))
         .finally(() => {
           if (!this.#stopped) this.#timer = setTimeout(turn, everyMs).unref();
         });
@@ -160,7 +160,7 @@ export class PeerWatcher {
     });
     gauge(
       'quorum_ledger_events_dropped',
-      'Events about peers that the database did not get while it was away.',
+      'Peer events that were dropped while the database was unavailable.',
       () => this.#dropped,
     );
     const connected: Gauge = new Gauge({

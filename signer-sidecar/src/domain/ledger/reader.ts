@@ -22,7 +22,8 @@ export class BlockReader {
   /** @throws RpcError when the node does not answer */
   async head(): Promise<number> {
     const number = Number(await this.#chain.call('eth_blockNumber', []));
-    if (!Number.isSafeInteger(number) || number < 0) throw new MalformedBlockError('eth_blockNumber is no number');
+    if (!Number.isSafeInteger(number) || number < 0)
+      throw new MalformedBlockError('eth_blockNumber did not return a valid block number');
     return number;
   }
 
@@ -49,7 +50,7 @@ export class BlockReader {
       const block = resultOf(answer) as RpcBlock | null;
       if (block === null) break;
       if (Number(block.number) !== numbers[index]) {
-        throw new MalformedBlockError(`asked for block ${numbers[index]}, the node gave ${block.number}`);
+        throw new MalformedBlockError(`requested block ${numbers[index]}, but the node returned block ${block.number}`);
       }
       transactions += block.transactions.length;
       if (blocks.length > 0 && transactions > maxTransactions) break;
@@ -90,7 +91,7 @@ export class BlockReader {
       for (const answer of answers) {
         const receipt = resultOf(answer) as RpcReceipt | null;
         // the block went away between two questions
-        if (receipt === null) throw new MalformedBlockError('the node has a block, and not the receipts of it');
+        if (receipt === null) throw new MalformedBlockError('the node returned a block but not its receipts');
         all.push(receipt);
       }
     }
@@ -99,6 +100,6 @@ export class BlockReader {
 }
 
 function resultOf(answer: UpstreamAnswer): unknown {
-  if ('error' in answer) throw new MalformedBlockError(`the node refused: ${answer.error.message}`);
+  if ('error' in answer) throw new MalformedBlockError(`the node returned an error: ${answer.error.message}`);
   return answer.result ?? null;
 }

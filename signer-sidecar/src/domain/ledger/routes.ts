@@ -22,16 +22,15 @@ export function ledgerRoutes(store: Store, organization: string): RestRoute[] {
     method: 'GET',
     path: '/v1/ledger/{question}',
     scope: READ_SCOPE,
-    summary:
-      'Answers one of the questions accounts, nodes, rates, contracts, connections, consensus over a range of time.',
+    summary: 'Returns a ledger report for a time range: accounts, nodes, rates, contracts, connections or consensus.',
     handle: async ({ params, query }) => {
       const name = params.question as Question;
       if (!QUESTIONS.includes(name)) {
-        throw invalidParams(`there is no question ${name}`, { action: `Ask for one of ${QUESTIONS.join(', ')}.` });
+        throw invalidParams(`unknown ledger report ${name}`, { action: `Use one of ${QUESTIONS.join(', ')}.` });
       }
       const parsed = questionParameters.safeParse(Object.fromEntries(query));
       if (!parsed.success) {
-        throw invalidParams('the query takes since, until (RFC 3339) and limit (1 to 10000)', {
+        throw invalidParams('the query accepts only since and until (RFC 3339), and limit (1 to 10000)', {
           action: 'For example ?since=2026-01-31T00:00:00Z&limit=100',
         });
       }
@@ -43,10 +42,12 @@ export function ledgerRoutes(store: Store, organization: string): RestRoute[] {
     path: '/v1/ledger/rescans',
     scope: ADMIN_SCOPE,
     body: rescan,
-    summary: 'Has a range of blocks looked at again; what is stored of it is replaced.',
+    summary: 'Rescans a range of blocks and replaces the data stored for it.',
     handle: async ({ body: { from, to } }) => {
       if (to < from)
-        throw invalidParams('to is before from', { action: 'Give the range as from and to, both included.' });
+        throw invalidParams('"to" must not be less than "from"', {
+          action: 'Set "from" to the first block of the range and "to" to the last.',
+        });
       return { status: 202, body: { id: await new LedgerStore(store).requestRescan(from, to) } };
     },
   };

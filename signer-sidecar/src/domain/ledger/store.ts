@@ -56,7 +56,7 @@ export class LedgerStore {
     if (row !== undefined) return Number(row.term);
     const [held] = await this.#store.query<{ chain: string }>('SELECT chain FROM ledger_lease');
     if (held !== undefined && !known.includes(held.chain))
-      throw new OtherChainError('the database holds the ledger of another chain');
+      throw new OtherChainError('the database contains the ledger of another chain');
     return undefined;
   }
 
@@ -81,7 +81,7 @@ export class LedgerStore {
         `UPDATE ledger_scans SET next_block = $1, previous = NULL WHERE id = $2 AND next_block = $3 RETURNING id`,
         [to, head.id, head.next],
       );
-      if (moved.length === 0) throw new CursorMovedError('the cursor moved');
+      if (moved.length === 0) throw new CursorMovedError('the scan cursor was moved by another writer');
       await queries.query(
         `INSERT INTO ledger_scans (kind, next_block, last_block, previous) VALUES ('fill', $1, $2, $3::jsonb)`,
         [head.next, to - 1, toJson(head.previous)],
@@ -155,7 +155,7 @@ export class LedgerStore {
         `UPDATE ledger_scans SET next_block = $1, previous = $2::jsonb WHERE id = $3 AND next_block = $4 RETURNING id`,
         [from, previous, scan.id, scan.next],
       );
-      if (moved.length === 0) throw new CursorMovedError('the cursor moved');
+      if (moved.length === 0) throw new CursorMovedError('the scan cursor was moved by another writer');
       const transactions = await queries.query<TakenBack['transactions'][0]>(
         `SELECT "from", kind, contract IS NOT NULL AS contract, status = 0 AS failed FROM ledger_transactions
          WHERE block BETWEEN $1 AND $2`,
@@ -294,7 +294,8 @@ function toJson(value: object | undefined): string | null {
 }
 
 async function mustMove(queries: Queries, parameters: unknown[]): Promise<void> {
-  if ((await queries.query(STORE, parameters)).length === 0) throw new CursorMovedError('the cursor moved');
+  if ((await queries.query(STORE, parameters)).length === 0)
+    throw new CursorMovedError('the scan cursor was moved by another writer');
 }
 
 async function removeBlocks(queries: Queries, from: number, to: number): Promise<Set<number>> {

@@ -34,7 +34,7 @@ export class ManagerWatcher {
     this.#parts = parts;
     this.#gauge = new Gauge({
       name: 'quorum_node_tessera_up',
-      help: "1 while the node's transaction manager answers the node by mutual TLS.",
+      help: "1 while the node's Tessera responds over mutual TLS.",
       registers: [parts.registry],
     });
     this.#gauge.remove();

@@ -47,7 +47,7 @@ export class LogSealer {
   start(): void {
     const turn = () => {
       this.#running = this.look()
-        .catch((error: unknown) => this.#parts.log.debug({ err: error }, 'the log cannot be sealed now'))
+        .catch((error: unknown) => this.#parts.log.debug({ err: error }, 'failed to create a log checkpoint; retrying'))
         .finally(() => {
           if (!this.#stopped) this.#timer = setTimeout(turn, this.#options.lookMs).unref();
         });

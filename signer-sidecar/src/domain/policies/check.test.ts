@@ -179,6 +179,6 @@ test('sums over a day come out as budgets, by the day of the time zone', () => {
 
 test('a time zone that does not exist is found when policies are loaded', () => {
   expect(() => compilePolicies([policy.parse({ ...everyone, timeZone: 'Europe/Berlinn' })])).toThrow(
-    'policy open: timeZone Europe/Berlinn does not exist; write one of the IANA database',
+    'policy open: timeZone Europe/Berlinn does not exist; use an IANA time zone',
   );
 });

@@ -91,7 +91,7 @@ function nobodys({ name }: { name: string }, { identity }: PolicyCaller): Refusa
     message: `account ${name} is under policies, and none of them is for this user`,
     action: identity.groupsOmitted
       ? GROUPS_OMITTED
-      : 'Ask the administrators of this signer to name the user or one of its roles in a policy of the HsmSigner.',
+      : 'Ask an administrator of this signer to add the user, or one of their roles, to a policy of the HsmSigner.',
   };
 }
 
@@ -102,7 +102,7 @@ function refusalOf({ name }: CompiledPolicy, { rule, message }: Denial): Refusal
     policy: name,
     rule,
     message: `policy ${name}, ${rule}: ${message}`,
-    action: `Keep to policy ${name}, or ask the administrators of this signer to change it (spec.policies of the HsmSigner).`,
+    action: `Send a request that policy ${name} allows, or ask an administrator of this signer to change the policy (spec.policies of the HsmSigner).`,
   };
 }
 

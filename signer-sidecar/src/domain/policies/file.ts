@@ -39,7 +39,7 @@ export class PolicyFile {
       });
       return watcher.on('error', () => watcher.close());
     } catch (error) {
-      this.#log.warn({ err: error, file: this.#file }, 'cannot watch the folder of policies; it is polled instead');
+      this.#log.warn({ err: error, file: this.#file }, 'cannot watch the policy directory; polling instead');
       return undefined;
     }
   }
@@ -83,8 +83,8 @@ export class PolicyFile {
       if (this.#error === message) return;
       this.#error = message;
       this.#failures += 1;
-      const former = this.#snapshot === undefined ? 'nothing is signed' : 'the former stay in force';
-      this.#log.error({ reason: message, hash: this.#snapshot?.hash }, `policies cannot be used; ${former}`);
+      const former = this.#snapshot === undefined ? 'signing is disabled' : 'keeping the previous policies';
+      this.#log.error({ reason: message, hash: this.#snapshot?.hash }, `failed to load policies; ${former}`);
     }
   }
 
@@ -100,6 +100,8 @@ function read(file: string): string {
     return readFileSync(file, 'utf8');
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? 'unreadable';
-    throw new Error(`cannot read ${file}: ${code}; the operator writes ConfigMap <signer>-policies, mounted there`);
+    throw new Error(
+      `cannot read ${file}: ${code}. The file is mounted from ConfigMap <signer>-policies, which the operator creates`,
+    );
   }
 }

@@ -117,6 +117,6 @@ function refusalOf({ policy, rule, day, limit }: Budget, spent: bigint, value: b
     policy,
     rule,
     message: `policy ${policy}, ${rule}: ${value} wei with the ${spent} of ${day} are more than ${limit}`,
-    action: `Wait for the next day, send less, or ask the administrators of this signer to change policy ${policy}.`,
+    action: `Wait until the next day, send a smaller amount, or ask an administrator of this signer to change policy ${policy}.`,
   };
 }

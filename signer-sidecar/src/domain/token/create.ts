@@ -153,6 +153,6 @@ function initializeToken(module: Module, securityOfficerPin: string, request: To
   }
   const made = tokensOf(module).find((token) => token.slot.handle.equals(free.slot.handle));
   if (made === undefined)
-    throw new HsmError('TOKEN_NOT_FOUND', `Token ${request.label} is not there after it was made.`);
+    throw new HsmError('TOKEN_NOT_FOUND', `Token ${request.label} was not found after it was created.`);
   return made.serial;
 }

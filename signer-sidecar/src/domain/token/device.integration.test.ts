@@ -110,13 +110,15 @@ it('takes a key that is there under its label, and never makes a known one anew'
   rmSync(join(device.directory, 'tokens', ACCOUNT.serial, 'keys', again.record!.keys[0]!.id));
   const lost = await init(['default', 'fees']);
   expect(lost.code).toBe(1);
-  expect(lost.output).toContain(`the one of ${again.record!.keys[0]!.address}, is gone from the token`);
+  expect(lost.output).toContain(`(${again.record!.keys[0]!.address}) is missing from the token`);
 });
 
 it('names the tokens it sees when the label alone is not enough, or there is none', async () => {
   const ambiguous = await init(['default'], { label: 'alpha' });
   expect(ambiguous.code).toBe(1);
-  expect(ambiguous.output).toContain('2 tokens have label alpha; give the serial, too: alpha (serial 0001)');
+  expect(ambiguous.output).toContain(
+    '2 tokens have label alpha. Set the serial to select one. The module reports alpha (serial 0001)',
+  );
   expect((await init(['default'], { label: 'alpha', serial: '7' })).output).toContain('No token has label alpha and');
   expect(device.log()).toEqual([]);
 });
@@ -141,7 +143,7 @@ it('refuses a new signer whose service PIN can sign for accounts, and leaves no 
 
   const shared = await run(['default']);
   expect(shared).toMatchObject({ code: EXIT_LOGINS_NOT_SEPARATED, record: undefined });
-  expect(shared.output).toContain('its login signed with key default');
+  expect(shared.output).toContain('the service login signed with key default');
   expect(readdirSync(join(device.directory, 'tokens', ACCOUNT.serial, 'keys'))).toEqual([]);
 
   device.control({ shared_keys: 0 });

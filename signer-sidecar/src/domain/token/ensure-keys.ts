@@ -103,24 +103,27 @@ function knownBefore(session: Session, known: KnownKey): HsmKey {
   const { name, address } = known;
   const found = findKnownKey(session, known);
   if (found !== undefined) return found;
-  throw new HsmError('KEY_NOT_FOUND', `Key ${name}, the one of ${address}, is gone from the token; restore it there.`);
+  throw new HsmError('KEY_NOT_FOUND', `Key ${name} (${address}) is missing from the token. Restore it on the HSM.`);
 }
 
 function only(found: readonly HsmKey[], label: string): HsmKey {
   if (found.length === 1) return found[0]!;
-  throw new HsmError('KEY_AMBIGUOUS', `${found.length} keys have label ${label}; give each key a label of its own.`);
+  throw new HsmError('KEY_AMBIGUOUS', `${found.length} keys have label ${label}. Give each key a unique label.`);
 }
 
 function assertIdFits({ id, label }: HsmKey | SealingKey): void {
   if (id.length <= MAX_ID_BYTES * 2) return;
-  throw new HsmError('HSM_FAILURE', `Key ${label} has a CKA_ID over ${MAX_ID_BYTES} bytes; give it a shorter one.`);
+  throw new HsmError('HSM_FAILURE', `Key ${label} has a CKA_ID over ${MAX_ID_BYTES} bytes. Give it a shorter one.`);
 }
 
 function guarded(key: HsmKey, rules: Rules): HsmKey {
   assertIdFits(key);
   const { sign, derive, modifiable } = key.attributes;
   if (staysInside(key, rules) && sign && !(rules.strict && (derive || modifiable))) return key;
-  throw new HsmError('HSM_FAILURE', `Key ${key.label} is not as asked for: ${JSON.stringify(key.attributes)}.`);
+  throw new HsmError(
+    'HSM_FAILURE',
+    `Key ${key.label} does not have the required attributes. It has ${JSON.stringify(key.attributes)}.`,
+  );
 }
 
 /**
@@ -140,7 +143,7 @@ export function ensureSealingKey(
       made = 1;
     }
     const key = findSealingKey(session);
-    if (key === undefined) throw new HsmError('KEY_NOT_FOUND', 'The sealing key is not there after it was made.');
+    if (key === undefined) throw new HsmError('KEY_NOT_FOUND', 'The sealing key was not found after it was generated.');
     assertSealing(key, { strict, exportable });
     return { sealing: { kind: 'made', ...key }, made };
   } catch (error) {
@@ -153,9 +156,12 @@ function assertSealing(key: SealingKey, rules: Rules): void {
   const { label, attributes, publicKey } = key;
   assertIdFits(key);
   if (publicKey.length > MAX_SEALING_PEM) {
-    throw new HsmError('HSM_FAILURE', `Key ${label} is too long; use an RSA key of at most 8192 bits.`);
+    throw new HsmError('HSM_FAILURE', `Key ${label} is too long. Use an RSA key of at most 8192 bits.`);
   }
   const { decrypt, sign, unwrap, modifiable } = attributes;
   if (staysInside(key, rules) && decrypt && !(rules.strict && (sign || unwrap || modifiable))) return;
-  throw new HsmError('HSM_FAILURE', `Key ${label} is not as asked for: ${JSON.stringify(attributes)}.`);
+  throw new HsmError(
+    'HSM_FAILURE',
+    `Key ${label} does not have the required attributes. It has ${JSON.stringify(attributes)}.`,
+  );
 }

@@ -114,7 +114,9 @@ describe('in an existing token', () => {
     bench.softhsmImport(PEM, 'owner', '01');
     bench.softhsmImport(PEM, 'owner', '01', [], bench.record.service.serial);
     const service = (key: object) => ({ service: { label: 'service', keys: [key] } });
-    await expect(bench.init([optedIn], service(plain))).rejects.toThrow('Key owner is not as asked for');
+    await expect(bench.init([optedIn], service(plain))).rejects.toThrow(
+      'Key owner does not have the required attributes',
+    );
     expect(() => bench.config([optedIn], service(optedIn))).toThrow('imported');
   });
 
@@ -143,7 +145,7 @@ describe('in an existing token', () => {
 
     it('the right public key with a wrong private key is refused', async () => {
       bench.pkcs11Import(OTHER_PEM, 'owner', '01', [], PEM);
-      await expectRefusal(optedIn, 'has the private key object of another address');
+      await expectRefusal(optedIn, 'has a private key object that belongs to another address');
     });
   });
 });

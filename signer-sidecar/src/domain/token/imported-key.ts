@@ -34,7 +34,7 @@ export function findImportedKey(session: Session, address: string, field: string
   }
   const problem =
     copies.length > 0
-      ? `is in the token ${copies.length + 1} times; delete the copies`
+      ? `is in the token ${copies.length + 1} times. Delete the copies`
       : problemOf(session, key, exportable);
   if (problem === undefined) return key;
   throw new ImportedKeyError(`${field}.imported: the key of ${key.address} ${problem}.`);
@@ -56,23 +56,23 @@ export function whatIsThere(session: Session): string {
 
 /** Why a key that was imported or restored must not be used; undefined when it may. */
 export function problemOf(session: Session, key: HsmKey, exportable: boolean): string | undefined {
-  const again = 'delete it from the token and import it again';
+  const again = 'Delete it from the token and import it again';
   if (!isProtected(key.attributes, exportable))
-    return `can be exported; ${again} with CKA_SENSITIVE true${exportable ? '' : ' and CKA_EXTRACTABLE false'}`;
-  if (!key.attributes.sign) return `may not sign; ${again} with CKA_SIGN true`;
-  if (key.id.length > MAX_ID_BYTES * 2) return `has a CKA_ID over ${MAX_ID_BYTES} bytes; ${again} with a shorter one`;
+    return `can be exported. ${again} with CKA_SENSITIVE true${exportable ? '' : ' and CKA_EXTRACTABLE false'}`;
+  if (!key.attributes.sign) return `is not allowed to sign. ${again} with CKA_SIGN true`;
+  if (key.id.length > MAX_ID_BYTES * 2) return `has a CKA_ID over ${MAX_ID_BYTES} bytes. ${again} with a shorter one`;
   const privateKey = findPrivateKey(session, key.id, key.label);
   if (readAttribute(privateKey, { private: null }).private === false)
-    return `can be used without a PIN; ${again} with CKA_PRIVATE true`;
+    return `can be used without a PIN. ${again} with CKA_PRIVATE true`;
   // The address comes from the public key object, which is imported separately. Only a signature ties the private key to it.
-  return canSign(session, key) ? undefined : `has the private key object of another address; ${again}`;
+  return canSign(session, key) ? undefined : `has a private key object that belongs to another address. ${again}`;
 }
 
 /** The refusal of a key that has no opt-in. @param address absent when the token has no usable public key for it */
 export function optInMissing(field: string, label: string, address?: string): ImportedKeyError {
   const which = address === undefined ? '' : ` (${address})`;
   return new ImportedKeyError(
-    `${field}: the key with label ${label}${which} was imported, or could once be exported. To use it, set ${field}.imported.address to its address. To generate a new key, set another ${field}.label.${address === undefined ? ` ${KEY_PAIR}` : ''}`,
+    `${field}: the key with label ${label}${which} was imported, or was exportable in the past. To use it, set ${field}.imported.address to its address. To generate a new key, change ${field}.label.${address === undefined ? ` ${KEY_PAIR}` : ''}`,
   );
 }
 

@@ -27,13 +27,13 @@ export async function initToken(
     const accountPin = optionalPin(config.pins.accountFile);
     const record = await replaceTokens(config, config.replacement, known?.file, accountPin);
     await secret.add({ 'token.json': encoded(record) }, before.metadata.resourceVersion);
-    log.info({ secret: config.secret, serial: record.serial, ...record.replacement }, 'the replacement was accepted');
+    log.info({ secret: config.secret, serial: record.serial, ...record.replacement }, 'accepted the replacement token');
     // Keys that were added to the spec meanwhile.
     if (accountPin !== undefined) await initToken({ ...config, replacement: undefined }, log, secret);
     return 'replaced';
   }
   if (known !== undefined && complete(config, known.file)) {
-    log.info({ secret: config.secret }, 'the Secret names all keys already; nothing was done');
+    log.info({ secret: config.secret }, 'the Secret already lists all keys; nothing to do');
     return 'already there';
   }
   const { archive, record, made } = await make(config, known);
@@ -45,7 +45,7 @@ export async function initToken(
     before.metadata.resourceVersion,
   );
   const accounts = record.keys.map((key) => key.address);
-  log.info({ secret: config.secret, accounts, made }, known === undefined ? 'tokens are there' : 'keys added');
+  log.info({ secret: config.secret, accounts, made }, known === undefined ? 'tokens are ready' : 'keys added');
   // A new SoftHSM token is stored without its imported keys; the second pass reports them as missing.
   if (!complete(config, record)) return initToken(config, log, secret);
   return known === undefined ? 'made' : 'keys added';
@@ -70,7 +70,10 @@ function readKnown(data: Record<string, string> | undefined, config: TokenConfig
   if (json === undefined || (config.softhsm !== undefined && packed === undefined)) {
     const { namespace, name } = config.secret;
     const lacking = json === undefined ? 'token.json' : 'token.tar.gz';
-    throw new HsmError('ARCHIVE_INVALID', `Secret ${namespace}/${name} lacks ${lacking}; restore it from your backup.`);
+    throw new HsmError(
+      'ARCHIVE_INVALID',
+      `Secret ${namespace}/${name} is missing ${lacking}. Restore the Secret from a backup.`,
+    );
   }
   const file = JSON.parse(Buffer.from(json, 'base64').toString('utf8')) as TokenFile;
   return { file, archive: packed === undefined ? undefined : Buffer.from(packed, 'base64') };

@@ -59,8 +59,11 @@ export function located<Login extends TokenLogin>(module: Module, token: Login):
   const wanted = serial === undefined ? `label ${label}` : `label ${label} and serial ${serial}`;
   const seen = tokens.map(describeToken).join(', ') || 'none';
   if (found.length > 1) {
-    throw new HsmError('TOKEN_AMBIGUOUS', `${found.length} tokens have ${wanted}; give the serial, too: ${seen}.`);
+    throw new HsmError(
+      'TOKEN_AMBIGUOUS',
+      `${found.length} tokens have ${wanted}. Set the serial to select one. The module reports ${seen}.`,
+    );
   }
   const hint = named.length === 0 ? '' : ' Declare a replacement device in spec.token.replacements.';
-  throw new HsmError('TOKEN_NOT_FOUND', `No token has ${wanted}; the module shows ${seen}.${hint}`);
+  throw new HsmError('TOKEN_NOT_FOUND', `No token has ${wanted}. The module reports ${seen}.${hint}`);
 }

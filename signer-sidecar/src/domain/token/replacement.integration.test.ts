@@ -109,7 +109,7 @@ describe('the token Job', () => {
     await expect(plain.backUp('accounts')).rejects.toThrow('CKR_KEY_UNEXTRACTABLE');
     await expect(
       original.as('accounts', (session) => ensureKeys(session, [{ ...DEFAULT[0]!, field: 'spec.keys[0]' }], [], false)),
-    ).rejects.toThrow('could once be exported');
+    ).rejects.toThrow('was exportable in the past');
   });
 
   const withoutPin = '';
@@ -119,7 +119,7 @@ describe('the token Job', () => {
     [
       'another public key, without the account PIN',
       otherKey,
-      /shows public keys, but not that of key default/,
+      /lists public keys, but not that of key default/,
       withoutPin,
     ],
     [
@@ -128,7 +128,7 @@ describe('the token Job', () => {
         const other = backup.service.find(({ publicHalf }) => publicHalf.pointEC)!;
         return device.restore('accounts', [{ ...backup.accounts[0]!, wrapped: other.wrapped }]);
       },
-      /key default .* has the private key object of another address/,
+      /key default .* has a private key object that belongs to another address/,
     ],
     [
       'a key that is no longer sensitive',

@@ -95,7 +95,7 @@ function provenKey(session: Session, known: KnownKey, exportable: boolean): HsmK
 
 async function provenSealingKey(session: Session, publicKey: string, exportable: boolean): Promise<SealingRecord> {
   const key = findSealingKey(session);
-  const restore = "Restore both halves from the HSM's backup, with label tessera-seal";
+  const restore = "Restore the public and private key from the HSM's backup, with label tessera-seal";
   if (key?.publicKey !== publicKey) throw new ReplacementError(`the service token lacks the sealing key. ${restore}.`);
   if (!isProtected(key.attributes, exportable) || !key.attributes.decrypt || key.id.length > MAX_ID_BYTES * 2) {
     const flags = `CKA_SENSITIVE, CKA_DECRYPT${exportable ? '' : ', no CKA_EXTRACTABLE'}`;
@@ -112,7 +112,8 @@ async function provenSealingKey(session: Session, publicKey: string, exportable:
     (opened) => (opened.equals(challenge) ? undefined : 'wrong plaintext'),
     (error: Error) => error.message,
   );
-  if (failure !== undefined) throw new ReplacementError(`the sealing key does not decrypt (${failure}). ${restore}.`);
+  if (failure !== undefined)
+    throw new ReplacementError(`decryption with the sealing key failed (${failure}). ${restore}.`);
   return { kind: 'made', ...key };
 }
 
@@ -150,7 +151,7 @@ function accountsByPublicKey({ accounts, serviceAddress }: Replacement, seen: re
     if (!required) return { ...before, absent: true };
     if (visible.length === 0) return before;
     throw new ReplacementError(
-      `the token shows public keys, but not that of key ${before.name} (${before.address}). Restore it from the HSM's backup. If it is visible only after a login, put account-pin into the PIN Secret.`,
+      `the token lists public keys, but not that of key ${before.name} (${before.address}). Restore it from the HSM's backup. If it is visible only after a login, add account-pin to the PIN Secret.`,
     );
   });
   return { keys, accountProof: visible.length === 0 ? 'FirstLogin' : 'PublicKey' };

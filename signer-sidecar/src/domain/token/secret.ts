@@ -37,7 +37,7 @@ export function tokenSecret(config: TokenConfig, env: NodeJS.ProcessEnv): TokenS
     if (response.statusCode !== 200) {
       const message = statusMessage(text);
       throw new Error(
-        `${method} Secret ${namespace}/${name}: the API server answered ${response.statusCode}: ${message}`,
+        `${method} Secret ${namespace}/${name}: the API server returned ${response.statusCode}: ${message}`,
       );
     }
     return JSON.parse(text) as SecretObject;
@@ -55,7 +55,7 @@ export function tokenSecret(config: TokenConfig, env: NodeJS.ProcessEnv): TokenS
 function inCluster(env: NodeJS.ProcessEnv): string {
   const host = env.KUBERNETES_SERVICE_HOST;
   const port = env.KUBERNETES_SERVICE_PORT_HTTPS ?? env.KUBERNETES_SERVICE_PORT ?? '443';
-  if (host === undefined) throw new Error('KUBERNETES_SERVICE_HOST is not set: give apiServer.url outside a cluster.');
+  if (host === undefined) throw new Error('KUBERNETES_SERVICE_HOST is not set. Outside a cluster, set apiServer.url.');
   return `https://${host.includes(':') ? `[${host}]` : host}:${port}`;
 }
 
@@ -63,8 +63,8 @@ function inCluster(env: NodeJS.ProcessEnv): string {
 function statusMessage(text: string): string {
   try {
     const status = JSON.parse(text) as { kind?: string; message?: string };
-    return status.kind === 'Status' ? (status.message ?? 'no message') : 'no Status';
+    return status.kind === 'Status' ? (status.message ?? 'no message') : 'the response is not a Status object';
   } catch {
-    return 'no JSON';
+    return 'the response is not JSON';
   }
 }

@@ -50,9 +50,11 @@ export async function assertSeparated(
   const left = await deleteKeys(modulePath, account, generated).then(
     () => 'The Job left no key behind.',
     (error: Error) =>
-      `The new keys could not be deleted (${error.message}); delete those labelled ${generated.map(({ label }) => label).join(', ')}.`,
+      `The new keys could not be deleted (${error.message}). Delete the keys labelled ${generated.map(({ label }) => label).join(', ')}.`,
   );
-  throw new NotSeparatedError(`its login signed with key ${exposed.map(({ name }) => name).join(', ')}. ${left}`);
+  throw new NotSeparatedError(
+    `the service login signed with key ${exposed.map(({ name }) => name).join(', ')}. ${left}`,
+  );
 }
 
 async function deleteKeys(modulePath: string, token: Located, keys: readonly TokenKey[]): Promise<void> {

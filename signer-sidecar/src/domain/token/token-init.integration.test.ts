@@ -158,10 +158,10 @@ it('refuses to begin anew where half of a token is left', async () => {
   const secret = memorySecret();
   await initToken(config(), log, secret);
   delete secret.data['token.tar.gz'];
-  await expect(initToken(config(), log, secret)).rejects.toThrow(/lacks token.tar.gz; restore it/);
+  await expect(initToken(config(), log, secret)).rejects.toThrow(/is missing token.tar.gz. Restore the Secret/);
   delete secret.data['token.json'];
   secret.data['token.tar.gz'] = Buffer.from('packed');
-  await expect(initToken(config(), log, secret)).rejects.toThrow(/lacks token.json; restore it/);
+  await expect(initToken(config(), log, secret)).rejects.toThrow(/is missing token.json. Restore the Secret/);
 });
 
 it('loses against another Job that was quicker, rather than overwrite its token', async () => {

@@ -53,11 +53,14 @@ function outputOf(fields: Map<string, unknown>): TraceRequest['output'] {
   const tracer = fields.get('tracer');
   if (typeof tracer === 'string' && BUILT_IN_TRACERS.includes(tracer)) return { tracer };
   if (tracer !== undefined) {
-    throw invalid('only built-in tracers are run', `Set tracer to one of ${BUILT_IN_TRACERS.join(', ')}, or omit it.`);
+    throw invalid(
+      'only built-in tracers are supported',
+      `Set tracer to one of ${BUILT_IN_TRACERS.join(', ')}, or omit it.`,
+    );
   }
   if (fields.get('enablememory') === true || fields.get('disablememory') === false) {
     throw invalid(
-      'memory is not traced, because its size cannot be limited',
+      'memory tracing is not supported, because its size cannot be limited',
       'Set disableMemory: true, or use callTracer.',
     );
   }

@@ -55,9 +55,9 @@ export async function askDoors(doors: readonly string[], sealed: SealedKey, part
     const dns = why.includes('EAI_AGAIN') ? await dnsProblem() : undefined;
     if (dns) throw new DoorsAwayError(dns);
     if (performance.now() + pause > parts.until) {
-      throw new DoorsAwayError(`no door of the signer opened key ${sealed.name} in time: ${why}`);
+      throw new DoorsAwayError(`timed out waiting for a signing gateway to unseal key ${sealed.name}: ${why}`);
     }
-    parts.log.warn({ name: sealed.name, why }, 'no door opened the key; they are asked again');
+    parts.log.warn({ name: sealed.name, why }, 'no gateway unsealed the key; retrying');
     await sleep(pause * (0.75 + Math.random() / 2));
     pause = Math.min(pause * 2, PAUSE.maxMs);
   }
@@ -79,10 +79,10 @@ async function ask(url: string, address: string, sealed: SealedKey, parts: Doors
   const { status, text } = await post(url, address, JSON.stringify(sealed), parts);
   const answer = parse(text);
   if (status === 200) return checked(answer.privateKey, sealed);
-  const message = `${status} ${answer.error ?? 'without a reason'}`;
+  const message = `${status} ${answer.error ?? '(no reason given)'}`;
   // 401: of a door whose authorities are about to change; 404: it does not sign, and another one may
   if ([400, 403, 422].includes(status)) {
-    throw new KeyRefusedError(`the signer does not open key ${sealed.name}: ${message}`);
+    throw new KeyRefusedError(`the signer refused to unseal key ${sealed.name}: ${message}`);
   }
   throw new Error(message);
 }
@@ -90,7 +90,7 @@ async function ask(url: string, address: string, sealed: SealedKey, parts: Doors
 function checked(privateKey: unknown, sealed: SealedKey): Buffer {
   const key = Buffer.from(typeof privateKey === 'string' ? privateKey : '', 'base64');
   if (key.length === 32 && publicKeyOf(key) === sealed.publicKey) return key;
-  throw new Error('the door answered with another key');
+  throw new Error('the gateway returned a different key');
 }
 
 function parse(text: string): { privateKey?: unknown; error?: unknown } {
@@ -126,7 +126,7 @@ function post(url: string, address: string, body: string, { node, tls }: DoorsPa
         let size = 0;
         response.on('data', (chunk: Buffer) => {
           size += chunk.length;
-          if (size > MAX_ANSWER) response.destroy(new Error('the answer is too long'));
+          if (size > MAX_ANSWER) response.destroy(new Error('the response is too large'));
           else chunks.push(chunk);
         });
         response.on('error', reject);
@@ -137,7 +137,7 @@ function post(url: string, address: string, body: string, { node, tls }: DoorsPa
         });
       },
     );
-    call.on('timeout', () => call.destroy(new Error('it does not answer')));
+    call.on('timeout', () => call.destroy(new Error('the request timed out')));
     call.on('error', reject);
     call.end(body);
   });
@@ -148,5 +148,5 @@ function wrongDoor(certificate: PeerCertificate, { consortium, organization }: D
   const own = ['node', 'signer'].map((role) => `URI:quorum-operator://${consortium}/${organization}/${role}/`);
   const names = (certificate.subjectaltname ?? '').split(', ');
   if (names.some((name) => own.some((prefix) => name.startsWith(prefix)))) return undefined;
-  return new Error('its certificate is not of a door of this organization');
+  return new Error('the server certificate does not belong to a gateway of this organization');
 }

@@ -19,7 +19,7 @@ export function encryptProperty(text: string, secret: string): string {
 /** @throws Error when it is no `ENC(…)`, or the secret is another one */
 export function decryptProperty(property: string, secret: string): string {
   const [, encoded] = /^ENC\((.+)\)$/.exec(property.trim()) ?? [];
-  if (encoded === undefined) throw new Error('not of the form ENC(…)');
+  if (encoded === undefined) throw new Error('the value is not of the form ENC(…)');
   const bytes = Buffer.from(encoded, 'base64');
   const { key, iv } = derive(secret, bytes.subarray(0, SALT_BYTES));
   const decipher = createDecipheriv('des-ede3-cbc', key, iv);

@@ -50,7 +50,7 @@ export class KeyOpening {
     this.#limiter = parts.limiter ?? new RateLimiter(RATE);
     this.#opened = new Counter({
       name: 'quorum_signer_tessera_keys_total',
-      help: 'Sealed keys of transaction managers that were to be opened, by result.',
+      help: 'Requests to unseal a Tessera key, by result.',
       labelNames: ['result'],
       registers: [parts.registry],
     });
@@ -71,16 +71,13 @@ export class KeyOpening {
       const status = error instanceof RpcError ? error.httpStatus : 500;
       this.#opened.inc({ result: status >= 500 ? 'unavailable' : status === 429 ? 'limited' : 'refused' });
       const why = error instanceof RpcError ? error.message : String(error);
-      this.#parts.log.warn(
-        { caller: `${caller.role}/${caller.name}`, why },
-        'a key of a transaction manager was not opened',
-      );
+      this.#parts.log.warn({ caller: `${caller.role}/${caller.name}`, why }, 'did not unseal a Tessera key');
       throw error;
     }
   }
 
   async #open(caller: CertificateIdentity, body: string): Promise<{ privateKey: string }> {
-    if (caller.role !== 'tessera') throw keyOpeningRefused(`the role ${caller.role} opens no keys`);
+    if (caller.role !== 'tessera') throw keyOpeningRefused(`role ${caller.role} is not allowed to unseal keys`);
     const wait = this.#limiter.take(caller.name);
     if (wait > 0) throw openingLimited(wait);
     const sealed = parse(body);
@@ -99,7 +96,7 @@ export class KeyOpening {
       const answer = { privateKey: privateKey.toString('base64') };
       privateKey.fill(0);
       const { name, publicKey } = sealed;
-      this.#parts.log.info({ tesseraNode: caller.name, name, publicKey }, 'opened a key of a transaction manager');
+      this.#parts.log.info({ tesseraNode: caller.name, name, publicKey }, 'unsealed a Tessera key');
       return answer;
     } catch (error) {
       // one answer to a key that another token wrapped and to one that was changed: what failed tells something of the key
@@ -147,5 +144,5 @@ function parse(body: string): SealedKey {
   const parsed = sealedKeySchema.safeParse(input);
   if (parsed.success) return parsed.data;
   const fields = parsed.error.issues.map((issue) => issue.path.join('.') || issue.code);
-  throw invalidRequest(`the body is no sealed key: ${[...new Set(fields)].slice(0, 12).join(', ')}`);
+  throw invalidRequest(`the body is not a valid sealed key: ${[...new Set(fields)].slice(0, 12).join(', ')}`);
 }

@@ -139,7 +139,7 @@ describe('no key is written, and the error begins with its reason', () => {
       'the door answers with another key',
       async () =>
         config([(await doorOf([{ status: 200, body: { privateKey: Buffer.alloc(32, 9).toString('base64') } }])).url]),
-      /^DoorsAway: .*another key/,
+      /^DoorsAway: .*returned a different key/,
     ],
     [
       'a door of another authority',
@@ -152,7 +152,7 @@ describe('no key is written, and the error begins with its reason', () => {
     [
       'something of the organization that is no door',
       async () => config([(await doorOf([opens], 'tessera')).url]),
-      /^DoorsAway: .*not of a door of this organization/,
+      /^DoorsAway: .*does not belong to a gateway of this organization/,
     ],
     [
       'the sealed file is gone',
@@ -170,7 +170,7 @@ describe('no key is written, and the error begins with its reason', () => {
         writeFileSync(join(folder, 'first.json'), JSON.stringify(sealed));
         return config(['https://127.0.0.1:1']);
       },
-      /^KeyInvalid: .*another key/,
+      /^KeyInvalid: .*does not contain the key of/,
     ],
     [
       'the sealed file is none',

@@ -42,7 +42,7 @@ export async function provideKeys(config: TesseraKeysConfig, log: Logger): Promi
     } finally {
       privateKey.fill(0);
     }
-    log.info({ name: key.name, publicKey: key.publicKey, source: key.source }, 'the key is in memory');
+    log.info({ name: key.name, publicKey: key.publicKey, source: key.source }, 'wrote the key to the in-memory volume');
   }
   if (config.credentials !== undefined) writeCredentials(config.credentials, log);
 }
@@ -51,7 +51,7 @@ function ensureFolder(directory: string): void {
   try {
     mkdirSync(directory, { recursive: true });
   } catch (error) {
-    throw new KeysError('NotWritten', `${directory} cannot be made (${(error as NodeJS.ErrnoException).code})`);
+    throw new KeysError('NotWritten', `${directory} cannot be created (${(error as NodeJS.ErrnoException).code})`);
   }
 }
 
@@ -63,10 +63,10 @@ async function unsealed(
   until: number,
   log: Logger,
 ): Promise<Buffer> {
-  if (tls === undefined) throw new KeysError('KeyInvalid', 'tls is not configured, and sealed keys need it');
+  if (tls === undefined) throw new KeysError('KeyInvalid', 'sealed keys require tls, which is not configured');
   const sealed = readSealed(key);
   if (sealed.publicKey !== key.publicKey) {
-    throw new KeysError('KeyInvalid', `${key.sealedFile} holds another key than ${key.publicKey}`);
+    throw new KeysError('KeyInvalid', `${key.sealedFile} does not contain the key of ${key.publicKey}`);
   }
   try {
     return await askDoors(key.doors, sealed, { node, tls, log, until });
@@ -86,13 +86,13 @@ function readSealed({ sealedFile }: Extract<Key, { source: 'hsmSealed' }>): Seal
     if (error instanceof KeysError) throw error;
     throw new KeysError(
       'KeyInvalid',
-      `${sealedFile} is not JSON: the sealed key is damaged; restore its Secret from a backup`,
+      `${sealedFile} is not valid JSON. The sealed key is damaged. Restore its Secret from a backup`,
     );
   }
   const parsed = sealedKeySchema.safeParse(input);
   if (parsed.success) return parsed.data;
   const fields = [...new Set(parsed.error.issues.map((issue) => issue.path.join('.') || issue.code))];
-  throw new KeysError('KeyInvalid', `${sealedFile} is no sealed key: ${fields.join(', ')}`);
+  throw new KeysError('KeyInvalid', `${sealedFile} is not a valid sealed key: ${fields.join(', ')}`);
 }
 
 function given({ privateKeyFile, publicKey }: Extract<Key, { source: 'secretRef' }>): Buffer {
@@ -133,12 +133,12 @@ function writeCredentials(credentials: NonNullable<TesseraKeysConfig['credential
   }
   if (password === '') throw new KeysError('CredentialsMissing', `${passwordFile} is empty`);
   const template = JSON.parse(readFileSync(templateFile, 'utf8')) as { jdbc?: Record<string, unknown> };
-  if (template.jdbc === undefined) throw new KeysError('CredentialsMissing', `${templateFile} has no jdbc`);
+  if (template.jdbc === undefined) throw new KeysError('CredentialsMissing', `${templateFile} has no jdbc section`);
   const secret = randomBytes(32).toString('base64url');
   template.jdbc.password = encryptProperty(password, secret);
   write(masterSecretFile, Buffer.from(secret));
   write(configFile, Buffer.from(JSON.stringify(template)));
-  log.info({ configFile }, 'the configuration is in memory, its password encrypted');
+  log.info({ configFile }, 'wrote the configuration to the in-memory volume, with the database password encrypted');
 }
 
 /** A file that was left by a start before is replaced; group: Tessera's, which is the volume's. */

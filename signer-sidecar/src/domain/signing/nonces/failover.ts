@@ -61,7 +61,10 @@ export class FailoverRecovery {
   }
 
   start(): void {
-    const turn = () => void this.check().catch((error) => this.#parts.log.debug({ err: error }, 'no failover check'));
+    const turn = () =>
+      void this.check().catch((error) =>
+        this.#parts.log.debug({ err: error }, 'failed to check for a database failover'),
+      );
     this.#timer = setInterval(turn, CHECK_MS).unref();
     turn();
   }
@@ -110,7 +113,8 @@ export class FailoverRecovery {
     if (!(await readCheckIn(store, this.#parts.audit.node)).unchecked) return;
     const lost = await this.#chainShowsLoss().catch(() => true);
     const gateways = await dropUnchecked(store, lost ? WAIT_SECONDS.lost : WAIT_SECONDS.nothingLost);
-    if (gateways.length > 0) log.warn({ gateways, lost }, 'gateways did not return after the database server changed');
+    if (gateways.length > 0)
+      log.warn({ gateways, lost }, 'some gateways did not reconnect after the database server changed');
   }
 
   async #chainShowsLoss(): Promise<boolean> {
@@ -146,8 +150,7 @@ export class FailoverRecovery {
       }
       restored += wanted.length;
     }
-    if (restored > 0)
-      log.error({ count: restored }, 'the database lost transactions in a failover; they were restored');
+    if (restored > 0) log.error({ count: restored }, 'restored transactions that the database lost in a failover');
   }
 
   /** @returns undefined when no node answers */

@@ -152,7 +152,7 @@ async function nativeBalance(chain: ChainClient, address: string, block: string)
 async function soon<T>(work: Promise<T>): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(upstreamUnavailable(new Error('it took too long'))), ASK_TIMEOUT_MS);
+    timer = setTimeout(() => reject(upstreamUnavailable(new Error('the balance request timed out'))), ASK_TIMEOUT_MS);
   });
   try {
     return await Promise.race([work, late]);

@@ -162,7 +162,7 @@ function wrongNonce(given: number | undefined, next: number): RpcError | undefin
   if (given === undefined || given === next) return undefined;
   return transactionRejected(
     given < next ? 'nonce too low' : 'nonce too high',
-    `The next nonce is ${next}. Leave the nonce out: the signer chooses it, since all users of the account share it.`,
+    `The next nonce is ${next}. Omit the nonce and the signer assigns it. All users of the account share one nonce sequence.`,
   );
 }
 

@@ -242,7 +242,9 @@ function behaviour(open: () => Store): void {
     same.push(await ask({ idempotencyKey: 'k' }));
     expect(new Set(same.map(({ hash }) => hash)).size).toBe(1);
     expect(same.filter(({ fresh }) => fresh)).toHaveLength(1);
-    await expect(ask({ idempotencyKey: 'k', requestHash: 'other' })).rejects.toThrow('used with another request');
+    await expect(ask({ idempotencyKey: 'k', requestHash: 'other' })).rejects.toThrow(
+      'already used for a different request',
+    );
     expect((await ask({ idempotencyKey: 'k', subject: 'bob' })).fresh).toBe(true);
     expect(await nonces(store, hsm)).toEqual([0, 1]);
   });
@@ -288,7 +290,7 @@ function behaviour(open: () => Store): void {
     await bound(store, hsm);
     const accounts = new Accounts([{ name: 'default', address: hsm.account.address, keyId: '01' }]);
     await expect(bindAccounts(store, accounts, { ...chainConfig, configHash: 'c' })).rejects.toThrow(
-      'Use a new key for a new chain',
+      'Add a new key for the new chain',
     );
   });
 
@@ -351,10 +353,10 @@ describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
     const hsms = upTo(4).map(newHsm);
     for (const hsm of hsms) await bound(store, hsm);
     const allocator = allocatorAt(store, new CountingChain(), 'few');
-    const began = performance.now();
-    await Promise.all(hsms.map((hsm) => allocator.allocate(hsm.account.address, request(hsm))));
-    // and not after the 5 s for which a connection is waited for
-    expect(performance.now() - began).toBeLessThan(4_500);
+    // If entries needed one of the two connections, the wait for it would time out and fail the allocations.
+    const stored = await Promise.all(hsms.map((hsm) => allocator.allocate(hsm.account.address, request(hsm))));
+    expect(stored.map(({ nonce }) => nonce)).toEqual([0, 0, 0, 0]);
+    await expectAuditHolds(store, 'few');
     await store.close();
   });
 

@@ -162,7 +162,9 @@ export class NonceAllocator {
       decisions = await this.#afterUnknownCommit(address, batch, decided, error);
     }
     for (const waiting of batch) {
-      const decision = decisions.get(waiting) ?? { error: databaseUnavailable(new Error('no decision')) };
+      const decision = decisions.get(waiting) ?? {
+        error: databaseUnavailable(new Error('the nonce allocation returned no result')),
+      };
       if ('stored' in decision) waiting.resolve(decision.stored);
       else waiting.reject(decision.error);
     }
@@ -218,7 +220,7 @@ export class NonceAllocator {
   }
 
   #foreign(address: string, count: number): void {
-    const text = 'nonces of this account are used that its database does not know: somebody else uses the account';
+    const text = 'another sender is using this account: it has used nonces that are not in the database';
     this.#log.error({ account: address, count }, text);
     this.#onForeign(address, count);
   }
@@ -259,7 +261,7 @@ export class NonceAllocator {
         recent.confirmed = [...found.values()].some((decision) => 'stored' in decision);
         return found;
       } catch (error) {
-        this.#log.warn({ err: error }, 'looking for the outcome of a commit');
+        this.#log.warn({ err: error }, 'failed to determine whether a commit succeeded; retrying');
         await sleep(RETRY_MS);
       }
     }

@@ -74,5 +74,5 @@ export class Allocation implements Disposable {
 }
 
 function abandoned(): never {
-  throw new Error('a request ended before its transaction was signed');
+  throw new Error('a request was aborted before its transaction was signed');
 }

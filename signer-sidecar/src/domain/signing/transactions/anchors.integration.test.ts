@@ -122,7 +122,12 @@ test('an anchor finds an end that was cut off, and a checkpoint that was made an
   const found = await verifyAudit(cut, { publicKey, anchors });
   expect(found.faults).toEqual([{ line: 4, checkpoint: 3, what: expect.stringMatching(/^cut off: it is anchored/) }]);
   const anew = await verifyAudit(other.lines, { publicKey, anchors });
-  expect(anew.faults).toEqual([expect.objectContaining({ checkpoint: 3, what: expect.stringMatching(/another one/) })]);
+  expect(anew.faults).toEqual([
+    expect.objectContaining({
+      checkpoint: 3,
+      what: expect.stringMatching(/differs from the checkpoint that is anchored/),
+    }),
+  ]);
   const since = kept.checkpoints[0]!;
   expect(await verifyAudit(kept.lines.slice(2), { publicKey, anchors, since })).toMatchObject({ ok: true, anchors: 1 });
 });

@@ -44,7 +44,7 @@ export class Anchorer {
       this.#running = this.look()
         .then(
           () => undefined,
-          (error) => this.#context.log.warn({ err: error }, 'no audit checkpoint could be anchored; tried again'),
+          (error) => this.#context.log.warn({ err: error }, 'failed to anchor an audit checkpoint; retrying'),
         )
         .finally(() => {
           if (!this.#stopped) this.#timer = setTimeout(turn, this.#options.lookMs).unref();

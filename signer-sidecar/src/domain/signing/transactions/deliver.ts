@@ -42,12 +42,15 @@ export async function deliver(
     case 'accepted':
       return 'done';
     case 'later':
-      log.warn({ ...fields, reason: outcome.message }, 'stored, and sent again until the node takes it');
+      log.warn(
+        { ...fields, reason: outcome.message },
+        'transaction stored; it will be resent until the node accepts it',
+      );
       return 'done';
     case 'taken':
       if (!(await isReplaced(context, account, stored, outcome.message))) return 'done';
       if (attempt < MAX_TRIES) return 'again';
-      throw transactionRejected(outcome.message, 'Another program uses the same account; stop it, then retry.');
+      throw transactionRejected(outcome.message, 'Another program is using the same account. Stop it, then retry.');
     case 'refused':
       if (!(await isGivenUp(context, account, stored, outcome.message))) return 'done';
       if (outcome.message === 'Gas price not 0') throw gasPriceNotZero();
@@ -55,7 +58,7 @@ export async function deliver(
       if (stored.privateSend !== undefined && RECIPIENT_AWAY.test(outcome.message)) {
         throw recipientUnavailable(outcome.message);
       }
-      throw transactionRejected(outcome.message, 'The node refused the transaction; its nonce was given back.');
+      throw transactionRejected(outcome.message, 'The node rejected the transaction. Its nonce was released.');
   }
 }
 
@@ -76,11 +79,11 @@ async function isReplaced(
   if (fate === 'open') {
     log.warn(
       fields,
-      'another transaction with this nonce is at a node, and none in a block; stored, and followed to its end',
+      'another transaction with this nonce is pending at a node; this one stays stored and is tracked until either is mined',
     );
     return false;
   }
-  log.error(fields, 'somebody else used this nonce of the account');
+  log.error(fields, 'another sender used this nonce of the account');
   onForeign(address, 1);
   allocator.forgetFloor(address);
   try {
@@ -113,9 +116,12 @@ async function isGivenUp(
     const [row] = await store.query<{ status: string }>('SELECT status FROM transactions WHERE id = $1', [stored.id]);
     if (row?.status === 'failed' || row?.status === 'replaced') return true;
   } catch (error) {
-    log.warn({ err: error }, 'a refused transaction cannot be ended now');
+    log.warn({ err: error }, 'could not mark a rejected transaction as failed');
   }
   const fields = { account: account.address, nonce: stored.nonce, hash: stored.hash, reason };
-  log.warn(fields, 'refused, and perhaps taken from somebody else; stored, and followed to its end');
+  log.warn(
+    fields,
+    'the node rejected the transaction, but it may have been accepted from another sender; it stays stored and tracked',
+  );
   return false;
 }

@@ -125,16 +125,25 @@ describe('the digest', () => {
 
 test('types that are reached on more ways than can be walked cost no time', () => {
   const types: Record<string, { name: string; type: string }[]> = { A30: [], B30: [] };
+  const walked = new Set<string>();
   for (let layer = 29; layer >= 0; layer -= 1) {
     for (const name of ['A', 'B']) {
-      types[name + layer] = ['A', 'B'].map((next) => ({ name: next, type: `${next}${layer + 1}[]` }));
+      types[name + layer] = ['A', 'B'].map((next) => ({
+        name: next,
+        // There are 2^30 paths. Walking them would block the test's timeout, so a second visit throws.
+        get type() {
+          const field = `${name}${layer}.${next}`;
+          if (walked.has(field)) throw new Error(`${field} was visited twice`);
+          walked.add(field);
+          return `${next}${layer + 1}[]`;
+        },
+      }));
     }
   }
-  const started = performance.now();
   const typed = { types, primaryType: 'A0', domain: {}, message: { A: [], B: [] } };
   expect(digest(typed)).toMatch(/^0x[0-9a-f]{64}$/);
-  // by ways there are 2^30 of them
-  expect(performance.now() - started).toBeLessThan(2_000);
+  // both fields of A0, and of the two types in each of the layers 1 to 29
+  expect(walked.size).toBe(2 + 29 * 4);
 });
 
 const one = (type: string, value: unknown, more: TypedData['types'] = {}): TypedData => ({
@@ -147,13 +156,17 @@ const many = Object.fromEntries(Array.from({ length: 70 }, (_, at) => [`T${at}`,
 
 test.each([
   ['a type that contains itself', one('B[]', [], { B: [{ name: 'a', type: 'A' }] }), '"A" contains itself'],
-  ['an unknown type', one('B', {}), 'no type "B"'],
-  ['a name that objects have by themselves', one('constructor', {}), 'no type "constructor"'],
-  ['an unknown primary type', { ...mail, primaryType: 'Post' }, 'no type "Post"'],
-  ['the domain as message', { ...mail, primaryType: 'EIP712Domain' }, 'no type "EIP712Domain"'],
-  ['a width that there is not', one('uint7', 1), 'no type "uint7"'],
-  ['an odd array', one('uint8[-1]', []), 'no type "uint8[-1]"'],
-  ['one name twice', { ...mail, types: { Mail: [0, 0].map(() => ({ name: 'a', type: 'bool' })) } }, 'two fields'],
+  ['an unknown type', one('B', {}), 'type "B" is not defined'],
+  ['a name that objects have by themselves', one('constructor', {}), 'type "constructor" is not defined'],
+  ['an unknown primary type', { ...mail, primaryType: 'Post' }, 'type "Post" is not defined'],
+  ['the domain as message', { ...mail, primaryType: 'EIP712Domain' }, 'type "EIP712Domain" is not defined'],
+  ['a width that there is not', one('uint7', 1), 'type "uint7" is not defined'],
+  ['an odd array', one('uint8[-1]', []), 'type "uint8[-1]" is not defined'],
+  [
+    'one name twice',
+    { ...mail, types: { Mail: [0, 0].map(() => ({ name: 'a', type: 'bool' })) } },
+    'duplicate field names',
+  ],
   ['too many types', one('T0', {}, many), 'more than 64 types'],
   ['long types', one('B', {}, { B: [{ name: 'b'.repeat(17_000), type: 'bool' }] }), '16384 characters'],
   ['too many values', one('bool[]', Array(10_000).fill(true)), 'more than 10000 values'],
@@ -162,7 +175,7 @@ test.each([
   ['a fraction', one('int8', 0.5), '"a" must be int8'],
   ['no number', one('int8', ' 1'), '"a" must be int8'],
   ['text for a boolean', one('bool', 'false'), '"a" must be true or false'],
-  ['half a character', one('string', '\ud800'), '"a" must be text'],
+  ['half a character', one('string', '\ud800'), '"a" must be a well-formed Unicode string'],
   ['odd digits', one('bytes', '0x123'), '"a" must be bytes'],
   ['no hex', one('bytes', '0x12zz'), '"a" must be bytes'],
   ['too few bytes', one('bytes4', '0x1234'), '"a" must be 4 bytes'],
@@ -172,12 +185,12 @@ test.each([
   ['an object for an array', one('bool[]', { length: 0 }), '"a" must be an array'],
   ['an array for a struct', one('B', [], { B: [] }), '"a" must be an object'],
   ['nothing for a struct', one('B', null, { B: [] }), '"a" must be an object'],
-  ['a field that is missing', { ...mail, message: {} }, '"message" has no "from"'],
-  ['a domain of its own kind', { ...mail, domain: { colour: 'red' } }, '"colour" is no field of a domain'],
+  ['a field that is missing', { ...mail, message: {} }, '"message" is missing field "from"'],
+  ['a domain of its own kind', { ...mail, domain: { colour: 'red' } }, '"colour" is not an EIP-712 domain field'],
   [
     'a domain with a type of its own',
     { ...mail, types: { ...mail.types, EIP712Domain: [{ name: 'chainId', type: 'string' }] } },
-    '"string chainId" is no field of a domain',
+    '"string chainId" is not an EIP-712 domain field',
   ],
 ] as const)('%s is refused', (_, typed, why) => {
   expect(() => typedDataDigest(typed as TypedData)).toThrow(why);

@@ -42,7 +42,7 @@ const domainTypes = new Map([
  * @throws RpcError for a field that EIP-712 does not know
  */
 export function signedDomainFields({ types, domain }: Pick<TypedData, 'types' | 'domain'>): readonly TypedField[] {
-  const foreign = (field: string) => wrongTypedData(`${shown(field)} is no field of a domain`);
+  const foreign = (field: string) => wrongTypedData(`${shown(field)} is not an EIP-712 domain field`);
   if (Object.hasOwn(types, 'EIP712Domain')) {
     const declared = types.EIP712Domain!;
     const odd = declared.find(({ name, type }) => domainTypes.get(name) !== type);
@@ -93,15 +93,17 @@ class Encoder {
     if (within.includes(name)) throw wrongTypedData(`the type ${shown(name)} contains itself`);
     const known = this.#structs.get(name);
     if (known !== undefined) return known.encode;
-    if (!Object.hasOwn(this.#types, name)) throw wrongTypedData(`there is no type ${shown(name)}`);
+    if (!Object.hasOwn(this.#types, name)) throw wrongTypedData(`type ${shown(name)} is not defined`);
     const fields = this.#types[name]!.map((field) => ({ name: field.name, type: this.#withWidth(field.type) }));
     if (new Set(fields.map((field) => field.name)).size < fields.length) {
-      throw wrongTypedData(`the type ${shown(name)} has two fields of one name`);
+      throw wrongTypedData(`the type ${shown(name)} has duplicate field names`);
     }
     const definition = `${name}(${fields.map((field) => `${field.type} ${field.name}`).join(',')})`;
     this.#text += definition.length;
     if (this.#text > MAX_TYPE_TEXT || this.#structs.size + within.length >= MAX_TYPES) {
-      throw wrongTypedData(`more than ${MAX_TYPES} types, or ${MAX_TYPE_TEXT} characters of them`);
+      throw wrongTypedData(
+        `more than ${MAX_TYPES} types, or more than ${MAX_TYPE_TEXT} characters of type definitions`,
+      );
     }
     const contains = new Set<string>();
     const inside = [...within, name];
@@ -125,7 +127,7 @@ class Encoder {
   /** @param contains gets the names of structs that are found */
   #field(type: string, within: readonly string[], contains: Set<string>): Encode {
     const [, base, lengths] = /^([^[\]]*)((?:\[\d*\])*)$/.exec(type) ?? [];
-    if (base === undefined) throw wrongTypedData(`there is no type ${shown(type)}`);
+    if (base === undefined) throw wrongTypedData(`type ${shown(type)} is not defined`);
     let encode = elementary(base);
     if (encode === undefined) {
       encode = this.struct(base, within);
@@ -158,7 +160,7 @@ class Encoder {
         throw wrongTypedData(`${shown(field)} must be an object`);
       }
       const words = members.map(({ name, encode }) => {
-        if (!Object.hasOwn(value, name)) throw wrongTypedData(`${shown(field)} has no ${shown(name)}`);
+        if (!Object.hasOwn(value, name)) throw wrongTypedData(`${shown(field)} is missing field ${shown(name)}`);
         return encode((value as Record<string, unknown>)[name], name);
       });
       return keccak256(Buffer.concat([typeHash, ...words]));
@@ -198,7 +200,8 @@ function wholeNumber(value: unknown): bigint | undefined {
 
 function text(value: unknown, field: string): Uint8Array {
   // halves of characters would be replaced without a word, so that another text were signed
-  if (typeof value !== 'string' || !value.isWellFormed()) throw wrongTypedData(`${shown(field)} must be text`);
+  if (typeof value !== 'string' || !value.isWellFormed())
+    throw wrongTypedData(`${shown(field)} must be a well-formed Unicode string`);
   return keccak256(Buffer.from(value));
 }
 
@@ -213,7 +216,7 @@ function address(value: unknown, field: string): Uint8Array {
   }
   const digits = value.slice(2);
   if (!isChecksummed(digits)) {
-    throw wrongTypedData(`${shown(field)}: the checksum of this address (EIP-55) is wrong`);
+    throw wrongTypedData(`${shown(field)} has an invalid EIP-55 address checksum`);
   }
   return word(digits);
 }

@@ -145,7 +145,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
       type: 0,
     });
     const { nonce: _, ...without } = fields;
-    await expect(user.send('eth_signTransaction', [without])).rejects.toThrow('nonce: must be given');
+    await expect(user.send('eth_signTransaction', [without])).rejects.toThrow('nonce: is required');
     user.destroy();
   });
 
@@ -170,8 +170,8 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
 
   test.each([
     [{ from: receiver, to: receiver }, -32602, 'is not an account of this signer'],
-    [{ to: receiver, data: '0x01', privateFor: [] }, -32602, 'have no transaction manager'],
-    [{ to: receiver, input: '0x01', PrivateFor: ['x'] }, -32602, 'unknown field of a transaction'],
+    [{ to: receiver, data: '0x01', privateFor: [] }, -32602, 'no Tessera is configured'],
+    [{ to: receiver, input: '0x01', PrivateFor: ['x'] }, -32602, 'unknown transaction field'],
     [{ to: receiver, value: '0x01' }, -32602, 'leading zeros'],
     [{ to: receiver, chainId: '0x1' }, -32602, 'this chain is 83210'],
     [{ to: receiver, gas: '0x5207' }, -32000, 'intrinsic gas too low'],
@@ -179,7 +179,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
     [{ to: receiver, gas: '0x5208', value: '0xde0b6b3a7640000' }, -32000, 'insufficient funds'],
     [{ data: '0xfe' }, -32603, 'InvalidFEOpcode'], // the node's own words, to the estimate of gas
     [{ to: receiver, nonce: '0xffff' }, -32000, 'nonce too high'],
-    [{ to: receiver, gasPrice: '0x0', maxFeePerGas: '0x0' }, -32602, 'both given'],
+    [{ to: receiver, gasPrice: '0x0', maxFeePerGas: '0x0' }, -32602, 'both set'],
   ])('%j is refused with %i, and no nonce is used', async (fields, code, message) => {
     const user = await connect('alice');
     const before = await user.getTransactionCount(address, 'pending');

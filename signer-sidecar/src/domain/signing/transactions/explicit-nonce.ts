@@ -83,14 +83,17 @@ async function poolAnswer(
   // The database learns of a block later than the node.
   if (Number(await context.chain.call('eth_getTransactionCount', [request.from, 'latest'])) > nonce) return undefined;
   if (row !== undefined && (await isSame(context, request, identity, row))) {
-    const known = transactionRejected('already known', `Wait for the receipt of ${row.hash}: it is this transaction.`);
+    const known = transactionRejected(
+      'already known',
+      `This transaction was already sent. Wait for the receipt of ${row.hash}.`,
+    );
     known.data.hash = row.hash;
     return known;
   }
   if (!isTaken) return undefined;
   return transactionRejected(
     'replacement transaction underpriced',
-    'A pending transaction has this nonce, and the gateway does not replace one at any price. Leave the nonce out: the signer chooses it.',
+    'A pending transaction has this nonce, and the gateway does not replace transactions at any gas price. Omit the nonce and the signer assigns it.',
   );
 }
 

@@ -65,7 +65,7 @@ describe('fields of a transaction', () => {
     [{ gasLimit: 1.5 }, 'gasLimit'],
     [{ chainId: 1 }, 'this chain is 83210'],
     [{ data: '', input: '0x01' }, 'data and input'],
-    [{ private_for: [] }, 'unknown field of a transaction: private_for'],
+    [{ private_for: [] }, 'unknown transaction field: private_for'],
     [{ isPrivate: true }, 'privateFor is missing'],
     [{ isPrivate: true, privateFor: null }, 'privateFor is missing'],
     [{ isPrivate: false, privateFor: [], data: '0x01' }, 'privateFor is given'],
@@ -79,7 +79,7 @@ describe('fields of a transaction', () => {
     [{ privateFor: [], data: '0x01', maxFeePerGas: '0x0', maxPriorityFeePerGas: '0x1' }, 'legacy'],
     [{ privateFor: [], data: '0x01', accessList: [{ address: to, storageKeys: [] }] }, 'accessList'],
     [{ accessList: [{ address: to, storageKeys: ['0x1'] }] }, '32 bytes'],
-    [{ to: undefined }, 'neither to nor data'],
+    [{ to: undefined }, 'neither "to" nor "data"'],
   ])('%j is refused, naming it', (fields, why) => {
     try {
       parse(fields as Record<string, unknown>);

@@ -99,15 +99,15 @@ export function parseTransaction(params: unknown, chainId: number): TransactionR
     fields;
   if (data !== undefined && input !== undefined && data !== input) throw dataAndInputDiffer();
   if (gasLimit !== undefined && rest.gas !== undefined && rest.gas !== gasLimit) {
-    throw invalidParams('gas and gasLimit are both given and differ', {
+    throw invalidParams('gas and gasLimit are both set and differ', {
       field: 'gasLimit',
-      action: 'Send one of them.',
+      action: 'Send only one of them.',
     });
   }
   if (wanted !== undefined && wanted !== BigInt(chainId)) {
     throw invalidParams(`chainId is ${wanted}, but this chain is ${chainId}`, {
       field: 'chainId',
-      action: `Leave chainId out, or send 0x${chainId.toString(16)}.`,
+      action: `Omit chainId, or send 0x${chainId.toString(16)}.`,
     });
   }
   const request: TransactionRequest = { ...rest, value: value ?? 0n, data: data ?? input ?? '0x' };
@@ -115,7 +115,10 @@ export function parseTransaction(params: unknown, chainId: number): TransactionR
   if (nonce !== undefined) request.nonce = Number(nonce);
   if (type !== undefined) request.type = Number(type) as 0 | 1 | 2;
   if (request.to === undefined && request.data === '0x') {
-    throw invalidParams('neither to nor data is given', { field: 'to', action: 'Give a receiver, or code to deploy.' });
+    throw invalidParams('neither "to" nor "data" is set', {
+      field: 'to',
+      action: 'Set "to" to a recipient, or "data" to the code to deploy.',
+    });
   }
   const args = privateArgs({ privateFor, privateFrom, privacyFlag, mandatoryFor, isPrivate });
   if (args === undefined) return request;
@@ -137,19 +140,19 @@ export function asFreeLegacy(request: TransactionRequest): TransactionRequest {
 function checkPrivate({ value, data, type, accessList, maxFeePerGas, maxPriorityFeePerGas }: TransactionRequest): void {
   const wrong = (field: string, message: string, action: string) =>
     invalidParams(`${field}: ${message}`, { field, action });
-  if (value !== 0n) throw wrong('value', 'must be 0 in a private transaction', 'Leave value out.');
-  if (data === '0x') throw wrong('data', 'must not be empty in a private transaction', 'Give the payload in data.');
+  if (value !== 0n) throw wrong('value', 'must be 0 in a private transaction', 'Omit value.');
+  if (data === '0x') throw wrong('data', 'must not be empty in a private transaction', 'Put the payload in data.');
   if (type !== undefined && type !== 0) {
-    throw wrong('type', 'a private transaction is a legacy one', 'Leave type out, or send 0x0.');
+    throw wrong('type', 'a private transaction must be a legacy transaction', 'Omit type, or send 0x0.');
   }
   if (accessList !== undefined && accessList.length > 0) {
-    throw wrong('accessList', 'a private transaction has none', 'Leave accessList out.');
+    throw wrong('accessList', 'must be empty in a private transaction', 'Omit accessList.');
   }
   if (maxFeePerGas !== undefined || maxPriorityFeePerGas !== undefined) {
     throw wrong(
       'maxFeePerGas',
-      'a private transaction is a legacy one',
-      'Leave the fee fields out, or send gasPrice: 0 where gas is free.',
+      'a private transaction must be a legacy transaction',
+      'Omit the fee fields, or send gasPrice: 0 if gas is free.',
     );
   }
 }
@@ -158,7 +161,9 @@ function invalidField(error: z.ZodError): ReturnType<typeof invalidParams> {
   const issue = error.issues[0]!;
   if (issue.code === 'unrecognized_keys') {
     const names = issue.keys.map((key) => key.slice(0, 40)).join(', ');
-    return invalidParams(`unknown field of a transaction: ${names}`, { action: 'Remove it; nothing is ignored here.' });
+    return invalidParams(`unknown transaction field: ${names}`, {
+      action: 'Remove it. The gateway rejects unknown fields.',
+    });
   }
   const field = issue.path.join('.');
   return invalidParams(`${field || 'params[0]'}: ${faultText(issue)}`, { field, action: 'Correct this field.' });

@@ -30,9 +30,12 @@ export function parseMessage(
 
 function badMessage(method: 'eth_sign' | 'personal_sign') {
   const form = method === 'eth_sign' ? '[address, message]' : '[message, address]';
-  return invalidParams(`params of ${method} must be ${form}, both 0x and hex, the message at most 128 KiB`, {
-    action: 'Encode text as UTF-8, then as hex.',
-  });
+  return invalidParams(
+    `params of ${method} must be ${form}, both as 0x-prefixed hex, with a message of at most 128 KiB`,
+    {
+      action: 'Encode text as UTF-8, then as hex.',
+    },
+  );
 }
 
 /** As far as the digest takes it for granted. */
@@ -79,7 +82,7 @@ function fromJson(typed: unknown): unknown {
 function checkChain(wanted: unknown, chainId: number): void {
   if (wanted === undefined) return;
   if (typeof wanted !== 'string' && typeof wanted !== 'number') {
-    throw wrongTypedData('domain.chainId must be a number, or text');
+    throw wrongTypedData('domain.chainId must be a number or a string');
   }
   if (String(wanted) !== String(chainId) && wanted !== `0x${chainId.toString(16)}`) {
     throw wrongTypedData(`domain.chainId is ${String(wanted).slice(0, 80)}, but this chain is ${chainId}`);

@@ -70,27 +70,28 @@ export function chooseFees(request: TransactionRequest, facts: ChainFacts): Fees
   const { type, gasPrice, maxFeePerGas, maxPriorityFeePerGas, accessList } = request;
   const dynamic = maxFeePerGas !== undefined || maxPriorityFeePerGas !== undefined;
   if (gasPrice !== undefined && dynamic)
-    throw feeError('gasPrice and maxFeePerGas are both given', 'Send one of them.');
+    throw feeError('gasPrice and maxFeePerGas are both set', 'Send only one of them.');
   if (type === 0 && accessList !== undefined && accessList.length > 0) {
-    throw feeError('a transaction of type 0x0 takes no accessList', 'Leave it out, or use type 0x1.');
+    throw feeError('a transaction of type 0x0 does not accept accessList', 'Omit accessList, or use type 0x1.');
   }
   if (request.private) return { type: 0, gasPrice: gasPrice ?? facts.gasPrice };
   const chosen =
     type ?? (dynamic ? 2 : gasPrice !== undefined || facts.baseFee === undefined ? (accessList ? 1 : 0) : 2);
   if (chosen !== 2) {
-    if (dynamic) throw feeError(`a transaction of type 0x${chosen} takes no maxFeePerGas`, 'Send gasPrice instead.');
+    if (dynamic)
+      throw feeError(`a transaction of type 0x${chosen} does not accept maxFeePerGas`, 'Send gasPrice instead.');
     const price = gasPrice ?? facts.gasPrice;
     return chosen === 0 ? { type: 0, gasPrice: price } : { type: 1, gasPrice: price, accessList: accessList ?? [] };
   }
   if (facts.baseFee === undefined) {
-    const action = isFree(facts) ? USE_PRICE_ZERO : 'Send gasPrice, or no fee field at all.';
+    const action = isFree(facts) ? USE_PRICE_ZERO : 'Send gasPrice, or omit all fee fields.';
     throw feeError('this chain has no base fee (EIP-1559)', action);
   }
   if (gasPrice !== undefined)
-    throw feeError('a transaction of type 0x2 takes no gasPrice', 'Send maxFeePerGas instead.');
+    throw feeError('a transaction of type 0x2 does not accept gasPrice', 'Send maxFeePerGas instead.');
   const tip = maxPriorityFeePerGas ?? suggestedTip(facts);
   const cap = maxFeePerGas ?? facts.baseFee * 2n + tip;
-  if (tip > cap) throw feeError('maxPriorityFeePerGas is above maxFeePerGas', 'Lower it.');
+  if (tip > cap) throw feeError('maxPriorityFeePerGas is above maxFeePerGas', 'Lower maxPriorityFeePerGas.');
   return { type: 2, maxFeePerGas: cap, maxPriorityFeePerGas: tip, accessList: accessList ?? [] };
 }
 
@@ -129,17 +130,17 @@ async function estimate(
 
 /** The same transaction with what stands for its payload on the chain. @param digest 64 bytes, 0x and hex */
 export function privateBody(body: TransactionBody, digest: string): TransactionBody {
-  if (body.type !== 0) throw new Error('a private transaction is a legacy one');
+  if (body.type !== 0) throw new Error('a private transaction must be a legacy transaction');
   return { ...body, data: digest, private: true };
 }
 
 function checkGas(body: TransactionBody, facts: ChainFacts, accessList: TransactionRequest['accessList']): void {
   const least = intrinsicGas({ ...body, accessList: accessList ?? [] });
   if (body.gas < least) {
-    throw transactionRejected('intrinsic gas too low', `Send at least ${hex(least)} as gas, or leave gas out.`);
+    throw transactionRejected('intrinsic gas too low', `Set gas to at least ${hex(least)}, or omit it.`);
   }
   if (body.gas > facts.blockGasLimit) {
-    throw transactionRejected('exceeds block gas limit', `Send at most ${hex(facts.blockGasLimit)} as gas.`);
+    throw transactionRejected('exceeds block gas limit', `Set gas to at most ${hex(facts.blockGasLimit)}.`);
   }
 }
 
@@ -162,7 +163,7 @@ async function checkBalance(
   if (cost > body.value && isFree(facts)) throw gasPriceNotZero();
   throw transactionRejected(
     'insufficient funds for gas * price + value',
-    `The account has ${balance} wei and would need ${cost}. Fund it, or send less.`,
+    `The account has ${balance} wei but needs ${cost}. Fund it, or send less.`,
   );
 }
 

@@ -128,14 +128,14 @@ export class Repair {
     this.#forgotKeysAt = performance.now();
     await this.#tools.store
       .query("DELETE FROM idempotency_keys WHERE created_at < now() - interval '7 days'")
-      .catch((error) => this.#log.debug({ err: error }, 'old idempotency keys stay for now'));
+      .catch((error) => this.#log.debug({ err: error }, 'failed to delete expired idempotency keys'));
   }
 
   async #all(): Promise<void> {
     await this.#forgetKeys();
     for (const account of this.#accounts.all()) {
       if (this.#stopped) return;
-      await this.#attempt(account, 'looking after transactions', async () => {
+      await this.#attempt(account, 'checking pending transactions', async () => {
         let report: RepairReport;
         // One look per interval would settle at most 500 transactions a second, fewer than a chain mines.
         do {
@@ -175,9 +175,9 @@ export class Repair {
     this.#foreign = 0;
     const used = open.filter(({ nonce }) => nonce < latest);
     const waiting = open.filter(({ nonce }) => nonce >= latest);
-    const mined = await this.#attempt(account, 'asking for receipts', () => this.#settle(chain, account, used));
-    await this.#attempt(account, 'asking for what was given up', () => this.#failed(chain, account, latest));
-    const sent = await this.#attempt(account, 'sending transactions again', () => this.#resend(account, waiting));
+    const mined = await this.#attempt(account, 'fetching receipts', () => this.#settle(chain, account, used));
+    await this.#attempt(account, 'rechecking abandoned transactions', () => this.#failed(chain, account, latest));
+    const sent = await this.#attempt(account, 'resending transactions', () => this.#resend(account, waiting));
     const filled = await this.#attempt(account, 'filling nonce gaps', () =>
       this.#fill(chain, account, waiting, latest, next),
     );
@@ -220,7 +220,7 @@ export class Repair {
     const mined = failed.filter((_, index) => receipts[index] !== undefined);
     for (const { nonce, hash } of mined) {
       const fields = { account: account.address, nonce: Number(nonce), hash };
-      this.#log.warn(fields, 'a transaction that was given up is in a block after all');
+      this.#log.warn(fields, 'an abandoned transaction was mined');
     }
     return new Set(mined.map(({ nonce }) => Number(nonce)));
   }
@@ -231,7 +231,7 @@ export class Repair {
     if ((await this.#failed(chain, account, nonce + 1)).has(nonce)) return;
     this.#foreign += 1;
     const fields = { account: account.address, nonce, hash, purpose };
-    this.#log.error(fields, 'somebody else uses this account: another transaction has this nonce');
+    this.#log.error(fields, 'another sender is using this account: a different transaction has this nonce');
   }
 
   async #fill(
@@ -244,7 +244,7 @@ export class Repair {
     if (waiting.length >= Math.min(next - latest, LOOK_AT)) return 0;
     const lost = await reopenLost(this.#tools.store, chain, account.address, latest, this.#options.giveUpSeconds);
     if (lost > 0) {
-      const text = 'the chain was set back: transactions whose blocks are gone are sent again';
+      const text = 'the chain was rolled back; resending transactions from the removed blocks';
       this.#log.warn({ account: account.address, count: lost }, text);
       return 0;
     }
@@ -277,8 +277,12 @@ export class Repair {
         await this.#notAccepted(account, transaction, outcome);
       }
     }
-    if (dropped > 0) this.#log.warn({ account: account.address, dropped }, 'a pool had dropped what it took');
-    if (resent > 0) this.#log.info({ account: account.address, resent }, 'transactions sent again');
+    if (dropped > 0)
+      this.#log.warn(
+        { account: account.address, dropped },
+        "a node's transaction pool dropped transactions that it had accepted",
+      );
+    if (resent > 0) this.#log.info({ account: account.address, resent }, 'resent transactions');
     return { resent, dropped };
   }
 
@@ -313,7 +317,7 @@ export class Repair {
     outcome: { kind: 'later' | 'refused'; message: string },
   ): Promise<void> {
     const fields = { account: account.address, nonce, hash, reason: outcome.message };
-    this.#log.warn(fields, 'the node did not take a transaction');
+    this.#log.warn(fields, 'the node did not accept a transaction');
     if (outcome.kind !== 'refused') return;
     // one that a node took, perhaps without an answer, may still be in some pool, so it is given time; whichever is mined then is
     // found out. A private one waits for the recipients' transaction managers.
@@ -327,7 +331,7 @@ export class Repair {
       const floor = await chainNonce(this.#chain, account.address);
       await giveBack(this.#tools.store, account, { id, nonce }, floor, outcome.message);
     }
-    this.#log.error(fields, 'a transaction was given up');
+    this.#log.error(fields, 'abandoned a transaction');
   }
 
   #isDue({ status, ageSeconds, sentSecondsAgo, privateSend }: OpenTransaction): boolean {

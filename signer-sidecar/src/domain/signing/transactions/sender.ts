@@ -135,7 +135,7 @@ export async function sendPrivate(
   pauseMs = 1_000,
 ): Promise<Outcome> {
   try {
-    if (privates === undefined) throw new Error('this door has no way to a transaction manager');
+    if (privates === undefined) throw new Error('this gateway has no route to Tessera');
     for (let attempt = 1; ; attempt += 1) {
       const outcome = privateOutcomeOf(await privates.send(raw, send));
       if (outcome.kind !== 'refused' || attempt === MANAGER_TRIES || !HUNG_UP.test(outcome.message)) return outcome;

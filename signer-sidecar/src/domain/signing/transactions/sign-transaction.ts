@@ -17,9 +17,9 @@ export async function signTransactionOnly(context: SignerContext, params: unknow
   const { request, account } = requested(context, params);
   const { nonce } = request;
   if (nonce === undefined) {
-    throw invalidParams('nonce: must be given for eth_signTransaction', {
+    throw invalidParams('nonce: is required for eth_signTransaction', {
       field: 'nonce',
-      action: 'Give the nonce, or use eth_sendTransaction, where the signer chooses it.',
+      action: 'Set the nonce, or use eth_sendTransaction, which assigns it.',
     });
   }
   const intent = intentOf('eth_signTransaction', request);

@@ -265,7 +265,8 @@ export class Signer {
   #assertUsable(): void {
     const { hsm, store } = this.#parts;
     if (this.#refusal !== undefined) throw internalError(this.#refusal);
-    if (!this.#bound || !store.ready()) throw databaseUnavailable(new Error(store.lastError() ?? 'not bound yet'));
+    if (!this.#bound || !store.ready())
+      throw databaseUnavailable(new Error(store.lastError() ?? 'the accounts are not yet registered in the database'));
     // nobody logged in: the session that comes with the request will do that
     if (!hsm.ready() && hsm.idle?.() !== true)
       throw hsmUnavailable(hsm.lastError()?.code ?? 'HSM_UNAVAILABLE', true, hsm.lastError());

@@ -11,15 +11,15 @@ const LIMIT = 1n << 256n;
  */
 export function parseAmount(text: string, decimals?: number): bigint {
   const match = /^(0|[1-9][0-9]{0,77})(?:\.([0-9]{1,77}))?$/.exec(text);
-  if (match === null) throw wrong('must be a decimal number without sign, exponent or leading zeros, as text');
+  if (match === null) throw wrong('must be a decimal string without sign, exponent or leading zeros');
   const [, whole, fraction = ''] = match;
   if (decimals === undefined && match[2] !== undefined) {
-    throw wrong('must be whole: base units have no fraction; write amountUnits: "token" to give units of the token');
+    throw wrong('must be a whole number of base units. To send a fractional token amount, set amountUnits: "token"');
   }
   if (fraction.length > (decimals ?? 0))
-    throw wrong(`has ${fraction.length} digits behind the point, the token has ${decimals}`);
+    throw wrong(`has ${fraction.length} decimal places, but the token has ${decimals}`);
   const amount = BigInt(whole! + fraction.padEnd(decimals ?? 0, '0'));
-  if (amount === 0n) throw wrong('must be more than zero');
+  if (amount === 0n) throw wrong('must be greater than zero');
   if (amount >= LIMIT) throw wrong('must be below 2^256 base units');
   return amount;
 }

@@ -53,7 +53,9 @@ export async function waitForEnd(
 async function before<T>(deadline: number, work: Promise<T>): Promise<T> {
   const given = new AbortController();
   const ms = Math.max(deadline - performance.now(), LOOK_MS);
-  const late = sleep(ms, undefined, { signal: given.signal }).then(() => Promise.reject(new Error('it took too long')));
+  const late = sleep(ms, undefined, { signal: given.signal }).then(() =>
+    Promise.reject(new Error('the receipt request timed out')),
+  );
   try {
     return await Promise.race([work, late]);
   } finally {

@@ -22,16 +22,16 @@ const MAX_DATA = 2 + 2 * 1024;
 
 /** https://docs.soliditylang.org/en/latest/control-structures.html#panic-via-assert-and-error-via-require */
 const panics: Record<string, string> = {
-  '0x0': 'generic panic of the compiler',
+  '0x0': 'generic compiler panic',
   '0x1': 'assert failed',
   '0x11': 'arithmetic overflow or underflow',
   '0x12': 'division by zero',
-  '0x21': 'value out of range of an enum',
-  '0x22': 'storage byte array wrongly encoded',
-  '0x31': 'pop of an empty array',
+  '0x21': 'enum value out of range',
+  '0x22': 'incorrectly encoded storage byte array',
+  '0x31': 'pop on an empty array',
   '0x32': 'index out of bounds',
-  '0x41': 'too much memory',
-  '0x51': 'call of an uninitialized function',
+  '0x41': 'too much memory allocated',
+  '0x51': 'call to an uninitialized function',
 };
 
 /**

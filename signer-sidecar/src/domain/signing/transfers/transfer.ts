@@ -46,31 +46,38 @@ export const transferBody = z
       .min(1)
       .max(160)
       .meta({
-        description: 'Decimal string: whole base units (wei), or units of the token with amountUnits "token".',
+        description: 'Amount as a decimal string, in whole base units (wei). With amountUnits "token", in token units.',
         examples: ['1000000'],
       }),
-    receiver: address.meta({ description: 'Who gets it. Mixed case is checked (EIP-55).' }),
+    receiver: address.meta({
+      description: 'Address of the recipient. A mixed-case address must have a valid EIP-55 checksum.',
+    }),
     token: address
       .optional()
-      .meta({ description: "Address of the ERC-20 contract; the chain's own coin when absent." }),
+      .meta({ description: "Address of the ERC-20 contract. Defaults to the chain's native coin." }),
     account: z.string().min(1).max(64).optional().meta({
-      description: 'Name or address of the account that pays; may be absent where there is only one.',
+      description: 'Name or address of the paying account. Optional if the signer has only one account.',
     }),
     amountUnits: z.enum(['base', 'token']).default('base').meta({
-      description: '"token": the amount may have as many digits behind the point as the token says it has decimals.',
+      description: 'Unit of amount. With "token", amount may have as many decimal places as the token declares.',
     }),
     privateFor: privateFields.privateFor.meta({
       description:
-        'Tessera keys of the other parties, for a token that was deployed with privateFor. [] means no others.',
+        'Tessera public keys of the other parties, for a token that was deployed with privateFor. [] means no other parties.',
     }),
-    privateFrom: privateFields.privateFrom.meta({ description: 'Tessera key of the sender. Defaults to the first.' }),
-    privacyFlag: z.literal([0, 1, 2, 3]).nullish().meta({ description: 'The flag that the token was deployed with.' }),
+    privateFrom: privateFields.privateFrom.meta({
+      description: 'Tessera public key of the sender. Defaults to the first key.',
+    }),
+    privacyFlag: z
+      .literal([0, 1, 2, 3])
+      .nullish()
+      .meta({ description: 'The privacy flag that the token was deployed with.' }),
     mandatoryFor: privateFields.mandatoryFor.meta({ description: 'With privacyFlag 2, the mandatory recipients.' }),
     password: z.string().min(1).max(1024).optional().meta({
-      description: 'The password of the user, in the place of the header Quorum-Session or Quorum-Password.',
+      description: 'Password of the user. An alternative to the Quorum-Session and Quorum-Password headers.',
     }),
     wait: z.int().min(0).max(MAX_WAIT_SECONDS).default(DEFAULT_WAIT_SECONDS).meta({
-      description: 'Seconds to wait for the receipt; if there is none by then the answer is 202 and an id to ask for.',
+      description: 'Seconds to wait for the receipt. If none arrives in time, the response is 202 with an id to poll.',
     }),
   })
   .meta({ id: 'Transfer' });
@@ -85,10 +92,10 @@ export const transferAnswer = z
     account: z.string(),
     receiver: z.string(),
     token: z.string().optional(),
-    amount: z.string().meta({ description: 'Base units, a decimal string.' }),
+    amount: z.string().meta({ description: 'Amount in base units, as a decimal string.' }),
     received: z.string().optional().meta({
       description:
-        'Base units that came to the receiver, by the events of the token; less than the amount where the token takes a fee.',
+        "Base units that the recipient received, according to the token's events. Less than amount if the token charges a fee.",
     }),
     blockNumber: z.int().optional(),
     gasUsed: z.string().optional(),
@@ -141,9 +148,9 @@ function privacyOf({ privates }: SignerContext, body: TransferBody): PrivateArgs
   const privacy = privateArgs(body);
   if (privacy === undefined) return undefined;
   if (body.token === undefined) {
-    throw invalidParams("privateFor: the chain's own coin cannot be transferred privately", {
+    throw invalidParams("privateFor: the chain's native coin cannot be transferred privately", {
       field: 'privateFor',
-      action: 'Give the address of a private token in token, or remove privateFor.',
+      action: 'Set token to the address of a private token, or remove privateFor.',
     });
   }
   if (!privates?.available()) throw privateNotAvailable();
@@ -168,7 +175,7 @@ function accountOf({ accounts }: SignerContext, wanted: string | undefined): Acc
   const found = list.find(({ name, address: own }) => name === wanted || own === wanted?.toLowerCase());
   if (found !== undefined) return found;
   const names = list.map(({ name }) => name).join(', ');
-  throw invalidParams(`account: ${wanted === undefined ? 'must be given' : 'is not one of this signer'}`, {
+  throw invalidParams(`account: ${wanted === undefined ? 'is required' : 'is not an account of this signer'}`, {
     field: 'account',
     accounts: list.map(({ name, address: own }) => ({ name, address: own })),
     action: `Use one of ${names} (GET /v1/accounts lists them).`,
@@ -180,7 +187,7 @@ function checked(text: string, field: string): string {
   try {
     return getAddress(text).toLowerCase();
   } catch {
-    throw invalidParams(`${field}: its checksum (EIP-55) is wrong`, { field, action: 'Look for a typing error.' });
+    throw invalidParams(`${field}: invalid EIP-55 address checksum`, { field, action: 'Check the address for typos.' });
   }
 }
 
@@ -208,7 +215,7 @@ async function check(
   if (request.private !== undefined && (await state?.kindOf(token!)) === 'public') {
     throw invalidParams(`privateFor: ${token} is public, and a private transaction cannot change a public contract`, {
       field: 'privateFor',
-      action: 'Remove privateFor, or give the address of a token that was deployed with it.',
+      action: 'Remove privateFor, or use a token that was deployed with privateFor.',
     });
   }
   const outflow = token === undefined ? { native: amount } : { native: 0n, token: { address: token, amount } };
@@ -227,7 +234,7 @@ async function check(
     throw revert === undefined ? error : wouldRevert(revertText(revert), revert);
   }
   if (token !== undefined && typeof result === 'string' && /^0x0{64}$/.test(result)) {
-    throw wouldRevert('the token answers false', { kind: 'silent' });
+    throw wouldRevert('the token contract returned false', { kind: 'silent' });
   }
 }
 
@@ -245,7 +252,10 @@ async function end(
     if (ending.kind === 'mined') return ending.receipt;
     const { state, reason = '' } = ending.transaction;
     if (state === 'failed') throw givenUp(id, hash, reason);
-    throw transactionRejected(`the transaction ${hash} was ${state}: ${reason}`, 'Nothing was moved; send it again.');
+    throw transactionRejected(
+      `the transaction ${hash} was ${state}: ${reason}`,
+      'No funds were transferred. Send the transfer again.',
+    );
   } finally {
     waiting -= 1;
   }
