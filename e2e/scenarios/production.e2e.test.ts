@@ -1,6 +1,6 @@
 /**
- * A network that is declared `Production`, on a cluster of its own with as many machines as that asks for: no row of its checklist
- * fails. Then rows that need several machines, or what Production asks for, are broken and repaired.
+ * Follows docs/production.md with examples/production on a separate cluster: no row of the checklist fails.
+ * Then rows that need several machines, or what Production asks for, are broken and repaired.
  */
 import { existsSync } from 'node:fs';
 import { appendFile, readFile, rm, writeFile } from 'node:fs/promises';
@@ -25,7 +25,8 @@ import { COLLECTORS, collectedFiles } from '../src/scenario/log-collector.ts';
 import { conditionOf } from '../src/scenario/managers.ts';
 import { DATABASE_NAMESPACE, labelledSpec } from '../src/scenario/payload-database.ts';
 import { MACHINES, SIGNERS_APART, TESSERA } from '../src/scenario/production.ts';
-import { openProduction } from '../src/scenario/production-cluster.ts';
+import { followGuide, runStep } from '../src/scenario/production-guide.ts';
+import { openPlatform } from '../src/scenario/production-platform.ts';
 import { restrictedContainer, restrictedPod } from '../src/scenario/restricted-pod.ts';
 import { moveWatchers, readyWatchers, type Watchers } from '../src/scenario/watchers.ts';
 
@@ -53,7 +54,10 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
 
   beforeAll(async () => {
     await remove();
-    cluster = await openProduction(CLUSTER_NAME, GOQUORUM_BIN!, consoleOutput());
+    const output = consoleOutput();
+    const platform = await openPlatform(CLUSTER_NAME, GOQUORUM_BIN!, output);
+    cluster = platform.cluster;
+    await followGuide(platform, output);
   }, 1_500_000);
   afterAll(remove);
 
@@ -65,7 +69,8 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
       return { missing: unmet(now, there), failing: failingRows(failingOf(now)) };
     };
     await expect.poll(faults, { timeout: 600_000, interval: 3_000 }).toEqual({ missing: [], failing: {} });
-  }, 620_000);
+    await runStep(cluster, '9. Read the checklist');
+  }, 700_000);
 
   test('the collectors have the logs of the operator and of every door whole, also after they were killed', async () => {
     const keys = await kubectl('get', 'hsmsigners', '-A', '-o', 'jsonpath={.items[*].status.service.publicKey}');
@@ -75,7 +80,7 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
       return Promise.all(programs.map(async (one) => (await kubectl('logs', ...one, '--tail=1')).trim()));
     };
     const written = async () => {
-      const files = collectedFiles(cluster.name).filter((file) => existsSync(file));
+      const files = collectedFiles(cluster.name, MACHINES).filter((file) => existsSync(file));
       const texts = await Promise.all(files.map((file) => readFile(file, 'utf8')));
       return { files, text: texts.join('') };
     };
@@ -260,6 +265,8 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
         for (const what of [`tesseranode/${TESSERA}`, 'quorumnode/alpha-member'])
           await kubectl('wait', what, ...place, '--for=condition=Ready', '--timeout=300s');
       };
+      const { postgres } = JSON.parse(await kubectl('get', 'tesseranode', TESSERA, ...place, '-o', 'json')).spec
+        .database;
       // Where it runs there is room for it, so nothing but its database keeps it from coming back.
       const machine = await machineOf(...tessera);
       const others = (await machineNames()).filter((name) => name !== machine);
@@ -281,7 +288,7 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
           .toMatch(/^True .* at payloads-rw\./);
       } finally {
         await open(others);
-        await use({ clusterRef: null, postgres: labelledSpec });
+        await use({ clusterRef: null, postgres });
         await removeDatabaseBeside(cluster, 'alpha');
         await ready();
       }

@@ -3,11 +3,13 @@ import { join } from 'node:path';
 import { ApiClient, type Manifest, objectPath } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { type ApiServer, startApiServer } from '@quorum-operator/common/test/api-server/api-server.ts';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
+import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
 import { CHART, findHelm, helm, REQUIRED, render, set } from '@quorum-operator/tools/chart/helm.ts';
 import { INSTALL_YAML, installYaml } from '@quorum-operator/tools/generate/install-yaml.ts';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
+import { message, openPolicy } from './organization-policies.ts';
 
 /** The chart as it was released first: what an upgrade starts from. */
 const FIRST = join(import.meta.dirname, 'releases', '0.1.0', 'quorum-operator-0.1.0.tgz');
@@ -175,6 +177,26 @@ describe('install.yaml on a real API server', () => {
     const second = await apply();
     expect(second.code, second.stderr).toBe(0);
     expect(await versions()).toEqual(before);
+  });
+
+  test('admits examples/one-node.yaml in a single kubectl apply', async () => {
+    const { kubectl } = await ensurePrograms(['kubectl'], () => {});
+    const call = (...args: string[]) => run(kubectl, ['--kubeconfig', kubeconfig(), ...args]);
+    await call('apply', '--server-side', '-f', INSTALL_YAML);
+    await call('wait', 'crd', '--all', '--for=condition=Established');
+    // The API server enforces new admission policies only after a moment.
+    const labels = { 'quorum-operator.io/consortium': 'probe', 'quorum-operator.io/organization': 'alpha' };
+    await api().create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'probe-alpha', labels } });
+    const probe = async () => message(await api().create(openPolicy('probe-alpha'), { query: { dryRun: 'All' } }));
+    await expect.poll(probe).toContain('ValidatingAdmissionPolicy');
+
+    const { stdout, stderr } = await call('apply', '-f', join(repository, 'examples', 'one-node.yaml'));
+    expect(stderr).toBe('');
+    expect(stdout.trim().split('\n')).toEqual([
+      'namespace/solo-alpha created',
+      'consortium.quorum-operator.io/solo created',
+      'quorumnode.quorum-operator.io/validator created',
+    ]);
   });
 
   test('names its two placeholders as the comment at its top does', async () => {

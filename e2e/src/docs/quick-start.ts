@@ -1,13 +1,13 @@
 /** Runs the commands that the demo prints, and those of docs/quick-start.md, as a user does: in a new shell. */
-import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { delimiter, join } from 'node:path';
+import { delimiter } from 'node:path';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { quote, type Workstation } from '@quorum-operator/tools/demo/commands.ts';
 import { receiptOf } from '@quorum-operator/tools/demo/contracts.ts';
 import { startProxy } from '@quorum-operator/tools/demo/proxy.ts';
 import { expect } from 'vitest';
+import { commandsUnder } from './page.ts';
 
 /** The host's PATH, without the pinned Node.js and the workspace's plugin. */
 export const USER_PATH = (process.env.PATH ?? '')
@@ -19,10 +19,7 @@ const NEW_SHELL = { HOME: homedir(), PATH: USER_PATH };
 
 /** The `sh` blocks under a heading of the page, with the paths of `workstation` in place of the default demo's. */
 export function pageCommands(heading: string, workstation?: Workstation): string {
-  const page = readFileSync(join(repository, 'docs', 'quick-start.md'), 'utf8');
-  const section = page.split(/^#+ /m).find((text) => text.startsWith(`${heading}\n`)) ?? '';
-  const script = [...section.matchAll(/^```sh\n([\s\S]*?)^```/gm)].map(([, block]) => block).join('');
-  if (script === '') throw new Error(`docs/quick-start.md has no commands under "${heading}"`);
+  const script = commandsUnder('quick-start.md', heading);
   if (workstation === undefined) return script;
   return script
     .replaceAll('~/.cache/quorum-operator/demos/demo', quote(workstation.directory))

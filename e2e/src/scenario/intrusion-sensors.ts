@@ -16,11 +16,6 @@ export const SENSORS: Watchers = {
   selector: 'app.kubernetes.io/name=aide',
 };
 
-export const SENSOR_VALUES = {
-  'checklist.sensors.namespace': SENSORS.namespace,
-  'checklist.sensors.labelSelector': SENSORS.selector,
-};
-
 /** Folders of the machine. Machines of a local cluster share the first one; the kubelet's certificates each has for itself. */
 const WATCHED = ['/etc', '/var/lib/kubelet/pki'];
 const seenAt = (folder: string) => `/host${folder}`;

@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { furtherNodes, layout } from '@quorum-operator/tools/cluster/local/layout.ts';
 import { REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
-import { MACHINES } from './production.ts';
 import type { Watchers } from './watchers.ts';
 
 const EXAMPLE = join(REPOSITORY, 'examples', 'log-collector.yaml');
@@ -15,14 +14,6 @@ export const COLLECTORS: Watchers = {
   selector: 'app.kubernetes.io/name=opentelemetry-collector',
 };
 
-/** What examples/log-collector.yaml says that the chart needs. */
-export const COLLECTOR_VALUES = {
-  'logging.collector.kind': 'OpenTelemetry',
-  'logging.collector.namespace': COLLECTORS.namespace,
-  'checklist.collectors.namespace': COLLECTORS.namespace,
-  'checklist.collectors.labelSelector': COLLECTORS.selector,
-};
-
 /** Does what examples/log-collector.yaml says, with another image; the chart brings the configuration that its pods wait for. */
 export async function startCollectors(cluster: Cluster, image: string): Promise<void> {
   const input = (await readFile(EXAMPLE, 'utf8')).replace(OFFICIAL, image);
@@ -30,9 +21,9 @@ export async function startCollectors(cluster: Cluster, image: string): Promise<
 }
 
 /** The sink files on the machines of a local cluster. */
-export function collectedFiles(cluster: string): string[] {
+export function collectedFiles(cluster: string, machines: number): string[] {
   const first = layout(cluster);
-  return [first, ...furtherNodes(first, MACHINES - 1)].map(({ node, varLog }) =>
+  return [first, ...furtherNodes(first, machines - 1)].map(({ node, varLog }) =>
     join(varLog, 'quorum-logs', `${node}.json`),
   );
 }

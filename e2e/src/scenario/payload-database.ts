@@ -12,6 +12,8 @@ const NAME = 'payloads';
 const USER = 'tessera';
 /** A small disk, empty until `setDiskFull` moves payloads there. */
 const DISK = '/disk';
+/** The CAs of the clients. It is a copy, so that `trustClients` can add to it. */
+const CLIENT_CAS = '/data/clients.crt';
 
 /** `spec.database.postgres` of a TesseraNode that uses it; its authority is in a ConfigMap `payloads-ca` beside the TesseraNode. */
 export const databaseSpec = {
@@ -47,14 +49,15 @@ const start = (withPassword: string | undefined) => {
     'initdb --pgdata=/data/pg --username=tessera --auth-local=trust --auth-host=reject --no-locale --encoding=UTF8 >/dev/null',
     ...(withPassword ? [makeUser(withPassword)] : []),
     `printf "${lines.map((line) => `${line}\\n`).join('')}" > /data/hba.conf`,
+    `cat /tls/clients.crt > ${CLIENT_CAS}`,
     'exec postgres -D /data/pg -c hba_file=/data/hba.conf -c unix_socket_directories=/data -c listen_addresses="*" ' +
-      '-c ssl=on -c ssl_cert_file=/tls/tls.crt -c ssl_key_file=/tls/tls.key -c ssl_ca_file=/tls/clients.crt -c fsync=off',
+      `-c ssl=on -c ssl_cert_file=/tls/tls.crt -c ssl_key_file=/tls/tls.key -c ssl_ca_file=${CLIENT_CAS} -c fsync=off`,
   ].join(' && ');
 };
 
 /**
  * Starts the server and waits for it.
- * @param clients authority of the clients' certificates, PEM
+ * @param clients authority of the clients' certificates, PEM; absent: the server's own
  * @param password of the user of `passwordSpec`; absent: there is none
  * @param beside namespaces that get the ConfigMap with the server's authority
  */
@@ -65,7 +68,7 @@ export async function startPayloadDatabase(
     clients,
     beside,
     password,
-  }: { image: string; clients: string; beside: string | readonly string[]; password?: string },
+  }: { image: string; clients?: string; beside: string | readonly string[]; password?: string },
 ): Promise<void> {
   const { authority, files } = await serverFiles(DATABASE_HOST, { clients, password });
   const metadata = { name: NAME, namespace: DATABASE_NAMESPACE };
@@ -104,13 +107,13 @@ export async function startPayloadDatabase(
 /** What the server reads, in a Secret, and the authority of its certificate, PEM. @param of.clients authority of the clients' certificates, PEM */
 export async function serverFiles(
   host: string,
-  { clients, password }: { readonly clients: string; readonly password?: string | undefined },
+  { clients, password }: { readonly clients?: string | undefined; readonly password?: string | undefined },
 ): Promise<{ readonly authority: string; readonly files: Readonly<Record<string, string>> }> {
   const now = new Date();
   const authority = await createAuthority({ commonName: 'database team', now, days: 30 });
   const subject = { commonName: host, dnsNames: [host], usages: ['server'] } as const;
   const { certificatePem, keyPem } = await issueCertificate({ ...subject, authority, now, days: 30 });
-  const files = { 'tls.crt': certificatePem, 'tls.key': keyPem, 'clients.crt': clients };
+  const files = { 'tls.crt': certificatePem, 'tls.key': keyPem, 'clients.crt': clients ?? authority.certificatePem };
   return { authority: authority.certificatePem, files: password ? { ...files, password } : files };
 }
 
@@ -145,6 +148,13 @@ export function serverPod(image: string, withPassword: string | undefined): obje
       { name: 'disk', emptyDir: { medium: 'Memory', sizeLimit: '4Mi' } },
     ],
   };
+}
+
+/** Makes the running server accept client certificates of one more CA, given as PEM. */
+export async function trustClients(cluster: Cluster, ca: string): Promise<void> {
+  const script = `cat >> ${CLIENT_CAS} && psql -h /data -U ${USER} -c 'SELECT pg_reload_conf()' postgres`;
+  const exec = ['exec', '-i', `deployment/${NAME}`, '-n', DATABASE_NAMESPACE, '--', '/bin/sh', '-c', script];
+  await cluster.kubectl(exec, { input: `\n${ca}\n` });
 }
 
 /** A database of that name with an owner of that name, who connects with a certificate that carries it; nothing happens when it is there. */

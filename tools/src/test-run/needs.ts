@@ -153,6 +153,7 @@ export function needsOf({ projects, named }: Selection): Need[] {
     { name: 'Prometheus', apt: 'prometheus', present: inPath('promtool'), titles: /promtool|Prometheus/ },
     { name: 'catatonit', apt: 'catatonit', present: inPath('catatonit'), titles: /catatonit/ },
     { name: 'curl', apt: 'curl', present: inPath('curl'), titles: /\bcurl\b/ },
+    { name: 'envsubst', apt: 'gettext-base', present: inPath('envsubst'), titles: /envsubst/ },
     { name: 'ip', apt: 'iproute2', present: inPath('ip'), titles: /catatonit/ },
     { name: 'gcc', apt: 'gcc', present: inPath('gcc'), titles: /\bgcc\b/, files: ['e2e/fixtures/remote-hsm/'] },
     {

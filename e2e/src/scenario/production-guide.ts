@@ -1,0 +1,69 @@
+/** Follows docs/production.md: runs the page's commands, and does by hand what its text asks for. */
+import { cp, mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { delimiter, join } from 'node:path';
+import { clusterDirectory } from '@quorum-operator/common/test/programs/cache.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
+import { quote } from '@quorum-operator/tools/demo/commands.ts';
+import type { Output } from '@quorum-operator/tools/demo/output.ts';
+import { commandsUnder, sectionOf } from '../docs/page.ts';
+import { shell } from '../docs/quick-start.ts';
+import { PROGRAM } from './kubectl-quorum.ts';
+import { addDatabase, trustClients } from './payload-database.ts';
+import { fillInNetwork, fillInOrganization } from './production.ts';
+import type { Platform } from './production-platform.ts';
+
+const PAGE = 'production.md';
+const FILL_IN = '2. Fill in the settings';
+
+/** The user's home directory. It is removed with the cluster. */
+const homeOf = (cluster: Cluster) => join(clusterDirectory(cluster.name), 'home');
+
+/** Runs steps 1 to 8. @throws if a command fails */
+export async function followGuide({ cluster, images, organizations }: Platform, output: Output): Promise<void> {
+  const copy = join(homeOf(cluster), 'quorum-production');
+  const step = async (heading: string) => {
+    output.line(heading);
+    await runStep(cluster, heading);
+  };
+  await prepareHome(homeOf(cluster));
+  await runCommands(cluster, commandsUnder(PAGE, '1. Copy the example'));
+  await fillInNetwork(copy, images);
+  for (const { name, directory, ...facts } of organizations) {
+    await cp(directory, join(copy, name), { recursive: true });
+    await fillInOrganization(join(copy, name, 'organization.env'), name, facts);
+  }
+  await step('3. Install the operator');
+  await step('4. Create the Consortium');
+  for (const [database, organization] of sectionOf(PAGE, '5. Create the databases').matchAll(
+    /(?<=`)([a-z]+)_(?:signer|tessera)(?=`)/g,
+  )) {
+    await trustClients(cluster, await readFile(join(copy, organization!, 'organization-ca.crt'), 'utf8'));
+    await addDatabase(cluster, database);
+  }
+  await step('6. Start the organizations');
+  await step('7. Take the first backups');
+  await step('8. Add your attestations');
+}
+
+/** Runs the commands under a heading in a new shell. @returns standard output */
+export function runStep(cluster: Cluster, heading: string): Promise<string> {
+  return runCommands(cluster, commandsUnder(PAGE, FILL_IN) + commandsUnder(PAGE, heading));
+}
+
+function runCommands(cluster: Cluster, script: string): Promise<string> {
+  const HOME = homeOf(cluster);
+  const PATH = [join(HOME, 'bin'), process.env.PATH].join(delimiter);
+  return shell(script, { HOME, PATH, KUBECONFIG: cluster.kubeconfig });
+}
+
+/** An empty home directory with kubectl, Helm and the plugin. */
+async function prepareHome(home: string): Promise<void> {
+  const bin = join(home, 'bin');
+  await rm(home, { recursive: true, force: true });
+  await mkdir(bin, { recursive: true, mode: 0o700 });
+  const programs = await ensurePrograms(['kubectl', 'helm'], () => undefined);
+  for (const [name, path] of Object.entries(programs)) await symlink(path, join(bin, name));
+  const plugin = `#!/bin/sh\nexec ${quote(process.execPath)} ${quote(PROGRAM)} "$@"\n`;
+  await writeFile(join(bin, 'kubectl-quorum'), plugin, { mode: 0o700 });
+}

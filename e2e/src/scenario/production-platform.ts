@@ -1,0 +1,133 @@
+/** The prerequisites of docs/production.md, on a local cluster. What a kept cluster already has is reused. */
+import { existsSync } from 'node:fs';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { clusterDirectory } from '@quorum-operator/common/test/programs/cache.ts';
+import type { Cluster, ImageFile } from '@quorum-operator/common/test/programs/cluster.ts';
+import { ensureSystemPrograms } from '@quorum-operator/common/test/programs/system-programs.ts';
+import { localPinImages, localStatus } from '@quorum-operator/tools/cluster/local/cluster.ts';
+import { openCluster } from '@quorum-operator/tools/cluster/provider.ts';
+import { applyManifests, namespace } from '@quorum-operator/tools/demo/install.ts';
+import { CLIENT_NAMESPACE, CONSORTIUM, loginKey, ORGANIZATIONS } from '@quorum-operator/tools/demo/network.ts';
+import type { Output } from '@quorum-operator/tools/demo/output.ts';
+import { issuerOf } from '@quorum-operator/tools/demo/users.ts';
+import { buildImages, type ImageTarget } from '@quorum-operator/tools/images/build.ts';
+import { collectorImage } from '@quorum-operator/tools/monitoring/collector/otelcol.ts';
+import { remoteHsmImage } from '../../fixtures/remote-hsm/module.ts';
+import { makeRemoteTokens } from '../../fixtures/remote-hsm/tokens.ts';
+import { startSensors } from './intrusion-sensors.ts';
+import { startCollectors } from './log-collector.ts';
+import { DATABASE_NAMESPACE, databaseSpec, startPayloadDatabase } from './payload-database.ts';
+import { MACHINES, MONITORING_NAMESPACE, type OrganizationFacts, type ProductionImages } from './production.ts';
+import { PROMETHEUS_KINDS } from './rules-kind.ts';
+
+const TARGETS = [
+  'operator',
+  'signer-sidecar',
+  'fixture-goquorum',
+  'fixture-tessera',
+  'fixture-jdbc-driver',
+  'fixture-postgres',
+  'fixture-aide',
+] as const satisfies readonly ImageTarget[];
+
+/** Names of images by digest. */
+type Images = Readonly<Record<(typeof TARGETS)[number] | 'hsm' | 'collector', string>>;
+
+/** What an organization is given. */
+interface Handover extends OrganizationFacts {
+  readonly name: string;
+  /** Holds its PINs, HSM client files, database CA and JWK Set, under the names that the guide uses. */
+  readonly directory: string;
+}
+
+export interface Platform {
+  readonly cluster: Cluster;
+  readonly images: ProductionImages;
+  readonly organizations: readonly Handover[];
+}
+
+/**
+ * Starts a cluster with images, sensors, collectors and a database server, and creates each organization's tokens and issuer.
+ * Nothing of the operator is installed.
+ * @param goquorumBinary a GoQuorum geth for linux
+ */
+export async function openPlatform(name: string, goquorumBinary: string, output: Output): Promise<Platform> {
+  const files = await imageFiles(goquorumBinary, output);
+  const all = Object.values(files);
+  const cluster = await openCluster({ name, prefer: 'local', nodes: MACHINES, images: all, log: output.line });
+  await cluster.loadImages(all); // a kept cluster lacks what changed since
+  const images = await byDigest(cluster.name, files);
+  await applyManifests(cluster, [...PROMETHEUS_KINDS, namespace(MONITORING_NAMESPACE), namespace(CLIENT_NAMESPACE)]);
+  const kinds = PROMETHEUS_KINDS.map(({ metadata }) => metadata.name);
+  await cluster.kubectl(['wait', 'crd', ...kinds, '--for=condition=Established', '--timeout=60s']);
+  await startCollectors(cluster, images.collector);
+  await startSensors(cluster, images['fixture-aide']);
+  const databaseCa = await ensureDatabaseServer(cluster, images['fixture-postgres']);
+  const organizations: Handover[] = [];
+  for (const organization of ORGANIZATIONS) organizations.push(await handOver(cluster, organization, databaseCa));
+  return {
+    cluster,
+    organizations,
+    images: {
+      operator: images.operator,
+      sidecar: images['signer-sidecar'],
+      goquorum: images['fixture-goquorum'],
+      tessera: images['fixture-tessera'],
+      driver: images['fixture-jdbc-driver'],
+      hsm: images.hsm,
+    },
+  };
+}
+
+async function imageFiles(goquorumBinary: string, { line }: Output): Promise<Record<keyof Images, ImageFile>> {
+  await ensureSystemPrograms(['podman', 'mmdebstrap'], line);
+  const built = await buildImages({ targets: [...TARGETS], goquorumBinary, log: line });
+  const files = built.map(({ name, image, file }) => [name, { name: image, file }] as const);
+  return {
+    ...(Object.fromEntries(files) as Record<(typeof TARGETS)[number], ImageFile>),
+    hsm: await remoteHsmImage(),
+    collector: await collectorImage(line),
+  };
+}
+
+/** Names the images as a registry would. */
+async function byDigest(cluster: string, files: Record<keyof Images, ImageFile>): Promise<Images> {
+  const status = await localStatus(cluster);
+  if (status.kind !== 'running') throw new Error(`cluster ${cluster} does not run`);
+  const pinned = await localPinImages(
+    status.state,
+    Object.values(files).map(({ name }) => name),
+  );
+  return Object.fromEntries(Object.entries(files).map(([of, { name }]) => [of, pinned.get(name)!])) as Images;
+}
+
+/** One server stands in for those of all organizations. It has no database for them yet. @returns the CA of its certificate, PEM */
+async function ensureDatabaseServer(cluster: Cluster, image: string): Promise<string> {
+  const place = ['-n', DATABASE_NAMESPACE, '--ignore-not-found'];
+  if ((await cluster.kubectl(['get', 'deployments', ...place, '-o', 'name'])).stdout === '') {
+    await startPayloadDatabase(cluster, { image, beside: DATABASE_NAMESPACE });
+  }
+  const ca = ['configmap', databaseSpec.caConfigMapRef.name, '-o', 'jsonpath={.data.ca\\.crt}'];
+  return (await cluster.kubectl(['get', ...ca, ...place])).stdout;
+}
+
+/** Tokens are created once per cluster, because new tokens would hold other accounts. */
+async function handOver(cluster: Cluster, name: string, databaseCa: string): Promise<Handover> {
+  const directory = join(clusterDirectory(cluster.name), 'handover', name);
+  const write = async (file: string, content: string | Buffer) => {
+    await mkdir(dirname(join(directory, file)), { recursive: true, mode: 0o700 });
+    await writeFile(join(directory, file), content);
+  };
+  const serialsFile = join(directory, 'serials.json');
+  if (!existsSync(serialsFile)) {
+    const { files, pins, serials } = await makeRemoteTokens();
+    for (const [file, data] of Object.entries(files)) await write(`hsm-client/${file}`, Buffer.from(data, 'base64'));
+    for (const [file, pin] of Object.entries(pins)) await write(file, `${pin}\n`);
+    await writeFile(serialsFile, JSON.stringify(serials));
+  }
+  const { issuer, jwks } = await issuerOf(CONSORTIUM, name, await loginKey(cluster, name));
+  await write('jwks.json', JSON.stringify(jwks));
+  await write('database-ca.crt', databaseCa);
+  return { name, directory, issuer, serials: JSON.parse(await readFile(serialsFile, 'utf8')) };
+}
