@@ -1,5 +1,5 @@
-# A Production signer with AWS CloudHSM (Client SDK 5) and Amazon RDS. docs/hsm-vendors.md has the steps, and creates the Secrets and
-# CA bundles that this file names. It follows AWS' documentation and was not run against CloudHSM. Replace addresses, names and the digest.
+# A Production signer with AWS CloudHSM (Client SDK 5) and Amazon RDS. See docs/hsm-vendors.md to create the Secrets and
+# CA bundles. This file follows the AWS documentation and was not tested on CloudHSM. Replace the addresses, names and digest.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -50,7 +50,7 @@ spec:
       configMapRef: { name: cloudhsm }
       secretRef: { name: cloudhsm-tls } # customerCA.crt
     writablePaths: [/opt/cloudhsm/run]
-    # The cluster's subnets, not single addresses: AWS replaces a failed HSM with one at another address.
+    # List the cluster's subnets, because AWS replaces a failed HSM with one at another address.
     egress:
       - { cidr: 10.0.8.0/24, ports: [2223, 2224, 2225] }
       - { cidr: 10.0.9.0/24, ports: [2223, 2224, 2225] }
