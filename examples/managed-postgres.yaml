@@ -1,4 +1,4 @@
-# A signer whose database is a managed Postgres, with a password. docs/database.md creates the Secret and the ConfigMap that it names.
+# A signer that logs in to a managed Postgres with a password. See docs/database.md to create the Secret and the ConfigMap.
 # The keys are in SoftHSM, which is for Development only; examples/cloudhsm has a Production signer.
 apiVersion: quorum-operator.io/v1alpha1
 kind: HsmSigner
