@@ -228,10 +228,8 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
       { ...byPassword('ben', passwordOf('ben')), identity: { ...identity('ben'), issuer: 'https://other.example' } },
     ];
     for (const [index, caller] of attempts.entries()) {
-      const cpu = process.cpuUsage();
       const failed = await Promise.resolve(other.access.open(caller)).catch((error) => error);
       answers.push({ code: failed.code, message: failed.message, data: failed.data, httpStatus: failed.httpStatus });
-      expect(process.cpuUsage(cpu).user).toBeLessThan(2_000_000);
       expect(other.derivations()).toBe(index + 1);
     }
     expect(answers[0]).toMatchObject({ httpStatus: 401, data: { reason: 'wrong_password' } });

@@ -148,7 +148,7 @@ test('one policy that allows it is enough; else the one that came nearest is nam
     ],
   });
   expect(refused.kind === 'refused' && refused.refusals[0]!.message).toBe(
-    'policy small, maxValuePerTransaction: 2 wei are more than 1',
+    'policy small, maxValuePerTransaction: 2 wei exceeds the limit of 1',
   );
 });
 

@@ -88,7 +88,7 @@ function isFor({ everyone, users, roles }: CompiledPolicy, { identity }: PolicyC
 function nobodys({ name }: { name: string }, { identity }: PolicyCaller): Refusal {
   return {
     rule: 'users',
-    message: `account ${name} is under policies, and none of them is for this user`,
+    message: `no policy of account ${name} applies to this user`,
     action: identity.groupsOmitted
       ? GROUPS_OMITTED
       : 'Ask an administrator of this signer to add the user, or one of their roles, to a policy of the HsmSigner.',
@@ -110,29 +110,31 @@ function refusalOf({ name }: CompiledPolicy, { rule, message }: Denial): Refusal
 type PolicyRule = (policy: CompiledPolicy, intent: Intent, time: LocalTime) => Denial | undefined;
 
 const methods: PolicyRule = ({ methods: allowed }, { method }) =>
-  allowed.has(method) ? undefined : { rule: 'methods', message: `${method} is not among ${[...allowed].join(', ')}` };
+  allowed.has(method)
+    ? undefined
+    : { rule: 'methods', message: `${method} is not allowed; the allowed methods are ${[...allowed].join(', ')}` };
 
 const creation: PolicyRule = ({ contractCreation }, intent) =>
   intent.kind === 'transaction' && intent.to === undefined && !contractCreation
-    ? { rule: 'contractCreation', message: 'no contract may be created' }
+    ? { rule: 'contractCreation', message: 'contract creation is not allowed' }
     : undefined;
 
 const privacy: PolicyRule = ({ privateTransactions }, intent) =>
   intent.kind === 'transaction' && intent.private && !privateTransactions
-    ? { rule: 'privateTransactions', message: 'no transaction may be private' }
+    ? { rule: 'privateTransactions', message: 'private transactions are not allowed' }
     : undefined;
 
 const receivers: PolicyRule = ({ receivers: allowed }, intent) =>
   allowed === undefined || intent.kind !== 'transaction' || intent.to === undefined || allowed.has(intent.to)
     ? undefined
-    : { rule: 'receivers', message: `${intent.to} is not a receiver that it allows` };
+    : { rule: 'receivers', message: `${intent.to} is not an allowed receiver` };
 
 const selectors: PolicyRule = ({ selectors: allowed }, intent) => {
   if (allowed === undefined || intent.kind !== 'transaction' || intent.to === undefined) return undefined;
   const selector = intent.data.length === 2 ? '0x' : intent.data.slice(0, 10);
   if (allowed.has(selector)) return undefined;
   const what = selector === '0x' ? 'a transaction without data' : `the function ${selector}`;
-  return { rule: 'selectors', message: `${what} is not one that it allows` };
+  return { rule: 'selectors', message: `${what} is not allowed` };
 };
 
 const verifyingContracts: PolicyRule = ({ verifyingContracts: allowed }, intent) => {
@@ -145,7 +147,7 @@ const verifyingContracts: PolicyRule = ({ verifyingContracts: allowed }, intent)
 const hours: PolicyRule = ({ hours: windows, hoursText, timeZone }, _intent, time) =>
   windows === undefined || windows.some((window) => within(window, time))
     ? undefined
-    : { rule: 'hours', message: `it allows something at ${hoursText} (${timeZone}) only` };
+    : { rule: 'hours', message: `signing is allowed only during ${hoursText} (${timeZone})` };
 
 const value: PolicyRule = (policy, intent) => {
   if (intent.kind !== 'transaction') return undefined;
@@ -154,7 +156,7 @@ const value: PolicyRule = (policy, intent) => {
     const limit = policy[rule];
     if (limit !== undefined && taken > limit) {
       const amount = intent.value === taken ? `${taken} wei` : `${taken} wei, gas included,`;
-      return { rule, message: `${amount} are more than ${limit}` };
+      return { rule, message: `${amount} exceeds the limit of ${limit}` };
     }
   }
   return undefined;

@@ -139,7 +139,7 @@ describe('one sidecar', () => {
     expect(error).toMatchObject({
       code: -32001,
       httpStatus: 403,
-      message: `refused by policy: policy payments, receivers: ${CONTRACT} is not a receiver that it allows`,
+      message: `refused by policy: policy payments, receivers: ${CONTRACT} is not an allowed receiver`,
       data: { reason: 'policy_refused', policy: 'payments', rule: 'receivers', retryable: false },
     });
     expect(error.data.action).toContain('policy payments');
@@ -152,7 +152,7 @@ describe('one sidecar', () => {
       purpose: { kind: 'refused', what: 'transaction', to: CONTRACT, value: '1', private: false },
       verdict: {
         result: 'refused',
-        rules: ['scope rpc://eth_*', `policy payments, receivers: ${CONTRACT} is not a receiver that it allows`],
+        rules: ['scope rpc://eth_*', `policy payments, receivers: ${CONTRACT} is not an allowed receiver`],
       },
     });
     expect(sidecar.refusals).toEqual(['receivers']);
@@ -214,7 +214,8 @@ describe('one sidecar', () => {
     await sidecar.ask('eth_signTransaction', [sidecar.transaction(5n, { nonce: '0x99' })], 'bob');
     expect((await entries(store)).at(-1)?.verdict.rules).toEqual(['scope rpc://eth_*', 'policy daily']);
     expect(await failed(sidecar.send(2n))).toMatchObject({
-      message: 'refused by policy: policy daily, maxValuePerDay: 2 wei with the 9 of 2026-01-07 are more than 10',
+      message:
+        'refused by policy: policy daily, maxValuePerDay: 2 wei plus the 9 already spent on 2026-01-07 exceeds the limit of 10',
       data: { reason: 'policy_refused', policy: 'daily', rule: 'maxValuePerDay' },
     });
     expect((await entries(store)).at(-1)?.verdict.result).toBe('refused');
@@ -250,7 +251,7 @@ describe('one sidecar', () => {
     });
     const signed = sidecar.hsm.signed;
     const dear = { gas: '0x5208', gasPrice: '0xffffffffffffffff' };
-    const message = `policy calls, maxValuePerTransaction: ${21_000n * (2n ** 64n - 1n)} wei, gas included, are more than 0`;
+    const message = `policy calls, maxValuePerTransaction: ${21_000n * (2n ** 64n - 1n)} wei, gas included, exceeds the limit of 0`;
     for (const work of [
       () => sidecar.send(0n, 'alice', dear),
       () => sidecar.ask('eth_signTransaction', [sidecar.transaction(0n, { ...dear, nonce: '0x99' })]),

@@ -116,7 +116,7 @@ function refusalOf({ policy, rule, day, limit }: Budget, spent: bigint, value: b
   return {
     policy,
     rule,
-    message: `policy ${policy}, ${rule}: ${value} wei with the ${spent} of ${day} are more than ${limit}`,
+    message: `policy ${policy}, ${rule}: ${value} wei plus the ${spent} already spent on ${day} exceeds the limit of ${limit}`,
     action: `Wait until the next day, send a smaller amount, or ask an administrator of this signer to change policy ${policy}.`,
   };
 }
