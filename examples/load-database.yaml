@@ -1,8 +1,8 @@
-# Loads the dump of a signer's database into the empty Postgres that the operator runs for the HsmSigner alpha-signer of consortium.yaml (Development), before
-# a node carries the signer. Part of the return of an organization that was lost: docs/RESTORE.md. The pod passes for one of the signer's, which the
-# namespace permits to a member of the break-glass group alone, in a declared emergency (docs/security-model.md).
+# Loads a backup's dump into the empty Postgres that the operator provisions for HsmSigner alpha-signer of consortium.yaml (Development).
+# Run it before you create the signer's nodes; see "An organization is lost" in docs/RESTORE.md.
+# The pod has the signer's label, so creating it requires break-glass access (docs/security-model.md).
 #
-# A Secret holds up to 1 MiB; put a larger dump on a volume, and that in the place of the volume dump below.
+# A Secret holds up to 1 MiB. Put a larger dump on a volume, and change the volume "dump" below.
 #
 #   kubectl create secret generic load-database -n demo-alpha --from-file=dump.ndjson=./restored/databases/signer-alpha-signer.ndjson
 #   sed "s|SIDECAR_IMAGE|$(kubectl -n quorum-system get deployment quorum-operator -o jsonpath='{..env[?(@.name=="SIDECAR_IMAGE")].value}')|" examples/load-database.yaml |
@@ -42,7 +42,7 @@ metadata:
   name: load-database
   namespace: demo-alpha
 spec:
-  # The database may not be up yet; a dump is loaded as a whole or not at all.
+  # The database may not be up yet. Retries are safe, because a dump loads completely or not at all.
   backoffLimit: 6
   template:
     metadata:

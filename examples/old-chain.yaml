@@ -1,8 +1,8 @@
-# A volume for chain data that comes back from a cold copy, and a pod by which it is written: docs/RESTORE.md, "A cluster is lost". For a namespace that has no
-# labels yet; in that of an organization nobody makes such a pod or execs into it, which is what `kubectl cp` does, but in a declared emergency.
+# A claim for the chain data of a cold copy, and a pod through which you fill it; see "A cluster is lost" in docs/RESTORE.md.
+# Once the namespace has an organization's labels, creating the pod and `kubectl cp` require break-glass access.
 #
 #   kubectl wait --for=create serviceaccount/default -n demo-alpha
-#   sed "s|QUORUM_IMAGE|quorumengineering/quorum@sha256:…|" examples/old-chain.yaml | kubectl apply -f -      # the image of your nodes
+#   sed "s|QUORUM_IMAGE|quorumengineering/quorum@sha256:…|" examples/old-chain.yaml | kubectl apply -f -      # your nodes' image
 #   kubectl wait --for=condition=Ready pod/old-chain -n demo-alpha
 #   kubectl cp ./copied/chain demo-alpha/old-chain:/chain/data
 #   kubectl delete pod old-chain -n demo-alpha
@@ -27,7 +27,7 @@ metadata:
 spec:
   automountServiceAccountToken: false
   terminationGracePeriodSeconds: 0
-  # The user of geth, to whom the files are to belong.
+  # geth's user, which must own the files.
   securityContext: { runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001, seccompProfile: { type: RuntimeDefault } }
   containers:
     - name: write

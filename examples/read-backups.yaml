@@ -1,7 +1,7 @@
-# A pod by which backups are copied out of the claim that they were written to, where its storage is not at hand otherwise: docs/RESTORE.md. It only reads. `kubectl cp`
-# execs, which the namespace of an organization permits in a declared emergency alone (docs/security-model.md).
+# Mounts the backup claim read-only, so that you can copy backups from it; see docs/RESTORE.md.
+# In an organization's namespace, `kubectl cp` requires break-glass access (docs/security-model.md).
 #
-#   sed "s|QUORUM_IMAGE|quorumengineering/quorum@sha256:…|" examples/read-backups.yaml | kubectl apply -f -      # the image of your nodes, or any with sleep and tar
+#   sed "s|QUORUM_IMAGE|quorumengineering/quorum@sha256:…|" examples/read-backups.yaml | kubectl apply -f -      # any image with sleep and tar
 #   kubectl wait --for=condition=Ready pod/read-backups -n demo-alpha
 #   kubectl cp demo-alpha/read-backups:/backups/demo/alpha/alpha-nightly ./alpha-nightly
 #   kubectl delete pod read-backups -n demo-alpha
@@ -14,7 +14,7 @@ metadata:
 spec:
   automountServiceAccountToken: false
   terminationGracePeriodSeconds: 0
-  # The user of the backup Job, to whom the files belong.
+  # The backup Job's user, which owns the files.
   securityContext: { runAsNonRoot: true, runAsUser: 10003, runAsGroup: 10003, fsGroup: 10003, seccompProfile: { type: RuntimeDefault } }
   containers:
     - name: read

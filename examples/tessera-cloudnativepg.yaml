@@ -1,7 +1,7 @@
-# Payloads of organization alpha's transaction manager in a Cluster of CloudNativePG, beside it. In an organization's namespace only the operator makes workloads,
-# so the chart names who else does:
+# Stores the payloads of organization alpha's Tessera in a CloudNativePG Cluster in the same namespace.
+# By default, only the operator may create workloads there. Allow CloudNativePG with this Helm value:
 #   --set 'admissionPolicies.workloads.allowedUsers={system:serviceaccount:cnpg-system:cnpg-manager}'
-# Consortium demo and HsmSigner alpha-signer are there already.
+# Requires Consortium demo and HsmSigner alpha-signer.
 apiVersion: postgresql.cnpg.io/v1
 kind: Cluster
 metadata:
@@ -11,11 +11,11 @@ spec:
   instances: 3
   imageName: registry.example/cloudnative-pg/postgresql:17.6@sha256:dddddddddddddddddddddddddddddddddddddddddddddddddddddddddddddddd
   storage: { size: 10Gi }
-  # By network the owner of the database is let in by certificate, and nobody else at all. By default a Cluster takes passwords, without TLS as well, which
-  # fails controls tessera.mtls and tessera.no-plaintext-connection. CloudNativePG puts rules for its own connections above these.
+  # Accepts only the database owner, with a client certificate. The default accepts passwords, even without TLS, which fails
+  # the controls tessera.mtls and tessera.no-plaintext-connection. CloudNativePG puts the rules for its own connections first.
   postgresql: { pg_hba: [hostssl app app all cert, host all all all reject] }
 ---
-# By this CloudNativePG, from 1.30 on, makes the owner's certificate and renews it: Secret payloads-app-client-cert, which the TesseraNode names.
+# CloudNativePG 1.30 or newer issues and renews this role's certificate in Secret payloads-app-client-cert.
 apiVersion: postgresql.cnpg.io/v1
 kind: DatabaseRole
 metadata:
@@ -27,7 +27,7 @@ spec:
   login: true
   clientCertificate: { enabled: true }
 ---
-# The namespace lets nothing through that no policy names.
+# The namespace denies all traffic by default.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -37,7 +37,7 @@ spec:
   podSelector: { matchLabels: { cnpg.io/cluster: payloads } }
   policyTypes: [Ingress, Egress]
   ingress:
-    # Transaction managers, and Jobs that back the database up.
+    # Tessera and the backup Jobs.
     - from:
         - podSelector:
             matchExpressions: [{ key: quorum-operator.io/component, operator: In, values: [tessera, backup] }]
@@ -51,7 +51,7 @@ spec:
     - to:
         - podSelector: { matchLabels: { cnpg.io/cluster: payloads } }
       ports: [{ port: 5432 }, { port: 8000 }]
-    # The API server, which tells each instance whether it leads: kubectl get endpointslices kubernetes -o wide
+    # The API server, from which instances learn their role. For its address, run: kubectl get endpointslices kubernetes -o wide
     - to:
         - ipBlock: { cidr: 192.0.2.10/32 }
       ports: [{ port: 6443 }]

@@ -1,5 +1,5 @@
-# A transaction manager for Production: sealed keys that are replaced each year, two pods, Postgres by client certificate.
-# Images are examples: name your own by digest. The namespace, the Consortium and HsmSigner alpha-signer are there already.
+# Tessera for Production: two pods, a sealed key that is rotated yearly, and Postgres with a client certificate.
+# Replace the images with your own, pinned by digest. Requires Consortium demo and HsmSigner alpha-signer.
 apiVersion: quorum-operator.io/v1alpha1
 kind: TesseraNode
 metadata:
@@ -12,7 +12,7 @@ spec:
   image: registry.example/quorumengineering/tessera:24.4.2@sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa
   replicas: 2
   keys:
-    # Made by the operator, stored as ciphertext that the organization's service token opens.
+    # The operator generates this key. Only the organization's HSM service token can decrypt it.
     - name: default
       hsmSealed:
         signerRef: { name: alpha-signer }
@@ -21,14 +21,14 @@ spec:
   database:
     postgres:
       host: payloads.databases.svc
-      # What its pods carry: the manager keeps off their machines, and reaches no other pod of that namespace.
+      # Labels of the database pods. Tessera avoids their Kubernetes nodes, and can reach no other pod in that namespace.
       podLabels: { app: payloads }
       name: tessera
       user: tessera
       caConfigMapRef: { name: payloads-ca }
-      # The operator issues it from the organization's authority, with the user as common name.
+      # The operator issues the certificate from the organization's CA, with the user as its common name.
       certificate: {}
-    # Tessera's image has no driver for Postgres: an image that holds it, and a cp.
+    # Tessera's image has no Postgres driver. This image must contain the driver and cp.
     driver:
       image: registry.example/postgresql-jdbc:42.7.4@sha256:bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb
       path: /driver/postgresql.jar

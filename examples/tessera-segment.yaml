@@ -1,6 +1,6 @@
-# Transaction managers in a namespace of their own: the Consortium has for organization alpha
+# Tessera in a dedicated namespace. The operator creates demo-alpha-tessera when Consortium demo lists the organization as:
 #   - { name: alpha, transactionManagers: Namespace }
-# and has made namespace demo-alpha-tessera by that. Consortium, HsmSigner alpha-signer (in demo-alpha) are there already.
+# Requires HsmSigner alpha-signer in demo-alpha.
 apiVersion: quorum-operator.io/v1alpha1
 kind: TesseraNode
 metadata:
@@ -14,12 +14,12 @@ spec:
   image: registry.example/quorumengineering/tessera:24.4.2@sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa
   replicas: 2
   keys:
-    # Opened by the doors of the signer in the organization's namespace.
+    # The signer's gateways in the organization's namespace decrypt this key.
     - name: default
       hsmSealed:
         signerRef: { name: alpha-signer }
   database:
-    # A Cluster of CloudNativePG in demo-alpha-tessera, with the certificate that it makes: as in tessera-cloudnativepg.yaml.
+    # A CloudNativePG Cluster in demo-alpha-tessera; see tessera-cloudnativepg.yaml.
     clusterRef: { name: payloads, certificate: { secretRef: { name: payloads-app-client-cert } } }
     driver:
       image: registry.example/postgresql-jdbc:42.7.4@sha256:bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb
@@ -39,7 +39,7 @@ spec:
   tesseraRef: { name: alpha-tessera, namespace: demo-alpha-tessera }
   signerRef: { name: alpha-signer }
 ---
-# The keys are backed up where they are: a Job mounts Secrets of its own namespace alone.
+# This namespace needs its own QuorumBackup, because a Job can mount Secrets only from its own namespace.
 apiVersion: quorum-operator.io/v1alpha1
 kind: QuorumBackup
 metadata:
