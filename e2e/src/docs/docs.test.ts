@@ -1,22 +1,31 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
+import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { kindDefinitions } from '@quorum-operator/common/api/crd.ts';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { describe, expect, test } from 'vitest';
 
 const docs = join(repository, 'docs');
-const pages = readdirSync(docs, { recursive: true, encoding: 'utf8' })
-  .filter((file) => file.endsWith('.md'))
-  .map((file) => join(docs, file));
+const pages = globSync(['*.md', 'docs/**/*.md'], { cwd: repository });
 const read = (...path: string[]) => readFileSync(join(repository, ...path), 'utf8');
+const prose = (page: string) => read(page).replaceAll(/^\s*```[\s\S]*?^\s*```/gm, '');
 
-test.each(pages.map((page) => relative(repository, page)))('links of %s lead to files', (page) => {
-  const text = read(page).replaceAll(/^\s*```[\s\S]*?^\s*```/gm, '');
-  const links = [...text.matchAll(/\]\(([^)\s]+)\)/g)].map(([, target]) => target!.split('#')[0]!);
-  const missing = links.filter(
-    (link) => link !== '' && !/^[a-z]+:/.test(link) && !existsSync(join(repository, dirname(page), link)),
+/** The anchors that GitHub gives the headings of a page. */
+const anchorsOf = (page: string) =>
+  [...prose(page).matchAll(/^#+ (.*)$/gm)].map(([, heading]) =>
+    heading!
+      .toLowerCase()
+      .replaceAll(/[^\w -]/g, '')
+      .replaceAll(' ', '-'),
   );
-  expect(missing).toEqual([]);
+
+test.each(pages)('links of %s lead to files and headings', (page) => {
+  const links = [...prose(page).matchAll(/\]\((?![a-z]+:)([^)\s]+)\)/g)].map(([, link]) => link!);
+  const broken = links.filter((link) => {
+    const [file, anchor] = link.split('#');
+    const target = file ? join(dirname(page), file) : page;
+    return !existsSync(join(repository, target)) || (anchor !== undefined && !anchorsOf(target).includes(anchor));
+  });
+  expect(broken).toEqual([]);
 });
 
 test('the index of the documentation lists every page of its folder', () => {
