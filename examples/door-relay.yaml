@@ -18,7 +18,7 @@ spec:
     - name: relay
       image: quorum-operator/cli:0.1.0 # target cli of the Dockerfile, in your registry
       args: [relay, --to, "alpha-signer.demo-alpha.svc:8443"]
-      # It listens on loopback alone, where only a program of the container can ask. kubectl port-forward ends at the first refusal.
+      # The relay listens only on loopback, so the probe runs in the container. kubectl port-forward exits if it connects too early.
       startupProbe:
         exec:
           command:

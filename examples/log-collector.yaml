@@ -1,9 +1,9 @@
-# The OpenTelemetry Collector on every machine, with the configuration that the chart makes. Apply this first, then upgrade the chart with
+# Runs the OpenTelemetry Collector on every Kubernetes node, with the chart's configuration. Apply this first, then upgrade the chart with:
 #   logging.collector.kind=OpenTelemetry
 #   logging.collector.namespace=quorum-logs
 #   checklist.collectors.namespace=quorum-logs
 #   checklist.collectors.labelSelector=app.kubernetes.io/name=opentelemetry-collector
-# and where lines go (docs/logging.md, Shipping).
+# Also choose a destination with logging.collector.sink. See docs/logging.md#shipping.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -12,7 +12,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
   labels:
-    # its pods see folders of the machine
+    # The collector mounts host directories.
     pod-security.kubernetes.io/enforce: privileged
 ---
 apiVersion: v1
@@ -21,7 +21,7 @@ metadata:
   name: log-collector
   namespace: quorum-logs
 ---
-# It asks for the labels of its machine's pods.
+# The collector reads the labels of the pods on its Kubernetes node.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -66,7 +66,7 @@ spec:
           image: otel/opentelemetry-collector-contrib:0.165.0
           args:
             - --config=/etc/otelcol/otelcol.yaml
-            # without it lines wait in memory, and are lost when the collector is killed
+            # Without this gate, lines held in memory are lost when the collector is killed.
             - --feature-gates=stanza.synchronousLogEmitter
           env:
             - name: KUBE_NODE_NAME
@@ -80,7 +80,7 @@ spec:
             limits:
               memory: 512Mi
           securityContext:
-            # the kubelet's log files are root's
+            # The kubelet's log files are owned by root.
             runAsUser: 0
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -105,7 +105,7 @@ spec:
         - name: pods
           hostPath:
             path: /var/log/pods
-        # for the sink file alone
+        # Needed only for the file sink.
         - name: logs
           hostPath:
             path: /var/log/quorum-logs

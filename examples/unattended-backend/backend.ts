@@ -1,5 +1,5 @@
 /**
- * A backend that sends a transaction at intervals, with nobody present. It needs Node.js 24 and no packages. See docs/unattended.md.
+ * A backend that sends a transaction at intervals, unattended. It needs Node.js 24 and no packages. See docs/unattended.md.
  *
  * Every file is read when it is needed, because the kubelet replaces the token, the password and the CA while the pod runs.
  */
@@ -13,7 +13,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 const { GATEWAY_URL, RECEIVER, CREDENTIALS = '/run/quorum', INTERVAL_SECONDS = '60' } = process.env;
 if (!GATEWAY_URL || !RECEIVER) throw new Error('Set GATEWAY_URL and RECEIVER.');
 
-/** What the gateway says about a refusal: the body of a REST error, or `error.data` of a JSON-RPC error. */
+/** Details of a refused request: the body of a REST error, or `error.data` of a JSON-RPC error. */
 interface Refusal {
   reason?: string;
   action?: string;
@@ -21,7 +21,7 @@ interface Refusal {
   retryAfterSeconds?: number;
 }
 
-/** Refusals that pass with a new session, or once the kubelet has updated a file. */
+/** Errors that a new session resolves, or a file that the kubelet updates. */
 const STALE_CREDENTIALS = ['session_invalid', 'invalid_token', 'wrong_password'];
 
 const log = (line: object): void => console.log(JSON.stringify(line));
