@@ -24,7 +24,7 @@ table{border-collapse:collapse;width:100%;table-layout:fixed}
 th,td{text-align:left;vertical-align:top;padding:.45rem .9rem;border-top:1px solid var(--line);overflow-wrap:anywhere}
 th{font-size:.8rem;font-weight:600;color:var(--soft)}
 .rows th:nth-child(1){width:22%}.rows th:nth-child(2){width:15%}.rows th:nth-child(4){width:9%}
-.overview th:nth-child(1){width:22%}.overview th:nth-child(2){width:15%}
+.overview th:nth-child(1){width:22%}.overview th:nth-child(2){width:30%}
 tr.fails td{background:var(--fail-band);color:var(--ink)}
 .evidence{color:var(--soft);white-space:pre-wrap;font-size:.9em}
 .remedy{margin-top:.35rem;font-weight:600}

@@ -54,15 +54,15 @@ export function listenersVerdict(
 }
 
 function shown({ name, port, foreign, withoutCertificate, withCertificate, plaintext }: ListenerEvidence): string {
-  const parts = [`without a client certificate ${handshake(withoutCertificate)}`];
+  const parts = [`no client certificate ${handshake(withoutCertificate)}`];
   if (withCertificate !== undefined)
-    parts.push(`with a client certificate${foreign ? ' from another CA' : ''} ${handshake(withCertificate)}`);
+    parts.push(`client certificate${foreign ? ' from another CA' : ''} ${handshake(withCertificate)}`);
   return `${portName(name)} (${port}): ${parts.join(', ')}, plain text ${plaintext}`;
 }
 
 function handshake(evidence: HandshakeEvidence): string {
   const server = evidence.outcome === 'accepted' ? evidence : evidence.outcome === 'refused' && evidence.server;
-  const told = server ? `${server.protocol}, server certificate expires ${server.notAfter.slice(0, 10)}` : '';
+  const told = server ? `${server.protocol}, server valid to ${server.notAfter.slice(0, 10)}` : '';
   if (evidence.outcome === 'accepted') return `accepted (${told})`;
   return `${evidence.outcome} (${[evidence.error, told].filter(Boolean).join('; ')})`;
 }

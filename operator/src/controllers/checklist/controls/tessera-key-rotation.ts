@@ -54,7 +54,7 @@ function verify({ status }: ManagerPodSeen, { declared, organization, keys }: Te
 }
 
 function shown({ name, createdAt }: KeySeen): string {
-  return createdAt === undefined ? name : `${name} created ${createdAt}`;
+  return createdAt === undefined ? `key ${name}` : `key ${name} was created at ${createdAt}`;
 }
 
 /**

@@ -102,6 +102,6 @@ describe('credentials of a vault', () => {
 
   it('that are not there are no pass', async () => {
     expect(await look(undefined)).toMatchObject({ error: 'Secret demo-alpha/login has no key roleId' });
-    expect(await look({ roleId: 'a-role' })).toMatchObject({ error: 'Secret demo-alpha/login has no secretId' });
+    expect(await look({ roleId: 'a-role' })).toMatchObject({ error: 'Secret demo-alpha/login has no key secretId' });
   });
 });
