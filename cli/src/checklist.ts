@@ -17,15 +17,16 @@ import { DoorError } from './signer-door.ts';
 import { type DoorValues, gatewayOptions, withGateway } from './signer-options.ts';
 
 const options = {
-  '--control <ID>': ['show only this control, or a group such as host', []],
-  '--failing': 'show only failing controls',
-  '--exit-code': 'exit with 1 if a shown control fails or the report is stale',
-  '-o, --output <FORMAT>': { help: 'output format', choices: ['text', 'json', 'markdown', 'html', 'wide'] },
-  '--to <FILE>': 'write to this file instead of standard output',
-  '--sign': "sign the HTML page with a signer's service token; needs scope reports:sign",
-  '--key <KEY>': ["verify: the organization's public key, as a PEM file or 0x04 and 128 hex digits", []],
-  '--signer <NAME>': 'the HsmSigner that signs; verify: use its current keys',
-  '-A, --all-namespaces': 'accepted as in kubectl; a report always covers all namespaces of its Consortium',
+  '--control <ID>': ['Show only this control, or a group such as host', []],
+  '--failing': 'Show only failing controls',
+  '--exit-code': 'Exit with 1 if a selected control fails or the report is stale',
+  '-o, --output <FORMAT>': { help: 'Output format', choices: ['text', 'json', 'markdown', 'html', 'wide'] },
+  '--to <FILE>': 'Write to this file instead of standard output',
+  '--sign': "Sign the HTML report with a signer's service token. Needs the scope reports:sign",
+  '--key <KEY>': ["For verify: the organization's public key, as a PEM file or as 0x04 and 128 hex digits", []],
+  '--signer <NAME>': 'Name of the HsmSigner that signs. For verify: use its current keys',
+  '-A, --all-namespaces':
+    'Accepted for compatibility with kubectl. A report always covers all namespaces of its Consortium',
   ...gatewayOptions,
 } as const;
 
@@ -34,11 +35,17 @@ type Values = ValuesOf<typeof options>;
 export const checklist: Runnable = command({
   name: 'checklist',
   usage: ['[CONSORTIUM] [options]', 'verify FILE [--key KEY]'],
-  description: `Shows the security checklist: one line per control, faults first, and each remedy once, in at most 90 lines per Consortium. -o wide has one line per control and object; json, markdown and html add the evidence. HTML output is a single file without scripts. For verify, record status.service.publicKey of the HsmSigner while you trust it.
+  description: `Show the security checklist. The default output has one line per control, with failures first, and lists each remedy once. It is limited to 90 lines per Consortium. -o wide prints one line per control and object. The json, markdown and html formats add the evidence. The HTML report is a single file without scripts.
 
-Permissions: list on checklistreports; for --sign, those of the route to the gateway (docs/route.md); for verify with --signer, get on hsmsigners in its namespace.`,
+To verify a report later, record status.service.publicKey of the HsmSigner while you trust the cluster.
+
+Permissions: list on checklistreports. --sign needs access to the gateway (docs/route.md). verify with --signer needs get on hsmsigners in the signer's namespace.`,
+  examples: {
+    'Show only the failing controls': 'demo --failing',
+    'Write a signed HTML report': 'demo -o html --to report.html --sign -n demo-alpha --token-file token.jwt',
+  },
   arguments: '[consortium...]',
-  actions: { 'verify FILE': 'verify a signed page offline; exit with 1 if it was changed' },
+  actions: { 'verify FILE': 'Verify a signed HTML report offline. Exits with 1 if it was modified.' },
   options,
   async run(values, positionals) {
     if (positionals[0] === 'verify') return verify(positionals.slice(1), values);
