@@ -155,7 +155,7 @@ export async function startDoor(config: DoorConfig, log: Logger, overrides: Door
     metrics,
     log,
   });
-  const rest = new RestRouter([...(signing?.routes ?? []), ...routesOfLedger(config, signing?.store)]);
+  const rest = new RestRouter(signing?.routes ?? []);
   const drainTimes = { ...defaultDrainTimes, ...overrides.drain };
   const door = new Door({ config, tls, authenticator, tickets, dispatcher, rest, nodes, metrics, log, drainTimes });
   const status = new StatusPoller(own, config.chain.configHash, () => signing?.status());
@@ -197,7 +197,7 @@ export async function startDoor(config: DoorConfig, log: Logger, overrides: Door
   const watchNode = setInterval(async () => {
     nodeUp = await answers();
   }, overrides.lookMs ?? 5_000).unref();
-  metrics.gauge('quorum_door_node_up', '1 when geth answered lately.', () => (nodeUp ? 1 : 0));
+  metrics.gauge('quorum_door_node_up', '1 if geth responded to a recent status check.', () => (nodeUp ? 1 : 0));
   listening = { door: await door.listen(), ops: await ops.listen() };
   serving = { door, warm: warmUp(() => signing?.status().ready ?? true, overrides.warmUpMs ?? 0) };
   const ports = { ...listening, probes: probesPort };
@@ -206,7 +206,7 @@ export async function startDoor(config: DoorConfig, log: Logger, overrides: Door
     overrides.ledger === false
       ? undefined
       : startLedger({ config, chain: own, state, store: signing?.store, status, metrics, output: ledgerOutput, log });
-  log.info({ ports, node: config.node, signer: config.signer?.name }, 'door open');
+  log.info({ ports, node: config.node, signer: config.signer?.name }, 'gateway listening');
 
   const stop = async () => {
     log.info('stopping: moving clients to other gateways');
@@ -296,15 +296,15 @@ async function startSigner(
     onForeign: (address, count) => metrics.foreign(address, count),
   });
   const usable = () => hsm.ready() || hsm.idle?.() === true;
-  metrics.gauge('quorum_signer_hsm_ready', '1 when the HSM can sign for an open session.', () => (usable() ? 1 : 0));
+  metrics.gauge('quorum_signer_hsm_ready', '1 if the HSM can sign for an open session.', () => (usable() ? 1 : 0));
   const failing = new Set(['PIN_INCORRECT', 'PIN_LOCKED', 'PIN_UNREADABLE', 'TOKEN_NOT_FOUND', 'MODULE_NOT_LOADED']);
   metrics.gauge(
     'quorum_signer_hsm_login_failing',
-    '1 while the token cannot be logged in to: PIN, token or module.',
+    '1 if login to the token fails because of the PIN, the token or the module.',
     () => (failing.has(hsm.lastError()?.code ?? '') ? 1 : 0),
   );
   metrics.gauge('quorum_signer_logged_in', '1 while the account token is logged in.', () => (hsm.ready() ? 1 : 0));
-  metrics.gauge('quorum_signer_database_up', '1 when the database answers.', () => (store.ready() ? 1 : 0));
+  metrics.gauge('quorum_signer_database_up', '1 if the database is reachable.', () => (store.ready() ? 1 : 0));
   if (account !== undefined) {
     const { audit } = signer.context;
     credentials = openCredentials({
@@ -363,7 +363,7 @@ async function startSigner(
   const reports = service === undefined ? [] : reportRoutes(signer.context, config.node.organization, service.key);
   const tickets = new Tickets(store, config.node.organization);
   tickets.start();
-  const more = [...(credentials?.routes ?? []), ...ticketRoutes(tickets), ...reports];
+  const more = [...(credentials?.routes ?? []), ...ticketRoutes(tickets), ...reports, ...routesOfLedger(config, store)];
   const routes = signerRoutes(signer.context, more);
   const { database } = signerConfig;
   const replication = database.kind === 'postgres' ? new ReplicationWatch(store, overrides.replicationMs) : undefined;
@@ -399,7 +399,7 @@ async function startService(
     {},
     { ...records, goodPin, testKeyIds: [keyId] },
   );
-  const help = '1 when the service token can sign checkpoints of the audit log.';
+  const help = '1 if the service token can sign audit log checkpoints.';
   metrics.gauge('quorum_signer_service_hsm_ready', help, () => (hsm.ready() ? 1 : 0));
   return { hsm, key: serviceCheckpointKey(hsm, keyId) };
 }
@@ -453,10 +453,10 @@ export async function runDoor(configFile: string): Promise<void> {
     process.once('SIGTERM', resolve);
     process.once('SIGINT', resolve);
   });
-  log.info({ signal }, 'asked to stop');
+  log.info({ signal }, 'shutdown requested');
   const forced = setTimeout(
     () => {
-      log.error('did not stop in time');
+      log.error('shutdown timed out');
       process.exit(1);
     },
     drain.maxMs + drain.graceMs + CLEANUP_MS,

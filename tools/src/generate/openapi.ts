@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { credentialRoutes } from '@quorum-operator/signer-sidecar/domain/credentials/routes.ts';
+import { ledgerRoutes } from '@quorum-operator/signer-sidecar/domain/ledger/routes.ts';
 import { openApiDocument } from '@quorum-operator/signer-sidecar/server/gateway/openapi.ts';
 import { reportRoutes } from '@quorum-operator/signer-sidecar/server/gateway/rest-reports.ts';
 import { ticketRoutes } from '@quorum-operator/signer-sidecar/server/gateway/rest-tickets.ts';
@@ -16,7 +17,12 @@ export const OPENAPI_FILE = join(
 /** The document as a text; the routes describe themselves, nothing behind them is needed. */
 export function openApiText(): string {
   const nothing = {} as never;
-  const more = [...credentialRoutes(nothing), ...ticketRoutes(nothing), ...reportRoutes(nothing, '', nothing)];
+  const more = [
+    ...credentialRoutes(nothing),
+    ...ticketRoutes(nothing),
+    ...reportRoutes(nothing, '', nothing),
+    ...ledgerRoutes(nothing, ''),
+  ];
   return `${JSON.stringify(openApiDocument(signerRoutes(nothing, more)), null, 2)}\n`;
 }
 

@@ -1,16 +1,17 @@
 /** The description of the REST interface (OpenAPI 3.1), made from the routes and their schemas. */
 import { z } from 'zod';
 import type { RestRoute } from '../../base/rest-route.ts';
+import { operationDetails } from './openapi-operations.ts';
 
 const problemSchema = z
   .looseObject({
     type: z.string().meta({ description: 'urn:quorum-operator:problem:<reason>' }),
-    title: z.string().meta({ description: 'What is wrong.' }),
+    title: z.string().meta({ description: 'A description of the error.' }),
     status: z.int(),
-    code: z.int().meta({ description: 'As in JSON-RPC.' }),
-    reason: z.string().meta({ description: 'A stable word for programs.' }),
-    action: z.string().meta({ description: 'What to do.' }),
-    retryable: z.boolean().meta({ description: 'Whether the same request may succeed later, unchanged.' }),
+    code: z.int().meta({ description: 'The JSON-RPC error code.' }),
+    reason: z.string().meta({ description: 'A stable, machine-readable identifier of the error.' }),
+    action: z.string().meta({ description: 'How to resolve the error.' }),
+    retryable: z.boolean().meta({ description: 'Whether the same request may succeed if it is retried unchanged.' }),
   })
   .meta({ id: 'Problem', description: 'Problem details (RFC 9457).' });
 
@@ -68,27 +69,42 @@ export function openApiDocument(routes: readonly RestRoute[]): Json {
   return {
     openapi: '3.1.0',
     info: {
-      title: 'Signer of an organization',
+      title: 'quorum-operator signer API',
       version: 'v1',
       description:
-        'Served by every door that signs, beside JSON-RPC at `/`. Errors are problem details. The base address is that of the Service of the HsmSigner, `https://<signer>.<namespace>.svc:8443`.',
+        "The REST API of an organization's HsmSigner. Every signing gateway serves it, next to JSON-RPC at `/`. Errors are problem details (RFC 9457).",
     },
+    servers: [
+      {
+        url: 'https://{signer}.{namespace}.svc:8443',
+        description: 'The Service of the HsmSigner.',
+        variables: {
+          signer: { default: 'signer', description: 'The name of the HsmSigner.' },
+          namespace: { default: 'default', description: "The organization's namespace." },
+        },
+      },
+    ],
     paths,
     components: {
       schemas: Object.fromEntries(Object.entries(components.schemas).sort(([a], [b]) => (a < b ? -1 : 1))),
       securitySchemes: {
-        token: { type: 'http', scheme: 'bearer', bearerFormat: 'JWT', description: 'A token of the organization.' },
+        token: {
+          type: 'http',
+          scheme: 'bearer',
+          bearerFormat: 'JWT',
+          description: "An access token from one of the organization's configured issuers.",
+        },
         session: {
           type: 'apiKey',
           in: 'header',
           name: 'Quorum-Session',
-          description: 'Secret of an open session (POST /v1/sessions), where something is signed.',
+          description: 'The secret of an open session, returned by POST /v1/sessions.',
         },
         password: {
           type: 'apiKey',
           in: 'header',
           name: 'Quorum-Password',
-          description: 'The password in its place, percent-encoded.',
+          description: "The user's password, percent-encoded. An alternative to Quorum-Session. Do not send both.",
         },
       },
     },
@@ -96,34 +112,55 @@ export function openApiDocument(routes: readonly RestRoute[]): Json {
 }
 
 function operation(definition: RestRoute, components: Components, problem: Json): Json {
-  const { method, path, scope, body, summary, query, answers } = definition;
-  const parameters = [...pathParameters(path), ...queryParameters(query, components), ...headerParameters(definition)];
+  const { method, path, scope, body, summary } = definition;
+  const details = operationDetails[`${method} ${path}`] ?? {};
+  const { fields = {}, credentials = ['none'], note } = details;
+  const input = (schema: z.ZodType | undefined) => schema && described(components.of(schema, 'input'), fields);
+  const parameters = [
+    ...parametersOf('path', input(details.path)),
+    ...parametersOf('query', input(definition.query ?? details.query)),
+    ...parametersOf('header', input(details.headers)),
+  ];
+  const responses = Object.entries(definition.answers ?? details.answers ?? {}).map(([status, answer]) => [
+    status,
+    { description: answer.description, ...(answer.body && jsonContent(components.of(answer.body, 'output'))) },
+  ]);
   return {
     operationId: operationId(method, path),
     summary,
-    description: `Needs the scope \`${scope}\`.`,
-    security: [{ token: [] }],
+    description: `Requires the scope \`${scope}\`.${note === undefined ? '' : ` ${note}`}`,
+    security: credentials.map((scheme) => (scheme === 'none' ? { token: [] } : { token: [], [scheme]: [] })),
     ...(parameters.length === 0 ? {} : { parameters }),
-    ...(body === undefined
-      ? {}
-      : { requestBody: { required: true, content: { 'application/json': { schema: components.of(body, 'input') } } } }),
+    ...(body && { requestBody: { required: true, ...jsonContent(input(body)!) } }),
     responses: {
-      ...Object.fromEntries(
-        Object.entries(answers ?? { '2XX': { description: 'Done.' } }).map(
-          ([status, { description, body: answer }]) => [
-            status,
-            {
-              description,
-              ...(answer === undefined
-                ? {}
-                : { content: { 'application/json': { schema: components.of(answer, 'output') } } }),
-            },
-          ],
-        ),
-      ),
-      default: { description: 'Refused.', content: { 'application/problem+json': { schema: problem } } },
+      ...Object.fromEntries(responses),
+      default: { description: 'The request failed.', content: { 'application/problem+json': { schema: problem } } },
     },
   };
+}
+
+const jsonContent = (schema: Json) => ({ content: { 'application/json': { schema } } });
+
+/** An object's JSON Schema, with descriptions for the properties that have none. */
+function described(schema: Json, fields: Record<string, string>): Json {
+  if (schema.properties === undefined) return schema;
+  const properties = Object.entries(schema.properties as Record<string, Json>).map(([name, property]) => [
+    name,
+    name in fields ? { description: fields[name], ...property } : property,
+  ]);
+  return { ...schema, properties: Object.fromEntries(properties) };
+}
+
+/** One parameter for each property of an object's JSON Schema. */
+function parametersOf(place: 'path' | 'query' | 'header', object: Json = {}): Json[] {
+  const { properties = {}, required = [] } = object as { properties?: Record<string, Json>; required?: string[] };
+  return Object.entries(properties).map(([name, { description, ...schema }]) => ({
+    name,
+    in: place,
+    ...(required.includes(name) ? { required: true } : {}),
+    ...(description === undefined ? {} : { description }),
+    schema,
+  }));
 }
 
 /** `POST /v1/users/{id}/password` is postUsersByIdPassword. */
@@ -136,38 +173,6 @@ function operationId(method: string, path: string): string {
   return method.toLowerCase() + words.join('');
 }
 
-function pathParameters(path: string): Json[] {
-  return [...path.matchAll(/\{([^}]+)\}/g)].map(([, name]) => ({
-    name,
-    in: 'path',
-    required: true,
-    schema: { type: 'string' },
-  }));
-}
-
-function queryParameters(query: z.ZodObject | undefined, components: Components): Json[] {
-  if (query === undefined) return [];
-  const { properties = {} } = components.of(query, 'input') as { properties?: Record<string, Json> };
-  return Object.entries(properties).map(([name, { description, ...schema }]) => ({
-    name,
-    in: 'query',
-    ...(description === undefined ? {} : { description }),
-    schema,
-  }));
-}
-
-function headerParameters({ method, path }: RestRoute): Json[] {
-  if (method !== 'POST' || path !== '/v1/transfers') return [];
-  return [
-    {
-      name: 'Idempotency-Key',
-      in: 'header',
-      description: 'The same request with the same key is done once. 1 to 200 visible ASCII characters.',
-      schema: { type: 'string', maxLength: 200 },
-    },
-  ];
-}
-
 /** GET /v1/openapi.json; describes itself, too. */
 export function openApiRoute(others: readonly RestRoute[]): RestRoute {
   let document: Json | undefined;
@@ -175,7 +180,8 @@ export function openApiRoute(others: readonly RestRoute[]): RestRoute {
     method: 'GET',
     path: '/v1/openapi.json',
     scope: 'rpc://eth_accounts',
-    summary: 'This document.',
+    summary: 'Returns this OpenAPI document.',
+    answers: { 200: { description: 'The OpenAPI 3.1 document.', body: z.looseObject({ openapi: z.string() }) } },
     async handle() {
       document ??= openApiDocument([...others, own]);
       return { status: 200, body: document };

@@ -16,15 +16,17 @@ const signBody = z.strictObject({
   sha256: z
     .string()
     .regex(/^[0-9a-f]{64}$/)
-    .meta({ description: 'SHA-256 of the report, 64 hex digits in lower case.' }),
+    .meta({ description: 'The SHA-256 digest of the report, as 64 lowercase hex digits.' }),
 });
 
 const signedAnswer = z
   .strictObject({
     statement: z
       .looseObject({ format: z.literal(1), sha256: z.string(), organization: z.string(), time: z.iso.datetime() })
-      .meta({ description: 'What was signed: the digest, and who signed, when, at whose request.' }),
-    signature: z.string().meta({ description: 'r, s and v of the statement: 0x and 130 hex digits.' }),
+      .meta({ description: "The signed statement: the report's digest, the signer, the time and the requester." }),
+    signature: z
+      .string()
+      .meta({ description: 'The signature of the statement (r, s and v), as 0x and 130 hex digits.' }),
   })
   .meta({ id: 'SignedReport' });
 
@@ -41,12 +43,12 @@ export function reportRoutes(
       scope: SIGN_SCOPE,
       body: signBody,
       summary:
-        "Signs the digest of a report with the service token's key, in a statement of who asked and when. An audit entry is written first.",
+        "Signs a statement of a report's digest, the requester and the time with the service token's key. An audit entry is written first.",
       answers: { 200: { description: 'The statement and its signature.', body: signedAnswer } },
       async handle({ body, caller }) {
         const signedBy = key.name();
         if (signedBy === undefined)
-          throw hsmUnavailable('NOT_LOGGED_IN', true, new Error('the service token is not logged in to'));
+          throw hsmUnavailable('NOT_LOGGED_IN', true, new Error('the service token is not logged in'));
         const { issuer, subject } = caller.identity;
         const requestedBy = { issuer, subject };
         const statement: ReportStatement = {

@@ -9,14 +9,20 @@ const SCOPE = 'rpc://eth_subscribe';
 
 const ticketQuery = z.strictObject({
   seconds: z.coerce.number().int().min(10).max(3_600).default(900).meta({
-    description: 'How long it is wanted. It ends with the token at the latest, and with the session that is shown.',
+    description:
+      'The requested lifetime in seconds. The ticket never outlives the access token, or the session if the request has one.',
   }),
 });
 
 const ticketAnswer = z
   .strictObject({
-    url: z.string().meta({ description: 'wss://…?ticket=…, good any number of times, at every door of the signer.' }),
-    expiresAt: z.iso.datetime().meta({ description: 'When it ends, and what was opened by it is closed.' }),
+    url: z.string().meta({
+      description:
+        'A URL of the form wss://…?ticket=…. The ticket can be used any number of times, at any gateway of the signer.',
+    }),
+    expiresAt: z.iso
+      .datetime()
+      .meta({ description: 'When the ticket expires. WebSockets that were opened with it are then closed.' }),
   })
   .meta({ id: 'WebSocketTicket' });
 
@@ -27,13 +33,13 @@ export function ticketRoutes(tickets: Tickets): RestRoute[] {
       path: '/v1/websocket-tickets',
       scope: SCOPE,
       summary:
-        'Makes an address that opens WebSockets without any header, for reading and subscriptions as the caller; it signs nothing.',
+        'Creates a URL that opens a WebSocket without headers. It allows reads and subscriptions as the caller, but no signing.',
       query: ticketQuery,
-      answers: { 201: { description: 'The address.', body: ticketAnswer } },
+      answers: { 201: { description: 'The ticket was created.', body: ticketAnswer } },
       async handle({ query, caller, host }) {
         const { seconds } = parseQuery(ticketQuery, query);
         const url = URL.parse(`wss://${host}/`);
-        if (url === null) throw invalidRequest('the header Host does not name this door');
+        if (url === null) throw invalidRequest('the Host header is not a valid host name');
         const { ticket, expiresAt } = await tickets.issue(caller, seconds);
         url.searchParams.set('ticket', ticket);
         return { status: 201, body: { url: url.href, expiresAt: new Date(expiresAt).toISOString() } };
@@ -43,7 +49,8 @@ export function ticketRoutes(tickets: Tickets): RestRoute[] {
       method: 'DELETE',
       path: '/v1/websocket-tickets',
       scope: SCOPE,
-      summary: "Ends all of the caller's tickets, and within seconds the WebSockets that they opened.",
+      summary: "Revokes all of the caller's tickets. WebSockets that were opened with them are closed within seconds.",
+      answers: { 204: { description: 'The tickets were revoked.' } },
       async handle({ caller }) {
         await tickets.revoke(caller.identity);
         return { status: 204 };

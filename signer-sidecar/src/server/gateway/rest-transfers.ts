@@ -31,37 +31,51 @@ const transactionAnswer = z
     state: z.enum(states),
     history: z
       .array(z.strictObject({ state: z.enum(states), at: z.iso.datetime() }))
-      .meta({ description: 'The states it was in, in order, and since when.' }),
-    node: z.string().meta({ description: 'The node whose sidecar signed.' }),
+      .meta({ description: 'The states of the transaction in order, each with the time it was entered.' }),
+    node: z.string().meta({ description: 'The node whose gateway signed the transaction.' }),
     private: z.boolean(),
     receipt: z
       .strictObject({ blockNumber: z.int(), status: z.enum(['success', 'reverted']), gasUsed: z.int() })
       .optional()
-      .meta({ description: 'Of a mined transaction. Absent for a private one whose outcome no party has reported.' }),
+      .meta({
+        description:
+          'Set when the transaction is mined. Absent for a private transaction whose outcome no party has reported.',
+      }),
     revert: z.strictObject({ text: z.string() }).loose().optional().meta({
       description:
-        'Why it reverted, where that can be found out: `kind` is error, panic, custom, silent or out-of-gas.',
+        'Why the transaction reverted, if that can be determined. `kind` is error, panic, custom, silent or out-of-gas.',
     }),
-    reason: z.string().optional().meta({ description: 'Why it failed or was replaced.' }),
+    reason: z.string().optional().meta({ description: 'Why the transaction failed or was replaced.' }),
   })
   .meta({ id: 'Transaction' });
 
 const listQuery = z.strictObject({
-  state: z.enum(states).optional().meta({ description: 'Only those in this state.' }),
-  limit: z.coerce.number().int().min(1).max(MAX_PAGE).default(DEFAULT_PAGE).meta({ description: 'At most so many.' }),
-  before: z.uuid().optional().meta({ description: 'Those older than this one: the `next` of the page before.' }),
+  state: z.enum(states).optional().meta({ description: 'Return only transactions in this state.' }),
+  limit: z.coerce
+    .number()
+    .int()
+    .min(1)
+    .max(MAX_PAGE)
+    .default(DEFAULT_PAGE)
+    .meta({ description: 'The maximum number of transactions to return.' }),
+  before: z.uuid().optional().meta({
+    description: 'Return only transactions older than the one with this id. Use `next` from the previous page.',
+  }),
   all: z
     .enum(['true', 'false'])
     .default('false')
     .meta({
-      description: `Those of all users; needs the scope ${ADMIN_SCOPE}.`,
+      description: `Return the transactions of all users. Ignored without the scope ${ADMIN_SCOPE}.`,
     }),
 });
 
 const listAnswer = z
   .strictObject({
     transactions: z.array(transactionAnswer),
-    next: z.uuid().optional().meta({ description: 'For `before`, where there may be more.' }),
+    next: z
+      .uuid()
+      .optional()
+      .meta({ description: 'Pass this as `before` to get the next page. Absent when there are no more transactions.' }),
   })
   .meta({ id: 'Transactions' });
 
@@ -80,11 +94,10 @@ export function transferRoutes(context: SignerContext): RestRoute[] {
       path: '/v1/transfers',
       scope: 'rpc://eth_sendTransaction',
       body: transferBody,
-      summary:
-        'Sends tokens, or the coin of the chain, if the account has them, and waits for the receipt. With the header Idempotency-Key the same request twice is one transfer.',
+      summary: 'Transfers ERC-20 tokens or the native coin after checking the balance, and waits for the receipt.',
       answers: {
-        200: { description: 'In a block, and moved.', body: transferAnswer },
-        202: { description: 'Signed and sent; not in a block yet.', body: transferAnswer },
+        200: { description: 'The transaction was mined and the funds were transferred.', body: transferAnswer },
+        202: { description: 'The transaction was signed and sent, but is not mined yet.', body: transferAnswer },
       },
       async handle({ body, caller }) {
         const answer = await transfer(context, body, caller);
@@ -96,25 +109,25 @@ export function transferRoutes(context: SignerContext): RestRoute[] {
       method: 'GET',
       path: '/v1/transactions/{id}',
       scope: 'rpc://eth_getTransactionByHash',
-      summary: `One transaction by its id or hash: one of your own; with the scope ${ADMIN_SCOPE} anybody's.`,
-      answers: { 200: { description: 'Where it stands.', body: transactionAnswer } },
+      summary: `Returns one of the caller's transactions by id or hash. With the scope ${ADMIN_SCOPE}, returns any user's transaction.`,
+      answers: { 200: { description: 'The transaction.', body: transactionAnswer } },
       handle: (request) => oneTransaction(context, request),
     }),
     route({
       method: 'GET',
       path: '/v1/transactions',
       scope: 'rpc://eth_getTransactionByHash',
-      summary: 'Transactions of the caller, the newest first.',
+      summary: "Lists the caller's transactions, newest first.",
       query: listQuery,
-      answers: { 200: { description: 'A page of them.', body: listAnswer } },
+      answers: { 200: { description: 'One page of transactions.', body: listAnswer } },
       handle: (request) => listOfTransactions(context, request),
     }),
     route({
       method: 'GET',
       path: '/v1/accounts',
       scope: 'rpc://eth_accounts',
-      summary: 'The accounts of this signer.',
-      answers: { 200: { description: 'All of them.', body: accountsAnswer } },
+      summary: "Lists the signer's accounts.",
+      answers: { 200: { description: 'The chain ID and the accounts.', body: accountsAnswer } },
       async handle() {
         const accounts = context.accounts.list().map(({ name, address }) => ({ name, address }));
         return { status: 200, body: { chainId: context.chainConfig.chainId, accounts } };
