@@ -3,23 +3,29 @@ import { parseArgs } from 'node:util';
 import type { BackupStep } from '@quorum-operator/common/contracts/backup-config.ts';
 
 const usage = `usage: signer-sidecar <subcommand>
-  door --config FILE        the door of a node (HTTPS, ops port, probes), and its signer
-  companion --config FILE   the neighbour of a transaction manager
-  tessera-keys --config FILE  gives a transaction manager its keys, in memory
-  token-init --config FILE  makes an HSM token once
-  hsm-check --config FILE   tries a PKCS#11 module step by step, once
-  hsm-wait MODULE ENVIRONMENT  waits until a module's daemon shows a token
-  log-export --config FILE  seals collected logs and copies them to the place of backups, once
-  backup-copy --config FILE  copies the chain data of a stopped node for a backup, once
-  backup-write --config FILE  writes a backup, once
-  backup-unpack --config FILE  unpacks the copied chain data for geth to open it, once
-  backup-prove --config FILE  tries a restore of it, once
-  backup-look               says what is at BACKUP_DESTINATION, once
-  load-database --config FILE  loads a backup's dump into an empty database, once
-  outsider                  tries the connections in OUTSIDER_TARGETS, once
-  hsm-worker                internal: the process that talks to the HSM
-  hsm-probe                 internal: the process that loads the module for hsm-check and hsm-wait
-  hsm-kdf                   internal: its thread that derives keys from passwords`;
+
+Servers:
+  door --config FILE           Run a node's gateway (HTTPS, ops port, probes) and its signer
+  companion --config FILE      Run the Tessera sidecar
+
+One-time tasks:
+  tessera-keys --config FILE   Provide Tessera with its keys, in memory
+  token-init --config FILE     Initialize an HSM token
+  hsm-check --config FILE      Test a PKCS#11 module step by step
+  hsm-wait MODULE ENVIRONMENT  Wait until a module's daemon reports a token
+  log-export --config FILE     Seal collected logs and copy them to the backup destination
+  backup-copy --config FILE    Copy a stopped node's chain data for a backup
+  backup-write --config FILE   Write a backup
+  backup-unpack --config FILE  Unpack the copied chain data so that geth can open it
+  backup-prove --config FILE   Run the restore test of a backup
+  backup-look                  Report the contents of BACKUP_DESTINATION
+  load-database --config FILE  Load a backup's dump into an empty database
+  outsider                     Test the connections listed in OUTSIDER_TARGETS
+
+Internal:
+  hsm-worker                   The process that communicates with the HSM
+  hsm-probe                    The process that loads the module for hsm-check and hsm-wait
+  hsm-kdf                      The thread of hsm-worker that derives keys from passwords`;
 
 async function run(argv: string[]): Promise<void> {
   const [subcommand, ...rest] = argv;

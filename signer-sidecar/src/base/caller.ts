@@ -36,7 +36,8 @@ export function accessProof(request: IncomingMessage): AccessProof | undefined {
     throw invalidRequest('send Quorum-Session or Quorum-Password, not both');
   }
   if (session !== undefined) {
-    if (!/^[A-Za-z0-9_-]{20,200}$/.test(session)) throw invalidRequest('Quorum-Session is not a session secret');
+    if (!/^[A-Za-z0-9_-]{20,200}$/.test(session))
+      throw invalidRequest('the Quorum-Session header is not a valid session secret');
     return { kind: 'session', secret: session };
   }
   return password === undefined ? undefined : { kind: 'password', password: decoded(password) };
@@ -44,7 +45,7 @@ export function accessProof(request: IncomingMessage): AccessProof | undefined {
 
 function single(request: IncomingMessage, name: string): string | undefined {
   const value = request.headers[name];
-  if (Array.isArray(value)) throw invalidRequest(`the header ${name} must be given once`);
+  if (Array.isArray(value)) throw invalidRequest(`the ${name} header must be sent only once`);
   return value;
 }
 

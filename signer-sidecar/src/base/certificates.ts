@@ -54,7 +54,7 @@ export function identifyCertificate(
   now = Date.now(),
 ): CertificateIdentity | RpcError {
   const leaf = new X509Certificate(raw);
-  if (!valid(leaf, now)) return badCertificate('it is not valid at this time');
+  if (!valid(leaf, now)) return badCertificate('it has expired or is not valid yet');
   const uris = (leaf.subjectAltName ?? '')
     .split(', ')
     .flatMap((name) => (name.startsWith('URI:') ? [name.slice(4)] : []));
@@ -72,11 +72,11 @@ export function identifyCertificate(
   if (vouchedBy(leaf, parseBundle(trusted.operatorCa), now)) {
     return role === 'operator' || role === 'monitoring'
       ? identity
-      : badCertificate("the operator's CA gives no such role");
+      : badCertificate("the operator's CA can issue only the roles operator and monitoring");
   }
   if (!vouchedBy(leaf, parseBundle(trusted.organizationCa), now))
-    return badCertificate('its issuer is not trusted here');
-  if (role === 'operator') return badCertificate("the role operator needs the operator's CA");
+    return badCertificate('it was not issued by a trusted CA');
+  if (role === 'operator') return badCertificate("the role operator requires a certificate from the operator's CA");
   if (consortium !== own.consortium || organization !== own.organization) {
     return badCertificate('it belongs to another organization');
   }

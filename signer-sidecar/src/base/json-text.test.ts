@@ -20,7 +20,7 @@ describe('a key that stands twice', () => {
     '{"a":1,"\\u0061":2}',
     '{"\\"":1,"\\"":2}',
     '{"x\\\\":1,"x\\\\":2}',
-  ])('%s', (text) => expect(refused(text)).toBe('parse error: a key stands twice in one object'));
+  ])('%s', (text) => expect(refused(text)).toBe('parse error: an object has a duplicate key'));
 
   test.each([
     '{"a":"a","b":"a"}',
@@ -43,15 +43,34 @@ test.each([
   expect(refused(text).includes(part) && (refused(text) === '') === (part === '')).toBe(true),
 );
 
+/** How many characters checkJson examines, singly or by searching. */
+function charactersRead(text: string): number {
+  let read = 0;
+  const counting = Object.assign(Object(text) as object, {
+    charCodeAt(at: number) {
+      read += 1;
+      return text.charCodeAt(at);
+    },
+    indexOf(wanted: string, from = 0) {
+      const found = text.indexOf(wanted, from);
+      read += (found === -1 ? text.length : found + 1) - from;
+      return found;
+    },
+  });
+  checkJson(counting as unknown as string);
+  return read;
+}
+
 test('depth is bounded, in time that is linear', () => {
   const nested = (depth: number) => `${'['.repeat(depth)}${']'.repeat(depth)}`;
   expect(refused(nested(64))).toBe('');
   expect(refused(nested(65))).toContain('nested deeper than 64 levels');
-  const started = performance.now();
-  refused(`"${'\\'.repeat(1_000_000)}`);
-  refused(`["${'\\\\'.repeat(500_000)}",1]`);
-  // milliseconds; with the square of the length it would be minutes
-  expect(performance.now() - started).toBeLessThan(5_000);
+  const length = 10_000;
+  for (const text of [`"${'\\'.repeat(length)}`, `["${'\\\\'.repeat(length)}",1]`, `["${'\\"'.repeat(length)}",1]`]) {
+    const read = charactersRead(text);
+    expect(read).toBeGreaterThanOrEqual(text.length);
+    expect(read).toBeLessThanOrEqual(3 * text.length);
+  }
 });
 
 test('what JSON.stringify writes passes, and any text ends', () => {

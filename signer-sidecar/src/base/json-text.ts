@@ -76,7 +76,7 @@ function addKey(keys: Set<string>, text: string, start: number, end: number): st
       return undefined; // no JSON: found when it is parsed
     }
   }
-  if (keys.has(key)) throw parseError('a key stands twice in one object');
+  if (keys.has(key)) throw parseError('an object has a duplicate key');
   keys.add(key);
   return key;
 }
@@ -102,5 +102,7 @@ function isExact(found: string): boolean {
 }
 
 function inexact(): RpcError {
-  return parseError('a number is larger than JSON holds exactly (2^53); quantities are text: 0x and hex');
+  return parseError(
+    'a number is too large to be represented exactly (2^53); send quantities as 0x-prefixed hex strings',
+  );
 }

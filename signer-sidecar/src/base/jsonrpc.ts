@@ -77,7 +77,7 @@ function parseCall(value: unknown): ParsedBody['calls'][number] {
     return { id: null, error: invalidRequest('a request must be an object') };
   }
   const { jsonrpc, id, method, params } = value as Record<string, unknown>;
-  if (!isId(id)) return { id: null, error: invalidRequest('id must be a string or a whole number, and present') };
+  if (!isId(id)) return { id: null, error: invalidRequest('id is required and must be a string or an integer') };
   const refuse = (why: string) => ({ id, error: invalidRequest(why) });
   if (jsonrpc !== '2.0') return refuse('jsonrpc must be "2.0"');
   if (typeof method !== 'string' || method === '') return refuse('method must be a string');

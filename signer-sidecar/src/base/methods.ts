@@ -133,7 +133,7 @@ export function needsWebSocket(method: string): boolean {
 export function refuseOverHttp(method: string): RpcError {
   return methodNotExposed(
     method,
-    'over HTTP it does not exist, since notifications need a WebSocket',
+    'subscriptions require a WebSocket',
     'Poll with eth_newFilter or eth_getLogs, or connect to the same address with wss://.',
   );
 }
@@ -180,7 +180,7 @@ export function methodKind(method: string): MethodKind {
 
 function refusal(method: string): RpcError {
   if (bypasses.has(method)) {
-    return methodNotExposed(method, 'accounts are at the door, not in the node', 'Use eth_sendTransaction.');
+    return methodNotExposed(method, 'accounts are managed by the gateway, not by the node', 'Use eth_sendTransaction.');
   }
   const module = method.slice(0, Math.max(method.indexOf('_'), 0));
   if (['priv', 'privx', 'eea'].includes(module)) {
@@ -203,14 +203,14 @@ function refusal(method: string): RpcError {
   if (reads[module] === undefined) {
     return methodNotExposed(
       method,
-      `${module}_* changes the node`,
+      `${module}_* methods change the node`,
       'Change the QuorumNode or Consortium resource instead.',
     );
   }
   return methodNotExposed(
     method,
-    'it is not on the list of offered methods',
-    `See the list in ${METHODS_PAGE} of quorum-operator.`,
+    'it is not on the list of exposed methods',
+    `See ${METHODS_PAGE} in quorum-operator for the exposed methods.`,
   );
 }
 

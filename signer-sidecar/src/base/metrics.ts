@@ -11,87 +11,90 @@ export class Metrics {
   readonly registry = new Registry();
   readonly #requests = new Counter({
     name: 'quorum_door_requests_total',
-    help: 'JSON-RPC calls at the door by method and result.',
+    help: 'JSON-RPC calls received by the gateway, by method and result.',
     labelNames: ['method', 'result'],
     registers: [this.registry],
   });
   readonly #seconds = new Histogram({
     name: 'quorum_door_request_seconds',
-    help: 'Time from a call read to its answer, seconds.',
+    help: 'Time from reading a JSON-RPC call to responding, in seconds.',
     labelNames: ['kind'],
     buckets: latency,
     registers: [this.registry],
   });
   readonly #refusedConnections = new Counter({
     name: 'quorum_door_unauthenticated_total',
-    help: 'Requests refused before any call was read, by reason.',
+    help: 'Requests rejected before a JSON-RPC call was read, by reason.',
     labelNames: ['reason'],
     registers: [this.registry],
   });
   readonly #signatures = new Counter({
     name: 'quorum_signer_signatures_total',
-    help: 'Signatures asked of the HSM by purpose and result.',
+    help: 'Signatures requested from the HSM, by purpose and result.',
     labelNames: ['purpose', 'result'],
     registers: [this.registry],
   });
   readonly #signatureSeconds = new Histogram({
     name: 'quorum_signer_signature_seconds',
-    help: 'Time of one signature, waiting for a session included, seconds.',
+    help: 'Duration of one signature, including the wait for a PKCS#11 session, in seconds.',
     buckets: [0.0005, ...latency],
     registers: [this.registry],
   });
-  readonly #nonceGap = this.#perAccount('quorum_signer_nonce_gap', 'Nonces given out and not mined yet.');
+  readonly #nonceGap = this.#perAccount(
+    'quorum_signer_nonce_gap',
+    'Nonces assigned to transactions that are not mined yet.',
+  );
   readonly #open = this.#perAccount('quorum_signer_open_transactions', 'Stored transactions not known to be mined.');
   readonly #oldest = this.#perAccount(
     'quorum_signer_oldest_open_seconds',
-    'Age of the oldest transaction that is not mined, seconds.',
+    'Age of the oldest unmined transaction, in seconds.',
   );
   readonly #resent = new Counter({
     name: 'quorum_signer_resent_total',
-    help: 'Transactions that a node took when they were sent again.',
+    help: 'Resubmitted transactions that a node accepted.',
     labelNames: ['account'],
     registers: [this.registry],
   });
   readonly #dropped = new Counter({
     name: 'quorum_signer_dropped_total',
-    help: 'Transactions that a node had taken and its pool had dropped without a word; they were sent again.',
+    help: 'Transactions that a node accepted and then silently dropped from its pool. They were resubmitted.',
     labelNames: ['account'],
     registers: [this.registry],
   });
   readonly #foreign = new Counter({
     name: 'quorum_signer_foreign_nonces_total',
-    help: 'Nonces of the account that somebody else has used: another program has its key, or the database was set back.',
+    help: 'Nonces of the account that were used outside this signer. Another program has the key, or the database was restored to an earlier state.',
     labelNames: ['account'],
     registers: [this.registry],
   });
   readonly #filled = new Counter({
     name: 'quorum_signer_gaps_filled_total',
-    help: 'Nonces filled with a transaction that does nothing.',
+    help: 'Nonce gaps filled with a no-op transaction.',
     labelNames: ['account'],
     registers: [this.registry],
   });
 
   readonly #auditEntries = new Counter({
     name: 'quorum_signer_audit_entries_total',
-    help: 'Audit entries written by what is signed.',
+    help: 'Audit entries written, by the kind of data signed.',
     labelNames: ['kind'],
     registers: [this.registry],
   });
   readonly #auditCheckpoint = new Gauge({
     name: 'quorum_signer_audit_last_checkpoint_timestamp_seconds',
-    help: 'When the last checkpoint of the audit log was made, by any sidecar; 0 when there is none. Seconds since 1970.',
+    help: 'Unix time in seconds of the latest audit log checkpoint written by any gateway, or 0 if there is none.',
     registers: [this.registry],
   });
   readonly #auditFailures = new Counter({
     name: 'quorum_signer_audit_failures_total',
-    help: 'Audit entries (of a group) and checkpoints that could not be written; without its entry nothing is signed.',
+    help: 'Failed writes of audit entry batches and checkpoints. Nothing is signed without an audit entry.',
     labelNames: ['what'],
     registers: [this.registry],
   });
 
   readonly #policyRefusals = new Counter({
     name: 'quorum_signer_policy_refusals_total',
-    help: 'Requests that a policy refused, by the rule that refused first.',
+    help: 'Requests denied by a policy, by the first rule that denied them.',
     labelNames: ['rule'],
     registers: [this.registry],
   });
@@ -136,15 +139,15 @@ export class Metrics {
 
   /** Of the file with policies; `failures` is how often it could not be used. */
   policies(status: () => { count: number; error?: string }, failures: () => number): void {
-    this.gauge('quorum_signer_policies', 'Policies in force.', () => status().count);
+    this.gauge('quorum_signer_policies', 'Number of active policies.', () => status().count);
     this.gauge(
       'quorum_signer_policies_stale',
-      '1 while the file with policies cannot be used and former ones are in force.',
+      '1 if the policy file cannot be loaded and the previous policies remain active.',
       () => (status().error === undefined ? 0 : 1),
     );
     const counter: Counter = new Counter({
       name: 'quorum_signer_policy_load_failures_total',
-      help: 'Times that the file with policies could not be used.',
+      help: 'Failed attempts to load the policy file.',
       registers: [this.registry],
       collect: () => {
         counter.reset();

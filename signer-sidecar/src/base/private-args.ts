@@ -7,7 +7,7 @@ const MAX_RECIPIENTS = 256;
 /** Public key of a transaction manager: base64 of 32 bytes. */
 const managerKey = z
   .string()
-  .regex(/^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/, 'must be a public key of a transaction manager: base64 of 32 bytes');
+  .regex(/^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/, 'must be a Tessera public key (32 bytes in base64)');
 
 const keys = z.array(managerKey).max(MAX_RECIPIENTS);
 
@@ -83,14 +83,15 @@ export function privateArgs({
   if (typeof isPrivate === 'boolean' && isPrivate !== Boolean(privateFor)) {
     throw invalidParams(`isPrivate is ${isPrivate}, but privateFor is ${privateFor ? 'given' : 'missing'}`, {
       field: 'privateFor',
-      action: 'For a private transaction, name the recipients in privateFor. For a public one, leave both fields out.',
+      action:
+        'For a private transaction, list the recipients in privateFor. For a public transaction, omit both fields.',
     });
   }
   if (!privateFor && !privateFrom && !flag && !mandatoryFor?.length) return undefined;
   if (!privateFor) {
     throw invalidParams('privateFor: must be given with privateFrom, privacyFlag or mandatoryFor', {
       field: 'privateFor',
-      action: 'Name the recipients in privateFor; an empty list means nobody but you.',
+      action: 'List the recipients in privateFor. An empty list means that the sender is the only party.',
     });
   }
   checkMandatory(privateFor, flag ?? 0, mandatoryFor ?? []);
@@ -106,15 +107,15 @@ function checkMandatory(privateFor: string[], flag: number, mandatoryFor: string
   const wrong = (message: string, action: string) => invalidParams(message, { field: 'mandatoryFor', action });
   if (flag === 2 && mandatoryFor.length === 0) {
     throw wrong(
-      'mandatoryFor: privacyFlag 2 needs at least one',
-      'Name the mandatory recipients, or use another flag.',
+      'mandatoryFor: privacyFlag 2 requires at least one recipient',
+      'List the mandatory recipients in mandatoryFor, or use another privacyFlag.',
     );
   }
   if (flag !== 2 && mandatoryFor.length > 0) {
-    throw wrong('mandatoryFor: is for privacyFlag 2 only', 'Send privacyFlag 2, or leave mandatoryFor out.');
+    throw wrong('mandatoryFor: is allowed only with privacyFlag 2', 'Set privacyFlag to 2, or omit mandatoryFor.');
   }
   if (mandatoryFor.some((key) => !privateFor.includes(key))) {
-    throw wrong('mandatoryFor: each must be in privateFor, too', 'Add them to privateFor.');
+    throw wrong('mandatoryFor: every key must also be in privateFor', 'Add the missing keys to privateFor.');
   }
 }
 
@@ -130,7 +131,10 @@ export function readPrivateArgs(value: unknown): PrivateArgs {
   }
   const args = privateArgs(parsed.data);
   if (args !== undefined) return args;
-  throw invalidParams('privateFor: must be given', { field: 'privateFor', action: 'Name the recipients.' });
+  throw invalidParams('privateFor: must be given', {
+    field: 'privateFor',
+    action: 'List the recipients in privateFor.',
+  });
 }
 
 /** What a private transaction is sent with, and which transaction manager has its payload. */

@@ -66,7 +66,7 @@ export class TlsWatcher {
       watcher.on('error', () => watcher.close());
       this.#watchers.push(watcher);
     } catch (error) {
-      this.#log.warn({ folder, err: error }, 'cannot watch TLS folder; it is polled instead');
+      this.#log.warn({ folder, err: error }, 'cannot watch the TLS directory; polling it instead');
     }
   }
 
@@ -79,7 +79,7 @@ export class TlsWatcher {
       this.#current = next;
       this.#log.info('TLS files changed: new certificate in use');
     } catch (error) {
-      this.#log.error({ err: error }, 'TLS files changed but cannot be used; the former stay in use');
+      this.#log.error({ err: error }, 'the changed TLS files are invalid; the previous certificate stays in use');
     }
   }
 

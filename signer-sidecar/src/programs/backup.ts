@@ -22,7 +22,7 @@ export async function runBackup(step: BackupStep, configFile: string, terminatio
     const destination = openDestination(config.destination);
     const tidy = () =>
       removeLeftovers(destination, config.backup.name).catch((err: unknown) =>
-        log.warn({ err }, 'what failed backups left could not be deleted'),
+        log.warn({ err }, 'failed to delete the remains of failed backups'),
       );
     if (step === 'write') await tidy();
     const outcome = await steps[step](config, destination).catch(async (error: unknown) => {
@@ -45,8 +45,8 @@ export async function runBackup(step: BackupStep, configFile: string, terminatio
 const said: Readonly<Record<BackupStep, string>> = {
   copy: 'chain data copied',
   write: 'backup written',
-  unpack: 'unpacked for the trial',
-  prove: 'restore tried',
+  unpack: 'chain data unpacked for the restore test',
+  prove: 'restore test finished',
 };
 
 function say(file: string, outcome: Outcome): void {

@@ -21,6 +21,6 @@ export async function runHsmCheck(configFile: string, terminationLog = '/dev/ter
  */
 export async function runHsmWait(modulePath: string, environment: string): Promise<void> {
   const loaded = await loadModule(modulePath, JSON.parse(environment) as Record<string, string>, CHECK_TIMES);
-  const found = loaded.kind === 'loaded' ? `The module shows ${loaded.tokens.length} tokens.` : loaded.problem;
+  const found = loaded.kind === 'loaded' ? `Tokens reported by the module: ${loaded.tokens.length}.` : loaded.problem;
   process.stdout.write(`${found}\n`);
 }

@@ -16,7 +16,8 @@ export async function runLogExport(configFile: string): Promise<void> {
   const log = createLogger('info', 'log-export');
   const { keyFile, ...options } = configuration.parse(JSON.parse(readFileSync(configFile, 'utf8')));
   const key = readFileSync(keyFile, 'utf8').trim().replace(/^0x/, '');
-  if (!/^[0-9a-fA-F]{64}$/.test(key)) throw new Error(`${keyFile} holds no private key: 64 hex digits are expected`);
+  if (!/^[0-9a-fA-F]{64}$/.test(key))
+    throw new Error(`${keyFile} does not contain a private key: expected 64 hex digits`);
   const segments = sealLogs({ ...options, key: `0x${key}` });
   log.info({ segments, backup: options.backup }, 'logs sealed and copied');
 }

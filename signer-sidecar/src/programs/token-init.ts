@@ -30,11 +30,11 @@ export async function runTokenInit(
     // The file exists only in a pod, and r+ does not create it.
     if (message) await writeFile(terminationLog, message, { flag: 'r+' }).catch(() => undefined);
     if (error instanceof NotSeparatedError) {
-      log.error({ err: error.message }, 'the signer was refused');
+      log.error({ err: error.message }, 'the account and service logins are not separated');
       process.exit(EXIT_LOGINS_NOT_SEPARATED);
     }
     if (!(error instanceof HsmError) || !/^PIN_(INCORRECT|LOCKED)$/.test(error.code)) throw error;
-    log.error({ code: error.code, err: error.message }, 'the token refused a PIN; correct its Secret');
+    log.error({ code: error.code, err: error.message }, 'the token rejected a PIN; correct the PIN in its Secret');
     process.exit(EXIT_PIN_REFUSED);
   }
 }

@@ -43,4 +43,7 @@ function sameBytes(one: unknown, other: unknown): boolean {
 }
 
 export const dataAndInputDiffer = () =>
-  invalidParams('data and input are both given and differ', { field: 'input', action: 'Send one of them.' });
+  invalidParams('data and input are both set, with different values', {
+    field: 'input',
+    action: 'Send only one of data and input.',
+  });

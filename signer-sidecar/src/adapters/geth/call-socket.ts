@@ -47,7 +47,7 @@ export class CallSocket {
     if (request.length > MAX_REQUEST) return undefined;
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
-        reject(upstreamUnavailable(new Error('no answer in time')));
+        reject(upstreamUnavailable(new Error('the request timed out')));
         webSocket.terminate();
       }, this.#limits.timeoutMs);
       this.#pending.set(ownId, { id, timer, resolve });

@@ -2,9 +2,10 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { setImmediate } from 'node:timers/promises';
 import { Contract, Interface, JsonRpcProvider } from 'ethers';
 import { type BaseError, ContractFunctionRevertedError, createPublicClient, http, parseAbi } from 'viem';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { Web3 } from 'web3';
 import { advised, advisedText } from './node-advice.ts';
 
@@ -23,20 +24,20 @@ test.each([
   ['eth_call', -32000, 'missing trie node 6a (path )', 'gcMode', false],
   ['eth_call', -32000, 'required historical state unavailable (reexec=128)', 'gcMode', false],
   ['eth_call', -32000, 'header not found', 'number or hash', true],
-  ['eth_call', -32000, 'execution reverted', 'contract refuses', false],
+  ['eth_call', -32000, 'execution reverted', 'contract rejected', false],
   ['eth_call', -32000, 'execution aborted (timeout = 5s)', 'less at a time', true],
   ['eth_getLogs', -32603, 'the node did not answer this call', 'less at a time', true],
-  ['eth_getLogs', -32000, 'invalid from and to block combination: from > to', 'range of blocks', false],
-  ['eth_getFilterChanges', -32000, 'filter not found', 'Make a new one', false],
-  ['eth_call', -32602, 'missing value for required argument 0', 'refuses this call of eth_call', false],
-  ['eth_call', -32602, 'invalid argument 0: json: cannot unmarshal hex string', 'refuses this call of eth_call', false],
-  ['eth_estimateGas', -32000, 'gas required exceeds allowance (1)', 'amount of gas', false],
+  ['eth_getLogs', -32000, 'invalid from and to block combination: from > to', 'block range', false],
+  ['eth_getFilterChanges', -32000, 'filter not found', 'Create a new filter', false],
+  ['eth_call', -32602, 'missing value for required argument 0', 'rejected this eth_call call', false],
+  ['eth_call', -32602, 'invalid argument 0: json: cannot unmarshal hex string', 'rejected this eth_call call', false],
+  ['eth_estimateGas', -32000, 'gas required exceeds allowance (1)', 'Change the gas limit', false],
   ['eth_sendRawTransaction', -32000, 'already known', 'receipt', false],
   ['eth_sendRawTransaction', -32000, 'nonce too low', 'eth_getTransactionCount', false],
   ['eth_sendRawTransaction', -32000, 'insufficient funds for gas * price + value', 'Fund', false],
   ['eth_sendRawTransaction', -32000, 'Gas price not 0', 'eth_gasPrice', false],
   ['eth_sendRawTransaction', -32000, 'txpool is full', 'Retry', true],
-  ['eth_getProof', -32000, 'words of a later version', 'refuses this call of eth_getProof', false],
+  ['eth_getProof', -32000, 'words of a later version', 'rejected this eth_getProof call', false],
 ])('%s, %i %s: "… %s …"', (method, code, message, action, retryable) => {
   expect(adviceFor(method, code, message)).toMatchObject({
     reason: 'node',
@@ -57,12 +58,20 @@ test.each([
   expect(advisedText('eth_call', text)).toBe(text);
 });
 
-test('a long result costs no more than a short one', () => {
+test('a long result costs no more than a short one', async ({ signal }) => {
   const text = `{"jsonrpc":"2.0","id":1,"result":"0x${'00'.repeat(20_000_000)}"}`;
-  const started = performance.now();
-  for (let time = 0; time < 1_000; time += 1) advisedText('eth_getLogs', text);
-  // read each time, it would take minutes
-  expect(performance.now() - started).toBeLessThan(10_000);
+  const parse = vi.spyOn(JSON, 'parse');
+  advisedText('eth_getLogs', text);
+  const parsedForResult = parse.mock.calls.length;
+  advisedText('eth_getLogs', JSON.stringify(answer({ code: -32000, message: 'filter not found' })));
+  const parsedInAll = parse.mock.calls.length;
+  parse.mockRestore();
+  expect([parsedForResult, parsedInAll]).toEqual([0, 1]);
+  // Merely scanning the text each time would read 40 TB, and the test would time out.
+  for (let time = 0; time < 1_000_000 && !signal.aborted; time += 1) {
+    advisedText('eth_getLogs', text);
+    if (time % 100 === 0) await setImmediate();
+  }
 });
 
 describe('clients', () => {

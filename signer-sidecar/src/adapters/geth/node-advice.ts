@@ -9,18 +9,18 @@ interface NodeError {
 }
 
 export const USE_PRICE_ZERO =
-  'Gas is free on this chain (eth_gasPrice is 0). Send a legacy transaction with gasPrice 0, or leave the fee fields out.';
+  'Gas is free on this chain (eth_gasPrice is 0). Send a legacy transaction with gasPrice 0, or omit the fee fields.';
 
 /** By GoQuorum's words, most of which are geth's. The first that fits is it. */
 const advice: { words: RegExp; action: string; retryable?: true; essential?: true }[] = [
   {
     words: /revert/i,
-    action: 'Check function, arguments, sender and value: the contract refuses them, and gives no reason.',
+    action: 'Check the function, arguments, sender and value. The contract rejected the call without a reason.',
   },
   {
     words: /^invalid opcode: (opcode 0xfe|INVALID)/,
     action:
-      'Check function and arguments: the contract ran INVALID, which Solidity before 0.8 uses for a failed assert.',
+      'Check the function and arguments. The contract executed INVALID, which Solidity before 0.8 uses for a failed assert.',
   },
   { words: /^Gas price not 0/, action: USE_PRICE_ZERO, essential: true },
   {
@@ -30,52 +30,59 @@ const advice: { words: RegExp; action: string; retryable?: true; essential?: tru
   },
   {
     words: /does not exist\/is not available|no ".*" subscription/i,
-    action: 'Do without it, or ask a node of another version: web3_clientVersion tells which one this is.',
+    action:
+      'This node version does not support the call. Check the version with web3_clientVersion, and use a node that supports it.',
   },
   {
     words: /(filter|subscription) not found/i,
-    action: 'Make a new one: it ends with its WebSocket, and a filter when nobody asks for it for five minutes.',
+    action:
+      'Create a new filter or subscription. Both are removed when their WebSocket closes, and a filter expires after five minutes without a poll.',
   },
   {
     words: /from > to|(start|end|begin) block|block range/i,
-    action: 'Correct the range of blocks: the first one must not be after the last, nor either after eth_blockNumber.',
+    action:
+      'Correct the block range. The first block must not be after the last, and neither may be after eth_blockNumber.',
   },
   {
     words: /missing trie node|state (not found|unavailable|is missing)|retrieving state/i,
-    action: 'Ask for a later block, or a node that keeps the state of all blocks (spec.gcMode: Archive).',
+    action: 'Query a more recent block, or use an archive node (spec.gcMode: Archive).',
   },
   {
     words: /(block|header|transaction) .*not found|unknown block|not currently canonical/i,
-    action: 'Check the number or hash. What is new may not have come to this node yet: then retry.',
+    action:
+      'Check the number or hash. If the block or transaction is recent, it may not have reached this node yet, so retry.',
     retryable: true,
   },
   {
     words: /timeout|timed out|aborted|did not answer/i,
-    action: 'Ask for less at a time: fewer blocks, or a smaller piece of work. Or retry when the node has less to do.',
+    action: 'Request less at a time, for example fewer blocks, or retry when the node is less busy.',
     retryable: true,
   },
   {
     words: /pool is full|too many concurrent/i,
-    action: 'Retry in some seconds: the node has too much to do now.',
+    action: 'The node is overloaded. Retry in a few seconds.',
     retryable: true,
   },
-  { words: /already known/i, action: 'Wait for its receipt: the node has this transaction.' },
+  { words: /already known/i, action: 'The node already has this transaction. Wait for its receipt.' },
   {
     words: /nonce too low|replacement transaction/i,
-    action: 'Sign it anew with the next free nonce: eth_getTransactionCount tells it, for the block "pending".',
+    action:
+      'Sign the transaction again with the next unused nonce. Get it from eth_getTransactionCount for the block "pending".',
   },
   { words: /insufficient (funds|balance)/i, action: 'Fund the sender, or send less.' },
-  { words: /price|\bfee\b/i, action: 'Sign it anew with the price that eth_gasPrice tells.' },
+  { words: /price|\bfee\b/i, action: 'Sign the transaction again with the gas price that eth_gasPrice returns.' },
   {
     words: /\bgas\b/i,
-    action: 'Give another amount of gas: eth_estimateGas finds what is needed, and a block has room for its gasLimit.',
+    action:
+      "Change the gas limit. eth_estimateGas returns the amount needed, which must not exceed the block's gasLimit.",
   },
 ];
 
 /** What accompanies an error that a node answered `method` with; `reason` is the same for all, as `code` and `message` are the node's. */
 export function adviceOn(method: string, { code, message }: NodeError): ErrorData {
   const found = code === codes.invalidParams ? undefined : advice.find(({ words }) => words.test(message));
-  const action = found?.action ?? `Correct what the message says: the node refuses this call of ${method}.`;
+  const action =
+    found?.action ?? `The node rejected this ${method} call. Correct the problem that the error message describes.`;
   return {
     reason: 'node',
     method,

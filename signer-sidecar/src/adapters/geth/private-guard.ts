@@ -32,8 +32,8 @@ export function namesPrivateFields(value: unknown, depth = 0): boolean {
 export function refusePrivate(params: unknown): void {
   if (!namesPrivateFields(params)) return;
   throw privateRefused(
-    'fields of private transactions are understood by eth_sendTransaction, eth_signTransaction and, with privateFor, eth_estimateGas only',
-    'Leave them out of calls: eth_call reads private contracts without them. GoQuorum has no privacy groups (privacyGroupId); use privateFor.',
+    'private transaction fields are supported only by eth_sendTransaction, eth_signTransaction and, for privateFor, eth_estimateGas',
+    'Omit these fields. eth_call reads private contracts without them. GoQuorum has no privacy groups, so use privateFor instead of privacyGroupId.',
   );
 }
 
@@ -46,8 +46,8 @@ export function refusePrivateRaw(params: unknown): void {
   const v = legacyV(rawOf(params));
   if (v === 37 || v === 38) {
     throw privateRefused(
-      'a transaction with v 37 or 38 is a private one to GoQuorum',
-      'Use eth_sendTransaction with privateFor, or sign for the chain id of this network.',
+      'GoQuorum treats a transaction with v 37 or 38 as private',
+      "Use eth_sendTransaction with privateFor, or sign with this network's chain ID.",
     );
   }
 }
@@ -81,15 +81,15 @@ export function privateDigest(params: unknown): string {
   const v = fields === undefined ? undefined : number(fields[6]!);
   if (fields === undefined || (v !== 37 && v !== 38)) {
     throw privateRefused(
-      'this is no private transaction: it must be a legacy one with v 37 or 38',
-      'Sign it without chain id, with v 37 or 38; or send a public one with eth_sendRawTransaction.',
+      'not a private transaction: expected a legacy transaction with v 37 or 38',
+      'Sign it without a chain ID and with v 37 or 38. To send a public transaction, use eth_sendRawTransaction.',
     );
   }
   const data = fields[5]!;
   if (number(fields[4]!) !== 0 || data.length !== DIGEST_BYTES) {
     throw privateRefused(
-      'a private transaction has no value, and as data the 64 bytes that stand for its payload',
-      'Let eth_sendTransaction or eth_signTransaction make it: they give the payload to the transaction manager first.',
+      'a private transaction must have no value, and its data must be the 64-byte digest of its payload',
+      'Create the transaction with eth_sendTransaction or eth_signTransaction, which store the payload in Tessera first.',
     );
   }
   return `0x${Buffer.from(data).toString('hex')}`;

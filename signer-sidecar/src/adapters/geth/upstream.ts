@@ -105,7 +105,7 @@ export class Upstream implements ChainClient, CallPasser {
     if (calls.length === 0) return [];
     const requests = calls.map(({ method, params }, id) => ({ jsonrpc: '2.0', id, method, params }));
     const answers = await this.#post(requests, calls.length > 1 ? MAX_ANSWER_BYTES : undefined);
-    if (!Array.isArray(answers)) throw upstreamUnavailable(new Error('geth answered a batch with something else'));
+    if (!Array.isArray(answers)) throw upstreamUnavailable(new Error('geth returned an invalid response to a batch'));
     const byId = new Map(answers.map((answer: { id: number }) => [answer.id, answer as unknown as UpstreamAnswer]));
     const missing: UpstreamAnswer = { error: { code: codes.internal, message: 'the node did not answer this call' } };
     return calls.map((_, id) => byId.get(id) ?? missing);
@@ -147,7 +147,7 @@ export class Upstream implements ChainClient, CallPasser {
   async passBatch(calls: RpcCall[]): Promise<RpcResponse[]> {
     const requests = calls.map(({ method, params }, id) => ({ jsonrpc: '2.0', id, method, params }));
     const answers = await this.#post(requests, MAX_ANSWER_BYTES);
-    if (!Array.isArray(answers)) throw upstreamUnavailable(new Error('geth answered a batch with something else'));
+    if (!Array.isArray(answers)) throw upstreamUnavailable(new Error('geth returned an invalid response to a batch'));
     const byId = new Map((answers as RpcResponse[]).map((answer) => [answer.id, answer]));
     const error = { code: codes.internal, message: 'the node did not answer this call' };
     return calls.map((call, id) => ({ ...(byId.get(id) ?? { jsonrpc: '2.0', error }), id: call.id }) as RpcResponse);
@@ -163,7 +163,8 @@ export class Upstream implements ChainClient, CallPasser {
     if (!this.#isDoor) return;
     const { error } = (answer ?? {}) as { error?: { data?: { reason?: unknown } } };
     const reason = error?.data?.reason;
-    if (typeof reason === 'string' && passing.has(reason)) throw upstreamUnavailable(new Error(`the door: ${reason}`));
+    if (typeof reason === 'string' && passing.has(reason))
+      throw upstreamUnavailable(new Error(`the upstream gateway returned ${reason}`));
     if (reason === 'answer_too_large') throw answerTooLarge(MAX_ANSWER_BYTES);
   }
 
@@ -174,7 +175,7 @@ export class Upstream implements ChainClient, CallPasser {
       if (status === 413) throw tooLargeForNode();
       if (status !== 200 && !this.#isAnswer(status, text)) throw new Error(`HTTP ${status}`);
       // A stopping geth answers 200 without a body (serveSingleRequest in rpc/server.go).
-      if (text === '') throw new Error('empty answer');
+      if (text === '') throw new Error('empty response');
       return text;
     } catch (error) {
       throw error instanceof RpcError ? error : upstreamUnavailable(error);

@@ -131,7 +131,7 @@ describe('what is wrong is said', () => {
   it('tries a wrong PIN exactly once, waits for its file to change, and works with the right one', async () => {
     const right = readFileSync(token.pinFile, 'utf8');
     const logins = () => logged.filter((line) => line.includes('logging in')).length;
-    const processes = () => logged.filter((line) => line.includes('HSM process ended')).length;
+    const processes = () => logged.filter((line) => line.includes('HSM process exited')).length;
     try {
       writeFileSync(token.pinFile, '99999999');
       const hsm = await start();
@@ -180,14 +180,12 @@ describe('a process that dies or hangs', () => {
   });
 
   it('is killed and replaced when it hangs; the request ends at its deadline', async () => {
-    const hsm = await startReady({ signTimeoutMs: 2_000 }, { ...quick, pingTimeoutMs: 60_000 });
+    // Only the request's deadline can end it: the test would time out before the silence of the process is noticed.
+    const hsm = await startReady({ signTimeoutMs: 2_000 }, { ...quick, pingTimeoutMs: 3_600_000 });
     const key = hsm.keys()[0]!;
     const [pid] = children();
     process.kill(pid!, 'SIGSTOP');
-    const asked = performance.now();
     await expect(hsm.sign(key.id, randomBytes(32))).rejects.toMatchObject({ code: 'HSM_TIMEOUT', retryable: true });
-    // and not at the minute after which the silence of the process would be noticed
-    expect(performance.now() - asked).toBeLessThan(30_000);
     await vi.waitFor(() => expect(children()).not.toContain(pid), 30_000);
     await vi.waitFor(() => expect(hsm.ready()).toBe(true), 30_000);
     await expectGood(hsm, randomBytes(32), key);
@@ -205,7 +203,7 @@ describe('a process that dies or hangs', () => {
     const hsm = await startReady({}, { ...quick, healthIntervalMs: 200 });
     rmSync(`${token.options.softhsm!.directory}/tokens`, { recursive: true });
     // The process crashes or reports a lost session, depending on which call finds the files missing.
-    await vi.waitFor(() => expect(logged.join('')).toMatch(/HSM process (ended|failed)[\s\S]*HSM ready/), 30_000);
+    await vi.waitFor(() => expect(logged.join('')).toMatch(/HSM process (exited|failed)[\s\S]*HSM ready/), 30_000);
     await vi.waitFor(() => expect(hsm.ready()).toBe(true), 30_000);
     await expectGood(hsm, randomBytes(32));
   });

@@ -34,7 +34,8 @@ export class CredentialCalls {
     return new Promise<T>((resolve, reject) => {
       const late = (): void => {
         if (this.#loggingIn()) timer.refresh();
-        else this.#take(id)?.reject(new HsmError('HSM_TIMEOUT', 'The HSM process did not open it in time.'));
+        else
+          this.#take(id)?.reject(new HsmError('HSM_TIMEOUT', 'The credential operation timed out in the HSM process.'));
       };
       const timer = setTimeout(late, TIMEOUT_MS).unref();
       this.#pending.set(id, { resolve: resolve as (result: Result) => void, reject, timer });

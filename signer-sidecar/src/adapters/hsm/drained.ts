@@ -7,7 +7,10 @@ const DRAIN_MS = 5_000;
 export async function drained(pool: SigningPool): Promise<void> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
-    const error = new HsmError('HSM_TIMEOUT', `Signatures did not end within ${DRAIN_MS} ms of the last session.`);
+    const error = new HsmError(
+      'HSM_TIMEOUT',
+      `Pending signatures did not finish within ${DRAIN_MS} ms after the last session closed.`,
+    );
     timer = setTimeout(() => reject(error), DRAIN_MS);
   });
   try {

@@ -25,7 +25,7 @@ function timeOut(): void {
 test('a process that has signed nothing since, and does not now, hangs', () => {
   timeOut();
   vi.advanceTimersByTime(10_000);
-  expect(hangs.mock.calls).toEqual([['signs no more']]);
+  expect(hangs.mock.calls).toEqual([['stopped signing']]);
 });
 
 test('one whose answers are only late does not: the whole machine may have paused', () => {

@@ -67,7 +67,7 @@ export class Liveness {
     if (this.#lastSigned >= sentAt || this.#late !== undefined) return;
     this.#late = setTimeout(() => {
       this.#late = undefined;
-      if (this.#lastSigned < sentAt) this.#watched.hangs('signs no more');
+      if (this.#lastSigned < sentAt) this.#watched.hangs('stopped signing');
     }, LATE_MS);
   }
 
@@ -86,7 +86,7 @@ export class Liveness {
         this.#pingSent = now;
         this.#watched.ping();
       } else if (now - this.#pingSent > this.#tuning.pingTimeoutMs) {
-        this.#watched.hangs('does not answer');
+        this.#watched.hangs('stopped responding');
       }
     });
   }

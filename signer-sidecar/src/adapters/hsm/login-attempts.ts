@@ -76,7 +76,7 @@ export class LoginAttempts {
       // the process that asked is gone: nobody shows the token this PIN
       if (may === 'yes' && this.#process !== process) await pins.tried(pin, false);
     } catch (error) {
-      log.warn({ err: error }, 'it is not known whether the token has refused this PIN before');
+      log.warn({ err: error }, 'cannot check whether the token has already rejected this PIN');
       if (this.#process === process && goodPin?.take(pinVersion)) may = 'good-before';
     }
     if (this.#process !== process) return undefined;
@@ -99,7 +99,7 @@ export class LoginAttempts {
       goodPin?.forget();
     } else goodPin?.giveBack();
     pins.tried(pin, refused).catch((error: unknown) => {
-      log.error({ err: error }, 'what came of a login could not be written down');
+      log.error({ err: error }, 'failed to record the result of a login');
     });
   }
 

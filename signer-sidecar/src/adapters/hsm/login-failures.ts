@@ -5,23 +5,23 @@ import type { MayLogIn } from './wire.ts';
 
 /** @param cause the module's own error; absent when it was not asked again */
 export function locked(cause?: unknown): CredentialError {
-  const message = 'The PIN of the token is locked; unlock it at the HSM with its security officer.';
+  const message = "The token's PIN is locked. Ask the HSM's security officer to unlock it.";
   return new CredentialError('PIN_LOCKED', message, cause === undefined ? undefined : { cause });
 }
 
 const NOT_TRIED = {
   unknown:
-    'Nobody is logged in now: without the database it is not known whether the token has refused this PIN before, or another gateway is still trying it.',
+    'The login is postponed because the token may already have rejected this PIN. Either the database that records PIN attempts is unavailable, or another gateway is still trying the PIN.',
   unanswered:
-    'The token did not answer the first login with this PIN and may have counted it as wrong, so it is not repeated. Check the HSM and the PIN, then restart this pod.',
+    'The token did not respond to the first login with this PIN and may have counted it as wrong, so the login is not retried. Check the HSM and the PIN, then restart this pod.',
   'good-unanswered':
-    'The token did not answer the last login and now reports a wrong PIN, so the login is not repeated. Check the PIN by logging in with the tools of the HSM.',
+    "The token did not respond to the last login and now reports a wrong PIN, so the login is not retried. Verify the PIN by logging in with the HSM vendor's tools.",
 };
 
 /** Why the token is not asked. */
 export function notTried(why: Exclude<MayLogIn, 'yes'>): Error {
   if (why === 'no') {
-    return new CredentialError('PIN_REFUSED', 'The token refused this PIN before; it is not tried again.');
+    return new CredentialError('PIN_REFUSED', 'The token has already rejected this PIN, so the login is not retried.');
   }
   return new HsmError('HSM_UNAVAILABLE', NOT_TRIED[why === 'good-before' ? 'unknown' : why]);
 }
@@ -33,7 +33,7 @@ export function changeFailed(error: unknown): CredentialError {
   const unsupported = result === 'CKR_FUNCTION_NOT_SUPPORTED';
   // somebody else has changed it since this process logged in
   if (result === 'CKR_PIN_INCORRECT') {
-    return new CredentialError('PIN_MISMATCH', 'The token has another PIN than this process logged in with.');
+    return new CredentialError('PIN_MISMATCH', "The token's PIN has changed since this process logged in.");
   }
   return unsupported
     ? new CredentialError('PIN_CHANGE_UNSUPPORTED', `This module cannot change a PIN (${result}).`)

@@ -142,7 +142,7 @@ export class TokenLogin {
       }
       // one that was not stored is given up: its PIN would come into force, and the only token with it would end with this process
       if (!this.#unstored && version <= this.#version) {
-        throw new CredentialError('PIN_MISMATCH', 'The PIN is another one than the token was logged in with.');
+        throw new CredentialError('PIN_MISMATCH', "The PIN differs from the one used for the token's current login.");
       }
       await this.#logout('the PIN was changed');
     }
@@ -180,7 +180,7 @@ export class TokenLogin {
         this.#step('reading a key');
         const key = readKey(session, wanted);
         if (key !== undefined) keys.push(key);
-        else this.#events.log('warn', `the token has no secp256k1 key pair with id ${wanted.id}, or several`);
+        else this.#events.log('warn', `the token does not have exactly one secp256k1 key pair with id ${wanted.id}`);
         await nextTurn();
       }
     } catch (error) {
@@ -242,7 +242,7 @@ export class TokenLogin {
     for (const [id, until] of this.#holds) if (until <= now) this.#holds.delete(id);
     if (this.#holds.size > 0 || this.#mac === undefined) return;
     this.#exclusive(async () => {
-      if (this.#holds.size === 0) await this.#logout('the last session has ended');
+      if (this.#holds.size === 0) await this.#logout('the last session was closed');
     }).catch(() => undefined); // the process ends: `broken` has said why
   }
 
@@ -272,7 +272,10 @@ export class TokenLogin {
   async changePin(oldPin: Buffer, newPin: Buffer, version: number): Promise<Buffer | undefined> {
     return this.#exclusive(async () => {
       if (this.#mac === undefined || !timingSafeEqual(this.#mac, this.#macOf(oldPin))) {
-        throw new CredentialError('PIN_MISMATCH', 'The token is not logged in with the PIN that is to be changed.');
+        throw new CredentialError(
+          'PIN_MISMATCH',
+          "The PIN to be changed is not the one used for the token's current login.",
+        );
       }
       this.#step('C_SetPIN');
       const session = this.#openSession();

@@ -44,7 +44,7 @@ it('a module that somebody initialised before is refused, as that may have been 
     other.close();
   }
   module = openModule(SOFTHSM_MODULE);
-  expect(() => openModule(SOFTHSM_MODULE)).toThrow(/perhaps without locking/);
+  expect(() => openModule(SOFTHSM_MODULE)).toThrow(/possibly without locking/);
 });
 
 it('signatures are made by the very library that the set-up used', () => {

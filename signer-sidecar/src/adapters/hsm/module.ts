@@ -81,7 +81,7 @@ export async function findSlot(
     const found = tokensOf(module).filter((each) => each.label === token.label && each.serial === token.serial);
     if (found.length === 1) return found[0]!.slot;
     if (found.length > 1) {
-      const message = `${found.length} tokens have ${selector(token)}; give each token its own label.`;
+      const message = `${found.length} tokens have ${selector(token)}. Give each token a unique label.`;
       throw new HsmError('TOKEN_AMBIGUOUS', message);
     }
     if (attempt >= attempts) throw notFound(module, token);
@@ -127,7 +127,7 @@ function notFound(module: Module, token: { label: string; serial: string }): Hsm
     .map(describeToken);
   return new HsmError(
     'TOKEN_NOT_FOUND',
-    `No token has ${selector(token)}; the module shows ${seen.join(', ') || 'none'}.`,
+    `No token has ${selector(token)}. Available tokens: ${seen.join(', ') || 'none'}.`,
     { retryable: true },
   );
 }

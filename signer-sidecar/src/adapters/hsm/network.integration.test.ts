@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { recoverAddress, Signature } from 'ethers';
 import pino from 'pino';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
@@ -16,6 +17,7 @@ const OTHER = { label: 'partition 7', serial: '0043', pin: 'another' };
 const HALF_ORDER = 0x7fffffffffffffffffffffffffffffff5d576e7357a4501ddfe92f46681b20a0n;
 const quick: Partial<HsmTuning> = { restartFirstMs: 20, restartMaxMs: 200, healthIntervalMs: 200 };
 const CKR_DEVICE_ERROR = 0x30;
+const HOUR_MS = 3_600_000;
 
 let device: NetworkHsm;
 let client: HsmClient;
@@ -53,19 +55,27 @@ async function recovered(): Promise<void> {
 }
 
 it('signs with the keys of the token that has this label and this serial, many at once', async () => {
-  const hsm = await start({ sessions: 16 });
+  const hsm = await start({ sessions: 16, signTimeoutMs: HOUR_MS });
   expect(
     hsm
       .keys()
       .map(({ label }) => label)
       .sort(),
   ).toEqual(['default', 'second']);
-  device.control({ latency_us: 500_000 });
-  const started = performance.now();
   await Promise.all(Array.from({ length: 48 }, () => good(hsm)));
-  // one after the other they would take 24 s in the device alone, sixteen at once a second and a half
-  expect(performance.now() - started).toBeLessThan(12_000);
   expect(logins()).toBe(2); // one for making the keys
+  // No signature returns from here on, so all that the device has begun are in it at the same time.
+  device.control({ hang_every: 1, hang_ms: HOUR_MS });
+  const hanging = Promise.allSettled(Array.from({ length: 16 }, () => good(hsm)));
+  const begun = () => device.log().filter((line) => line.startsWith('hangs ')).length;
+  try {
+    await vi.waitFor(() => expect(begun()).toBeGreaterThanOrEqual(16), 30_000);
+  } finally {
+    // stop() would wait for them, and the health check of the next process must not hang
+    device.control({ hang_every: 0 });
+    process.kill(hsm.pid()!, 'SIGKILL');
+    await hanging;
+  }
 });
 
 it('takes public keys as modules give them: with DER around the point, or bare', async () => {
@@ -131,10 +141,10 @@ it('errors of the device open the circuit and end when they do', async () => {
     await good().catch(() => undefined);
     expect(hsm.ready()).toBe(false);
   }, 30_000);
-  const asked = performance.now();
-  await expect(good()).rejects.toMatchObject({ code: 'HSM_UNAVAILABLE' });
-  // at once: the deadline of a signature is 5 s
-  expect(performance.now() - asked).toBeLessThan(2_000);
+  // Rejected before the event loop turns, so without waiting for the HSM process or for a deadline.
+  await expect(Promise.race([good(), setImmediate('still pending')])).rejects.toMatchObject({
+    code: 'HSM_UNAVAILABLE',
+  });
   device.control({ fail_sign: 0 });
   await recovered();
 });

@@ -72,13 +72,14 @@ export class Opener {
   }
 
   #fromSession({ session, secret }: Extract<OpenProof, { kind: 'session' }>, rows: readonly CredentialRow[]): Opened {
-    if (session.expiresAt <= this.#now()) throw new CredentialError('SESSION_INVALID', 'The session has ended.');
+    if (session.expiresAt <= this.#now())
+      throw new CredentialError('SESSION_INVALID', 'The session has expired or was closed.');
     const key = secretKey('session', secret);
     let content: SessionContent;
     try {
       content = openSession(key, context.session(session.user, session), session.sealed);
     } catch (error) {
-      throw new CredentialError('SESSION_INVALID', 'The session does not open with this secret.', { cause: error });
+      throw new CredentialError('SESSION_INVALID', 'The session secret is invalid.', { cause: error });
     } finally {
       wipe(key);
     }
@@ -172,7 +173,7 @@ function unwrapped(derived: Buffer, user: UserRef, wrap: WrapRow | undefined): B
   } finally {
     wipe(derived);
   }
-  throw new CredentialError('WRONG_PASSWORD', 'The password is wrong, or the user may not use this signer.', {
+  throw new CredentialError('WRONG_PASSWORD', 'The password is wrong, or the user is not allowed to use this signer.', {
     fingerprint,
   });
 }

@@ -14,7 +14,7 @@ export function readPin(file: string): string {
     const code = (error as NodeJS.ErrnoException).code ?? 'unknown error';
     throw new HsmError(
       'PIN_UNREADABLE',
-      `The PIN file ${file} cannot be read (${code}); mount the Secret that holds it.`,
+      `The PIN file ${file} cannot be read (${code}). Mount the Secret that contains it.`,
       {
         retryable: true,
       },

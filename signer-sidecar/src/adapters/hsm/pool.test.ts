@@ -219,7 +219,9 @@ describe('a signature', () => {
   it('by another key is not taken for ours', () => {
     const digest = randomBytes(32);
     const { signature } = secp256k1.ecdsaSign(digest, randomBytes(32));
-    expect(() => finishSignature(Buffer.from(signature), digest, library.publicKey)).toThrow(/does not belong/);
+    expect(() => finishSignature(Buffer.from(signature), digest, library.publicKey)).toThrow(
+      /does not match the key and digest/,
+    );
     expect(() => finishSignature(Buffer.alloc(64, 0xff), digest, library.publicKey)).toThrow(/outside the curve/);
     expect(() => finishSignature(Buffer.alloc(63), digest, library.publicKey)).toThrow(/63 bytes/);
   });

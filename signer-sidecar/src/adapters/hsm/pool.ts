@@ -121,7 +121,7 @@ export class SigningPool {
     if (this.#closed) return new HsmError('HSM_UNAVAILABLE', 'The HSM process is stopping.');
     // SoftHSM cuts longer input to 32 bytes without a word, and pads shorter.
     if (job.digest.length !== 32) {
-      return new HsmError('BAD_REQUEST', `A digest has 32 bytes, this one has ${job.digest.length}.`);
+      return new HsmError('BAD_REQUEST', `The digest must be 32 bytes long, but has ${job.digest.length} bytes.`);
     }
     if (this.#publicKeys[job.keyIndex] === undefined) {
       return new HsmError('KEY_NOT_FOUND', `The token has no key number ${job.keyIndex}.`);
@@ -312,7 +312,7 @@ export class SigningPool {
     for (; this.#head < this.#waiting.length; this.#head++) {
       const job = this.#waiting[this.#head]!;
       if (job.deadline > performance.now()) return job;
-      job.done(new HsmError('HSM_TIMEOUT', 'The signature waited longer than its deadline.'), undefined, 0);
+      job.done(new HsmError('HSM_TIMEOUT', 'The signing request timed out in the queue.'), undefined, 0);
     }
     this.#waiting.length = 0;
     this.#head = 0;

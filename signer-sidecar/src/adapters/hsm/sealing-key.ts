@@ -63,7 +63,7 @@ export function findSealingKey(session: Session): SealingKey | undefined {
   const { id } = readAttribute(privateKey, { id: null });
   if (!id || id.length === 0) throw new HsmError('HSM_FAILURE', `Key ${SEALING_LABEL} has no CKA_ID.`);
   const [publicKey] = findObjects(session, { class: ObjectClass.PUBLIC_KEY, keyType: KeyType.RSA, id });
-  if (publicKey === undefined) throw new HsmError('KEY_NOT_FOUND', `The public half of key ${SEALING_LABEL} is gone.`);
+  if (publicKey === undefined) throw new HsmError('KEY_NOT_FOUND', `The token has no public key for ${SEALING_LABEL}.`);
   return {
     id: id.toString('hex'),
     label: SEALING_LABEL,
@@ -75,13 +75,14 @@ export function findSealingKey(session: Session): SealingKey | undefined {
 function findPrivateHalf(session: Session): SessionObject | undefined {
   const found = findObjects(session, { class: ObjectClass.PRIVATE_KEY, keyType: KeyType.RSA, label: SEALING_LABEL });
   if (found.length <= 1) return found[0];
-  throw new HsmError('KEY_AMBIGUOUS', `${found.length} keys have label ${SEALING_LABEL}; one must be left.`);
+  throw new HsmError('KEY_AMBIGUOUS', `${found.length} keys have label ${SEALING_LABEL}, but only one is allowed.`);
 }
 
 function spki(key: SessionObject): string {
   const { modulus } = readAttribute(key, { modulus: null });
   const { publicExponent } = readAttribute(key, { publicExponent: null });
-  if (!modulus || !publicExponent) throw new HsmError('HSM_FAILURE', `Key ${SEALING_LABEL} tells no public key.`);
+  if (!modulus || !publicExponent)
+    throw new HsmError('HSM_FAILURE', `The token returned no public key for ${SEALING_LABEL}.`);
   const jwk = { kty: 'RSA', n: modulus.toString('base64url'), e: publicExponent.toString('base64url') };
   return createPublicKey({ key: jwk, format: 'jwk' }).export({ type: 'spki', format: 'pem' }).toString();
 }

@@ -32,5 +32,5 @@ export function finishSignature(signature: Buffer, digest: Uint8Array, publicKey
     }
     if (scratch.equals(publicKey)) return parity;
   }
-  throw new HsmError('SIGNATURE_WRONG', 'The signature does not belong to this key and digest; it was thrown away.');
+  throw new HsmError('SIGNATURE_WRONG', 'The signature does not match the key and digest, and was discarded.');
 }

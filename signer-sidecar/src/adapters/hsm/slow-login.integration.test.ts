@@ -99,7 +99,7 @@ it('a wrong PIN whose login is killed costs one attempt, and the corrected PIN l
   device.control({ login_ms: HANGS });
   writeFileSync(device.pinFile(TOKEN.serial), 'wrong');
   await start(1, {}, { loginTimeoutMs: 2_000 });
-  await until(() => expect(hsm.lastError()?.message).toContain('did not answer the first login with this PIN'));
+  await until(() => expect(hsm.lastError()?.message).toContain('did not respond to the first login with this PIN'));
   expect(count('refused')).toBe(1);
   device.control({ login_ms: 0 });
   writeFileSync(device.pinFile(TOKEN.serial), TOKEN.pin);

@@ -35,7 +35,7 @@ export async function unpackSoftHsm(archiveFile: string, directory: string): Pro
     archive = readFileSync(archiveFile);
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? 'unknown error';
-    throw new HsmError('ARCHIVE_INVALID', `The packed token ${archiveFile} cannot be read (${code}).`, {
+    throw new HsmError('ARCHIVE_INVALID', `The token archive ${archiveFile} cannot be read (${code}).`, {
       cause: error,
     });
   }

@@ -143,7 +143,9 @@ export class Supervisor implements AccountHsm, ServiceHsm {
 
   sign(keyId: string, digest: Uint8Array): Promise<HsmSignature> {
     if (digest.length !== 32) {
-      return Promise.reject(new HsmError('BAD_REQUEST', `A digest has 32 bytes, this one has ${digest.length}.`));
+      return Promise.reject(
+        new HsmError('BAD_REQUEST', `The digest must be 32 bytes long, but has ${digest.length} bytes.`),
+      );
     }
     if (!this.#ready) return Promise.reject(this.#unavailable());
     const index = this.#index.get(keyId);
@@ -152,7 +154,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
     }
     if (this.#requests.size >= this.#tuning.maxPending) {
       return Promise.reject(
-        new HsmError('HSM_OVERLOADED', `${this.#requests.size} signatures are waited for already.`),
+        new HsmError('HSM_OVERLOADED', `The signing queue is full: ${this.#requests.size} requests are pending.`),
       );
     }
     return this.#requests.add((id) => this.#signs.add(id, index, digest));
@@ -180,7 +182,10 @@ export class Supervisor implements AccountHsm, ServiceHsm {
       const code = error instanceof HsmError ? error.code : undefined;
       if (code === 'KEY_NOT_FOUND') this.#freshToken(child);
       if (code !== 'NOT_OPENED' || (await this.#test(this.#keys)) !== 'signs') throw error;
-      throw new HsmError('BAD_REQUEST', 'The token does not open it: it was made for another token, or changed.');
+      throw new HsmError(
+        'BAD_REQUEST',
+        'The token cannot decrypt the data. It was encrypted for another token, or it was modified.',
+      );
     }
   }
 
@@ -195,7 +200,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
   /** SoftHSM: a key was added to the packed token since it was unpacked; the next process has it. */
   #freshToken(child: HsmChild): void {
     if (this.#child !== child || fileVersion(this.#options.softhsm?.archiveFile) === this.#archiveVersion) return;
-    this.#kill('has an older copy of the token');
+    this.#kill('had an outdated copy of the token');
   }
 
   release(hold: string): void {
@@ -236,9 +241,9 @@ export class Supervisor implements AccountHsm, ServiceHsm {
       if (this.#child === child) reader.push(chunk, (frame) => this.#receive(frame));
     });
     child.channel.on('error', () => {});
-    child.process.once('error', (error) => this.#ended(child, `cannot be started: ${error.message}`));
+    child.process.once('error', (error) => this.#ended(child, `failed to start: ${error.message}`));
     // 'close' comes after the channel was read to its end, so a last 'failed' message is not lost.
-    child.process.once('close', (code, signal) => this.#ended(child, `ended (${signal ?? `exit code ${code}`})`));
+    child.process.once('close', (code, signal) => this.#ended(child, `exited (${signal ?? `exit code ${code}`})`));
     child.channel.write(
       encodeControl({
         type: 'start',
@@ -249,7 +254,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
       }),
     );
     const patience = startPatienceMs(this.#tuning, this.#failures);
-    this.#starting = setTimeout(() => this.#kill('was not ready in time'), patience);
+    this.#starting = setTimeout(() => this.#kill('did not become ready in time'), patience);
   }
 
   #receive(frame: Frame): void {
@@ -371,9 +376,9 @@ export class Supervisor implements AccountHsm, ServiceHsm {
     const reason = this.#reason ?? { code: 'HSM_UNAVAILABLE', message: `The HSM process ${how}.` };
     this.#error = reason;
     this.#requests.rejectAll(
-      new HsmError('HSM_UNAVAILABLE', `The HSM process ${how} before it answered; the request can be sent again.`),
+      new HsmError('HSM_UNAVAILABLE', `The HSM process ${how} before it responded. Retry the request.`),
     );
-    this.#credentials.rejectAll(new HsmError('HSM_UNAVAILABLE', `The HSM process ${how} before it answered.`));
+    this.#credentials.rejectAll(new HsmError('HSM_UNAVAILABLE', `The HSM process ${how} before it responded.`));
     if (this.#stopping) return;
     this.#failures++;
     this.#log.warn({ ...reason, failures: this.#failures }, `HSM process ${how}`);
@@ -403,7 +408,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
   }
 
   #unavailable(): HsmError {
-    const because = this.#error === undefined ? 'it is starting' : this.#error.message;
+    const because = this.#error === undefined ? 'The HSM process is starting.' : this.#error.message;
     if (this.#idle) return new HsmError('NO_SESSION', because);
     return new HsmError('HSM_UNAVAILABLE', `The HSM cannot sign now: ${because}`);
   }

@@ -61,19 +61,21 @@ describe('packing', () => {
 describe('what is refused', () => {
   it('paths outside the root', async () => {
     writeFileSync(join(folder, 'file'), 'x');
-    await expect(unpack(systemTar('-P', '--transform=s,^,../,', 'file'))).rejects.toThrow(/not a path below its root/);
+    await expect(unpack(systemTar('-P', '--transform=s,^,../,', 'file'))).rejects.toThrow(
+      /not a path inside the archive/,
+    );
     await expect(unpack(systemTar('-P', '--transform=s,^,/tmp/,', 'file'))).rejects.toThrow(
-      /not a path below its root/,
+      /not a path inside the archive/,
     );
     await expect(pack([{ path: 'a/../../b', kind: 'file', content: Buffer.alloc(0) }])).rejects.toThrow(
-      /below its root/,
+      /inside the archive/,
     );
   });
 
   it('links', async () => {
     symlinkSync('/etc/passwd', join(folder, 'link'));
     const archive = systemTar('link');
-    await expect(unpackTo(archive, join(folder, 'to'))).rejects.toThrow(/neither a file nor a folder/);
+    await expect(unpackTo(archive, join(folder, 'to'))).rejects.toThrow(/neither a file nor a directory/);
     expect(existsSync(join(folder, 'to/link'))).toBe(false);
   });
 

@@ -56,7 +56,7 @@ export async function unpack(archive: Buffer): Promise<ArchiveEntry[]> {
   const entries: ArchiveEntry[] = [];
   try {
     for await (const { path, type, body } of readEntries([bytes])) {
-      if (type !== 'file' && type !== 'directory') throw invalid(`${path} is neither a file nor a folder (${type})`);
+      if (type !== 'file' && type !== 'directory') throw invalid(`${path} is neither a file nor a directory (${type})`);
       entries.push({ path: checkPath(path), kind: type, content: await buffer(body as AsyncIterable<Uint8Array>) });
     }
   } catch (error) {
@@ -88,11 +88,11 @@ function checkPath(path: string): string {
     clean.includes('\\') ||
     parts.some((part) => ['', '.', '..'].includes(part))
   ) {
-    throw invalid(`${JSON.stringify(path)} is not a path below its root`);
+    throw invalid(`${JSON.stringify(path)} is not a path inside the archive`);
   }
   return clean;
 }
 
 function invalid(why: string, cause?: unknown): HsmError {
-  return new HsmError('ARCHIVE_INVALID', `The packed token cannot be used: ${why}.`, { cause });
+  return new HsmError('ARCHIVE_INVALID', `The token archive cannot be used: ${why}.`, { cause });
 }

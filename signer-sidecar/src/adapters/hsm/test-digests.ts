@@ -40,10 +40,10 @@ export class TestDigests {
     } catch (error) {
       const { message } = error as Error;
       if (this.#problem === undefined)
-        this.#log.warn({ err: error }, 'no audit entry for a test signature: none is made');
+        this.#log.warn({ err: error }, 'skipping the test signature because its audit entry cannot be written');
       this.#problem = {
         code: 'NOT_TESTED',
-        message: `Whether the token signs is not tested, since no audit entry can be written: ${message}`,
+        message: `Signing was not tested because the audit entry cannot be written: ${message}`,
       };
       return undefined;
     }

@@ -142,7 +142,7 @@ export class Vault {
     try {
       return openFields(key, context.invitation(user, keyVersion, expiresAt), sealed, 1)[0]!;
     } catch (error) {
-      throw new CredentialError('INVITATION_INVALID', 'The invitation is for somebody else.', { cause: error });
+      throw new CredentialError('INVITATION_INVALID', 'The invitation was issued to another user.', { cause: error });
     } finally {
       wipe(key);
     }
@@ -152,7 +152,7 @@ export class Vault {
     proof,
     newPassword,
   }: Request<'change-password'>): Promise<CredentialResults['change-password']> {
-    if (proof.kind !== 'password') throw new CredentialError('WRONG_PASSWORD', 'The present password is needed.');
+    if (proof.kind !== 'password') throw new CredentialError('WRONG_PASSWORD', 'The current password is required.');
     return this.#opener.with(proof, [], async ({ user, organizationKey }) => {
       const { keyVersion, version } = proof.wrap!;
       return { wrap: await this.#opener.wrap(user, organizationKey, newPassword, keyVersion, version + 1) };
@@ -241,7 +241,7 @@ export class Vault {
 /** @returns the version of the organization key. @throws CredentialError when the proof is not an administrator's */
 function administrator({ user, organizationKey }: Opened, proof: OpenProof): number {
   if (user.role !== 'administrator' || organizationKey.length !== KEY_BYTES) {
-    throw new CredentialError('NOT_ADMINISTRATOR', 'This needs a session of an administrator.');
+    throw new CredentialError('NOT_ADMINISTRATOR', "This operation requires an administrator's session.");
   }
   return proof.kind === 'session' ? proof.session.keyVersion : proof.wrap!.keyVersion;
 }

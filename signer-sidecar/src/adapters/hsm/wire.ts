@@ -175,7 +175,7 @@ export class FrameReader {
     while (buffer.length >= HEADER) {
       const length = buffer.readUInt32BE(0);
       if (length > MAX_FRAME)
-        throw new Error(`HSM channel: frame of ${length} bytes, at most ${MAX_FRAME} are allowed`);
+        throw new Error(`HSM channel: a frame of ${length} bytes exceeds the limit of ${MAX_FRAME} bytes`);
       if (buffer.length < HEADER + length) break;
       onFrame({ type: buffer[4]!, payload: buffer.subarray(HEADER, HEADER + length) });
       buffer = buffer.subarray(HEADER + length);

@@ -271,7 +271,7 @@ class Worker {
       if (keys !== undefined) this.#send({ type: 'keys', keys });
     } catch (error) {
       // a key may go while it is read; whether the token works is for the health check to say
-      this.#log('warn', `the keys cannot be looked at now: ${fromPkcs11(error, 'looking at the keys').message}`);
+      this.#log('warn', `cannot read the token's keys: ${fromPkcs11(error, 'listing the keys').message}`);
     } finally {
       this.#looking = false;
     }
@@ -303,7 +303,7 @@ class Worker {
 function ofFile(error: unknown, file: string): HsmError {
   if (!(error instanceof CredentialError)) return fromPkcs11(error, 'starting');
   if (error.code === 'PIN_LOCKED') return new HsmError('PIN_LOCKED', error.message);
-  return new HsmError('PIN_INCORRECT', `${error.message} The right one belongs into ${file}.`);
+  return new HsmError('PIN_INCORRECT', `${error.message} Put the correct PIN in ${file}.`);
 }
 
 function hsmFailure({ code, message, retryable }: HsmError) {

@@ -51,11 +51,15 @@ export class KdfThread implements Kdf {
 
   derive(password: string, salt: Buffer, iterations: number): Promise<Buffer> {
     if (!Number.isInteger(iterations) || iterations < 1 || iterations > MAX_ITERATIONS) {
-      return Promise.reject(new CredentialError('TAMPERED', `a key of ${iterations} iterations is none of ours`));
+      return Promise.reject(
+        new CredentialError('TAMPERED', `the iteration count ${iterations} is not valid for key derivation`),
+      );
     }
     const { queue = QUEUE, onDerive } = this.#options;
     if (this.#pending.length >= queue) {
-      return Promise.reject(new CredentialError('KDF_BUSY', `${queue} passwords are being checked already`));
+      return Promise.reject(
+        new CredentialError('KDF_BUSY', `the password verification queue is full (${queue} pending)`),
+      );
     }
     // the same password, however a keyboard composes it
     const bytes = new TextEncoder().encode(password.normalize('NFKC'));

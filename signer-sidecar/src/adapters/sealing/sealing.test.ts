@@ -123,7 +123,7 @@ describe('what is sealed', () => {
     expect(sealed.endsWith('=')).toBe(true);
     for (const same of [sealed.replace(/=+$/, ''), `${sealed}\n`, ` ${sealed}`]) {
       expect(Buffer.from(same, 'base64')).toEqual(Buffer.from(sealed, 'base64'));
-      expect(() => open(key, bound, same)).toThrow(/does not open/);
+      expect(() => open(key, bound, same)).toThrow(/decryption failed/);
     }
   });
 

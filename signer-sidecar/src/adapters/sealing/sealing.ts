@@ -98,7 +98,10 @@ export function open(key: Buffer, bound: Context, sealed: string): Buffer {
 }
 
 function tampered([kind]: Context): CredentialError {
-  return new CredentialError('TAMPERED', `${kind}: it does not open; it was changed, or belongs elsewhere`);
+  return new CredentialError(
+    'TAMPERED',
+    `${kind}: decryption failed because the record was modified or belongs to another context`,
+  );
 }
 
 /** Fields as `u16 length, bytes`, an empty list of zeros behind them up to a whole block. */

@@ -89,8 +89,9 @@ function exitAtPanic(database: PGlite, directory: string, log: Logger): void {
       return await run(...parameters);
     } catch (error) {
       if ((error as { severity?: string }).severity === 'PANIC') {
-        const todo = 'this process ends, and recovers it at its next start: is there room on the volume?';
-        log.fatal({ err: error, directory }, `the embedded database cannot go on; ${todo}`);
+        const todo =
+          'the process exits and recovers the database on its next start. Check that the volume has free space';
+        log.fatal({ err: error, directory }, `the embedded database failed, so ${todo}`);
         process.exit(1);
       }
       throw error;

@@ -110,7 +110,7 @@ export async function restoreTransaction(queries: Queries, row: NewTransaction, 
   await insertTransactions(queries, [row], lives ? 'sent' : 'failed');
   await queries.query(
     `UPDATE transactions SET followed = true, ended_at = CASE WHEN status = 'failed' THEN now() END,
-       error = CASE WHEN status = 'failed' THEN 'the database lost it in a failover' END WHERE id = $1`,
+       error = CASE WHEN status = 'failed' THEN 'the transaction was lost in a database failover' END WHERE id = $1`,
     [id],
   );
   await queries.query('UPDATE nonces SET next = greatest(next, $2) WHERE address = $1', [address, nonce + 1]);

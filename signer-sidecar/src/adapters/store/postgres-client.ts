@@ -93,7 +93,7 @@ export class PostgresClient extends pg.Client {
   look(): void {
     if (!this.#busy) return;
     this.#looks += 1;
-    if (this.#looks > LOOKS) this.destroy(new SilenceError('the database server did not answer in time'));
+    if (this.#looks > LOOKS) this.destroy(new SilenceError('the database server did not respond in time'));
   }
 
   /** Unlike `end`, it does not wait for the server. */

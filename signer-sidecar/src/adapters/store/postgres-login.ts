@@ -52,7 +52,7 @@ export class PostgresLogin {
       problem = `cannot be read (${(error as NodeJS.ErrnoException).code})`;
     }
     if (this.#accepted !== undefined && this.#accepted !== this.#refused) return this.#accepted;
-    throw new Error(`the database password file ${file} ${problem}; check the Secret and key in passwordSecretRef`);
+    throw new Error(`the database password file ${file} ${problem}. Check the Secret and key in passwordSecretRef`);
   }
 
   /** Kept while the files are unchanged: parsing a cloud provider's bundle of a hundred CAs blocks the event loop. */
@@ -60,7 +60,7 @@ export class PostgresLogin {
     const { caFile, certFile, keyFile } = this.#config;
     const [ca, cert, key] = [caFile, certFile, keyFile].map((file) => file && readFileSync(file, 'utf8'));
     // Node.js would trust the public CAs instead.
-    if (!ca) throw new Error(`the database CA file ${caFile} is empty; check the ConfigMap in caConfigMapRef`);
+    if (!ca) throw new Error(`the database CA file ${caFile} is empty. Check the ConfigMap in caConfigMapRef`);
     const files = [ca, cert, key].join('\0');
     if (this.#tls?.files !== files) {
       // A bundle that was joined from several files can have a byte order mark before each certificate.

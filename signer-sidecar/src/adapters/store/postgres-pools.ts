@@ -16,7 +16,7 @@ const IDLE_MS = { direct: 60_000, pooled: 3_000 };
 const LIFETIME_SECONDS = 600;
 const CONNECT_ATTEMPTS = 5;
 const TOO_MANY_CONNECTIONS = '53300';
-const RETIRED = new Error('the connection leads to a former primary');
+const RETIRED = new Error('the connection is to a former primary');
 
 export interface PoolsOptions {
   readonly login: PostgresLogin;

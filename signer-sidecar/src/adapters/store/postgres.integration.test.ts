@@ -30,7 +30,7 @@ test('a server process that hangs is given up, whatever it was asked, and the ne
       return query('SELECT 1');
     });
     await expect(hung).rejects.toThrow(StoreUnavailableError);
-    await expect(hung).rejects.toThrow('did not answer in time');
+    await expect(hung).rejects.toThrow('did not respond in time');
     expect(await store.query('SELECT 1 AS one')).toEqual([{ one: 1 }]);
   } finally {
     process.kill(pid, 'SIGCONT');
@@ -110,7 +110,7 @@ test('an index of a large table is built beside sidecars that go on writing, how
   );
   const oneBuilds = () =>
     isDeepStrictEqual(others.map((other) => other.lastError()).sort(), [
-      'another sidecar builds indexes',
+      'another gateway is building indexes',
       'indexes are being built',
     ]);
   try {

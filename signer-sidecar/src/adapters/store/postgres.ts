@@ -129,9 +129,9 @@ export class PostgresStore implements Store {
     // open until all are built, and idle: building waits for transactions that read or write, not for this one
     await this.#inTransaction(async (held) => {
       await held.query('SET LOCAL idle_in_transaction_session_timeout = 0');
-      if (!(await mayBuildIndexes(held))) throw new Error('another sidecar builds indexes');
+      if (!(await mayBuildIndexes(held))) throw new Error('another gateway is building indexes');
       this.#lastError = 'indexes are being built';
-      this.#log.info({ indexes: missing }, 'building indexes; signing begins when they are there');
+      this.#log.info({ indexes: missing }, 'building indexes; signing starts when they are ready');
       await this.#withoutLimits((client) => buildIndexes({ query }, (sql) => client.query(sql), true));
     });
   }
@@ -173,7 +173,7 @@ export class PostgresStore implements Store {
   readonly #fail = (error: Error): never => {
     if (isUnprepared(error)) {
       this.#prepares = false;
-      this.#log.warn('the database lost a prepared statement; statements are no longer prepared');
+      this.#log.warn('the database lost a prepared statement; prepared statements are now disabled');
       throw new StoreUnavailableError('a prepared statement was lost', { cause: error });
     }
     if (!isConnectionLoss(error) && sqlState(error) !== DISK_FULL) throw error;
@@ -184,7 +184,8 @@ export class PostgresStore implements Store {
   async close(): Promise<void> {
     this.#closed = true;
     clearTimeout(this.#timer);
-    for (const { reject } of this.#waiting.splice(0)) reject(new StoreUnavailableError('the store was closed'));
+    for (const { reject } of this.#waiting.splice(0))
+      reject(new StoreUnavailableError('the database connection was closed'));
     this.#builder?.destroy();
     await this.#pools.close();
   }

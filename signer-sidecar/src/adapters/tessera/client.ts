@@ -69,21 +69,22 @@ export class TesseraClient implements PayloadKeeper {
     const body = { payload: Buffer.from(payload).toString('base64'), ...(from === undefined ? {} : { from }) };
     const { status, text } = await this.#ask('POST', '/storeraw', body);
     if (status === 404 && from !== undefined) {
-      throw invalidParams('privateFrom: the transaction manager has no such key', {
+      throw invalidParams('privateFrom: Tessera does not have this key', {
         field: 'privateFrom',
-        action: 'Use a public key of your own transaction manager, or leave privateFrom out.',
+        action: 'Use a public key of your own Tessera, or omit privateFrom.',
       });
     }
-    if (status !== 200 && status !== 201) throw privacyUnavailable(new Error(`/storeraw answered ${status}`));
+    if (status !== 200 && status !== 201) throw privacyUnavailable(new Error(`/storeraw returned HTTP ${status}`));
     const digest = Buffer.from(keyOf(text), 'base64');
-    if (digest.length !== DIGEST_BYTES) throw privacyUnavailable(new Error(`a digest of ${digest.length} bytes`));
+    if (digest.length !== DIGEST_BYTES)
+      throw privacyUnavailable(new Error(`unexpected digest length of ${digest.length} bytes`));
     return { digest: `0x${digest.toString('hex')}`, manager: this.name };
   }
 
   async holds({ digest }: StoredPayload, payload: Uint8Array): Promise<boolean> {
     const { status, text } = await this.#transaction(digest, true);
     if (status === 404) return false;
-    if (status !== 200) throw privacyUnavailable(new Error(`/transaction answered ${status}`));
+    if (status !== 200) throw privacyUnavailable(new Error(`/transaction returned HTTP ${status}`));
     const kept = Buffer.from((JSON.parse(text) as { payload: string }).payload, 'base64');
     return kept.length === payload.length && timingSafeEqual(kept, payload);
   }
@@ -98,7 +99,7 @@ export class TesseraClient implements PayloadKeeper {
       this.#transaction(digest, false),
     ]);
     for (const { status } of [stored, distributed]) {
-      if (status !== 200 && status !== 404) throw privacyUnavailable(new Error(`/transaction answered ${status}`));
+      if (status !== 200 && status !== 404) throw privacyUnavailable(new Error(`/transaction returned HTTP ${status}`));
     }
     return { stored: stored.status === 200, distributed: distributed.status === 200 };
   }
@@ -134,5 +135,5 @@ function keyOf(text: string): string {
   } catch {
     // falls through
   }
-  throw privacyUnavailable(new Error('/storeraw answered something else'));
+  throw privacyUnavailable(new Error('/storeraw returned an invalid response'));
 }

@@ -4,11 +4,11 @@ import { codes, RpcError } from './rpc-error.ts';
 export const upstreamUnavailable = (cause: unknown) =>
   new RpcError(
     codes.internal,
-    'the node does not answer',
+    'the node is unavailable',
     {
       reason: 'node_unavailable',
       retryable: true,
-      action: 'Retry. If it lasts, see the conditions of the QuorumNode (kubectl describe quorumnode).',
+      action: 'Retry. If the error persists, check the conditions of the QuorumNode (kubectl describe quorumnode).',
     },
     { httpStatus: 502, cause },
   );
@@ -17,11 +17,11 @@ export const upstreamUnavailable = (cause: unknown) =>
 export const privateStateUnavailable = (tessera: string, cause: unknown) =>
   new RpcError(
     codes.internal,
-    `this request depends on private state, and no up-to-date node that uses TesseraNode ${tessera} answers`,
+    `this request depends on private state, and no up-to-date node that uses TesseraNode ${tessera} is available`,
     {
       reason: 'private_state_unavailable',
       retryable: true,
-      action: `Retry. If it lasts, check the QuorumNodes whose spec.tesseraRef is ${tessera} (kubectl describe quorumnode).`,
+      action: `Retry. If the error persists, check the QuorumNodes whose spec.tesseraRef is ${tessera} (kubectl describe quorumnode).`,
     },
     { httpStatus: 503, cause },
   );
@@ -30,12 +30,12 @@ export const privateStateUnavailable = (tessera: string, cause: unknown) =>
 export const privateStatesDiffer = (tesseras: readonly string[]) =>
   new RpcError(
     codes.internal,
-    `this request depends on private state, and the organization has several (TesseraNodes ${tesseras.join(', ')})`,
+    `this request depends on private state, and the organization has several private states (TesseraNodes ${tesseras.join(', ')})`,
     {
       reason: 'private_state_ambiguous',
       retryable: true,
       action:
-        'Send it to the gateway of a node whose Tessera is a party. If all are parties, retry: they may be at different blocks.',
+        'Send the request to the gateway of a node whose Tessera is a party. If all are parties, retry, because the nodes may be at different blocks.',
     },
     { httpStatus: 503 },
   );
@@ -44,27 +44,27 @@ export const privateStatesDiffer = (tesseras: readonly string[]) =>
 export const tooLargeForNode = () =>
   new RpcError(
     codes.invalidRequest,
-    'oversized data: the node takes no request that is as large as this',
+    "oversized data: the request exceeds the node's size limit",
     { reason: 'too_large', action: 'Send smaller batches, or a smaller transaction.' },
     { httpStatus: 413 },
   );
 
 /** Not 413: another door would take that for a request that is too large. */
 export const answerTooLarge = (limit: number) =>
-  new RpcError(codes.limit, `the node's answer is too large: the limit is ${limit} bytes`, {
+  new RpcError(codes.limit, `the node's response is too large: the limit is ${limit} bytes`, {
     reason: 'answer_too_large',
     limit,
-    action: 'Ask for less at a time: fewer blocks, or smaller batches.',
+    action: 'Request fewer blocks, or send smaller batches.',
   });
 
 export const databaseUnavailable = (cause: unknown) =>
   new RpcError(
     codes.internal,
-    "the signer's database does not answer; nothing was sent and no nonce was used",
+    "the signer's database is unavailable; nothing was sent and no nonce was used",
     {
       reason: 'database_unavailable',
       retryable: true,
-      action: 'Retry. If it lasts, see the conditions of the HsmSigner (kubectl describe hsmsigner).',
+      action: 'Retry. If the error persists, check the conditions of the HsmSigner (kubectl describe hsmsigner).',
     },
     { httpStatus: 503, cause },
   );
@@ -77,7 +77,7 @@ export const auditUnavailable = (cause: unknown) =>
       reason: 'audit_unavailable',
       retryable: true,
       action:
-        'Retry. If it lasts, look at the log of the container "door" and at the database: is there room on its disk?',
+        'Retry. If the error persists, check the gateway\'s log (container "door") and the free disk space of the database.',
     },
     { httpStatus: 503, cause },
   );
@@ -94,11 +94,11 @@ export const databaseError = (error: unknown): RpcError => {
 export const outcomeUnknown = (transactionId: string, cause: unknown) =>
   new RpcError(
     codes.server,
-    'the database was lost while the transaction was being stored: it may or may not be sent',
+    'the database connection was lost while the transaction was being stored, so it may or may not be sent',
     {
       reason: 'outcome_unknown',
       transactionId,
-      action: 'Repeat the request with the same Idempotency-Key; without one, look at the nonce of the account first.',
+      action: "Repeat the request with the same Idempotency-Key. If you sent no key, check the account's nonce first.",
     },
     { cause },
   );
@@ -107,24 +107,24 @@ export const outcomeUnknown = (transactionId: string, cause: unknown) =>
 export const earlierNotSettled = (transactionId: string, hash: string) =>
   new RpcError(
     codes.server,
-    `the first transaction of this Idempotency-Key, ${hash}, was given up, and a node may still have it; no second one was sent`,
+    `the first transaction with this Idempotency-Key, ${hash}, was abandoned, but a node may still have it; no second transaction was sent`,
     {
       reason: 'outcome_unknown',
       transactionId,
       hash,
-      action: 'Repeat the request with the same Idempotency-Key in some seconds.',
+      action: 'Repeat the request with the same Idempotency-Key in a few seconds.',
     },
   );
 
 export const hsmUnavailable = (code: string, retryable: boolean, cause: unknown) =>
   new RpcError(
     codes.internal,
-    `the HSM did not sign (${code}); nothing was sent and no nonce was used`,
+    `the HSM failed to sign (${code}); nothing was sent and no nonce was used`,
     {
       reason: 'hsm_unavailable',
       hsmCode: code,
       retryable,
-      action: `${retryable ? 'Retry. If it lasts, see' : 'See'} the conditions of the HsmSigner (kubectl describe hsmsigner).`,
+      action: `${retryable ? 'Retry. If the error persists, check' : 'Check'} the conditions of the HsmSigner (kubectl describe hsmsigner).`,
     },
     { httpStatus: 503, cause },
   );
@@ -132,11 +132,11 @@ export const hsmUnavailable = (code: string, retryable: boolean, cause: unknown)
 export const privacyUnavailable = (cause: unknown) =>
   new RpcError(
     codes.internal,
-    'the transaction manager does not answer; nothing was sent and no nonce was used',
+    'Tessera is unavailable; nothing was sent and no nonce was used',
     {
       reason: 'privacy_unavailable',
       retryable: true,
-      action: 'Retry. If it lasts, see the conditions of the TesseraNode (kubectl describe tesseranode).',
+      action: 'Retry. If the error persists, check the conditions of the TesseraNode (kubectl describe tesseranode).',
     },
     { httpStatus: 503, cause },
   );
@@ -148,12 +148,12 @@ export const privacyUnavailable = (cause: unknown) =>
 export const repetitionNotCompared = (hash: string, cause: unknown) =>
   new RpcError(
     codes.internal,
-    `the transaction manager does not answer, so this request could not be compared with the first one of its Idempotency-Key; that one is transaction ${hash}, and no second one was sent`,
+    `Tessera is unavailable, so this request could not be compared with transaction ${hash}, which has the same Idempotency-Key; no second transaction was sent`,
     {
       reason: 'privacy_unavailable',
       hash,
       retryable: true,
-      action: 'Look at that transaction, or retry with the same Idempotency-Key to get its result again.',
+      action: 'Check that transaction, or retry with the same Idempotency-Key to get its result again.',
     },
     { httpStatus: 503, cause },
   );
@@ -161,8 +161,12 @@ export const repetitionNotCompared = (hash: string, cause: unknown) =>
 export const internalError = (cause: unknown) =>
   new RpcError(
     codes.internal,
-    'internal error of the door',
-    { reason: 'internal', retryable: true, action: 'Retry. If it lasts, look at the log of the container "door".' },
+    'internal gateway error',
+    {
+      reason: 'internal',
+      retryable: true,
+      action: 'Retry. If the error persists, check the gateway\'s log (container "door").',
+    },
     { httpStatus: 500, cause },
   );
 

@@ -14,13 +14,13 @@ export const tooManyFilters = (whose: 'user' | 'gateway', limit: string) =>
     reason: 'too_many_filters',
     retryable: true,
     action:
-      'Remove filters with eth_uninstallFilter, or combine them. A filter that is not polled for 5 minutes makes room for a new one.',
+      'Remove filters with eth_uninstallFilter, or combine them. A filter that is not polled for 5 minutes can be evicted by a new one.',
   });
 
 export const tracingDisabled = () =>
   new RpcError(
     codes.methodNotFound,
-    'the method debug_traceTransaction is not available at this door: tracing is not enabled',
+    'the method debug_traceTransaction is not available at this gateway: tracing is not enabled',
     {
       reason: 'method_not_exposed',
       method: 'debug_traceTransaction',
@@ -30,9 +30,9 @@ export const tracingDisabled = () =>
   );
 
 export const traceOfPrivate = () =>
-  new RpcError(codes.invalidParams, 'private transactions are not traced: a trace would show the payload', {
+  new RpcError(codes.invalidParams, 'private transactions are not traced because a trace would reveal the payload', {
     reason: 'private_refused',
-    action: 'Read its outcome with eth_getTransactionReceipt.',
+    action: "Get the transaction's outcome with eth_getTransactionReceipt.",
   });
 
 /** @param what for example "has more than 100000 steps" */

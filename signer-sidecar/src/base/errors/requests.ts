@@ -17,7 +17,7 @@ export const badToken = (why: string, action: string) =>
 export const keyPending = () =>
   new RpcError(
     codes.limit,
-    "the token's key is not known yet, and too many requests wait for new keys",
+    "the token's signing key is not known yet, and too many requests are waiting for new keys",
     { reason: 'key_pending', retryable: true, action: 'Retry after a second with the same token.' },
     { httpStatus: 503 },
   );
@@ -29,11 +29,11 @@ export const badTicket = (why: string, action: string) =>
 export const ticketReads = (method: string) =>
   new RpcError(
     codes.access,
-    `access denied: this WebSocket was opened by a ticket, which is for reading alone, and not for ${method}`,
+    `access denied: this WebSocket was opened with a read-only ticket, which does not allow ${method}`,
     {
       reason: 'ticket_reads',
       method,
-      action: 'Send it over HTTP, with the headers Authorization and, to sign, Quorum-Session.',
+      action: 'Send the request over HTTP with the Authorization header. To sign, also send the Quorum-Session header.',
     },
     { httpStatus: 403 },
   );
@@ -45,7 +45,8 @@ export const tooManyTickets = (limit: number) =>
     {
       reason: 'too_many_tickets',
       retryable: true,
-      action: 'Use one for many connections, wait until some end, or end all with DELETE /v1/websocket-tickets.',
+      action:
+        'Reuse one ticket for several connections, wait for a ticket to expire, or revoke all your tickets with DELETE /v1/websocket-tickets.',
     },
     { httpStatus: 429 },
   );
@@ -54,12 +55,15 @@ export const badCertificate = (why: string) =>
   new RpcError(
     codes.access,
     `client certificate not accepted: ${why}`,
-    { reason: 'invalid_certificate', action: "Use a valid certificate of this organization's CA, or a token instead." },
+    {
+      reason: 'invalid_certificate',
+      action: "Use a valid certificate issued by this organization's CA, or use an access token.",
+    },
     { httpStatus: 401 },
   );
 
 export const GROUPS_OMITTED =
-  'The issuer left your groups out of the token because there are too many. Have it include only the groups assigned to the application, or use roles.';
+  'The issuer omitted your groups from the token because there are too many. Configure the issuer to include only the groups assigned to the application, or use roles.';
 
 export const accessDenied = (method: string, scope: string, user: { groupsOmitted?: true } = {}) =>
   new RpcError(
@@ -71,7 +75,7 @@ export const accessDenied = (method: string, scope: string, user: { groupsOmitte
       scope,
       action: user.groupsOmitted
         ? GROUPS_OMITTED
-        : `Ask your token issuer for the scope ${scope}, or an administrator to add it to the grants of the issuer.`,
+        : `Request the scope ${scope} from your token issuer, or ask an administrator to add it to the issuer's grants.`,
     },
     { httpStatus: 403 },
   );
@@ -90,7 +94,7 @@ export const parseError = (why: string) =>
   new RpcError(
     codes.parse,
     `parse error: ${why}`,
-    { reason: 'parse_error', action: 'Send one JSON-RPC 2.0 request, or an array of them, as JSON in UTF-8.' },
+    { reason: 'parse_error', action: 'Send one JSON-RPC 2.0 request or an array of requests, as UTF-8 JSON.' },
     { httpStatus: 400 },
   );
 
@@ -100,7 +104,7 @@ export const invalidRequest = (why: string) =>
     `invalid request: ${why}`,
     {
       reason: 'invalid_request',
-      action: 'Send {"jsonrpc":"2.0","id":1,"method":"…","params":[…]}; each request needs an id.',
+      action: 'Send {"jsonrpc":"2.0","id":1,"method":"…","params":[…]}. Each request needs an id.',
     },
     { httpStatus: 400 },
   );
@@ -109,7 +113,11 @@ export const bodyTooLarge = (limit: number) =>
   new RpcError(
     codes.invalidRequest,
     `request too large: the limit is ${limit} bytes`,
-    { reason: 'too_large', limit, action: 'Send smaller batches, or raise spec.rpc.limits.maxBodyBytes of the node.' },
+    {
+      reason: 'too_large',
+      limit,
+      action: 'Send smaller batches, or raise spec.rpc.limits.maxBodyBytes of the QuorumNode.',
+    },
     { httpStatus: 413 },
   );
 
@@ -120,7 +128,7 @@ export const batchTooLarge = (count: number, limit: number) =>
     {
       reason: 'batch_too_large',
       limit,
-      action: 'Send smaller batches, or raise spec.rpc.limits.maxBatch of the node.',
+      action: 'Send smaller batches, or raise spec.rpc.limits.maxBatch of the QuorumNode.',
     },
     { httpStatus: 413 },
   );
@@ -129,7 +137,7 @@ export const unsupportedMedia = (what: string) =>
   new RpcError(
     codes.invalidRequest,
     `unsupported ${what}`,
-    { reason: 'media_type', action: 'Send the body as application/json, not compressed.' },
+    { reason: 'media_type', action: 'Send the body as uncompressed application/json.' },
     { httpStatus: 415 },
   );
 
@@ -137,11 +145,11 @@ export const unsupportedMedia = (what: string) =>
 export const wrongHttp = (status: 404 | 405, allow = 'POST') =>
   new RpcError(
     codes.invalidRequest,
-    status === 404 ? 'no such path' : 'no such HTTP method here',
+    status === 404 ? 'no such path' : 'HTTP method not allowed for this path',
     {
       reason: 'http',
       ...(status === 405 ? { allow } : {}),
-      action: 'JSON-RPC is POST or a WebSocket at / or /geth; REST is under /v1 (see /v1/openapi.json).',
+      action: 'For JSON-RPC, use POST or a WebSocket at / or /geth. The REST API is under /v1 (see /v1/openapi.json).',
     },
     { httpStatus: status },
   );
@@ -152,9 +160,9 @@ export const malformedHttp = (code: string | undefined) => {
     code === 'HPE_HEADER_OVERFLOW'
       ? [431, 'the headers are too large']
       : code === 'ERR_HTTP_REQUEST_TIMEOUT'
-        ? [408, 'it did not come in time']
-        : [400, 'it is no HTTP request'];
-  const action = 'Send HTTP/1.1 with a Content-Length or chunks, and headers of at most 48 KiB.';
+        ? [408, 'the request was not received in time']
+        : [400, 'malformed HTTP'];
+  const action = 'Send HTTP/1.1 with a Content-Length or chunked encoding, and at most 48 KiB of headers.';
   return new RpcError(
     codes.invalidRequest,
     `invalid request: ${why}`,
@@ -170,7 +178,7 @@ export const invalidParams = (message: string, data: { action: string; [more: st
 // --- what is not offered
 
 export const methodNotExposed = (method: string, why: string, action: string) =>
-  new RpcError(codes.methodNotFound, `the method ${method} is not available at this door: ${why}`, {
+  new RpcError(codes.methodNotFound, `the method ${method} is not available at this gateway: ${why}`, {
     reason: 'method_not_exposed',
     method,
     action,
@@ -182,10 +190,10 @@ export const privateRefused = (message: string, action: string) =>
 
 /** Nobody in the organization has a transaction manager that is at hand. */
 export const privateNotAvailable = () =>
-  new RpcError(codes.invalidParams, "this organization's doors have no transaction manager", {
+  new RpcError(codes.invalidParams, "no Tessera is configured for this organization's gateways", {
     reason: 'private_not_available',
     action:
-      'Remove privateFor, privateFrom, mandatoryFor and privacyFlag, or give a node of the organization a TesseraNode ' +
+      "Remove privateFor, privateFrom, mandatoryFor and privacyFlag, or attach a TesseraNode to one of the organization's QuorumNodes " +
       '(spec.tesseraRef).',
   });
 
@@ -212,7 +220,8 @@ export const policiesNotLoaded = () =>
     {
       reason: 'policies_not_loaded',
       retryable: true,
-      action: 'Retry. If it lasts, see the condition PoliciesLoaded of the HsmSigner (kubectl describe hsmsigner).',
+      action:
+        'Retry. If the error persists, check the PoliciesLoaded condition of the HsmSigner (kubectl describe hsmsigner).',
     },
     { httpStatus: 503 },
   );
@@ -229,8 +238,8 @@ export const rateLimited = (retryAfterSeconds: number, who: 'subject' | 'address
       retryAfterSeconds,
       action:
         who === 'subject'
-          ? 'Wait, then retry; or raise spec.rpc.limits of the node.'
-          : 'Too many requests from this address without a valid token. Wait, then send a valid token.',
+          ? 'Wait and retry, or raise spec.rpc.limits of the QuorumNode.'
+          : 'This address sent too many requests without a valid token. Wait, then send a valid token.',
     },
     { httpStatus: 429 },
   );
@@ -247,19 +256,23 @@ export const overloaded = (limit: number) =>
 export const overShare = (what: 'requests in flight' | 'WebSockets', limit: number) =>
   new RpcError(
     codes.limit,
-    `too many ${what} of yours: others need some of the ${limit}, too`,
-    { reason: 'over_share', retryable: true, action: 'Let some of yours end, then retry.' },
+    `too many ${what} for this user: the limit of ${limit} is shared with other users`,
+    {
+      reason: 'over_share',
+      retryable: true,
+      action: 'Wait for some of your requests to finish, or close some of your WebSockets, then retry.',
+    },
     { httpStatus: 429 },
   );
 
 export const draining = () =>
   new RpcError(
     codes.limit,
-    'this door is shutting down',
+    'this gateway is shutting down',
     {
       reason: 'draining',
       retryable: true,
-      action: 'Retry; the Service leads to another door or to this one restarted.',
+      action: 'Retry. The Service routes the request to another gateway, or to this one after it restarts.',
     },
     { httpStatus: 503 },
   );

@@ -4,10 +4,11 @@ import { codes, RpcError } from './rpc-error.ts';
 export const keyOpeningRefused = (why: string) =>
   new RpcError(
     codes.access,
-    `the key is not opened: ${why}`,
+    `key decryption denied: ${why}`,
     {
       reason: 'key_refused',
-      action: 'A key is opened for the TesseraNode that it was sealed for, by the certificate of that TesseraNode.',
+      action:
+        'Only the TesseraNode that a key was sealed for can have it decrypted. Use the client certificate of that TesseraNode.',
     },
     { httpStatus: 403 },
   );
@@ -16,10 +17,11 @@ export const keyOpeningRefused = (why: string) =>
 export const keyNotOpened = (cause: unknown) =>
   new RpcError(
     codes.invalidParams,
-    'the sealed key does not open with this token',
+    'this HSM token cannot decrypt the sealed key',
     {
       reason: 'key_not_opened',
-      action: 'Restore the Secret with the sealed key, or the token, from the backup of the same time.',
+      action:
+        'Restore the Secret that contains the sealed key, or the HSM token, so that both come from the same backup.',
     },
     { httpStatus: 422, cause },
   );
@@ -27,12 +29,12 @@ export const keyNotOpened = (cause: unknown) =>
 export const openingLimited = (retryAfterSeconds: number) =>
   new RpcError(
     codes.limit,
-    'too many keys were asked for',
+    'too many key decryption requests',
     {
       reason: 'rate_limited',
       retryable: true,
       retryAfterSeconds,
-      action: 'Wait, then retry; a transaction manager that starts again and again says why in its log.',
+      action: 'Wait and retry. If Tessera keeps restarting, check its log for the cause.',
     },
     { httpStatus: 429 },
   );
@@ -40,12 +42,13 @@ export const openingLimited = (retryAfterSeconds: number) =>
 export const keyOpeningUnavailable = (code: string, cause: unknown) =>
   new RpcError(
     codes.internal,
-    `the HSM does not open keys now (${code})`,
+    `the HSM cannot decrypt keys now (${code})`,
     {
       reason: 'hsm_unavailable',
       hsmCode: code,
       retryable: true,
-      action: 'Retry, at another door of the signer, too. If it lasts, see the conditions of the HsmSigner.',
+      action:
+        'Retry, or use another gateway of the signer. If the error persists, check the conditions of the HsmSigner.',
     },
     { httpStatus: 503, cause },
   );

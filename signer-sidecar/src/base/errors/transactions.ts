@@ -9,7 +9,7 @@ export const insufficientFunds = (found: { balance: bigint; onTheWay: bigint; wa
   const unit = token === '' ? 'wei' : `base units of ${token}`;
   return new RpcError(
     codes.server,
-    `insufficient funds: the account has ${balance} ${unit}, ${onTheWay} of them on their way, and ${wanted} are needed`,
+    `insufficient funds: the account has ${balance} ${unit}, of which pending transactions spend ${onTheWay}, and ${wanted} are needed`,
     {
       reason: 'insufficient_funds',
       balance: String(balance),
@@ -27,7 +27,7 @@ export const noSuchTransaction = () =>
   new RpcError(
     codes.invalidParams,
     'no such transaction',
-    { reason: 'not_found', action: 'Take the id from the answer to your transfer, or from GET /v1/transactions.' },
+    { reason: 'not_found', action: 'Use the id from the response to your transfer, or from GET /v1/transactions.' },
     { httpStatus: 404 },
   );
 
@@ -35,8 +35,8 @@ export const noSuchTransaction = () =>
 export const wouldRevert = (why: string, revert: object) =>
   new RpcError(
     codes.server,
-    `the contract refuses this: ${why}`,
-    { reason: 'would_revert', revert, action: 'See the reason. Nothing was signed and no nonce was used.' },
+    `the contract would revert: ${why}`,
+    { reason: 'would_revert', revert, action: 'Check the revert reason. Nothing was signed and no nonce was used.' },
     { httpStatus: 422 },
   );
 
@@ -44,11 +44,11 @@ export const wouldRevert = (why: string, revert: object) =>
 export const reverted = (why: string, data: object) =>
   new RpcError(
     codes.server,
-    `the transaction is in a block, and the contract undid it: ${why}`,
+    `the transaction was mined, but the contract reverted it: ${why}`,
     {
       reason: 'reverted',
       ...data,
-      action: 'See the reason. Nothing was moved; a repetition needs a new Idempotency-Key.',
+      action: 'Check the revert reason. Nothing was transferred. To try again, use a new Idempotency-Key.',
     },
     { httpStatus: 422 },
   );
@@ -57,16 +57,20 @@ export const reverted = (why: string, data: object) =>
 export const notMoved = (data: object) =>
   new RpcError(
     codes.server,
-    'the transaction is in a block, but the token moved nothing from the account',
-    { reason: 'not_moved', ...data, action: 'Is this an ERC-20 token? Look at the transaction and its contract.' },
+    'the transaction was mined, but no tokens were transferred from the account',
+    {
+      reason: 'not_moved',
+      ...data,
+      action: 'Inspect the transaction, and check that the contract is an ERC-20 token.',
+    },
     { httpStatus: 422 },
   );
 
 export const notAToken = (token: string, what: string) =>
   new RpcError(
     codes.invalidParams,
-    `token: ${token} does not answer ${what} as an ERC-20 token does`,
-    { reason: 'not_a_token', field: 'token', action: 'Give the address of the token contract on this chain.' },
+    `token: ${token} did not return a valid ERC-20 result for ${what}`,
+    { reason: 'not_a_token', field: 'token', action: 'Set token to the address of the token contract on this chain.' },
     { httpStatus: 422 },
   );
 
@@ -78,12 +82,12 @@ export const transactionRejected = (message: string, action: string) =>
 
 /** Nodes refused it for a minute. Until its nonce is used, one that hangs may bring it to the chain: sent anew it could be there twice. */
 export const givenUp = (transactionId: string, hash: string, why: string) =>
-  new RpcError(codes.server, `the transaction ${hash} was given up (${why}), and a node may still have it`, {
+  new RpcError(codes.server, `the transaction ${hash} was abandoned (${why}), but a node may still have it`, {
     reason: 'outcome_unknown',
     transactionId,
     hash,
     action:
-      'Repeat the request with the same Idempotency-Key in some seconds; without one, look at the nonce of the account first.',
+      "Repeat the request with the same Idempotency-Key in a few seconds. If you sent no key, check the account's nonce first.",
   });
 
 /**
@@ -93,12 +97,12 @@ export const givenUp = (transactionId: string, hash: string, why: string) =>
 export const recipientUnavailable = (words: string) =>
   new RpcError(
     codes.server,
-    `the payload did not reach every recipient (${words.trim()}); nothing was sent and the nonce was given back`,
+    `the payload did not reach every recipient (${words.trim()}); nothing was sent and the nonce was released`,
     {
       reason: 'recipient_unavailable',
       retryable: true,
       action:
-        'Retry when the recipient is back: see the condition PeersReachable of your TesseraNode. If its key is wrong, correct privateFor.',
+        "Check the PeersReachable condition of your TesseraNode, and retry when the recipient is reachable. If the recipient's key is wrong, correct privateFor.",
     },
   );
 
@@ -110,7 +114,7 @@ export const privacyEnhancementsDisabled = (words: string) =>
   );
 
 export const idempotencyConflict = () =>
-  new RpcError(codes.invalidParams, 'this Idempotency-Key was used with another request', {
+  new RpcError(codes.invalidParams, 'this Idempotency-Key was already used for a different request', {
     reason: 'idempotency_conflict',
-    action: 'Use a new key for a new transaction; repeat a request unchanged to get its result again.',
+    action: 'Use a new key for a new transaction. To get an earlier result again, repeat that request unchanged.',
   });

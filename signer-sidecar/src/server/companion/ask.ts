@@ -92,7 +92,7 @@ async function send(
  */
 export function endAfter(silenceMs: number, call: ClientRequest, reject: (reason: Error) => void): void {
   const timer = setTimeout(() => {
-    reject(new Error('its answer does not end'));
+    reject(new Error('the response did not finish in time'));
     call.destroy();
   }, silenceMs * TIMES_AS_LONG);
   call.on('close', () => clearTimeout(timer));
@@ -107,14 +107,14 @@ function answerTo(call: ClientRequest, { body, timeoutMs = TIMEOUT_MS }: Questio
         let text = '';
         for await (const chunk of response) {
           text += chunk;
-          if (text.length > MAX_BODY) throw new Error('its answer is too long');
+          if (text.length > MAX_BODY) throw new Error('the response is too large');
         }
         resolve({ status: response.statusCode ?? 0, text, ...(raw === undefined ? {} : { certificate: raw }) });
       } catch (error) {
         reject(error);
       }
     });
-    call.on('timeout', () => call.destroy(new Error('it does not answer')));
+    call.on('timeout', () => call.destroy(new Error('the request timed out')));
     call.on('error', reject);
     call.end(body);
   });

@@ -50,7 +50,7 @@ describe('metrics', () => {
       "# HELP tessera_third_party_get_up_check_request_count_total As reported by Tessera's third-party server.",
       '# TYPE tessera_third_party_get_up_check_request_count_total counter',
       `tessera_third_party_get_up_check_request_count_total${suffix} 7`,
-      '# HELP tessera_metrics_lines_dropped Lines of Tessera that are not metrics.',
+      "# HELP tessera_metrics_lines_dropped Lines in Tessera's metrics output that were dropped because they are not valid metrics.",
       '# TYPE tessera_metrics_lines_dropped gauge',
       `tessera_metrics_lines_dropped${suffix} 1`,
       '',
@@ -211,7 +211,7 @@ describe('the listeners', () => {
       () => {
         database = [500, 'Internal Server Error'];
       },
-      { database: { state: 'unreachable', message: 'it answered 500: Internal Server Error' } },
+      { database: { state: 'unreachable', message: 'Tessera returned HTTP 500: Internal Server Error' } },
     ],
     [
       'a key',

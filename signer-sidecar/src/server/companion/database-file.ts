@@ -29,7 +29,7 @@ export async function databaseFile(directory: string): Promise<DatabaseFile | un
   const until = Date.now() + PATIENCE_MS;
   let before = await stat(path, { bigint: true });
   while (Date.now() - Number(before.mtimeMs) < QUIET_MS) {
-    if (Date.now() > until) throw new Error(`${name} is written to all the time`);
+    if (Date.now() > until) throw new Error(`${name} is being modified continuously`);
     await sleep(QUIET_MS / 2);
     before = await stat(path, { bigint: true });
   }
@@ -51,7 +51,7 @@ async function* pieces(path: string, before: Version, size: number): AsyncGenera
       const { bytesRead } = await file.read(piece, 0, piece.length, at);
       const now = await stat(path, { bigint: true });
       const same = now.ino === before.ino && now.size === before.size && now.mtimeNs === before.mtimeNs;
-      if (!same || bytesRead < piece.length) throw new Error('the database was written to while it was read');
+      if (!same || bytesRead < piece.length) throw new Error('the database was modified while it was being read');
       yield piece;
     }
   } finally {

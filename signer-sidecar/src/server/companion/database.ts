@@ -7,13 +7,13 @@ const MOMENT_MS = 1_000;
 const SILENT_MS = 10_000;
 const SILENT = {
   state: 'unreachable',
-  message: `the manager has waited for its database for more than ${SILENT_MS / 1_000} seconds`,
+  message: `Tessera has been waiting for its database for more than ${SILENT_MS / 1_000} seconds`,
 } as const;
 
 export class DatabaseLook {
   readonly #ask: (publicKey: string) => Promise<DatabaseState>;
   #asked: { readonly at: number; readonly answer: Promise<DatabaseState> } | undefined;
-  #last: DatabaseState = { state: 'unknown', message: 'it has not answered yet' };
+  #last: DatabaseState = { state: 'unknown', message: 'Tessera has not responded yet' };
 
   constructor(ask: (publicKey: string) => Promise<DatabaseState>) {
     this.#ask = ask;

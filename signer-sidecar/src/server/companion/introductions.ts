@@ -63,7 +63,10 @@ export class Introductions {
         if (refusal === undefined) this.#refusals.delete(peer.name);
         else this.#refusals.set(peer.name, refusal);
         const event = refusal === undefined ? 'tessera_known' : 'tessera_unknown';
-        log.info({ event, member: peer.name, ...(refusal ? { error: refusal } : {}) }, 'transaction manager');
+        log.info(
+          { event, member: peer.name, ...(refusal ? { error: refusal } : {}) },
+          'registration with a Tessera peer changed',
+        );
       }),
     );
     return true;

@@ -39,13 +39,25 @@ export function tesseraMetrics(text: string, labels: MetricLabels): string {
       samples.at(-1)!,
     );
   }
-  lines.push(...gauge('tessera_metrics_lines_dropped', 'Lines of Tessera that are not metrics.', suffix, dropped));
+  lines.push(
+    ...gauge(
+      'tessera_metrics_lines_dropped',
+      "Lines in Tessera's metrics output that were dropped because they are not valid metrics.",
+      suffix,
+      dropped,
+    ),
+  );
   return `${lines.join('\n')}\n`;
 }
 
 /** `quorum_tessera_up` and nothing else, for when Tessera does not answer. */
 export function upMetric(up: boolean, labels: MetricLabels): string {
-  const lines = gauge('quorum_tessera_up', 'Whether Tessera answered on loopback.', labelText(labels), up ? 1 : 0);
+  const lines = gauge(
+    'quorum_tessera_up',
+    'Whether Tessera responded on the loopback interface.',
+    labelText(labels),
+    up ? 1 : 0,
+  );
   return `${lines.join('\n')}\n`;
 }
 
@@ -55,10 +67,10 @@ export function stateMetrics(
   labels: MetricLabels,
 ): string {
   const suffix = labelText(labels);
-  const help = 'Whether it answers, has its keys and reaches its database.';
+  const help = 'Whether Tessera responds, has its keys and reaches its database.';
   const lines = gauge('quorum_tessera_ready', help, suffix, ready ? 1 : 0);
   if (database !== 'unknown') {
-    const reaches = 'Whether its database answers Tessera and takes payloads.';
+    const reaches = "Whether Tessera's database is reachable and accepts payloads.";
     lines.push(...gauge('quorum_tessera_database_up', reaches, suffix, database === 'reachable' ? 1 : 0));
   }
   return `${lines.join('\n')}\n`;

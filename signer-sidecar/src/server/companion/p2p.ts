@@ -41,7 +41,7 @@ export class P2p {
     };
     const body = encodePartyInfo(other);
     const { status, text } = await this.#ask('/partyinfo', { body, headers, timeoutMs: INTRODUCTION_TIMEOUT_MS });
-    if (status !== 200) throw new Error(`it answered ${status}: ${text.slice(0, 300)}`);
+    if (status !== 200) throw new Error(`Tessera returned HTTP ${status}: ${text.slice(0, 300)}`);
   }
 
   /**
@@ -56,7 +56,7 @@ export class P2p {
       // a path that is not there is no answer of the database
       if (status === 404 && /hash/i.test(text)) return { state: 'reachable' };
       // a number that differs each time would be news each time
-      const message = `it answered ${status}: ${text.slice(0, 300).replace(/ after \d+ms/, '')}`;
+      const message = `Tessera returned HTTP ${status}: ${text.slice(0, 300).replace(/ after \d+ms/, '')}`;
       return status >= 500 ? { state: 'unreachable', message } : { state: 'unknown', message };
     } catch (error) {
       return { state: 'unknown', message: (error as Error).message };

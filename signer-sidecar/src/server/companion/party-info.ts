@@ -12,7 +12,7 @@ export interface PartyInfo {
 /** `GET /partyinfo`. @throws Error when it does not answer as Tessera does */
 export async function readPartyInfo(ask: Ask): Promise<PartyInfo> {
   const { status, text } = await ask('/partyinfo');
-  if (status !== 200) throw new Error(`it answered ${status}`);
+  if (status !== 200) throw new Error(`Tessera returned HTTP ${status}`);
   const {
     url,
     peers = [],

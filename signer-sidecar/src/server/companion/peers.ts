@@ -45,9 +45,7 @@ export class TesseraPeers {
   start(everyMs = 10_000): void {
     const turn = () =>
       this.look()
-        .catch((error: unknown) =>
-          this.#parts.log.debug({ err: error }, 'peers of the transaction manager cannot be looked at'),
-        )
+        .catch((error: unknown) => this.#parts.log.debug({ err: error }, "cannot check Tessera's peers"))
         .finally(() => {
           if (!this.#stopped) this.#timer = setTimeout(turn, everyMs).unref();
         });
@@ -88,7 +86,10 @@ export class TesseraPeers {
     if (told === undefined || told === peer.up) return;
     peer.up = told;
     const event = told ? 'tessera_up' : 'tessera_down';
-    this.#parts.log.info({ event, subject: url, member: name, ...(told ? {} : { error }) }, 'transaction manager');
+    this.#parts.log.info(
+      { event, subject: url, member: name, ...(told ? {} : { error }) },
+      'Tessera peer reachability changed',
+    );
   }
 
   /** Asks for what says nothing, over mutual TLS: that it is answered shows that either end takes the other's certificate. */
@@ -109,7 +110,7 @@ export class TesseraPeers {
           response.resume();
           response.on('error', reject);
           if (response.statusCode === 200) resolve();
-          else reject(new Error(`it answered ${response.statusCode}`));
+          else reject(new Error(`the peer returned HTTP ${response.statusCode}`));
         },
       );
       endAfter(TIMEOUT_MS, call, reject);
@@ -119,7 +120,7 @@ export class TesseraPeers {
           if (raw) peer.expiresAt = new Date(new X509Certificate(raw).validTo).toISOString();
         }),
       );
-      call.on('timeout', () => call.destroy(new Error('it does not answer')));
+      call.on('timeout', () => call.destroy(new Error('the request timed out')));
       call.on('error', reject);
       call.end();
     });
@@ -150,7 +151,7 @@ export class TesseraPeers {
     });
     if (lines.length === 0) return '';
     const head = [
-      '# HELP quorum_tessera_peer_up Whether another transaction manager can be reached.',
+      '# HELP quorum_tessera_peer_up Whether a Tessera peer is reachable.',
       '# TYPE quorum_tessera_peer_up gauge',
     ];
     return `${[...head, ...lines].join('\n')}\n`;

@@ -102,7 +102,7 @@ export async function startCompanion(config: CompanionConfig, log: Logger): Prom
   const watcher = new TlsWatcher(config.tls, files, reload, log);
   await Promise.all([listen(ops, config.listen.ops), listen(probes, config.listen.probes)]);
   peers.start();
-  log.info({ ops: config.listen.ops.port, probes: config.listen.probes.port }, 'companion listens');
+  log.info({ ops: config.listen.ops.port, probes: config.listen.probes.port }, 'Tessera sidecar listening');
   return {
     opsPort: (ops.address() as AddressInfo).port,
     probesPort: (probes.address() as AddressInfo).port,
@@ -132,15 +132,15 @@ async function answerOps(parts: OpsParts, request: IncomingMessage, response: Se
   if (caller instanceof RpcError) return send(response, 403, 'text/plain', `${caller.message}\n`);
   if (caller.role === 'backup') return answerBackup(config, request, response);
   if (caller.role !== 'operator' && caller.role !== 'monitoring') {
-    return send(response, 403, 'text/plain', `the role ${caller.role} may not use this port\n`);
+    return send(response, 403, 'text/plain', `the role ${caller.role} is not allowed to use this port\n`);
   }
   const path = (request.url ?? '').split('?')[0];
   if (request.method === 'POST' && path === '/reach') {
     return caller.role === 'operator'
       ? answerReach(request, response)
-      : send(response, 403, 'text/plain', 'for the operator only\n');
+      : send(response, 403, 'text/plain', 'only the operator is allowed to use this path\n');
   }
-  if (request.method !== 'GET') return send(response, 405, 'text/plain', 'only GET\n');
+  if (request.method !== 'GET') return send(response, 405, 'text/plain', 'only GET is allowed\n');
   if (path === '/metrics') return send(response, 200, 'text/plain; version=0.0.4', await metrics(parts));
   if (path === '/status') return sendJson(response, await status(parts));
   if (path === '/evidence') return sendJson(response, await parts.evidence.collect());
@@ -154,7 +154,7 @@ async function answerBackup(
   response: ServerResponse,
 ): Promise<void> {
   if (request.method !== 'GET' || request.url !== '/backup/database')
-    return send(response, 403, 'text/plain', 'for a backup there is GET /backup/database\n');
+    return send(response, 403, 'text/plain', 'the role backup is allowed only GET /backup/database\n');
   const file = databaseDirectory === undefined ? undefined : await databaseFile(databaseDirectory);
   if (!file) return send(response, 404, 'text/plain', 'there is no embedded database\n');
   response.writeHead(200, {

@@ -47,15 +47,15 @@ export class Tessera {
     const body = JSON.stringify({ payload: Buffer.from('looked at by its companion').toString('base64') });
     try {
       const { status, text } = await this.#ask('/storeraw', { body, timeoutMs: STORE_TIMEOUT_MS });
-      return status >= 500 ? `it answered ${status}: ${text.slice(0, 300)}` : undefined;
+      return status >= 500 ? `Tessera returned HTTP ${status}: ${text.slice(0, 300)}` : undefined;
     } catch (error) {
-      return `a write got no answer: ${(error as Error).message}`;
+      return `a test write got no response: ${(error as Error).message}`;
     }
   }
 
   async #get(path: string): Promise<string> {
     const { status, text } = await this.#ask(path, { timeoutMs: TIMEOUT_MS });
-    if (status !== 200) throw new Error(`${path} answered ${status}`);
+    if (status !== 200) throw new Error(`${path} returned HTTP ${status}`);
     return text;
   }
 }

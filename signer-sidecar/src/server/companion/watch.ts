@@ -69,7 +69,7 @@ export class TesseraWatch {
     const [found, served] = await Promise.all([
       up && own !== undefined
         ? this.#database.state(own)
-        : ({ state: 'unknown', message: 'it does not answer' } as const),
+        : ({ state: 'unknown', message: 'Tessera is not responding' } as const),
       p2p.servedCertificate(),
     ]);
     const settled = this.#settled(found);
@@ -92,6 +92,6 @@ export class TesseraWatch {
     const state = `${up} ${missingKeys.join()} ${database.state}`;
     if (state === this.#told) return;
     this.#told = state;
-    this.#parts.log.info({ event: 'tessera_state', up, missingKeys, database }, 'transaction manager');
+    this.#parts.log.info({ event: 'tessera_state', up, missingKeys, database }, 'Tessera state changed');
   }
 }

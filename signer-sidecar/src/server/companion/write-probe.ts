@@ -29,7 +29,7 @@ export class WriteProbe {
   /** Why payloads cannot be stored, or undefined. One write runs at a time, because a hanging one holds a database connection. */
   async refusal(): Promise<string | undefined> {
     const free = await this.#freeBytes?.();
-    if (free !== undefined && free < MIN_FREE_BYTES) return 'its volume has less than 1 MiB free';
+    if (free !== undefined && free < MIN_FREE_BYTES) return 'the database volume has less than 1 MiB free';
     if (this.#runningSince === undefined && performance.now() >= this.#dueAt) {
       let timer: NodeJS.Timeout | undefined;
       const waited = new Promise((resolve) => {
@@ -39,7 +39,7 @@ export class WriteProbe {
       clearTimeout(timer);
     }
     const hangs = this.#runningSince !== undefined && performance.now() - this.#runningSince > HANGS_MS;
-    return hangs ? `a write has not finished within ${HANGS_MS / 1_000} seconds` : this.#refusal;
+    return hangs ? `a test write has not finished within ${HANGS_MS / 1_000} seconds` : this.#refusal;
   }
 
   /** Makes the next call probe again. After an outage the server may be a standby, or out of disk. */

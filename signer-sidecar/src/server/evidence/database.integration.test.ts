@@ -32,7 +32,10 @@ test.each([
   const { port } = server.address() as AddressInfo;
   try {
     const found = await tryDatabase({ host: '127.0.0.1', port, name: 'payloads', user: 'alpha' });
-    expect(found).toMatchObject({ plaintext, withoutCertificate: { outcome: 'refused', error: 'it has no TLS' } });
+    expect(found).toMatchObject({
+      plaintext,
+      withoutCertificate: { outcome: 'refused', error: 'the server does not support TLS' },
+    });
     expect(heard).toEqual(['user\0alpha\0database\0payloads\0\0']);
   } finally {
     server.close();

@@ -35,18 +35,19 @@ function ask({ host, port, name, user }: DatabaseToTry, tls: boolean): Promise<D
       resolve(answer);
     };
     const failed = (error: unknown) => end({ outcome: 'unreachable', error: String(error).slice(0, 120) });
-    const timer = setTimeout(failed, TIMEOUT_MS, 'nothing came back in time');
+    const timer = setTimeout(failed, TIMEOUT_MS, 'timed out without a response');
     const introduce = (socket: Socket) => {
       socket.once('data', (bytes: Buffer) => end(answerOf(bytes)));
       socket.write(startup(user, name));
     };
     plain.once('error', failed);
-    plain.once('close', () => failed('closed without an answer'));
+    plain.once('close', () => failed('closed without a response'));
     plain.once('connect', () => {
       if (!tls) return introduce(plain);
       plain.write(message(SSL_REQUEST));
       plain.once('data', (bytes: Buffer) => {
-        if (bytes.toString('latin1', 0, 1) !== 'S') return end({ outcome: 'refused', error: 'it has no TLS' });
+        if (bytes.toString('latin1', 0, 1) !== 'S')
+          return end({ outcome: 'refused', error: 'the server does not support TLS' });
         // whose certificate the server has does not matter here: nothing is told to it
         const secure = connectTls({
           socket: plain,

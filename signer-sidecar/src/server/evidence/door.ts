@@ -53,7 +53,7 @@ export async function tryDoor({ config, issuers, port, tls, chain }: DoorToTry):
     await Promise.all([
       call('call without token', { method: 'eth_blockNumber' }),
       foreignJwt(issuers?.() ?? config.issuers).then((token) =>
-        call('token of a stranger', { method: 'eth_blockNumber', token }),
+        call('token signed with an untrusted key', { method: 'eth_blockNumber', token }),
       ),
       call('method without scope', { method: 'eth_accounts', certificate: true }),
       Promise.all(NEVER_EXPOSED.map((method) => call(method, { method, certificate: true }))),
@@ -102,7 +102,7 @@ export async function tryBurst({ port, tls }: DoorToTry, atOnce = 90): Promise<B
   const localAddress = `127.0.2.${1 + (burstNumber++ % 250)}`;
   const burst = caller(port(), tls, { localAddress, agent, timeoutMs: BURST_TIMEOUT_MS });
   const other = caller(port(), tls, { localAddress: OTHERS, agent: false, timeoutMs: BURST_TIMEOUT_MS });
-  const meanwhile = other('somebody else', { method: 'eth_chainId', certificate: true });
+  const meanwhile = other('call from another client', { method: 'eth_chainId', certificate: true });
   const answers: CallEvidence[] = [];
   const refusals = () => answers.filter(({ status }) => status === 429 || status === 0).length;
   // On a machine that is busy calls take so long that the door's allowance fills up again meanwhile: then they go on.

@@ -97,7 +97,7 @@ export function handshake(
     });
     socket.once('data', () => end({ outcome: 'accepted', ...(server ?? shownBy(socket, organizationCa)) }));
     // Slow is not refused: who says nothing has proved nothing.
-    socket.once('timeout', () => end({ outcome: 'unreachable', error: 'nothing came back in time' }));
+    socket.once('timeout', () => end({ outcome: 'unreachable', error: 'timed out without a response' }));
     const failed = (error: string) =>
       end(
         connected
@@ -105,7 +105,7 @@ export function handshake(
           : { outcome: 'unreachable', error },
       );
     socket.once('error', (error) => failed(textOf(error)));
-    socket.once('close', () => failed('closed without an answer'));
+    socket.once('close', () => failed('closed without a response'));
   });
 }
 

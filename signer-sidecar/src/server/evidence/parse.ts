@@ -47,7 +47,7 @@ export function parseStatus(text: string): ProcessStatus {
 
 function ids(text: string): Ids {
   const [real, effective, saved, filesystem] = text.split(/\s+/).map(Number);
-  if (filesystem === undefined) throw new Error(`${JSON.stringify(text)} is not a line of four ids`);
+  if (filesystem === undefined) throw new Error(`${JSON.stringify(text)} does not contain four IDs`);
   return { real: real!, effective: effective!, saved: saved!, filesystem };
 }
 

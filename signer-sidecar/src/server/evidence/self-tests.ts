@@ -114,9 +114,9 @@ async function sealing(parts: SelfTestParts): Promise<{ passwords: SelfTest; use
   const passwords = await tested(async () => {
     const stored = Buffer.concat([Buffer.from(sealed), Buffer.from(sealed, 'base64'), Buffer.from(salt)]);
     const inSealed = [password, pin].some((secret) => stored.includes(secret));
-    if (inSealed) return { ok: false, shown: 'a sealed canary shows its password or PIN' };
+    if (inSealed) return { ok: false, shown: 'an encrypted test credential contains its password or PIN in plaintext' };
     const { ok, shown } = await nothingHoldsPasswords(parts);
-    return { ok, shown: `a sealed canary shows neither password nor PIN; ${shown}` };
+    return { ok, shown: `an encrypted test credential contains neither password nor PIN in plaintext; ${shown}` };
   });
   const userSecrets = await tested(async () => {
     const opened = openCredential(key, bound, sealed).pin.toString() === pin;
@@ -125,7 +125,7 @@ async function sealing(parts: SelfTestParts): Promise<{ passwords: SelfTest; use
     wipe(wrong);
     return {
       ok: opened && refused,
-      shown: `PBKDF2 with ${ITERATIONS} iterations: the password ${opened ? 'opens' : 'does not open'} a canary, a wrong one is ${refused ? 'refused without the HSM' : 'taken'}`,
+      shown: `PBKDF2 with ${ITERATIONS} iterations: the correct password ${opened ? 'decrypts' : 'does not decrypt'} a test credential, and a wrong password is ${refused ? 'rejected without contacting the HSM' : 'accepted'}`,
     };
   });
   wipe(key, credential.pin, credential.archiveKey);
@@ -137,7 +137,7 @@ async function nothingHoldsPasswords({ queries, audit, written }: SelfTestParts)
   const rows = await textsWith(queries, CANARY, audit.node);
   const lines = written?.log.leaks ?? 0;
   const files = written === undefined ? 0 : await filesWith(written.folder, CANARY);
-  const shown = `that hold the password: ${rows} rows of the database, ${lines} lines of the log, ${files} files`;
+  const shown = `occurrences of the test password: ${rows} in database rows, ${lines} in log lines, ${files} in files`;
   return { ok: rows + lines + files === 0, shown };
 }
 
@@ -191,12 +191,12 @@ async function fundsAreChecked({ queries, chain }: SelfTestParts): Promise<SelfT
   const address = `0x${randomBytes(20).toString('hex')}`;
   try {
     await new Funds(queries, address).check(chain, { native: 1n });
-    return { ok: false, shown: `1 wei of ${address}, which has none, was let through` };
+    return { ok: false, shown: `a transfer of 1 wei from the empty account ${address} passed the funds check` };
   } catch (error) {
     const lacking = error instanceof RpcError && /fund/i.test(error.message);
     return {
       ok: lacking,
-      shown: `1 wei of ${address}, which has none: ${error instanceof Error ? error.message.slice(0, 120) : 'refused'}`,
+      shown: `a transfer of 1 wei from the empty account ${address} was rejected: ${error instanceof Error ? error.message.slice(0, 120) : 'unknown error'}`,
     };
   }
 }
@@ -213,6 +213,6 @@ async function signaturesAreLow(key: CheckpointKey, { audit }: SelfTestParts): P
   }
   return {
     ok: low === count,
-    shown: `${low} of ${count} signatures of the service key have low s and lead to its key`,
+    shown: `${low} of ${count} signatures by the service key have a low s value and recover to that key`,
   };
 }

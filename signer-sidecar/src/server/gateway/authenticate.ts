@@ -102,7 +102,10 @@ export class Authenticator {
     if (token !== undefined) return this.#tokens.verify(token);
     if (ticket === undefined) return this.#certificate(request);
     if (this.#tickets !== undefined) return this.#tickets.identify(ticket);
-    throw badTicket('this door knows none', 'Connect to a door of the signer, where you got it.');
+    throw badTicket(
+      'this gateway does not accept tickets',
+      'Connect to a gateway of the signer that issued the ticket.',
+    );
   }
 
   /** @throws RpcError 429 */

@@ -60,7 +60,8 @@ export function userOf(claims: Claims, rules: Rules): Pick<Identity, 'subject' |
 function checkAudience(claims: Claims, rules: Rules): void {
   if (isForAudience(claims, rules)) return;
   const name = rules.claims?.audience ?? 'aud';
-  if (claims[name] !== undefined) throw badToken('it is for another audience', "Ask for this organization's audience.");
+  if (claims[name] !== undefined)
+    throw badToken('it is for another audience', "Request a token for this organization's audience.");
   throw badToken(
     `its claim "${name}" is missing`,
     "Send an access token that has this claim. If the issuer's tokens never have it, set claims.audience of the issuer.",
@@ -72,7 +73,7 @@ function checkedSubject(claims: Claims, rules: TokenRules): string {
   const subject = subjectOf(claims, rules);
   if (subject === undefined) {
     const problem = claimAt(claims, name) === undefined ? 'missing' : 'empty or not a string';
-    throw badToken(`its claim "${name}" is ${problem}`, 'Use a token that names its user.');
+    throw badToken(`its claim "${name}" is ${problem}`, 'Use a token that identifies its user.');
   }
   // Users can often enter any address. Some issuers write the flag as a string.
   if (name === 'email' && String(claims.email_verified ?? true) !== 'true') {

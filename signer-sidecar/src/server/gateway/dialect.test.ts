@@ -33,7 +33,7 @@ test("at /geth, the gateway's errors carry action and reason in the message", ()
   const denied = failure(1, accessDenied('eth_call', 'rpc://eth_call'));
   const error = errorOf(inDialect('geth', denied));
   expect(Object.keys(error)).toEqual(['code', 'message']);
-  expect(error.message).toMatch(/^access denied: token needs scope rpc:\/\/eth_call\. Ask your token issuer/);
+  expect(error.message).toMatch(/^access denied: token needs scope rpc:\/\/eth_call\. Request the scope/);
   expect([reasonOf(error), reasonOf(errorOf(denied))]).toEqual(['missing_scope', 'missing_scope']);
   expect(errorOf(inDialect('geth', failure(1, methodNotExposed('a_b', 'why', 'Act.')))).message).toBe(
     'the method a_b does not exist/is not available: why. Act. [method_not_exposed]',

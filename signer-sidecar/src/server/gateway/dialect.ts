@@ -35,8 +35,11 @@ function gethError({ code, message, data }: ErrorMember): ErrorMember {
   const { reason, action } = advice ?? {};
   if (typeof reason !== 'string' || typeof action !== 'string') return { code, message };
   if (WORDED_BY_NODE.has(reason) && advice?.essential !== true) return { code, message };
-  // ethers and others recognize a missing method by geth's words.
-  const text = message.replace(/^(the method \S+) is not available at this door/, '$1 does not exist/is not available');
+  // ethers and others recognize a missing method by geth's words. A gateway of 0.1.0 behind this one says "door".
+  const text = message.replace(
+    /^(the method \S+) is not available at this (?:gateway|door)/,
+    '$1 does not exist/is not available',
+  );
   return { code, message: messageWithAdvice(text, { reason, action }) };
 }
 

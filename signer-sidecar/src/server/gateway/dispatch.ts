@@ -260,7 +260,11 @@ export class Dispatcher {
       return this.#signer.handle(call.method as LocalMethod, call.params, caller).finally(turn?.pass);
     }
     if (call.method === 'eth_accounts') return [];
-    throw methodNotExposed(call.method, 'this node has no signer', 'Use a door of a node whose spec.signerRef is set.');
+    throw methodNotExposed(
+      call.method,
+      'this node has no signer',
+      'Use the gateway of a QuorumNode that has spec.signerRef set.',
+    );
   }
 
   #failed(call: ParsedBody['calls'][number], thrown: unknown): { response: RpcResponse; error: RpcError } {

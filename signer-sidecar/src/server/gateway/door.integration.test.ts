@@ -203,10 +203,10 @@ describe('who may come in', () => {
   test('certificates that are not accepted', async () => {
     const stranger = await TestPki.create();
     for (const [authority, uri, why] of [
-      [pki.organization, OPERATOR_URI, "needs the operator's CA"],
+      [pki.organization, OPERATOR_URI, "requires a certificate from the operator's CA"],
       [pki.organization, nodeUri('node', 'bravo'), 'another organization'],
-      [pki.operator, nodeUri('node'), 'gives no such role'],
-      [stranger.organization, nodeUri('node'), 'not trusted'],
+      [pki.operator, nodeUri('node'), 'can issue only the roles'],
+      [stranger.organization, nodeUri('node'), 'not issued by a trusted CA'],
     ] as const) {
       const reply = await send(rpc('eth_blockNumber'), { client: await pki.issue(authority, uri) });
       expect(reply.status).toBe(401);
@@ -237,7 +237,7 @@ describe('what passes', () => {
   test('a duplicate key is refused: it cannot smuggle another method in', async () => {
     const body = '{"jsonrpc":"2.0","id":1,"method":"admin_addPeer","method":"eth_blockNumber","params":[]}';
     const reply = await send(body, { token: good });
-    expect(reply.body.error).toMatchObject({ code: -32700, message: 'parse error: a key stands twice in one object' });
+    expect(reply.body.error).toMatchObject({ code: -32700, message: 'parse error: an object has a duplicate key' });
     expect(node.calls).toEqual([]);
   });
 

@@ -106,7 +106,9 @@ export class Door {
     this.#drain = new Drain(this.#server, parts.drainTimes);
     this.#server.on('request', (request, response) => void this.#serve(request, response));
     this.#server.on('upgrade', (request, socket, head) => void this.#upgrade(request, socket, head));
-    parts.metrics.gauge('quorum_door_banned_addresses', 'Addresses whose connections are dropped.', () => bans.count());
+    parts.metrics.gauge('quorum_door_banned_addresses', 'Banned client addresses, whose connections are dropped.', () =>
+      bans.count(),
+    );
     this.#server.on('tlsClientError', () => parts.metrics.refused('tls'));
     this.#server.on('clientError', (error, socket) => {
       parts.metrics.refused('http');
@@ -332,7 +334,7 @@ export class Door {
   async drain(): Promise<void> {
     await this.#drain.close({
       end: () => {
-        for (const session of this.#sessions) session.closeWhenAnswered(1001, 'the door is shutting down');
+        for (const session of this.#sessions) session.closeWhenAnswered(1001, 'the gateway is shutting down');
       },
       busy: () => this.#inFlight.count > 0 || this.#sessions.size > 0,
     });

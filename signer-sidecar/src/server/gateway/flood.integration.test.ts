@@ -1,7 +1,7 @@
 /** A flood from one address, and those who are let in. */
 import { Agent, request } from 'node:https';
 import { pino } from 'pino';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { makeIssuer, post, rpc, TestPki, testConfig, until } from '../../../test/gateway/door-fixture.ts';
 import { type RunningDoor, startDoor } from '../../programs/door.ts';
 
@@ -10,13 +10,31 @@ let pki: TestPki;
 let issuer: Awaited<ReturnType<typeof makeIssuer>>;
 let door: RunningDoor;
 
+const realNow = performance.now.bind(performance);
+let aheadMs = 0;
+let stoppedAt: number | undefined;
+
+/** Stops the gateway's monotonic clock until the test ends. It never runs backwards. @returns advances it by milliseconds */
+function stopClock(): (ms: number) => void {
+  stoppedAt = Math.ceil(performance.now());
+  onTestFinished(() => {
+    aheadMs = Math.max(aheadMs, stoppedAt! - realNow());
+    stoppedAt = undefined;
+  });
+  return (ms) => {
+    stoppedAt! += ms;
+  };
+}
+
 beforeAll(async () => {
+  vi.spyOn(performance, 'now').mockImplementation(() => stoppedAt ?? realNow() + aheadMs);
   [pki, issuer] = await Promise.all([TestPki.create(), makeIssuer()]);
   door = await startDoor(testConfig(pki, { issuers: issuer.config }), log);
 });
 afterAll(async () => {
   await door?.stop();
   pki?.remove();
+  vi.restoreAllMocks();
 });
 
 /** HTTP status, or `dropped`. */
@@ -69,16 +87,21 @@ async function flooded(address: string, token: string | undefined, work: () => P
 }
 
 test('is refused, then slowed down, then dropped before TLS; nobody else notices', async () => {
+  const advance = stopClock();
   const seen = await flood('127.0.5.1', 1_000);
   expect(seen[0]).toBe(401);
   expect(seen).toContain(429);
   expect(seen.at(-1)).toBe('dropped');
-  const since = performance.now();
-  const later: (number | 'dropped')[] = [];
-  while (later.length < 40) later.push(await send('127.0.5.1'));
+  const letThrough = async () => {
+    const later: (number | 'dropped')[] = [];
+    while (later.length < 20) later.push(await send('127.0.5.1'));
+    return later.filter((answer) => answer !== 'dropped').length;
+  };
   // every two seconds one is let through
-  const through = later.filter((answer) => answer !== 'dropped').length;
-  expect(through).toBeLessThanOrEqual(1 + (performance.now() - since) / 2_000);
+  advance(1_900);
+  expect(await letThrough()).toBe(0);
+  advance(200);
+  expect(await letThrough()).toBe(1);
   const good = await issuer.token('alice', 'rpc://eth_*');
   expect(await send('127.0.5.2', good)).toBe(200);
   const metrics = await post(door.ports.ops, pki, '', {
@@ -92,12 +115,12 @@ test('is refused, then slowed down, then dropped before TLS; nobody else notices
 test('somebody good who comes after the flood does not wait for the end of the ban, and ends it for all at his address', async () => {
   const address = '127.0.5.6';
   const good = await issuer.token('heidi', 'rpc://eth_*');
+  const advance = stopClock();
   expect((await flood(address, 1_000)).at(-1)).toBe('dropped');
-  const banned = performance.now();
-  await until(async () => (await send(address, good)) === 200);
-  expect(await send(address)).not.toBe('dropped');
   // the first ban lasts 15 s
-  expect(performance.now() - banned).toBeLessThan(14_000);
+  advance(2_100);
+  expect(await send(address, good)).toBe(200);
+  expect(await send(address)).not.toBe('dropped');
 });
 
 test('an address that somebody good uses, too, is slowed down and not dropped', async () => {

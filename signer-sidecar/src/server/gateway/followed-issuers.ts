@@ -79,7 +79,7 @@ export class FollowedIssuers extends TokenVerifier {
     } catch (error) {
       this.#log.error(
         { err: error, file: this.#file },
-        'the issuers file is invalid; the previous issuers stay in force',
+        'the issuers file is invalid; the previous issuers remain active',
       );
     }
   }
@@ -123,8 +123,8 @@ export class FollowedIssuers extends TokenVerifier {
       this.#wanted.set(key.issuer, performance.now() + WANTED_MS);
       const leftMs = Math.ceil(until - performance.now());
       if (leftMs <= 0) {
-        const action = 'Get a new token. If that fails too, see the condition IssuerKeysReady of this resource.';
-        throw badToken('no key of its issuer fits', action);
+        const action = 'Get a new token. If that also fails, check the IssuerKeysReady condition of this resource.';
+        throw badToken('no key of its issuer matches', action);
       }
       if (this.#events.listenerCount('loaded') >= maxWaiting) throw keyPending();
       await once(this.#events, 'loaded', { signal: AbortSignal.timeout(Math.min(leftMs, WANTED_MS)) }).catch(() => {});

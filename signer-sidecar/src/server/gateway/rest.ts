@@ -63,7 +63,7 @@ export function checkScope({ scope }: RestRoute, { identity }: Pick<Caller, 'ide
 export function parseRestBody({ body }: RestRoute, text: string): unknown {
   if (body === undefined) {
     if (text.trim() === '') return undefined;
-    throw invalidParams('this request takes no body', { action: 'Send it without a body.' });
+    throw invalidParams('this request does not accept a body', { action: 'Send the request without a body.' });
   }
   checkJson(text);
   let value: unknown;
@@ -79,7 +79,7 @@ export function parseRestBody({ body }: RestRoute, text: string): unknown {
     message: faultText(issue),
   }));
   const all = faults.map(({ field, message }) => `${field}: ${message}`).join('; ');
-  throw invalidParams(all.slice(0, 1000), { faults, action: 'Correct the named fields and send it again.' });
+  throw invalidParams(all.slice(0, 1000), { faults, action: 'Correct the listed fields and send the request again.' });
 }
 
 /** @throws RpcError naming each parameter that is wrong */
@@ -89,7 +89,7 @@ export function parseQuery<Schema extends z.ZodObject>(schema: Schema, query: UR
   const faults = parsed.error.issues
     .map((issue) => `${issue.path.join('.') || 'query'}: ${faultText(issue)}`)
     .join('; ');
-  throw invalidParams(faults.slice(0, 500), { action: 'Correct the named parameters of the query.' });
+  throw invalidParams(faults.slice(0, 500), { action: 'Correct the listed query parameters.' });
 }
 
 /** HTTP status of an error where JSON-RPC says 200. */

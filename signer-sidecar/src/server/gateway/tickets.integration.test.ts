@@ -184,7 +184,7 @@ describe('an unmodified viem', () => {
     client.watchBlocks({ onBlock: () => undefined, onError: (error) => lost.push(error) });
     const socket = await open(url);
     const [code, reason] = await once(socket, 'close');
-    expect([code, String(reason)]).toEqual([1008, 'the ticket has ended: get another one']);
+    expect([code, String(reason)]).toEqual([1008, 'the ticket has expired or was revoked: get a new one']);
     expect(Date.now()).toBeGreaterThanOrEqual(expiresAt);
     await until(() => lost.length > 0 && errors.mock.calls.length > 0);
     expect((await refusal(url)).status).toBe(401);
@@ -327,7 +327,7 @@ test('bad ones are refused in words', async () => {
     data: { reason: 'invalid_ticket', action: expect.stringContaining('POST /v1/websocket-tickets') },
   });
   const elsewhere = JSON.parse((await refusal(at(url, port(2)))).text).error;
-  expect(elsewhere.message).toContain('knows none');
+  expect(elsewhere.message).toContain('does not accept tickets');
 });
 
 test('from an address with too many bad ones no further one is looked for in the database', async () => {

@@ -118,8 +118,8 @@ export class Tickets {
     const expiresAt = Number(row?.expires_ms ?? 0);
     if (row === undefined || expiresAt <= Date.now()) {
       throw badTicket(
-        'it has ended, was revoked, or never was one',
-        'Get another with POST /v1/websocket-tickets, and connect to the address in its answer.',
+        'it has expired, was revoked or does not exist',
+        'Get a new ticket with POST /v1/websocket-tickets, and connect to the URL in the response.',
       );
     }
     const { issuer, subject, scopes } = row;

@@ -93,8 +93,8 @@ describe('tokens', () => {
   test.each([
     [{ aud: 'quorum-operator:demo:bravo' }, 'another audience'],
     [{ aud: undefined }, '"aud" is missing'],
-    [{ iss: 'https://evil.example' }, 'issuer is not known'],
-    [{ iss: undefined }, 'issuer is not known'],
+    [{ iss: 'https://evil.example' }, 'issuer is not configured'],
+    [{ iss: undefined }, 'issuer is not configured'],
     [{ exp: seconds - 6 }, 'has expired'],
     [{ exp: undefined }, '"exp" is missing'],
     [{ exp: 'tomorrow' }, '"exp" is not acceptable'],

@@ -119,7 +119,7 @@ export class TokenVerifier {
   /** @throws RpcError -32001 that says what is wrong with the token and never repeats it */
   async verify(token: string): Promise<Identity> {
     if (token.length > MAX_TOKEN_LENGTH) {
-      const action = `Use a token of at most ${MAX_TOKEN_LENGTH / 1024} KiB: have the issuer include fewer groups or claims.`;
+      const action = `Use a token of at most ${MAX_TOKEN_LENGTH / 1024} KiB. Configure the issuer to include fewer groups or claims.`;
       throw badToken('it is too long', action);
     }
     const known = this.cached(token);
@@ -146,8 +146,8 @@ export class TokenVerifier {
     const named = this.#issuers.filter(({ issuer }) => issuer === claims.iss);
     if (named.length === 0) {
       throw badToken(
-        'its issuer is not known here',
-        'Add the issuer to spec.rpc.issuers, or use a token of a known one.',
+        'its issuer is not configured',
+        'Add the issuer to spec.rpc.issuers, or use a token from a configured issuer.',
       );
     }
     if (!ALGORITHMS.includes(header.alg as string)) {
@@ -183,7 +183,7 @@ export class TokenVerifier {
       }
     }
     if (failures.length > 0) throw refusal(failures[0]);
-    throw badToken('no key of its issuer fits', "Add the issuer's current keys (with kid) to its JWKS.");
+    throw badToken('no key of its issuer matches', "Add the issuer's current keys (with kid) to its JWKS.");
   }
 
   #remember(token: string, identity: Identity): void {
@@ -228,7 +228,8 @@ function refusal(error: unknown): RpcError {
   if (error instanceof errors.JWTExpired) return badToken('it has expired', another);
   if (error instanceof errors.JWTClaimValidationFailed) {
     if (error.reason === 'missing') return badToken(`its claim "${error.claim}" is missing`, another);
-    if (error.claim === 'nbf') return badToken('it is not valid yet (nbf)', 'Wait, or set the clocks right.');
+    if (error.claim === 'nbf')
+      return badToken('it is not valid yet (nbf)', 'Wait, or synchronize the clocks of the issuer and the cluster.');
     return badToken(`its claim "${error.claim}" is not acceptable`, another);
   }
   if (error instanceof errors.JWSSignatureVerificationFailed) return badToken('its signature is wrong', another);

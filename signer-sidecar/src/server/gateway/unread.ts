@@ -67,7 +67,7 @@ export class UnreadAnswers {
   #cutOff(answer: Unread): void {
     this.#answers.delete(answer);
     answer.socket.destroy();
-    this.#log.warn({ bytes: answer.bytes }, 'a client did not read its answer in time, and was cut off');
+    this.#log.warn({ bytes: answer.bytes }, 'disconnected a client that did not read its response in time');
   }
 }
 

@@ -88,7 +88,10 @@ export class WebSocketSession {
   /** What it was opened by has ended. */
   end(): void {
     const { kind } = this.#parts.identity;
-    this.close(1008, kind === 'ticket' ? 'the ticket has ended: get another one' : 'the access token has expired');
+    this.close(
+      1008,
+      kind === 'ticket' ? 'the ticket has expired or was revoked: get a new one' : 'the access token has expired',
+    );
   }
 
   close(code: number, reason: string): void {

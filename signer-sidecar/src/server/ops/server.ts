@@ -148,7 +148,12 @@ export class OpsServer {
     if (request.method === 'POST' && request.url === OPEN_PATH) return this.#openKey(caller, request);
     if (caller.role === 'backup') return this.#forBackup(request);
     if (!(caller.role === 'operator' || caller.role === 'monitoring')) {
-      return json({ error: `the role ${caller.role} may not use this port; it is for operator and monitoring` }, 403);
+      return json(
+        {
+          error: `the role ${caller.role} is not allowed to use this port, which is for the roles operator and monitoring`,
+        },
+        403,
+      );
     }
     const { pathname, searchParams } = new URL(request.url ?? '/', 'https://ops');
     switch (`${request.method} ${pathname}`) {
@@ -161,16 +166,20 @@ export class OpsServer {
       case 'GET /evidence':
         return json(await this.#parts.evidence.collect());
       case 'POST /reach':
-        return caller.role === 'operator' ? this.#reach(request) : json({ error: 'for the operator only' }, 403);
+        return caller.role === 'operator'
+          ? this.#reach(request)
+          : json({ error: 'only the operator is allowed to use this path' }, 403);
       case 'GET /audit':
         return this.#audit(searchParams);
       case 'POST /consensus':
-        return caller.role === 'operator' ? this.#consensus(request) : json({ error: 'for the operator only' }, 403);
+        return caller.role === 'operator'
+          ? this.#consensus(request)
+          : json({ error: 'only the operator is allowed to use this path' }, 403);
       default:
         return json(
           {
             error:
-              'no such path: GET /metrics, GET /status, GET /issuers, GET /evidence, GET /audit, POST /consensus, POST /reach',
+              'no such path. Available: GET /metrics, GET /status, GET /issuers, GET /evidence, GET /audit, POST /consensus, POST /reach',
           },
           404,
         );
@@ -179,7 +188,7 @@ export class OpsServer {
 
   async #openKey(caller: CertificateIdentity, request: IncomingMessage): Promise<Reply> {
     const { keyOpening } = this.#parts;
-    if (keyOpening === undefined) return json({ error: 'this door does not sign, so it opens no keys' }, 404);
+    if (keyOpening === undefined) return json({ error: 'this gateway has no signer, so it cannot decrypt keys' }, 404);
     return json(await keyOpening.open(caller, await readBody(request, MAX_BODY_BYTES)));
   }
 
@@ -188,7 +197,7 @@ export class OpsServer {
     const { pathname, searchParams } = new URL(request.url ?? '/', 'https://ops');
     if (request.method === 'GET' && pathname === '/audit') return this.#audit(searchParams);
     if (request.method !== 'GET' || pathname !== '/backup/database')
-      return json({ error: 'for a backup there are GET /backup/database and GET /audit' }, 403);
+      return json({ error: 'the role backup is allowed only GET /backup/database and GET /audit' }, 403);
     const { dump } = this.#parts;
     if (dump === undefined) return json({ error: 'this node has no signer, so it has no database' }, 404);
     return { type: 'application/x-ndjson', stream: (write) => dump(write) };
@@ -220,7 +229,7 @@ export class OpsServer {
     if (audit === undefined) return json({ error: 'this node has no signer, so it has no audit log' }, 404);
     const parsed = auditQuery.safeParse(Object.fromEntries(parameters));
     if (!parsed.success) {
-      return json({ error: 'the query takes after=CHECKPOINT, limit=1…1000 (checkpoints) and tail=true' }, 400);
+      return json({ error: 'the query accepts after=CHECKPOINT, limit=1…1000 (checkpoints) and tail=true' }, 400);
     }
     const { after, limit, tail } = parsed.data;
     return {
@@ -232,7 +241,8 @@ export class OpsServer {
   /** Connections from this pod, so that the operator sees what its network lets through. */
   async #reach(request: IncomingMessage): Promise<Reply> {
     const parsed = reachRequest.safeParse(parseJson(await readBody(request, MAX_BODY_BYTES)));
-    if (!parsed.success) return json({ error: 'the body must be {targets: [{address, port}]}, 16 at most' }, 400);
+    if (!parsed.success)
+      return json({ error: 'the body must be {targets: [{address, port}]}, with at most 16 targets' }, 400);
     return json(await reach(parsed.data.targets));
   }
 
@@ -246,7 +256,10 @@ export class OpsServer {
     }
     const parsed = consensusRequest.safeParse(input);
     if (!parsed.success) {
-      return json({ error: `the body must be {method, params}, method one of ${CONSENSUS_METHODS.join(', ')}` }, 400);
+      return json(
+        { error: `the body must be {method, params}, where method is one of ${CONSENSUS_METHODS.join(', ')}` },
+        400,
+      );
     }
     const { method, params } = parsed.data;
     let answer: ConsensusResponse;
@@ -258,7 +271,7 @@ export class OpsServer {
         answer = { error: { code: error.code, message: error.message, data: error.data } };
       else throw error;
     }
-    this.#parts.log.info({ method, ok: 'result' in answer }, 'consensus call of the operator');
+    this.#parts.log.info({ method, ok: 'result' in answer }, 'consensus call by the operator');
     return json(answer);
   }
 
