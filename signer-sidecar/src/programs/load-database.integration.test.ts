@@ -57,7 +57,7 @@ describe("a backup's dump is loaded back", () => {
     const database = { kind: 'embedded', directory: join(folder, 'second') } as const;
     expect(await runLoadDatabase(config(database))).toMatchObject({ nonces: 1 });
     expect(await dumpOf(database)).toBe(made);
-    await expect(runLoadDatabase(config(database))).rejects.toThrow('nothing is overwritten');
+    await expect(runLoadDatabase(config(database))).rejects.toThrow('the database is not empty');
     expect(await dumpOf(database)).toBe(made);
   });
 
@@ -65,7 +65,7 @@ describe("a backup's dump is loaded back", () => {
     const short = join(folder, 'short');
     writeFileSync(short, made.split('\n').slice(0, -2).join('\n'));
     const database = { kind: 'embedded', directory: join(folder, 'third') } as const;
-    await expect(runLoadDatabase(config(database, short))).rejects.toThrow('cut off');
+    await expect(runLoadDatabase(config(database, short))).rejects.toThrow('truncated');
     expect(await runLoadDatabase(config(database))).toMatchObject({ nonces: 1 });
   });
 
@@ -84,7 +84,7 @@ describe("a backup's dump is loaded back", () => {
       closing.push(() => postgres.stop());
       expect(await runLoadDatabase(config(postgres.config))).toMatchObject({ nonces: 1 });
       expect(await dumpOf(postgres.config)).toBe(made);
-      await expect(runLoadDatabase(config(postgres.config))).rejects.toThrow('nothing is overwritten');
+      await expect(runLoadDatabase(config(postgres.config))).rejects.toThrow('the database is not empty');
     },
     120_000,
   );

@@ -83,8 +83,8 @@ describe('what is refused', () => {
     const archive = await pack([{ path: 'file', kind: 'file', content: Buffer.alloc(2000, 1) }]);
     const plain = gunzipSync(archive);
     await expect(unpack(archive.subarray(0, 40))).rejects.toThrow(/not gzip data/);
-    await expect(unpack(gzipSync(plain.subarray(0, 1024)))).rejects.toThrow(/cut off/);
-    await expect(unpack(gzipSync(plain.subarray(0, 512 + 2048)))).rejects.toThrow(/end is missing/);
+    await expect(unpack(gzipSync(plain.subarray(0, 1024)))).rejects.toThrow(/truncated/);
+    await expect(unpack(gzipSync(plain.subarray(0, 512 + 2048)))).rejects.toThrow(/end marker is missing/);
     plain[0] = plain[0]! + 1;
     await expect(unpack(gzipSync(plain))).rejects.toThrow(/wrong checksum/);
   });

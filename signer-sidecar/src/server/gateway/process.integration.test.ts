@@ -155,7 +155,7 @@ describe.skipIf(postgresBinaries() === undefined)('the door as a process', () =>
 
   test('a configuration that cannot be used ends it with 1 and says why', async () => {
     for (const [args, why] of [
-      [['door', '--config', '/nowhere/door.json'], 'cannot read the door configuration /nowhere/door.json: ENOENT'],
+      [['door', '--config', '/nowhere/door.json'], 'cannot read the gateway configuration /nowhere/door.json: ENOENT'],
       [['door'], '--config FILE is missing'],
       [['window', '--config', 'x'], 'unknown subcommand window'],
     ] as const) {
