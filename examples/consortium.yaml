@@ -1,7 +1,7 @@
-# A network of four organizations, all hosted in one cluster, for trying things out.
+# A Development network of four organizations in one cluster.
 #
-# environment Development permits what a try-out needs (images of the operator's defaults, keys in plain Secrets, SoftHSM, a
-# Postgres that the operator runs); the checklist shows each of these as Fail. Everything else is as in production.
+# Development allows default images, keys in plain Secrets, SoftHSM and a Postgres that the operator runs.
+# The checklist shows the controls that these do not meet as "not required". For Production, see examples/production.
 #
 #   kubectl apply -f examples/consortium.yaml
 #   kubectl wait --for=condition=Ready --timeout=5m consortium/demo
@@ -9,8 +9,8 @@
 #     kubectl wait --for=condition=Ready --timeout=5m quorumnodes,tesseranodes,hsmsigners --all -n demo-$organization
 #   done
 #
-# Users' tokens are checked with the JWK Set in ConfigMap users-jwks (key jwks.json) of each organization's namespace.
-# Pods in namespace quorum-clients may connect to the doors of the nodes.
+# Gateways verify users' tokens with the JWK Set in ConfigMap users-jwks (key jwks.json) of each organization's namespace.
+# Pods in namespace quorum-clients may connect to the nodes' gateways.
 # The annotations on the Namespaces keep Argo CD and Flux from deleting them (docs/gitops.md).
 ---
 apiVersion: v1
@@ -76,7 +76,7 @@ spec:
   chainId: 83210
   genesis:
     create:
-      # Private transactions between the members; Berlin is left out for that.
+      # Enables private transactions, and therefore leaves the Berlin fork off.
       privacy: true
   validators:
     - { organization: alpha, node: alpha-validator }
@@ -93,7 +93,7 @@ spec:
     - name: delta
       namespace: demo-delta
 ---
-# Alpha runs a validator and a member. Both carry the organization's signer, so its users reach their account at either door.
+# Alpha runs a validator and a member. Both run the organization's signer, so users can sign at either gateway.
 apiVersion: quorum-operator.io/v1alpha1
 kind: QuorumNode
 metadata:
@@ -163,7 +163,7 @@ spec:
       storage:
         size: 1Gi
 ---
-# Bravo runs a validator and a member. Both carry the organization's signer, so its users reach their account at either door.
+# Bravo runs a validator and a member. Both run the organization's signer, so users can sign at either gateway.
 apiVersion: quorum-operator.io/v1alpha1
 kind: QuorumNode
 metadata:
@@ -233,7 +233,7 @@ spec:
       storage:
         size: 1Gi
 ---
-# Charlie runs a validator alone.
+# Charlie runs only a validator.
 apiVersion: quorum-operator.io/v1alpha1
 kind: QuorumNode
 metadata:
@@ -253,7 +253,7 @@ spec:
   storage:
     size: 1Gi
 ---
-# Delta runs a validator alone.
+# Delta runs only a validator.
 apiVersion: quorum-operator.io/v1alpha1
 kind: QuorumNode
 metadata:
