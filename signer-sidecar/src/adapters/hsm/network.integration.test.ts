@@ -9,7 +9,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { anyTestEntry } from '../../../test/hsm/test-entry-fixture.ts';
 import { NetworkHsm } from '../../../test/network-hsm/network-hsm.ts';
 import { makeNetworkKeys } from '../../../test/token/network-fixture.ts';
-import { type HsmClient, type HsmOptions, type HsmTuning, startHsm } from './client.ts';
+import { type HsmOptions, type HsmTuning, startHsm } from './client.ts';
 
 const TOKEN = { label: 'partition 7', serial: '0042', pin: 'crypto-user:correct horse' };
 /** The same label in another slot: the serial decides. */
@@ -19,8 +19,10 @@ const quick: Partial<HsmTuning> = { restartFirstMs: 20, restartMaxMs: 200, healt
 const CKR_DEVICE_ERROR = 0x30;
 const HOUR_MS = 3_600_000;
 
+type Client = Awaited<ReturnType<typeof startHsm>>;
+
 let device: NetworkHsm;
-let client: HsmClient;
+let client: Client;
 
 beforeEach(async () => {
   device = await NetworkHsm.create([OTHER, TOKEN], { latency_us: 2_000 });
@@ -31,7 +33,7 @@ afterEach(async () => {
   device.remove();
 });
 
-async function start(changes: Partial<HsmOptions> = {}, tuning = quick): Promise<HsmClient> {
+async function start(changes: Partial<HsmOptions> = {}, tuning = quick): Promise<Client> {
   const records = { testEntry: anyTestEntry };
   client = await startHsm(device.options(TOKEN, changes), pino({ level: 'silent' }), tuning, records);
   await ready();
@@ -76,6 +78,16 @@ it('signs with the keys of the token that has this label and this serial, many a
     process.kill(hsm.pid()!, 'SIGKILL');
     await hanging;
   }
+});
+
+it('stops when the HSM process dies while signatures are pending', async () => {
+  const hsm = await start({ signTimeoutMs: HOUR_MS });
+  device.control({ hang_every: 1, hang_ms: HOUR_MS });
+  const pending = good(hsm).catch((error) => error.code);
+  const stopped = hsm.stop();
+  process.kill(hsm.pid()!, 'SIGKILL');
+  await stopped;
+  expect(await pending).toBe('HSM_UNAVAILABLE');
 });
 
 it('takes public keys as modules give them: with DER around the point, or bare', async () => {

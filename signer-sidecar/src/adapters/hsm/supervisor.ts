@@ -217,6 +217,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
     const child = this.#child;
     if (child === undefined) return this.#logins.stop();
     await this.#requests.settled();
+    if (this.#child !== child) return this.#logins.stop();
     this.#ready = false;
     this.#idle = false;
     const ended = new Promise<void>((resolve) => child.process.once('close', () => resolve()));
