@@ -86,7 +86,7 @@ describe.skipIf(weed === undefined)('the bundles and a bucket of SeaweedFS, with
 
   test('the command line assumes the role and lists the bucket', async () => {
     expect(await restore('empty', '--list')).toMatchObject({
-      stdout: expect.stringContaining('holds no backup'),
+      stdout: expect.stringContaining('contains no backups'),
       stderr: '',
     });
   });
@@ -114,7 +114,7 @@ describe.skipIf(weed === undefined)('the bundles and a bucket of SeaweedFS, with
         await server.admin.putObject({ Bucket: 'backups', Key: `released/${RELEASED}/${file}`, Body });
       }
       const { stdout, stderr } = await restore('released', 'last', ...identity());
-      expect(stdout, stderr).toMatch(new RegExp(`^Backup ${RELEASED} .* is whole`));
+      expect(stdout, stderr).toMatch(new RegExp(`^Backup ${RELEASED} .* is intact`));
     });
   });
 });

@@ -110,7 +110,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
     await expect
       // a failure says why, and is tried again after ten minutes, for which nobody waits here
       .poll(async () => (await condition('Ready'))?.message, { timeout: 240_000, interval: 1_000 })
-      .toMatch(/a restore of it was tried/);
+      .toMatch(/passed the restore test/);
     const { lastBackup } = (await get('quorumbackup', NAME))!.status;
     expect(lastBackup).toMatchObject({ verified: true });
     expect(lastBackup.contents).toEqual(
@@ -199,7 +199,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
 
   test('nothing that exists is overwritten', async () => {
     const { code, text } = await restore(stored, '--apply');
-    expect([code, text]).toEqual([1, expect.stringContaining('nothing was created')]);
+    expect([code, text]).toEqual([1, expect.stringContaining('Nothing was created')]);
   });
 
   test('a member that lost its key and its volume comes back as who it was, and follows the chain', async () => {
@@ -263,7 +263,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
       // it may not even have come to its folder
       expect(half).toMatchObject({
         code: 1,
-        text: expect.stringMatching(/holds no verified backup|there is no folder/),
+        text: expect.stringMatching(/contains no verified backup|directory .* does not exist/),
       });
       await waitReady(cluster, consoleOutput(), 300);
 
@@ -288,7 +288,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
     const copied = join(folder, 'copied');
     await cluster.kubectl(['cp', from, copied, ...BREAK_GLASS], { timeoutMs: 90_000 });
     const read = await restore(copied);
-    expect(read).toMatchObject({ code: 0, text: expect.stringContaining('is whole') });
+    expect(read).toMatchObject({ code: 0, text: expect.stringContaining('is intact') });
   }, 240_000);
 
   test.skipIf(!hasTime())(
@@ -307,7 +307,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
       await applyManifests(cluster, [{ ...made, spec: { ...made.spec, contents, destination: bucket.destination } }]);
       await expect
         .poll(async () => (await condition('Ready', name))?.message, { timeout: 240_000, interval: 1_000 })
-        .toMatch(/a restore of it was tried/);
+        .toMatch(/passed the restore test/);
 
       const place = join(bucket.folder, CONSORTIUM, 'alpha', name);
       const [before] = await readdir(place);

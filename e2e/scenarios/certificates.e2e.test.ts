@@ -231,7 +231,7 @@ describe.skipIf(!hasTime())('certificates are replaced under load (QUORUM_NIGHTL
         await startOperator();
       }
       const words =
-        /^False CertificateExpired: .*: pod alpha-tessera-0 since .*Secret demo-alpha\/alpha-tessera-tls holds a newer one/;
+        /^False CertificateExpired: .*: pod alpha-tessera-0 since .*Secret demo-alpha\/alpha-tessera-tls contains a newer one/;
       await told(manager, 'CertificatesValid', words);
       await told(
         { name: 'bravo-tessera', namespace: bravo },

@@ -72,7 +72,7 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       expect(mostDown).toBe(1);
       await expect
         .poll(async () => (await transitionReady())?.message, { timeout: 60_000, interval: 1_000 })
-        .toBe(`every node is ready for the transition at block ${at}`);
+        .toBe(`Every node is ready for the transition at block ${at}.`);
       const nodes = await quorumNodes(cluster);
       expect(nodes).toHaveLength(5);
       for (const { metadata } of nodes) {
@@ -115,7 +115,7 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
 
       const restored = join(place.folder, 'restored');
       const text = await place.restore(await place.bringOut('alpha-cold'), '--to', restored);
-      expect(text).toContain(`Chain data of ${MEMBER}, with block`);
+      expect(text).toContain(`Chain data of ${MEMBER} at block`);
       expect(await hashInData(join(restored, 'chain'), reached)).toBe((await block(reached)).hash);
     }, 700_000);
 

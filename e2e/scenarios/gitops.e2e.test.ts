@@ -23,13 +23,13 @@ import { hasTime, isLocal, openStage } from '../src/scenario/stage.ts';
 const NETWORK = 'networks/demo/network.yaml';
 const SOON = { timeout: 180_000, interval: 1_000 };
 const STARTUP = { timeout: 480_000, interval: 2_000 };
-const JWKS_INVALID = 'named by spec.rpc.issuers[0], is no JWK Set';
+const JWKS_INVALID = 'named by spec.rpc.issuers[0], is not a valid JWK Set';
 
 const TOOLS = [
   {
     name: 'Argo CD',
     start: startArgoCd,
-    stalled: /QuorumNode\/charlie-validator Degraded: JwksInvalid: .* is no JWK Set/,
+    stalled: /QuorumNode\/charlie-validator Degraded: JwksInvalid: .* is not a valid JWK Set/,
     // Argo CD sees what a finalizer holds, and lists what it may not prune.
     whileVoting: 'Progressing',
     listsKept: true,

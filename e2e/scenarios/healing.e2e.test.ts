@@ -234,7 +234,7 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
       const conditions = (await get('quorumnode', NODE))!.status.conditions as { type: string; status: string }[];
       const stalled = { type: 'Stalled', status: 'True', reason: 'KeyLost' };
       expect(conditions).toContainEqual(expect.objectContaining(stalled));
-      expect((await reasonOf(NODE)).message).toContain('restore the Secret from your backup');
+      expect((await reasonOf(NODE)).message).toContain('Restore the Secret from your backup');
       expect(await get('secret', name)).toBeUndefined();
       expect(await podUid()).toBe(pod);
     } finally {
@@ -347,7 +347,7 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
         await kubectl('patch', 'consortium', 'demo', '--type=json', '-p', patch);
         await becomes(name, NAMESPACE, 'VotesMissing');
         expect((await reasonOf(name)).message).toContain(
-          '2 votes of charlie, delta where 3 are needed; none of alpha, bravo',
+          '2 votes (charlie, delta), 3 required, no vote from alpha, bravo',
         );
         await sleep(10_000); // several blocks: what two of four want does not happen
         expect(await validators()).toHaveLength(4);

@@ -68,7 +68,7 @@ describe.skipIf(!possible)('a whole cluster is lost (QUORUM_NIGHTLY=1, GOQUORUM_
     }
     const weekly = join(alpha.folder, 'copied');
     expect(await alpha.restore(await alpha.bringOut('alpha-weekly'), '--to', weekly)).toContain(
-      `Chain data of ${MEMBER}, with block`,
+      `Chain data of ${MEMBER} at block`,
     );
     await removeNetworks(cluster);
     another = await openAnother(cluster, `${cluster.name}-another`, images, parts);

@@ -139,7 +139,7 @@ describe.skipIf(!hasTime() && !hasTessera())(
 
     test('new managers are made known to the others, which restart for it one after the other, as events tell', async () => {
       const words =
-        /another configuration \(members.*; (no other transaction manager is restarting|it is not Ready, so nothing is lost)\./;
+        /a new configuration \(members.*\. (No other Tessera is restarting|The pod is not Ready, so the restart interrupts nothing)\./;
       for (const one of others) await expect.poll(() => restartsOf(cluster, one, declared), PATIENCE).toMatch(words);
       await allReady();
       const starts = await Promise.all(others.map((one) => startOf(cluster, one)));
@@ -204,7 +204,11 @@ describe.skipIf(!hasTime() && !hasTessera())(
       };
       try {
         await patch('tesseranode', alpha, { keys: [...keys, { name: 'again', vault: { publicKey, hashicorp } }] });
-        await told(alpha, 'KeysAvailable', /^False KeyInvalid: .* has two sources, hsmSealed of .* and vault of again/);
+        await told(
+          alpha,
+          'KeysAvailable',
+          /^False KeyInvalid: .* has two sources in spec\.keys: .* \(hsmSealed\) and again \(vault\)/,
+        );
         expect(await conditionOf(cluster, alpha, 'KeysAvailable')).toContain(publicKey);
         await nothingIsLost(alice());
       } finally {
@@ -271,7 +275,7 @@ describe.skipIf(!hasTime() && !hasTessera())(
         await setDiskFull(cluster, true);
         // one that starts tries it at once, the others every ten minutes
         await kubectl('delete', 'pod', `${ALPHA_NAME}-1`, '-n', ALPHA, '--wait=false');
-        await told(alpha, 'DatabaseReachable', /^False DatabaseUnreachable: .*look whether its disk is full/);
+        await told(alpha, 'DatabaseReachable', /^False DatabaseUnreachable: .*Check whether its disk is full/);
         await told(alpha, 'Ready', /^False DatabaseNotWritable: /);
         const refusal = await refusedPayload(alice(), `${RUN} no room`, await bravoKeys());
         expect(refusal).toMatchObject({ reason: 'privacy_unavailable', retryable: true });
@@ -333,13 +337,13 @@ describe.skipIf(!hasTime() && !hasTessera())(
         await nothingIsLost(bob());
         await expect
           .poll(() => restartsOf(cluster, other, since), PATIENCE)
-          .toMatch(/its new certificate; no other transaction manager is restarting/);
+          .toMatch(/a new certificate\. No other Tessera is restarting/);
       } finally {
         await secret(LOGIN_SECRET, { password });
       }
       await expect
         .poll(() => restartsOf(cluster, bravo, since), PATIENCE)
-        .toMatch(new RegExp(`another password of its database; pod ${BRAVO_NAME}-1 serves meanwhile`));
+        .toMatch(new RegExp(`a new database password\\. Pod ${BRAVO_NAME}-1 serves during the restart`));
       await told(bravo, 'DatabaseReachable', /^True /);
       await allReady();
       await send('with the password of before');

@@ -312,7 +312,7 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
     };
     await expect
       .poll(seenWithin, { timeout: 120_000, interval: 2_000 })
-      .toMatch(/^Pass: .*ThirdParty: no port, answers at unix socket \/run\/third-party\//);
+      .toMatch(/^Pass: .*the ThirdParty API listens only on Unix socket \/run\/third-party\//);
   });
 
   test('one of its two pods taken away, private transactions go on and old payloads are read', async () => {
@@ -344,7 +344,7 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
       await kubectl('annotate', 'tesseranode', BRAVO_NAME, '-n', BRAVO, '--overwrite', renew);
       await expect
         .poll(() => restartsOf(cluster, bravo, since), { timeout: 240_000, interval: 1_000 })
-        .toContain(`its new certificate; pod ${BRAVO_NAME}-1 serves meanwhile`);
+        .toContain(`a new certificate. Pod ${BRAVO_NAME}-1 serves during the restart`);
       await kubectl('wait', '--for=delete', `pod/${BRAVO_NAME}-1`, '-n', BRAVO, '--timeout=240s');
       await ready();
     });

@@ -96,7 +96,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): a validator
         shown: expect.stringContaining(`at block ${snapshot.head}`),
       });
       const another = { spec: { gcMode: 'Archive' }, status: { genesisHash: `0x${'12'.repeat(32)}` } } as never;
-      expect(judgeSnapshot(snapshot, another, before)).toEqual({ refused: expect.stringContaining('block 0') });
+      expect(judgeSnapshot(snapshot, another, before)).toEqual({ refused: expect.stringContaining('genesis hash') });
     });
   }, 400_000);
 

@@ -109,7 +109,7 @@ describe.skipIf(binary === undefined)(
       expect(other).not.toBe(genesis);
       expect(look(data, other)).toMatchObject({
         kind: 'refused',
-        message: expect.stringMatching(/another network: block 0 has hash 0x/),
+        message: expect.stringMatching(/another network: its block 0 has hash 0x/),
       });
       const slower = genesis.replace('"blockperiodseconds":2', '"blockperiodseconds":5');
       expect(look(data, slower)).toMatchObject({
@@ -117,7 +117,7 @@ describe.skipIf(binary === undefined)(
       });
       const nothing = join(folder, 'nothing');
       mkdirSync(nothing);
-      expect(look(nothing, genesis)).toMatchObject({ message: expect.stringMatching(/no folder geth\/chaindata/) });
+      expect(look(nothing, genesis)).toMatchObject({ message: expect.stringMatching(/no geth\/chaindata directory/) });
       const broken = join(folder, 'broken');
       mkdirSync(join(broken, 'geth', 'chaindata'), { recursive: true });
       writeFileSync(join(broken, 'geth', 'chaindata', 'CURRENT'), 'MANIFEST-000009\n');

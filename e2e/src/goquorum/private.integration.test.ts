@@ -220,7 +220,7 @@ describe.skipIf(binary === undefined)('private payloads at a real GoQuorum (GOQU
     });
     plain.signature = wallet.signingKey.sign(plain.unsignedHash);
     const { error } = await ask('eth_sendRawPrivateTransaction', [plain.serialized, { privateFor: [] }]);
-    expect(error.message).toContain('knows no payload');
+    expect(error.message).toContain('has no payload');
     expect(await chainText()).not.toContain(hex('a secret that must not pass'));
     expect(JSON.stringify(await network.call(node, 'txpool_content'))).not.toContain(hex('p'.repeat(64)));
   });

@@ -64,7 +64,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): two cluster
     });
     expect(west.condition).toMatchObject({
       reason: 'VotesMissing',
-      message: `${fifth().address} of echo is not voted in yet: 2 votes of alpha, bravo where 3 are needed; none of charlie, delta`,
+      message: `${fifth().address} of echo has not been voted in yet: 2 votes (alpha, bravo), 3 required, no vote from charlie, delta`,
     });
     expect(east.condition).toBeUndefined();
     expect(await seated()).toHaveLength(4);

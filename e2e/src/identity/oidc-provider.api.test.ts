@@ -101,7 +101,7 @@ test('the last good keys outlast an outage of the issuer and a restart of the op
   await expect.poll(keysCondition, SOON).toMatchObject({
     status: 'False',
     reason: 'JwksFetchFailed',
-    message: expect.stringMatching(/HTTP status 503\. The last good keys stay in force/),
+    message: expect.stringMatching(/HTTP status 503\. The last fetched keys remain in use/),
   });
   expect(await rig.call(unused)).toBe('ok');
   const events = async () => (await rig.client.list(EVENTS, { namespace: rig.namespace })).items;

@@ -141,7 +141,7 @@ test.each([
   [{ claims: { audience: 'client_id' } }, 'set audience to the ID of the client'],
   [{ audience: 'x', claims: { audience: 'iss' } }, 'client_id'],
   [{ audience: '' }, 'audience'],
-  [{ grants: [{ scopes: ['rpc://eth_*'] }] }, 'must say who gets the scopes'],
+  [{ grants: [{ scopes: ['rpc://eth_*'] }] }, 'must select who gets the scopes'],
   [{ grants: [{ subjects: [], scopes: ['rpc://eth_*'] }] }, 'subjects'],
   ...['eth_*', 'rpc://', 'rpc://eth_get*', 'signer:Admin', 'rpc://eth_* rpc://net_*'].map((scope): [object, string] => [
     { grants: [{ roles: ['payer'], scopes: [scope] }] },

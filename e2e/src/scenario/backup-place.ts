@@ -76,7 +76,7 @@ export class BackupPlace {
       const { stdout } = await this.#cluster.kubectl(['get', 'quorumbackup', name, '-n', namespace, '-o', 'json']);
       last = (JSON.parse(stdout) as Backup).status;
       const ready = last?.conditions?.find(({ type }) => type === 'Ready');
-      return last?.lastFailure !== undefined || /a restore of it was tried/.test(ready?.message ?? '');
+      return last?.lastFailure !== undefined || /passed the restore test/.test(ready?.message ?? '');
     };
     await until(proved, { timeoutMs: timeoutSeconds * 1000, everyMs: 1_000, what: `a verified backup of ${name}` });
     if (last?.lastFailure) throw new Error(`backup ${name} failed: ${last.lastFailure.message}`);

@@ -150,14 +150,18 @@ describe.each([standIn, h2])('an embedded database on trial with $name', (engine
   });
 
   it.skipIf(!engine.there)('says so when the image has no Java, and does not call the backup damaged', async () => {
-    const untried = { reason: 'BackupFailed', message: expect.stringContaining('must have Java and H2') };
+    const untried = { reason: 'BackupFailed', message: expect.stringContaining('must contain Java and H2') };
     await expect(tried({ java: false })).rejects.toMatchObject(untried);
   });
 });
 
 it.each([
-  ['itself', { 'objects/Secret-box-database.json': '{"data":{"password":"eA=="}}' }, 'it is not in the archive'],
-  ['its password', { 'databases/tessera-box/tessera.mv.db': 'H:2,' }, 'its password, Secret box-database, is not in'],
+  ['itself', { 'objects/Secret-box-database.json': '{"data":{"password":"eA=="}}' }, 'it is missing from the archive'],
+  [
+    'its password',
+    { 'databases/tessera-box/tessera.mv.db': 'H:2,' },
+    'its password Secret box-database is missing from',
+  ],
 ])('an embedded database of which the archive lacks %s fails the trial', async (_, contents, words) => {
   const identity = await generateX25519Identity();
   const scratch = mkdtempSync(join(tmpdir(), 'quorum-embedded-trial-'));
@@ -172,11 +176,11 @@ it.each([
 });
 
 it.each([
-  ['no table, as H2 makes a new one,', 'CREATE USER IF NOT EXISTS "SA";', 'there is no table in it'],
+  ['no table, as H2 makes a new one,', 'CREATE USER IF NOT EXISTS "SA";', 'it contains no tables'],
   [
     'fewer rows than it has',
     '-- 2 +/- SELECT COUNT(*) FROM PUBLIC.T;\nINSERT INTO T VALUES(1);',
-    '2 rows, and 1 can be read',
+    '2 rows, but 1 can be read',
   ],
 ])('an embedded database in which H2 reads %s fails the trial', async (_, sql, words) => {
   const scratch = mkdtempSync(join(tmpdir(), 'quorum-embedded-trial-'));

@@ -100,7 +100,7 @@ describe('lines in a chain', () => {
     [
       'a changed last line, which a checkpoint covers',
       (all) => all.with(5, all[5]!.replace('{', '{"x":1,')),
-      /changed|another one/,
+      /changed|differs from the signed line/,
     ],
     ['a line left out', (all) => all.toSpliced(2, 1), /missing before it: line 3/],
     ['the first line left out', (all) => all.slice(1), /missing before it: line 1/],
@@ -108,7 +108,7 @@ describe('lines in a chain', () => {
     [
       'a line of its own put in',
       (all) => all.toSpliced(1, 0, all[0]!.replace('door open', 'nothing')),
-      /another line of this number/,
+      /an earlier line has the same number and different content/,
     ],
     [
       'a checkpoint of another key',
@@ -209,7 +209,7 @@ describe('sealed files', () => {
     const second = join(backup, 'segments/0000000002.log');
     rmSync(second);
     writeFileSync(second, 'twO\n');
-    expect((await check()).faults.map(({ what }) => what).join()).toContain('not the one that was sealed');
+    expect((await check()).faults.map(({ what }) => what).join()).toContain('the file differs from the sealed file');
     rmSync(second);
     expect((await check()).faults.map(({ what }) => what).join()).toContain('missing: segments/0000000002.log');
     writeFileSync(second, 'two\n');
@@ -227,7 +227,7 @@ describe('sealed files', () => {
     expect(seal()).toBe(1);
     expect(await check()).toMatchObject({ ok: true, segments: 2, removed: 1, lines: 1 });
     rmSync(join(paths().backup, 'segments/0000000002.log'));
-    expect((await check()).faults.map(({ what }) => what).join()).toContain('nothing is proven');
+    expect((await check()).faults.map(({ what }) => what).join()).toContain('no line could be verified');
   });
 
   test('kubectl quorum logs verify: exit code 0, and 1 when anything is wrong', async () => {

@@ -56,7 +56,7 @@ async function whatItDoes(destination: Destination): Promise<void> {
   expect(await destination.size(`b2/${ARCHIVE_FILE}`)).toBe(archive.length);
   expect(await destination.size(`b3/${ARCHIVE_FILE}`)).toBeUndefined();
   expect((await readManifest(destination, 'b2')).archive.size).toBe(archive.length);
-  await expect(readManifest(destination, 'b3')).rejects.toThrow('holds no backup b3');
+  await expect(readManifest(destination, 'b3')).rejects.toThrow('contains no backup named b3');
   await expect(store(destination, manifest('b2', '2026-01-03T00:00:00Z'), archiveFile)).rejects.toThrow(
     'not overwritten',
   );

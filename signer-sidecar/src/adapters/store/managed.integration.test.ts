@@ -64,8 +64,8 @@ describe('a password', () => {
   });
 
   test.each([
-    ['missing', () => rmSync(login.config.passwordFile), 'cannot be read (ENOENT); check the Secret'],
-    ['empty', () => inSecret('\n'), 'is empty; check the Secret'],
+    ['missing', () => rmSync(login.config.passwordFile), 'cannot be read (ENOENT). Check the Secret'],
+    ['empty', () => inSecret('\n'), 'is empty. Check the Secret'],
     ['wrong', () => inSecret('rotated-wrong'), '28P01: password authentication failed'],
   ])('that is %s is reported, and the store connects once it is corrected', async (_, spoil, message) => {
     spoil();
