@@ -8,6 +8,8 @@ const expect = { poll: { timeout: 20_000 } };
 /** Node.js processes that tests start reuse type-stripped and compiled modules. Node.js keys the cache by content. */
 const env = { NODE_COMPILE_CACHE: `${import.meta.dirname}/node_modules/.cache/compile` };
 
+const REGEXP_GUARD = 'tools/src/test-run/regexp-guard.ts';
+
 /** Files in one worker share their imports, which is most of a small file's time. The timeouts allow for a busy machine. */
 const shared = { isolate: false, testTimeout: 180_000, hookTimeout: 180_000, expect, env };
 
@@ -16,19 +18,27 @@ export default defineConfig({
   test: {
     sequence: { sequencer: LongestFirstSequencer },
     projects: [
-      { test: { name: 'unit', ...PROJECTS.unit, ...shared, setupFiles: ['tools/src/test-run/unit-guard.ts'] } },
+      {
+        test: {
+          name: 'unit',
+          ...PROJECTS.unit,
+          ...shared,
+          setupFiles: [REGEXP_GUARD, 'tools/src/test-run/unit-guard.ts'],
+        },
+      },
       {
         test: {
           name: 'integration',
           ...PROJECTS.integration,
           ...shared,
-          setupFiles: ['signer-sidecar/test/store/memory-template-fixture.ts'],
+          setupFiles: [REGEXP_GUARD, 'signer-sidecar/test/store/memory-template-fixture.ts'],
         },
       },
       {
         test: {
           name: 'api',
           ...PROJECTS.api,
+          setupFiles: [REGEXP_GUARD],
           globalSetup: ['common/test/api-server/vitest-api-server.ts'],
           testTimeout: 60_000,
           hookTimeout: 120_000,
@@ -40,6 +50,7 @@ export default defineConfig({
         test: {
           name: 'e2e',
           ...PROJECTS.e2e,
+          setupFiles: [REGEXP_GUARD],
           globalSetup: ['e2e/src/scenario/setup.ts'],
           testTimeout: 300_000,
           hookTimeout: 900_000,
@@ -48,7 +59,9 @@ export default defineConfig({
           sequence: { concurrent: false },
         },
       },
-      { test: { name: 'production', ...PROJECTS.production, hookTimeout: 120_000, expect } },
+      {
+        test: { name: 'production', ...PROJECTS.production, setupFiles: [REGEXP_GUARD], hookTimeout: 120_000, expect },
+      },
     ],
   },
 });
