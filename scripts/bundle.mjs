@@ -135,7 +135,7 @@ const result = { bundled: [], missing: [], native: [] };
 
 for (const name of positionals.length > 0 ? positionals : Object.keys(programs)) {
   const program = programs[name];
-  if (!program) fail(`no program is called ${name}; there are ${Object.keys(programs).join(', ')}`);
+  if (!program) fail(`unknown program ${name}; there are ${Object.keys(programs).join(', ')}`);
   if (!existsSync(path.join(root, program.entry))) {
     if (!values['if-present']) fail(`${name}: ${program.entry} does not exist`);
     result.missing.push(name);

@@ -38,7 +38,7 @@ const names = process.argv.slice(2);
 const selected = selectBenches(benches, names);
 if (selected.length === 0) {
   const known = benches.flatMap(({ figures }) => figures);
-  console.error(`no figure is called ${names.join(', ')}; there are ${known.join(', ')}`);
+  console.error(`unknown figure ${names.join(', ')}; there are ${known.join(', ')}`);
   process.exit(2);
 }
 

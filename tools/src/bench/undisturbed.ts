@@ -38,9 +38,7 @@ export async function undisturbed<Result>(
     const part = (after.stolen - before.stolen) / Math.max(1, after.total - before.total);
     if (best === undefined || part < best.part) best = { result, part };
     if (part <= DISTURBED) break;
-    log(
-      `other machines had ${(part * 100).toFixed(0)} % of the cores: measured ${time === TRIES ? 'no more' : 'again'}`,
-    );
+    log(`steal time was ${(part * 100).toFixed(0)} %: ${time === TRIES ? 'keeping the result' : 'measuring again'}`);
   }
   return best!.result;
 }

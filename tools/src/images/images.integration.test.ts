@@ -69,7 +69,7 @@ describe('bundles', () => {
   it('name the program that is not known', () => {
     expect(bundle('nonsense')).toMatchObject({
       status: 1,
-      stderr: expect.stringContaining('no program is called nonsense'),
+      stderr: expect.stringContaining('unknown program nonsense'),
     });
   });
 });

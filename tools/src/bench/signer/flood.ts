@@ -144,7 +144,7 @@ export const floodBench: Bench = {
     return process.platform === 'linux' ? undefined : 'CPU time of other processes is read from /proc';
   },
   async run(log) {
-    log('flood: making a token, starting the door');
+    log('flood: making a token, starting the gateway');
     const token = await makeTestToken();
     try {
       await unpackSoftHsm(token.options.softhsm!.archiveFile, token.options.softhsm!.directory);

@@ -138,7 +138,7 @@ const REQUESTS = 100_000;
 
 /** eth_signTransaction at the door, on the same device. */
 async function atTheDoor(device: NetworkHsm, token: TestToken, log: (line: string) => void): Promise<Figure[]> {
-  log('network HSM: starting the door');
+  log('network HSM: starting the gateway');
   const door = await doorWays(token);
   try {
     const { generator } = door;
@@ -152,7 +152,7 @@ async function atTheDoor(device: NetworkHsm, token: TestToken, log: (line: strin
       const deriving = await undisturbed(() => derivingAt(rate / 2, door), log);
       rounds.push({ rate, batched, half, deriving });
       const texts = `batched ${text(batched)}; half ${text(half)}; deriving ${text(deriving.loop)}, ${deriving.perSecond}/s derived`;
-      log(`network HSM: door, round ${round + 1} of ${ROUNDS}: ${Math.round(rate)}/s; ${texts}`);
+      log(`network HSM: gateway, round ${round + 1} of ${ROUNDS}: ${Math.round(rate)}/s; ${texts}`);
     }
 
     device.control({ latency_us: 0 });

@@ -100,7 +100,7 @@ async function measure(
     stops.push(() => way.stop());
     return way;
   };
-  log('signer: making tokens, starting the HSM process and the door');
+  log('signer: making tokens, starting the HSM process and the gateway');
   const token = await makeTestToken();
   stops.push(async () => rmSync(token.directory, { recursive: true, force: true }));
   const baseline = keep(baselineWay(program, await unpackedFor(token, 'baseline')));
