@@ -1,4 +1,5 @@
 # A claim for the chain data of a cold copy, and a pod through which you fill it; see "A cluster is lost" in docs/RESTORE.md.
+# For an import, rename the claim to <node>-chain and pass --data-path data to `import plan`.
 # Once the namespace has an organization's labels, creating the pod and `kubectl cp` require break-glass access.
 #
 #   kubectl wait --for=create serviceaccount/default -n demo-alpha

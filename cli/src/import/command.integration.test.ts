@@ -1,4 +1,5 @@
 /** The whole command, against the stand-in RPC server. */
+import { execFileSync } from 'node:child_process';
 import {
   appendFileSync,
   existsSync,
@@ -238,6 +239,20 @@ describe('output', () => {
         "kubectl quorum status imported",
       ]
     `);
+  });
+
+  test('a moved validator is awaited at an old node that still runs, until it is the proposer', async () => {
+    const other = await standInNode({
+      answers: { admin_nodeInfo: nodeInfo(GENESIS.config, NODES[1]!.enode), istanbul_nodeAddress: second },
+    });
+    const { steps } = await plan({}, '--rpc', other.url, '--move', first, '--move', second);
+    const [one, two] = steps.filter(({ title }) => title.startsWith('Start')).map(({ commands }) => commands.at(-1)!);
+    expect(two).toContain('condition=Sealing');
+    // Stand-ins for curl and sleep: the proposer is the moved validator after the second pause.
+    const shell = `n=0; sleep() { n=$((n+1)); [ $n -lt 9 ] || exit 1; }
+      curl() { [ "$6" = ${other.url} ] && [ $n = 2 ] && echo '{"Author":"${first}"}' || echo '{"Author":"${second}","Committers":["${first}"]}'; }
+      ${one}; echo $n`;
+    expect(execFileSync('sh', ['-c', shell], { encoding: 'utf8' })).toBe('2\n');
   });
 
   test.each([

@@ -109,7 +109,7 @@ export function* placementFindings(
   if (staying.length > 0)
     yield warning(
       'peers-stay',
-      `These nodes stay outside the cluster: ${staying.map(({ address }) => address).join(', ')}. Moved nodes dial them, so their firewalls must admit the cluster's egress addresses. They can dial a moved node only if it has spec.exposure (docs/exposure.md).`,
+      `These nodes stay outside the cluster: ${staying.map(({ address }) => address).join(', ')}. Moved nodes dial them, so their firewalls must admit the cluster's egress addresses. They can dial a moved node only if it has spec.exposure (docs/exposure.md). To move one of them, add its URL with --rpc.`,
     );
 }
 

@@ -35,6 +35,8 @@ export interface Plan {
   readonly moving: readonly MovingNode[];
   /** Empty when there is a blocker. */
   readonly files: readonly ManifestFile[];
+  /** The RPC origin of each observed node, by address. */
+  readonly origins?: ReadonlyMap<string | undefined, string>;
   /** Set when the old validators need a longer recommit interval: the RPC origins of those that were observed. */
   readonly raiseRecommitAt?: readonly string[] | undefined;
   /** The validators expect other proposers after their first restart, so a moved one might never get its turn. */
@@ -92,6 +94,7 @@ export function planImport(nodes: readonly Observation[], options: PlanOptions, 
     findings,
     moving,
     files: isBlocked(findings) ? [] : files,
+    origins: new Map(nodes.map((node) => [addressOf(node), node.origin])),
     raiseRecommitAt: raiseRecommit ? origins : undefined,
     restartFirst: qbft && moving.some(({ role }) => role === 'Validator') && !turnsAlike(membership.validators),
   };

@@ -16,8 +16,14 @@ export interface Step {
 
 const quote = (word: string): string => (/^[\w./:=@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
 
+function curl(origin: string, method: string, ...params: unknown[]): string {
+  const call = JSON.stringify({ jsonrpc: '2.0', id: 1, method, params });
+  return `curl -sS -H 'content-type: application/json' -d ${quote(call)} ${quote(origin)}`;
+}
+
 /** @param directory where the manifests are */
-export function stepsOf(target: Target, { moving, raiseRecommitAt, restartFirst }: Plan, directory: string): Step[] {
+export function stepsOf(target: Target, plan: Plan, directory: string): Step[] {
+  const { moving, raiseRecommitAt, restartFirst } = plan;
   // Client-side apply copies each object into an annotation, which is limited to 256 KiB.
   const apply = (file: string): string => `kubectl apply --server-side -f ${quote(join(directory, file))}`;
   return [
@@ -36,7 +42,7 @@ export function stepsOf(target: Target, { moving, raiseRecommitAt, restartFirst 
     },
     ...(raiseRecommitAt ? [recommitStep(raiseRecommitAt)] : []),
     ...(restartFirst ? [RESTART_STEP] : []),
-    ...moving.flatMap((node, index) => nodeSteps(target, node, apply(fileOf(node, index)))),
+    ...moving.flatMap((node, index) => nodeSteps(target, plan, node, apply(fileOf(node, index)))),
     {
       title: 'Add an HsmSigner and send a transaction',
       instructions: [
@@ -59,22 +65,34 @@ const RESTART_STEP: Step = {
 };
 
 function recommitStep(origins: readonly string[]): Step {
-  const call = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'miner_setRecommitInterval', params: [600_000] });
   return {
     title: 'Raise the recommit interval of the old validators',
     instructions: [
       'Call miner_setRecommitInterval with 600000 on every old validator, including those of other members. Add any URL path and credentials.',
       'The call needs the miner API and lasts until geth restarts. Alternatively, start geth with --miner.recommit 10m.',
     ],
-    commands: origins.map(
-      (origin) => `curl -sS -H 'content-type: application/json' -d ${quote(call)} ${quote(origin)}`,
-    ),
+    commands: origins.map((origin) => curl(origin, 'miner_setRecommitInterval', 600_000)),
   };
 }
 
-function nodeSteps(target: Target, node: MovingNode, apply: string): Step[] {
+/** Condition Sealing can be True before a moved validator's first turn, so an old node that still runs is asked for the proposer. */
+function proposalCheck({ moving, origins }: Plan, node: MovingNode): Pick<Step, 'instructions' | 'commands'> {
+  const stopped = moving.slice(0, moving.indexOf(node) + 1).map(({ address }) => address);
+  const [, origin] = [...(origins ?? [])].find(([address]) => address && !stopped.includes(address)) ?? [];
+  const rule = `Before you stop another validator, wait until ${node.address} has proposed a block`;
+  if (!origin) return { instructions: [`${rule}. istanbul_status on any node counts its blocks.`], commands: [] };
+  const author = quote(`"Author": *"${node.address}"`);
+  return {
+    instructions: [`${rule}. The last command does that. Add any URL path and credentials.`],
+    commands: [`until ${curl(origin, 'istanbul_getSignersFromBlock')} | grep -qi ${author}; do sleep 1; done`],
+  };
+}
+
+function nodeSteps(target: Target, plan: Plan, node: MovingNode, apply: string): Step[] {
   const { name, address, publicKey, claimName, role, tessera } = node;
   const namespace = namespaceOf(target);
+  const origin = plan.origins?.get(address);
+  const proposal = role === 'Validator' ? proposalCheck(plan, node) : undefined;
   const keyFile = `${name}.nodekey`;
   const wait = (condition: string): string =>
     `kubectl wait quorumnode/${name} -n ${namespace} --for=condition=${condition} --timeout=30m`;
@@ -83,8 +101,8 @@ function nodeSteps(target: Target, node: MovingNode, apply: string): Step[] {
       title: `Store the node key of ${name}`,
       node: name,
       instructions: [
-        `Copy the key of ${address} (geth/nodekey in its data directory, or its --nodekey file) to ${keyFile}.`,
-        `Check that "bootnode -nodekey ${keyFile} -writeaddress" starts with ${publicKey.slice(0, 16)}. Delete the copy afterwards.`,
+        `Copy the key of ${address}${origin ? ` at ${origin}` : ''} (geth/nodekey in its data directory, or its --nodekey file) to ${keyFile}.`,
+        `If you have bootnode, check that "bootnode -nodekey ${keyFile} -writeaddress" starts with ${publicKey.slice(0, 16)}. Delete the copy afterwards.`,
       ],
       commands: [
         `kubectl create secret generic ${objectNames.nodeKey(name)} -n ${namespace} --from-file=nodekey=${keyFile}`,
@@ -111,11 +129,8 @@ function nodeSteps(target: Target, node: MovingNode, apply: string): Step[] {
     {
       title: `Start ${name}`,
       node: name,
-      instructions:
-        role === 'Validator'
-          ? [`Before you stop another validator, check that istanbul_status counts new blocks for ${address}.`]
-          : [],
-      commands: [apply, wait('Ready'), ...(role === 'Validator' ? [wait('Sealing')] : [])],
+      instructions: proposal?.instructions ?? [],
+      commands: [apply, wait('Ready'), ...(proposal ? [wait('Sealing'), ...proposal.commands] : [])],
     },
   ];
 }

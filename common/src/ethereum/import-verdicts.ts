@@ -52,7 +52,7 @@ export function verdictsOf(
   if (algorithm === 'Unknown') return [fatal('config', unsupportedConsensus(effective, notes))];
   const rejections = [...notes.rejected.slice(0, MAX_NOTES), ...genesisRejections(genesis, algorithm)];
   const others = [
-    safe('config.chainId', 'not 1'),
+    safe('config.chainId', 'differs from Ethereum mainnet'),
     safe('config', `consensus section ${effective.section}`),
     ...validatorVerdicts(effective, genesis, validators),
     ...timingVerdicts(effective, flags),
@@ -111,7 +111,7 @@ function gasLimit(limit: number): GenesisVerdict {
   return limit > GAS_LIMIT_SAFE
     ? risky(
         'gasLimit',
-        `${limit}: a full block can take longer to build than the block period, so empty blocks displace it; lower spec.geth.gasLimit together with the other members`,
+        `with a gas limit of ${limit} (from the genesis or spec.geth.gasLimit), a full block can take longer to build than the block period, so empty blocks displace it; lower spec.geth.gasLimit together with the other members`,
       )
     : safe('gasLimit', `${limit}`);
 }
