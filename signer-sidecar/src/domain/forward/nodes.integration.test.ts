@@ -184,10 +184,12 @@ describe('two doors of an organization', () => {
     far.kill();
     const pass = vi.spyOn(Upstream.prototype, 'pass');
     onTestFinished(() => pass.mockRestore());
-    const { status, body } = await ask(signing, 'eth_blockNumber');
+    // The address tells this request from the gateways' background calls, which are forwarded too.
+    const { address } = Wallet.createRandom();
+    const { status, body } = await ask(signing, 'eth_getTransactionCount', [address, 'latest']);
     expect([status, body.error.data.reason]).toEqual([502, 'node_unavailable']);
     // One attempt each: the local node, the other gateway, and that gateway's node.
-    expect(pass.mock.calls.map(([{ method }]) => method)).toEqual(Array(3).fill('eth_blockNumber'));
+    expect(pass.mock.calls.filter(([call]) => JSON.stringify(call).includes(address))).toHaveLength(3);
   });
 
   test('a node that takes transactions, loses them and dies under load: all are mined once', async () => {
