@@ -106,7 +106,7 @@ metrics:
 
 monitoring:
   # Namespace of Prometheus. NetworkPolicies allow its pods to reach the operator's metrics and the ops ports of all ledger pods.
-  # The operator keeps a client certificate for Prometheus in that namespace (Secret quorum-operator-monitoring-tls).
+  # The operator keeps a client certificate for Prometheus in its own namespace (Secret quorum-operator-monitoring-tls).
   # Empty: no namespace gets this access, and no monitors or rules are created.
   namespace: ''
   monitors:
