@@ -13,6 +13,8 @@ afterAll(() => network.remove());
 /** Far beyond the test's timeout, so only a head can end such a wait. */
 const DAY_MS = 86_400_000;
 
+const expectWoken = (heads: HeadSignal) => expect(heads.next(DAY_MS)).resolves.toBeUndefined();
+
 /** What ends first: the wait, or a shorter timer that starts before it. */
 async function firstToEnd(heads: HeadSignal, milliseconds: number): Promise<string> {
   const timer = sleep(milliseconds - 50, 'timer');
@@ -24,22 +26,22 @@ async function firstToEnd(heads: HeadSignal, milliseconds: number): Promise<stri
 
 test('a new head wakes at once; so does one that came in between', async () => {
   const heads = new HeadSignal(`ws://127.0.0.1:${network.nodes[1]!.wsPort}`, silent);
-  await heads.next(DAY_MS);
-  await heads.next(DAY_MS);
+  await expectWoken(heads);
+  await expectWoken(heads);
   await sleep(300);
-  await heads.next(DAY_MS);
+  await expectWoken(heads);
   heads.close();
 });
 
 test('without a subscription the clock wakes, and the subscription comes back with the node', async () => {
   const node = network.nodes[1]!;
   const heads = new HeadSignal(`ws://127.0.0.1:${node.wsPort}`, silent);
-  await heads.next(DAY_MS);
+  await expectWoken(heads);
   await network.stop(node);
   await heads.next(0); // what came before
   expect(await firstToEnd(heads, 200)).toBe('timer');
   await network.run(node);
-  await heads.next(DAY_MS);
+  await expectWoken(heads);
   heads.close();
 });
 
