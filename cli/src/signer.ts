@@ -108,7 +108,7 @@ async function init({ values, door, print }: Run): Promise<void> {
   const user = await door.call<User>('POST', '/v1/bootstrap', { pin: given, password: chosen });
   print(
     user,
-    `${user.subject} is the first administrator. Next, invite users with kubectl quorum signer invite. Then run kubectl quorum signer pin rotate to invalidate the PIN in the Secret.`,
+    `${user.subject} is the first administrator. Next, run kubectl quorum signer pin rotate to invalidate the PIN in the Secret. Then invite users with kubectl quorum signer invite.`,
   );
 }
 

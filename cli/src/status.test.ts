@@ -211,7 +211,7 @@ test('a node that does not answer has a recorded height, and no block age', () =
 test('a namespace shows its organization, and does not count the other validators as down', () => {
   const state = inNamespace(network(), 'demo-bravo');
   const text = renderStatus(state, now, undefined, undefined, ['demo-bravo']);
-  expect(text).toContain('1 of 1 selected are sealing; the network has 4 and needs 3');
+  expect(text).toContain('1 of 1 listed here are sealing; the network has 4 and needs 3');
   expect(text + renderValidators(state, ['demo-bravo'])).not.toMatch(/alpha|does not exist/);
   expect(renderValidators(state, ['demo-bravo'])).toContain('4 validators declared, 3 needed');
   expect(renderStatus(inNamespace(network(), 'other'), now, undefined, undefined, ['other'])).toBe(

@@ -56,5 +56,5 @@ export function renderSealing({ spec }: Consortium, nodes: readonly QuorumNode[]
   const when = isUpdated ? '' : ' when last checked';
   if (shown.length === declared) return `${sealing} sealing${when}, ${needed} needed`;
   const network = `the network has ${declared} and needs ${needed}`;
-  return shown.length === 0 ? `none selected; ${network}` : `${sealing} selected are sealing${when}; ${network}`;
+  return shown.length === 0 ? `none selected; ${network}` : `${sealing} listed here are sealing${when}; ${network}`;
 }

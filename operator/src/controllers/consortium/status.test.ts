@@ -163,7 +163,7 @@ describe('status', () => {
     const observation = { ...base, nodes: base.nodes.map((node) => ({ ...node, quorumNode: undefined })) };
     const { message } = condition(observation, 'Ready')!;
     expect(message.match(/not found/g)).toHaveLength(4);
-    expect(message).toMatch(/; and 3 more$/);
+    expect(message).toMatch(/ \(and 3 more\)$/);
   });
 
   it('keeps addresses, expiry and genesis that it recorded while the thing itself is away', () => {

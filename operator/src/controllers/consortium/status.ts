@@ -168,11 +168,11 @@ export function verdictOf(observation: Observation, decision: Decision): Verdict
     return { kind: 'failing', reason: reasons.TransitionMissed, message: transition.message };
   const waiting = hostedValidators(observation).flatMap((node) => notReady(node) ?? []);
   if (waiting.length > 0) {
-    const more = waiting.length > NAMED ? `; and ${waiting.length - NAMED} more` : '';
+    const more = waiting.length > NAMED ? ` (and ${waiting.length - NAMED} more)` : '';
     return {
       kind: 'progressing',
       reason: reasons.ValidatorsNotReady,
-      message: `Waiting for ${waiting.slice(0, NAMED).join('; ')}${more}`,
+      message: `Waiting for ${waiting.slice(0, NAMED).join('; ')}${more}`.replaceAll('.; ', '. '),
     };
   }
   return { kind: 'ready', reason: reasons.Running, message: summary(observation) };
