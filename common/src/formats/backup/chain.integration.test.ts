@@ -106,9 +106,9 @@ describe('what geth said of the copy', () => {
 
   it.each([
     ['an error', said('1', 'Fatal: Failed to open database: corrupted'), 'corrupted'],
-    ['another block', said('0', '', '0x0c'), 'block 12 for block 300'],
-    ['no block', said('0', 'done'), 'no block 300'],
-    ['nothing at all', () => judgeTrial(folder(), { node: 'member', block: 300 }), 'said nothing'],
+    ['another block', said('0', '', '0x0c'), 'block 12 instead of block 300'],
+    ['no block', said('0', 'done'), 'did not export block 300'],
+    ['nothing at all', () => judgeTrial(folder(), { node: 'member', block: 300 }), 'no output'],
   ])('refuses %s', (_, judge, words) => {
     expect(judge).toThrow(words);
   });

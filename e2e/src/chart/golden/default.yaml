@@ -89,8 +89,7 @@ metadata:
     helm.sh/chart: "quorum-operator-0.2.0"
 ---
 # Source: quorum-operator/templates/cluster-role.yaml
-# What the operator may do in the whole cluster. It reads no Secret and writes nothing in a namespace until that namespace
-# binds quorum-operator-organization.
+# Cluster-wide permissions. The operator can read Secrets and manage workloads only in namespaces that bind quorum-operator-organization.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -101,66 +100,66 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: "quorum-operator-0.2.0"
 rules:
-  # Follows the resources of its five kinds. It never writes their spec: no create, update or delete.
+  # Watches its custom resources. It cannot create or delete them.
   - apiGroups: [quorum-operator.io]
     resources: [consortiums, quorumnodes, tesseranodes, hsmsigners, quorumbackups]
     verbs: [get, list, watch]
-  # Keeps a deleted validator until the network has voted it out, by a finalizer. RBAC cannot say "finalizers only"; the admission
-  # policy quorum-operator-own-resources does.
+  # Sets the finalizer that keeps a deleted validator until it is voted out. The admission policy quorum-operator-own-resources
+  # denies any other change.
   - apiGroups: [quorum-operator.io]
     resources: [quorumnodes]
     verbs: [patch]
-  # Reports what it observed.
+  # Updates status.
   - apiGroups: [quorum-operator.io]
     resources: [consortiums/status, quorumnodes/status, tesseranodes/status, hsmsigners/status, quorumbackups/status]
     verbs: [patch]
-  # Children name their resource as owner; clusters that check owner references ask for this right.
+  # Sets owner references on child objects. The OwnerReferencesPermissionEnforcement admission plugin requires this permission.
   - apiGroups: [quorum-operator.io]
     resources: [consortiums/finalizers, quorumnodes/finalizers, tesseranodes/finalizers, hsmsigners/finalizers, quorumbackups/finalizers]
     verbs: [update]
-  # Makes or adopts an organization's namespace and sets its Pod Security labels and no-prune annotations. Never deletes one. The admission policy
-  # quorum-operator-namespaces refuses to touch a namespace that does not carry the organization label.
+  # Creates or adopts an organization's namespace, and sets its Pod Security labels and no-prune annotations. The admission policy
+  # quorum-operator-namespaces denies changes to namespaces without the organization label.
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get, list, watch, create, patch]
-  # Sees which Kubernetes nodes are cordoned, tainted for removal or being deleted, and their region and zone.
+  # Reads which Kubernetes nodes are cordoned, tainted for removal or being deleted, and their region and zone.
   - apiGroups: [""]
     resources: [nodes]
     verbs: [list, watch]
-  # Gives itself rights in those namespaces. The admission policy quorum-operator-role-bindings confines where, to whom and to which role.
+  # Binds its role in organizations' namespaces. The admission policy quorum-operator-role-bindings restricts the namespace, subject and role.
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [rolebindings]
     verbs: [get, create, patch]
-  # The only ClusterRole that it may give itself.
+  # The only ClusterRole that the operator can bind to itself.
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [clusterroles]
     resourceNames: [quorum-operator-organization]
     verbs: [bind]
-  # Keeps the checklist of each Consortium as a report. It goes with its Consortium.
+  # Writes one ChecklistReport per Consortium. The report is garbage-collected with its Consortium.
   - apiGroups: [quorum-operator.io]
     resources: [checklistreports]
     verbs: [get, create, patch]
-  # Sees in which region the volumes are that ledger pods use.
+  # Reads the region of the volumes that ledger pods use.
   - apiGroups: [""]
     resources: [persistentvolumes]
     verbs: [get]
-  # Sees that somebody changes who reaches a vault in this cluster, whose namespace is its owner's: connections to it are then tried at once.
+  # Detects NetworkPolicy changes in the namespace of an in-cluster vault, and then repeats the checklist's network probe.
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
     verbs: [list]
-  # Asks for a way around the rule on remote management, to see that it is refused. No machine has this name, so that it leads nowhere
-  # where it is not.
+  # Checks that the admission policy denies nodes/proxy. No Kubernetes node has this name, so the permission gives no access
+  # even if the policy is missing.
   - apiGroups: [""]
     resources: [nodes/proxy]
     resourceNames: [checklist-probe.quorum-operator.io]
     verbs: [get]
-  # Says why, in `kubectl describe`. Events on a Consortium, which has no namespace, are in namespace default.
+  # Records events. A Consortium is cluster-scoped, so its events are in the default namespace.
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
 ---
 # Source: quorum-operator/templates/organization-role.yaml
-# What the operator may do in an organization's namespace, by a RoleBinding there and nowhere else.
+# Permissions in an organization's namespace. They are granted only by a RoleBinding in that namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -171,21 +170,21 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: "quorum-operator-0.2.0"
 rules:
-  # Node keys, certificates, tokens and configurations. Deletes configurations that no pod names any more, and keys only
-  # with deletionPolicy Delete. Looks through all for private keys of transaction managers that were left in the clear.
+  # Manages node keys, certificates, tokens and configurations. Deletes unused configurations, and keys only
+  # with deletionPolicy Delete. Scans Secrets for unencrypted Tessera private keys.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, list, watch, create, patch, delete]
-  # Genesis, member directory, CA bundles, lists of peers; reads the users' JWK Sets. Looks for private keys here, too.
+  # Manages the genesis, member directory, CA bundles and peer lists. Reads JWK Sets, and scans ConfigMaps for private keys.
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [get, list, watch, create, patch, delete]
-  # Stable addresses of nodes, managers, signers and databases.
+  # Manages the Services of nodes, Tessera, signers and databases.
   - apiGroups: [""]
     resources: [services]
     verbs: [get, list, watch, create, patch, delete]
-  # Observes pods and restarts them one at a time; workloads never restart by themselves (OnDelete). Annotates a pod whose list of
-  # peers changed, upon which the kubelet refreshes the mounted list at once.
+  # Watches pods, and restarts them one at a time (the update strategy is OnDelete). Annotates a pod when its peer list
+  # changes, so that the kubelet refreshes the mounted file immediately.
   - apiGroups: [""]
     resources: [pods]
     verbs: [list, watch, patch, delete]
@@ -193,34 +192,34 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [list]
-  # Asks for an exec that must be refused, to see that it is. No pod has this name, and nobody but the operator makes pods here, so
-  # that it leads nowhere where it is not.
+  # Checks that the admission policy denies exec. The operator creates no pod with this name, so the permission gives no access
+  # to ledger pods even if the policy is missing.
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames: [checklist-probe.quorum-operator.io]
     verbs: [get]
-  # Volumes of embedded databases; grows volumes and annotates them against pruning. It deletes none: with deletionPolicy Delete they go
-  # with their StatefulSet.
+  # Creates the volumes of embedded databases, expands volumes and annotates them against pruning. With deletionPolicy Delete, Kubernetes
+  # deletes them with their StatefulSet.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [get, list, watch, create, patch]
-  # Bounds of what an organization uses.
+  # Limits the resources that an organization uses.
   - apiGroups: [""]
     resources: [resourcequotas, limitranges]
     verbs: [get, list, watch, create, patch]
-  # The nodes themselves. What has an owner goes with it, by the garbage collector.
+  # Runs nodes, Tessera and databases. The garbage collector deletes a StatefulSet with its owner.
   - apiGroups: [apps]
     resources: [statefulsets]
     verbs: [list, watch, create, patch]
-  # Signers with pods of their own (placement Deployment).
+  # Runs signers with placement Deployment.
   - apiGroups: [apps]
     resources: [deployments]
     verbs: [list, watch, create, patch, delete]
-  # Which configurations a roll-back could still need.
+  # Finds the configurations that a rollback could still need.
   - apiGroups: [apps]
     resources: [controllerrevisions]
     verbs: [list]
-  # Chain data in backups, where a QuorumBackup asks for it: a snapshot of a node's volume, and its end when no backup names it.
+  # Snapshots a node's volume for a QuorumBackup that includes chain data, and deletes snapshots that no backup references.
   - apiGroups: [snapshot.storage.k8s.io]
     resources: [volumesnapshots]
     verbs: [list, create, delete]
@@ -228,11 +227,11 @@ rules:
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [get, list, watch, create, delete]
-  # Default deny, and who may talk to whom.
+  # Manages the default-deny policy and the policies that allow traffic.
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
     verbs: [get, list, watch, create, patch, delete]
-  # Keeps a drain from stopping more nodes than the consensus bears.
+  # Keeps a drain from stopping more nodes than consensus tolerates.
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [list, watch, create, patch]
@@ -240,19 +239,19 @@ rules:
   - apiGroups: [""]
     resources: [serviceaccounts]
     verbs: [list, watch, create, patch, delete]
-  # The right of that Job to write its one Secret. RBAC lets nobody give more than he has.
+  # Lets the token Job write its Secret. RBAC prevents the operator from granting permissions that it does not hold.
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [roles]
     verbs: [list, watch, create, patch, delete]
-  # What gives it to that Job. Here is also the binding by which the operator has the rights of this page.
+  # Binds that Role to the token Job, and maintains the operator's own RoleBinding in the namespace.
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [rolebindings]
     verbs: [get, list, watch, create, patch, delete]
-  # Asks cert-manager for certificates where the Consortium names an issuer. No right to approve or sign requests.
+  # Requests certificates from cert-manager if the Consortium names an issuer. The operator cannot approve or sign requests.
   - apiGroups: [cert-manager.io]
     resources: [certificates]
     verbs: [get, create, patch]
-  # Asks for one to be issued again at once, as cmctl does.
+  # Triggers a renewal, as cmctl renew does.
   - apiGroups: [cert-manager.io]
     resources: [certificates/status]
     verbs: [patch]
@@ -277,7 +276,7 @@ subjects:
     namespace: quorum-system
 ---
 # Source: quorum-operator/templates/role.yaml
-# What the operator may do in its own namespace.
+# Permissions in the operator's own namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -289,31 +288,30 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: "quorum-operator-0.2.0"
 rules:
-  # Makes the Secrets of the next rule. A right to create cannot be narrowed by name.
+  # Creates the Secrets of the next rule. RBAC cannot restrict create by name.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]
-  # Its own certificate authority and client certificate; no other Secret here.
+  # The operator's CA and client certificate.
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [quorum-operator-ca, quorum-operator-client-tls]
     verbs: [get, patch]
-  # The pod that tries connections which nobody listed: a Job every ten minutes, and when a network policy changes. It ends within
-  # seconds, and is taken away.
+  # Runs the checklist's network probe every ten minutes and when a NetworkPolicy changes. The Job is deleted when it finishes.
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [create, delete]
-  # What that pod found out, from its status. A right to list cannot be narrowed by name.
+  # Reads the result of the network probe from its pod's status.
   - apiGroups: [""]
     resources: [pods]
     verbs: [list]
-  # Sees which alerts Prometheus is given.
+  # Checks which alert rules are installed.
   - apiGroups: [monitoring.coreos.com]
     resources: [prometheusrules]
     resourceNames: [quorum]
     verbs: [get]
-  # Leader election, and the roll-out lock of each consortium (rollout-<consortium>): makes, takes and releases leases. Their names
-  # depend on those of Consortiums, which a rule cannot say.
+  # Leader election, and one rollout lock per Consortium (rollout-<consortium>). The names depend on the Consortiums,
+  # so the rule cannot list them.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create, get, patch]
@@ -335,7 +333,7 @@ rules:
     resources: [endpointslices]
     resourceNames: [kubernetes]
     verbs: [get]
-  # The address of its Service, for the same.
+  # The address of the API server's Service, for the same NetworkPolicy.
   - apiGroups: [""]
     resources: [services]
     resourceNames: [kubernetes]
@@ -847,17 +845,17 @@ spec:
         has(namespaceObject.metadata.labels) && "quorum-operator.io/organization" in namespaceObject.metadata.labels
       reason: Forbidden
       messageExpression: >-
-        "the operator may make RoleBindings only in namespaces of organizations; " + request.namespace +
+        "the operator may create RoleBindings only in namespaces of organizations; " + request.namespace +
         " does not carry the label quorum-operator.io/organization, which a cluster administrator sets"
     - expression: >-
         object.roleRef.kind == "ClusterRole" ? object.roleRef.name == "quorum-operator-organization" : object.roleRef.name.endsWith("-token")
       reason: Forbidden
-      message: the operator may bind only ClusterRole quorum-operator-organization and Roles of token Jobs (name ending in -token); other bindings are made by a cluster administrator
+      message: the operator may bind only ClusterRole quorum-operator-organization and Roles of token Jobs (name ending in -token); a cluster administrator must create other bindings
     - expression: >-
         has(object.subjects) && object.subjects.all(s, s.kind == "ServiceAccount" &&
         (object.roleRef.kind == "ClusterRole" ? s.name == "quorum-operator" && s.namespace == "quorum-system" : s.name.endsWith("-token") && s.namespace == request.namespace))
       reason: Forbidden
-      message: the operator may bind quorum-operator-organization to its own ServiceAccount, and a Role of a token Job to the ServiceAccount of that Job (name ending in -token, same namespace); other bindings are made by a cluster administrator
+      message: the operator may bind quorum-operator-organization to its own ServiceAccount, and a Role of a token Job to the ServiceAccount of that Job (name ending in -token, same namespace); a cluster administrator must create other bindings
 ---
 # Source: quorum-operator/templates/policy-operator.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -893,7 +891,7 @@ spec:
     - expression: >-
         !(object.metadata.name in ["default", "quorum-system"]) && !object.metadata.name.startsWith("kube-")
       reason: Forbidden
-      message: namespaces of the system and of the operator itself cannot belong to an organization; name another one in the Consortium
+      message: system namespaces and the operator's namespace cannot belong to an organization; set another namespace in the Consortium
 ---
 # Source: quorum-operator/templates/policy-operator.yaml
 # The operator follows what people declare and never declares anything itself: whoever took it over could neither change a node's
@@ -934,14 +932,14 @@ spec:
   validations:
     - expression: object.spec == oldObject.spec
       reason: Forbidden
-      message: the operator never changes spec; people declare, the operator reports in status
+      message: the operator may not change spec; only users may
     - expression: variables.labels == variables.oldLabels && variables.annotations == variables.oldAnnotations
       reason: Forbidden
-      message: the operator never changes labels or annotations of its resources; words such as quorum-operator.io/confirm-removal are said by people
+      message: the operator may not change labels or annotations of its custom resources; only users may set annotations such as quorum-operator.io/confirm-removal
     - expression: >-
         variables.finalizers.filter(f, f != "quorum-operator.io/vote-out") == variables.oldFinalizers.filter(f, f != "quorum-operator.io/vote-out")
       reason: Forbidden
-      message: the operator sets and removes only its own finalizer, quorum-operator.io/vote-out
+      message: the operator may set and remove only its own finalizer, quorum-operator.io/vote-out
 ---
 # Source: quorum-operator/templates/policy-organization.yaml
 # What runs in an organization's namespace is what the operator made. An application of the organization may run there too if its pods say that they
@@ -1038,44 +1036,44 @@ spec:
         ("quorum-operator.io/client" in variables.labels && variables.labels["quorum-operator.io/client"] == "true")
       reason: Forbidden
       messageExpression: >-
-        "in the namespace of an organization (" + request.namespace + ") only the operator creates workloads. An application of the organization that uses its nodes carries label quorum-operator.io/client: \"true\" in its pods; anything else belongs in another namespace. In an emergency a member of group quorum-operator:break-glass may, after saying why and until when on the namespace: annotations quorum-operator.io/break-glass-reason, -until and -by (docs/security-model.md)."
+        "in the namespace of an organization (" + request.namespace + ") only the operator creates workloads. To run a client application here, give its pods the label quorum-operator.io/client: \"true\". Run other workloads in another namespace. In an emergency, a member of group quorum-operator:break-glass can get access by annotating the namespace with quorum-operator.io/break-glass-reason, -until and -by (see docs/security-model.md)."
     - expression: >-
         variables.ours || variables.unchanged || !variables.labels.exists(key, key.startsWith("quorum-operator.io/") &&
         key != "quorum-operator.io/client" || key == "app.kubernetes.io/managed-by" && variables.labels[key] == "quorum-operator")
       reason: Forbidden
       message: >-
-        a client's pods carry no label by which Services and policies of the ledger choose pods: quorum-operator.io/* (but quorum-operator.io/client) and
-        app.kubernetes.io/managed-by quorum-operator
+        client pods must not have labels that select ledger pods. Remove quorum-operator.io/* (except quorum-operator.io/client) and
+        app.kubernetes.io/managed-by=quorum-operator
     - expression: >-
         variables.ours || variables.unchanged || !has(variables.pod.serviceAccountName) || !variables.pod.serviceAccountName.endsWith("-token")
       reason: Forbidden
-      message: a client's pods do not run under the ServiceAccount of a token Job or a backup (name ending in -token), which reads an organization's keys or backups
+      message: client pods must not use the ServiceAccount of a token Job or a backup (name ending in -token), because it can read keys or backups. Use another ServiceAccount
     - expression: >-
         variables.ours || variables.unchanged || !variables.secrets.exists(names, names.split(",").exists(name,
         name == "organization-ca" || name.matches("-(nodekey|pin|token|keys|sealed|tls|postgres|database|credentials|nodes-ca)(-g[0-9]+)?$|-config-[0-9a-f]{8}$")))
       reason: Forbidden
       message: >-
-        a client's pods use no Secret of the ledger: organization-ca, and names ending in -nodekey, -pin, -token, -keys, -sealed, -tls, -postgres, -database, -credentials or -nodes-ca (with -g<number>
-        behind it, too), or in -config-<8 hex digits>. The authority that clients trust is ConfigMap organization-ca; a client's own certificate goes into a Secret of another name
+        client pods must not use the ledger's Secrets: organization-ca, and names ending in -nodekey, -pin, -token, -keys, -sealed, -tls, -postgres, -database, -credentials or -nodes-ca (optionally followed by
+        -g<number>), or in -config-<8 hex digits>. Read the CA certificate from ConfigMap organization-ca, and give your own Secrets other names
     - expression: >-
         variables.ours || variables.unchanged || !variables.claims.exists(name, name.matches("^data-.+-[0-9]+$|-signer-database$"))
       reason: Forbidden
       message: >-
-        a client's pods mount no volume of the ledger, where chain data, private state and databases are: claims called data-<name>-<number> or <name>-signer-database.
-        Mount a claim of another name
+        client pods must not mount the ledger's volumes, which hold chain data, private state and databases: claims named data-<name>-<number> or <name>-signer-database.
+        Use a claim with another name
     - expression: >-
         variables.ours || variables.unchanged || !variables.claimTemplates.exists(name, name == "data" || name.startsWith("data-"))
       reason: Forbidden
       message: >-
-        a client's StatefulSet has no volumeClaimTemplate called data or data-<name>: its pods would take the volume of a ledger's node that is called like it, also of one that is gone.
-        Give the template another name
+        a client StatefulSet must not have a volumeClaimTemplate named data or data-<name>: its pods could mount the volume of an existing or deleted node with the same name.
+        Rename the template
     # Also not to controllers of the system: a HorizontalPodAutoscaler of anybody works through one.
     - expression: >-
         object.kind != "Scale" || variables.operator || variables.breakGlass || variables.excepted || object.spec == oldObject.spec ||
         !(has(oldObject.status.selector) && oldObject.status.selector.contains("quorum-operator.io/component"))
       reason: Forbidden
       messageExpression: >-
-        request.resource.resource + " " + request.name + " in " + request.namespace + " is the operator's, and nobody else scales it: a second pod of a node would run with the same key, and without one the node is down. Change the resource that it is made for, and take away a HorizontalPodAutoscaler that names it. In an emergency a member of group quorum-operator:break-glass may, after saying why and until when on the namespace: annotations quorum-operator.io/break-glass-reason, -until and -by (docs/security-model.md)."
+        request.resource.resource + " " + request.name + " in " + request.namespace + " is managed by the operator and cannot be scaled: a second replica of a node would use the same key, and zero replicas would stop it. Change the custom resource instead, and remove any HorizontalPodAutoscaler that targets it. In an emergency, a member of group quorum-operator:break-glass can get access by annotating the namespace with quorum-operator.io/break-glass-reason, -until and -by (see docs/security-model.md)."
   auditAnnotations:
     - key: break-glass
       valueExpression: variables.used
@@ -1176,20 +1174,20 @@ spec:
     - expression: variables.ours || !(request.operation in ["UPDATE", "DELETE"]) || !variables.guarded || variables.harmless
       reason: Forbidden
       messageExpression: >-
-        request.resource.resource + " " + variables.before.metadata.name + " in " + request.namespace + " is the operator's, and nobody else edits or deletes it: change the resource that it is made for. In an emergency a member of group quorum-operator:break-glass may, after saying why and until when on the namespace: annotations quorum-operator.io/break-glass-reason, -until and -by (docs/security-model.md)."
+        request.resource.resource + " " + variables.before.metadata.name + " in " + request.namespace + " is managed by the operator and cannot be edited or deleted. Change the custom resource instead. In an emergency, a member of group quorum-operator:break-glass can get access by annotating the namespace with quorum-operator.io/break-glass-reason, -until and -by (see docs/security-model.md)."
     - expression: >-
         variables.ours || request.resource.resource != "networkpolicies" || request.operation == "DELETE" || variables.guarded || variables.clientPolicy || variables.dnsPolicy
       reason: Forbidden
       messageExpression: >-
-        "NetworkPolicies of one namespace add up, so one more can open what the operator has closed: in " + request.namespace + " others make them only for their own pods (podSelector.matchLabels with quorum-operator.io/client: \"true\", or with cnpg.io/cluster for a database), or for DNS alone (egress to ports 53 and 5353 of pods, private ranges or single addresses; or set the Helm value networkPolicy.dns). In an emergency a member of group quorum-operator:break-glass may, after saying why and until when on the namespace: annotations quorum-operator.io/break-glass-reason, -until and -by (docs/security-model.md)."
+        "NetworkPolicies are additive, so a new one could allow traffic that the operator denies. In " + request.namespace + " you can create them only for your own pods (podSelector.matchLabels with quorum-operator.io/client: \"true\", or with cnpg.io/cluster for a database), or for DNS only (egress to ports 53 and 5353 of pods, private ranges or single addresses; or set the Helm value networkPolicy.dns). In an emergency, a member of group quorum-operator:break-glass can get access by annotating the namespace with quorum-operator.io/break-glass-reason, -until and -by (see docs/security-model.md)."
     - expression: variables.ours || request.resource.resource != "networkpolicies" || request.operation != "CREATE" || !variables.guarded
       reason: Forbidden
-      message: a NetworkPolicy labelled app.kubernetes.io/managed-by quorum-operator is made by the operator alone
+      message: only the operator can create a NetworkPolicy with the label app.kubernetes.io/managed-by=quorum-operator
     # Also not to controllers of the system, which make the claims of pods and StatefulSets.
     - expression: variables.operator || variables.breakGlass || request.resource.resource != "persistentvolumeclaims" || !variables.guarded
       reason: Forbidden
       messageExpression: >-
-        "claim " + object.spec.dataSourceRef.name + " in " + request.namespace + " is a volume of the ledger, with chain data, private state or a database, and nobody else copies it: back it up with a QuorumBackup. In an emergency a member of group quorum-operator:break-glass may, after saying why and until when on the namespace: annotations quorum-operator.io/break-glass-reason, -until and -by (docs/security-model.md)."
+        "claim " + object.spec.dataSourceRef.name + " in " + request.namespace + " holds chain data, private state or a database and cannot be cloned. Use a QuorumBackup instead. In an emergency, a member of group quorum-operator:break-glass can get access by annotating the namespace with quorum-operator.io/break-glass-reason, -until and -by (see docs/security-model.md)."
   auditAnnotations:
     - key: break-glass
       valueExpression: >-
@@ -1251,7 +1249,7 @@ spec:
     - expression: variables.operator || variables.system || variables.breakGlass || variables.unchanged
       reason: Forbidden
       messageExpression: >-
-        request.resource.resource + "." + request.resource.group + " can open what the operator has closed, so in " + request.namespace + " nobody else makes or edits them. Write a NetworkPolicy of networking.k8s.io for the pods of a client (podSelector.matchLabels with quorum-operator.io/client: \"true\"). In an emergency a member of group quorum-operator:break-glass may, after saying why and until when on the namespace: annotations quorum-operator.io/break-glass-reason, -until and -by (docs/security-model.md)."
+        request.resource.resource + "." + request.resource.group + " cannot be created or edited in " + request.namespace + ", because they could allow traffic that the operator denies. Use a networking.k8s.io NetworkPolicy for client pods (podSelector.matchLabels with quorum-operator.io/client: \"true\"). In an emergency, a member of group quorum-operator:break-glass can get access by annotating the namespace with quorum-operator.io/break-glass-reason, -until and -by (see docs/security-model.md)."
   auditAnnotations:
     - key: break-glass
       valueExpression: variables.used
@@ -1295,7 +1293,7 @@ spec:
     - expression: variables.loose.size() == 0
       reason: Forbidden
       messageExpression: >-
-        "images in namespace " + request.namespace + ", which is not of environment Development, are named by digest (<registry>/<name>:<tag>@sha256:<digest>); these are not: " + variables.loose.join(", ")
+        "images in namespace " + request.namespace + " must be pinned by digest (<registry>/<name>:<tag>@sha256:<digest>), because its environment is not Development. Not pinned: " + variables.loose.join(", ")
 ---
 # Source: quorum-operator/templates/policy-organization.yaml
 # A finalizer keeps a validator until the others have voted it out. Deletion in the foreground takes what it owns first, its pod and perhaps its volume,
@@ -1325,7 +1323,7 @@ spec:
         !("quorum-operator.io/vote-out" in oldObject.metadata.?finalizers.orValue([]))
       reason: Forbidden
       messageExpression: >-
-        "validator " + oldObject.metadata.name + " in " + request.namespace + " is not deleted in the foreground: Kubernetes would end its pod before the others have voted it out. Delete it in the background. With kubectl, leave --cascade=foreground out; with Argo CD, set PrunePropagationPolicy=background in syncOptions, and before you delete a whole application, give it the finalizer resources-finalizer.argocd.argoproj.io/background"
+        "validator " + oldObject.metadata.name + " in " + request.namespace + " cannot be deleted in the foreground: Kubernetes would stop its pod before it is voted out. Use background deletion. With kubectl, omit --cascade=foreground. With Argo CD, set PrunePropagationPolicy=background in syncOptions, and before you delete a whole application, give it the finalizer resources-finalizer.argocd.argoproj.io/background"
 ---
 # Source: quorum-operator/templates/policy-remote-management.yaml
 # No remote management of ledger pods: who could exec into a node, or open a debug container beside it, could read keys.
@@ -1383,7 +1381,7 @@ spec:
       reason: Forbidden
       messageExpression: >-
         request.resource.resource + "/" + request.subResource + " is refused in the namespace of an organization (" + request.namespace +
-        "): no remote management of ledger pods. Logs, metrics and status say what a pod does. In an emergency a member of group quorum-operator:break-glass may, after saying why and until when on the namespace: annotations quorum-operator.io/break-glass-reason, -until and -by (docs/security-model.md)."
+        "): no remote management of ledger pods. Use logs, metrics and status to inspect a pod. In an emergency, a member of group quorum-operator:break-glass can get access by annotating the namespace with quorum-operator.io/break-glass-reason, -until and -by (see docs/security-model.md)."
   auditAnnotations:
     - key: break-glass
       valueExpression: variables.used
@@ -1439,15 +1437,15 @@ spec:
         variables.labels["quorum-operator.io/organization"] == oldObject.metadata.labels["quorum-operator.io/organization"])
       reason: Forbidden
       messageExpression: >-
-        "label quorum-operator.io/organization cannot be changed or removed: the rules for ledger pods in namespace " + object.metadata.name +
-        " hang on it. Delete the namespace when the organization is gone. In an emergency a member of group quorum-operator:break-glass may, after saying why and until when on the namespace: annotations quorum-operator.io/break-glass-reason, -until and -by (docs/security-model.md)."
+        "label quorum-operator.io/organization cannot be changed or removed: the admission policies for namespace " + object.metadata.name +
+        " depend on it. To remove the organization, delete the namespace. In an emergency, a member of group quorum-operator:break-glass can get access by annotating the namespace with quorum-operator.io/break-glass-reason, -until and -by (see docs/security-model.md)."
     # With an owner that does not exist the garbage collector deletes it, and all keys with it.
     - expression: >-
         variables.breakGlass || variables.operator ||
         object.metadata.?ownerReferences.orValue([]).all(owner, oldObject.metadata.?ownerReferences.orValue([]).exists(before, before.uid == owner.uid))
       reason: Forbidden
       messageExpression: >-
-        "namespace " + object.metadata.name + " gets no owner: it would be deleted together with it, and the organization's keys and chain data with the namespace"
+        "namespace " + object.metadata.name + " cannot have an owner reference: deleting the owner would delete the namespace with the organization's keys and chain data"
     # Of an adopted namespace an administrator sets the first labels himself; those that the operator has set are its own.
     - expression: >-
         variables.breakGlass || variables.operator || oldObject.metadata.labels.all(key,
@@ -1455,29 +1453,29 @@ spec:
         (key in variables.labels && variables.labels[key] == oldObject.metadata.labels[key]))
       reason: Forbidden
       messageExpression: >-
-        "the labels of namespace " + object.metadata.name + " by which the operator knows and hardens it (quorum-operator.io/*, pod-security.kubernetes.io/*) cannot be changed or removed, and the operator puts them back. In an emergency a member of group quorum-operator:break-glass may, after saying why and until when on the namespace: annotations quorum-operator.io/break-glass-reason, -until and -by (docs/security-model.md)."
+        "the labels that the operator manages on namespace " + object.metadata.name + " (quorum-operator.io/*, pod-security.kubernetes.io/*) cannot be changed or removed. In an emergency, a member of group quorum-operator:break-glass can get access by annotating the namespace with quorum-operator.io/break-glass-reason, -until and -by (see docs/security-model.md)."
     - expression: variables.inGroup || !variables.saysMore
       reason: Forbidden
-      message: "an emergency is declared by members of group quorum-operator:break-glass alone (annotations quorum-operator.io/break-glass-*)"
+      message: "only members of group quorum-operator:break-glass can declare an emergency (annotations quorum-operator.io/break-glass-*)"
     - expression: variables.inGroup || variables.operator || !variables.saysLess
       reason: Forbidden
-      message: "an emergency is ended by members of group quorum-operator:break-glass, or by the operator when its time is over"
+      message: "only members of group quorum-operator:break-glass can end an emergency before it expires"
     - expression: >-
         !variables.saysMore || ("quorum-operator.io/break-glass-until" in variables.said &&
         variables.said["quorum-operator.io/break-glass-until"].matches("^20[0-9]{2}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]Z$"))
       reason: Invalid
-      message: quorum-operator.io/break-glass-until must say until when, in UTC and at most eight hours ahead, for example 2026-01-31T12:00:00Z
+      message: quorum-operator.io/break-glass-until must be a UTC time at most eight hours ahead, for example 2026-01-31T12:00:00Z
     - expression: >-
         !variables.saysMore || ("quorum-operator.io/break-glass-reason" in variables.said &&
         variables.said["quorum-operator.io/break-glass-reason"].matches("\\S.{8,}\\S"))
       reason: Invalid
-      message: quorum-operator.io/break-glass-reason must say why, in ten characters or more, for example the number and the words of the incident
+      message: quorum-operator.io/break-glass-reason must have at least ten characters, for example the number and title of the incident
     - expression: >-
         !variables.saysMore || ("quorum-operator.io/break-glass-by" in variables.said &&
         variables.said["quorum-operator.io/break-glass-by"] == request.userInfo.username)
       reason: Invalid
       messageExpression: >-
-        "quorum-operator.io/break-glass-by must be you, " + request.userInfo.username + ": an emergency is declared in one's own name"
+        "quorum-operator.io/break-glass-by must be your own user name, " + request.userInfo.username
   auditAnnotations:
     - key: break-glass
       valueExpression: >-

@@ -166,7 +166,7 @@ describe('a changed envelope does not open', () => {
       { key: authority, padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: 'sha1' },
       Buffer.from(lying.wrappedKey, 'base64'),
     );
-    expect(() => openKey(lying, key)).toThrow(/not the private key/);
+    expect(() => openKey(lying, key)).toThrow(/does not match its public key/);
   });
 });
 
