@@ -62,8 +62,8 @@ test('a claim of before is served although others wrote since, and one that fail
   await says('ENOTDIR');
   await rm(volumes);
   await mkdir(volumes);
-  await says(`made ${name}/before`);
+  await says(`created ${name}/before`);
   await claim('after');
-  await says(`made ${name}/after`);
+  await says(`created ${name}/after`);
   expect(await readdir(volumes)).toHaveLength(2);
 }, 200_000);
