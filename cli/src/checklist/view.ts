@@ -72,7 +72,7 @@ export function viewOf(
     .map((control) =>
       failing ? { ...control, rows: control.rows.filter(({ verdict }) => verdict === 'Fail') } : control,
     );
-  const parts = [...(controls.length > 0 ? [controls.join(', ')] : []), ...(failing ? ['failing controls only'] : [])];
+  const parts = [...(controls.length > 0 ? [controls.join(', ')] : []), ...(failing ? ['failing ones only'] : [])];
   return {
     consortium: report.metadata.name,
     generatedAt: report.generatedAt,

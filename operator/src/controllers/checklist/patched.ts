@@ -26,7 +26,7 @@ const sinceBase = [
   },
   {
     id: 'payload-in-input',
-    until: 'a private payload in input is sent unencrypted; the gateway refuses it',
+    until: 'a private payload in input is sent unencrypted; the gateway prevents that',
   },
 ] as const;
 

@@ -87,7 +87,7 @@ export const operationDetails: Readonly<Record<string, OperationDetails>> = {
       }),
     }),
     credentials: ['session', 'password', 'none'],
-    note: "Also requires the user's session or password, unless the signer is unattended. The password can be sent in the body instead of a header.",
+    note: "Also requires the user's session or password. The password can be sent in the body instead of a header.",
   },
   'GET /v1/transactions/{id}': {
     path: z.object({ id: z.string().meta({ description: "The transaction's id or hash." }) }),
