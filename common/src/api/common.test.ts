@@ -4,9 +4,9 @@ import { postgres } from './common.ts';
 it.each([
   ['db.data.svc', { app: 'postgres' }, undefined],
   ['db.data.svc.cluster.local', { app: 'postgres' }, undefined],
-  ['db.data.svc', {}, /podLabels must have at least one label/],
-  ['db.example', { app: 'postgres' }, /podLabels apply only to a server in this cluster: set host to/],
-  ['192.0.2.7', { app: 'postgres' }, /podLabels apply only to a server in this cluster/],
+  ['db.data.svc', {}, /podLabels.*empty/],
+  ['db.example', { app: 'postgres' }, /podLabels.*host.*\.svc/],
+  ['192.0.2.7', { app: 'postgres' }, /podLabels.*host.*\.svc/],
 ])('labels of the pods of a database are for a Service of this cluster: %s with %o', (host, podLabels, refusal) => {
   const { error } = postgres.safeParse({ host, name: 'd', user: 'u', certificate: {}, podLabels });
   expect(error?.issues.map(({ message }) => message)).toEqual(refusal && [expect.stringMatching(refusal)]);

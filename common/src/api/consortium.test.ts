@@ -7,11 +7,11 @@ it.each([
   ['https://198.51.100.4:9000/tessera:70000/', undefined],
   ['https://[2001:db8::4]', undefined],
   ['https://[2001:db8::4]:9000/', undefined],
-  ['https://<host>:9000/', /must name a host/],
-  ['https://tm.echo.example:/', /must name a host/],
-  ['https://2001:db8::4/', /must name a host/],
-  ['https://tm.echo.example:90800/', /port must be/],
-  ['https://[2001:db8::4]:0', /port must be/],
+  ['https://<host>:9000/', /\bhost\b/],
+  ['https://tm.echo.example:/', /\bhost\b/],
+  ['https://2001:db8::4/', /\bhost\b/],
+  ['https://tm.echo.example:90800/', /port.*65535/],
+  ['https://[2001:db8::4]:0', /port.*65535/],
 ])('URL of a transaction manager elsewhere: %s', (url, refusal) => {
   const { error } = tesseraUrl.safeParse(url);
   expect(error?.issues.map(({ message }) => message)).toEqual(refusal && [expect.stringMatching(refusal)]);

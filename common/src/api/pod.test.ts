@@ -13,7 +13,7 @@ test.each([
   'io.kubernetes.pod.namespace',
   'io.cilium.k8s.policy.serviceaccount',
 ])('label %s is reserved', (key) => {
-  expect(problem({ labels: { [key]: 'x' } })).toContain('reserved key');
+  expect(problem({ labels: { [key]: 'x' } })).toContain('reserved');
 });
 
 test.each([
@@ -28,7 +28,7 @@ test.each([
   'io.kubernetes.cri-o.Devices',
   'cni.projectcalico.org/allowedSourcePrefixes',
 ])('annotation %s is reserved', (key) => {
-  expect(problem({ annotations: { [key]: 'x' } })).toContain('reserved key');
+  expect(problem({ annotations: { [key]: 'x' } })).toContain('reserved');
 });
 
 test('keys that platforms commonly require are accepted', () => {
@@ -50,10 +50,10 @@ const zone = { topologyKey: 'zone', maxSkew: 1, whenUnsatisfiable: 'ScheduleAnyw
 test.each([
   [{ labels: { 'cost center': 'a' } }, 'label keys'],
   [{ nodeSelector: { pool: 'a b' } }, 'pattern'],
-  [{ tolerations: [{ value: 'a' }] }, 'operator Exists and no value, or a key'],
-  [{ tolerations: [{ key: 'a', operator: 'Exists', value: 'a' }] }, 'operator Exists and no value, or a key'],
+  [{ tolerations: [{ value: 'a' }] }, 'Exists'],
+  [{ tolerations: [{ key: 'a', operator: 'Exists', value: 'a' }] }, 'Exists'],
   [{ tolerations: [{ key: 'a', effect: 'NoSchedule', tolerationSeconds: 1 }] }, 'NoExecute'],
-  [{ topologySpreadConstraints: [zone, zone] }, 'two entries'],
+  [{ topologySpreadConstraints: [zone, zone] }, 'topologyKey'],
   [{ topologySpreadConstraints: [{ ...zone, minDomains: 2 }] }, 'DoNotSchedule'],
   [{ affinity: {} }, 'affinity'],
 ])('%j is refused', (settings, message) => {

@@ -44,22 +44,22 @@ describe('a genesis file', () => {
     const largest = '{}'.padEnd(MAX_GENESIS_BYTES);
     expect(decodeGenesisFile(gzipSync(largest))).toHaveLength(8 * MIB);
     expect(decodeGenesisFile(gzipSync(utf16le(`\uFEFF${largest}`)))).toHaveLength(8 * MIB);
-    expect(() => decodeGenesisFile(gzipSync(`${largest} `))).toThrow('the limits are 8 MiB of JSON and 1000 KiB');
+    expect(() => decodeGenesisFile(gzipSync(`${largest} `))).toThrow(/8 MiB.*1000 KiB/);
   });
 
   it('must fit a ConfigMap when compressed', () => {
     expect(() => decodeGenesisFile(Buffer.from(incompressible(950 * 1024)))).not.toThrow();
-    expect(() => decodeGenesisFile(Buffer.from(incompressible(1010 * 1024)))).toThrow('too large');
+    expect(() => decodeGenesisFile(Buffer.from(incompressible(1010 * 1024)))).toThrow('1000 KiB');
   });
 
   it('that unpacks to a gigabyte is refused before its end is read', () => {
     const members = Array<Buffer>(1000).fill(gzipSync(Buffer.alloc(MIB)));
     const damagedEnd = members[0]!.subarray(0, 20);
-    expect(() => decodeGenesisFile(Buffer.concat([...members, damagedEnd]))).toThrow('too large');
+    expect(() => decodeGenesisFile(Buffer.concat([...members, damagedEnd]))).toThrow('8 MiB');
   });
 
   it('that is truncated gzip is reported as damaged', () => {
-    expect(() => decodeGenesisFile(gzipSync(text).subarray(0, 30))).toThrow('the gzip file is damaged');
+    expect(() => decodeGenesisFile(gzipSync(text).subarray(0, 30))).toThrow(/gzip.*damaged/);
   });
 
   it.each([

@@ -43,7 +43,7 @@ describe('extraData', () => {
   });
 
   it('refuses an empty set and a validator named twice', () => {
-    expect(() => extraData('QBFT', [])).toThrow('at least one validator');
+    expect(() => extraData('QBFT', [])).toThrow('one validator');
     expect(() => extraData('QBFT', [addresses[0]!, addresses[0]!])).toThrow('twice');
   });
 

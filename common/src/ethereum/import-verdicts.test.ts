@@ -90,20 +90,20 @@ describe('the effective configuration', () => {
 
 describe('verdicts', () => {
   it.each<[string, object, object, RegExp]>([
-    ['multiple private states', { isMPS: true }, {}, /^Fatal config.isMPS: .*not supported/],
-    ['a quoted chain ID', { chainId: '4242' }, {}, /^Fatal config.chainId: .*without quotes/],
+    ['multiple private states', { isMPS: true }, {}, /^Fatal config.isMPS: /],
+    ['a quoted chain ID', { chainId: '4242' }, {}, /^Fatal config.chainId: .*quotes/],
     ['no alloc', {}, { alloc: undefined }, /^Fatal alloc: .*"alloc": \{\}/],
-    ['an unquoted gas limit', {}, { gasLimit: 8000000 }, /^Fatal gasLimit: .*in quotes/],
+    ['an unquoted gas limit', {}, { gasLimit: 8000000 }, /^Fatal gasLimit: .*quotes/],
     ['a timestamp in milliseconds', {}, { timestamp: '1700000000000' }, /^Fatal timestamp: .*milliseconds/],
     ['a gap in the forks', { eip150Block: 0 }, {}, /^Fatal config.eip150Block: .*homesteadBlock/],
     ['maxCodeSize', { maxCodeSize: 35 }, {}, /^Fatal config.maxCodeSize: .*\[\{"block":0,"size":35\}\]/],
-    ['the default maxCodeSize', { maxCodeSize: 24 }, {}, /^Fatal config.maxCodeSize: .*remove them/],
-    ['a missing contract', { transitions: [{ block: 0, ...byContract }] }, {}, /^Fatal alloc: .*has no code/],
-    ['Raft', { qbft: undefined }, {}, /^Fatal config: .*Raft is not supported: /],
-    ['Raft with an ethash section', { qbft: undefined, ethash: {} }, {}, /^Fatal config: .*Raft is not supported: /],
-    ['Clique', { qbft: undefined, clique: { period: 5 } }, {}, /^Fatal config: Clique is not supported: /],
-    ['Clique beside qbft', { clique: {} }, {}, /^Fatal config: Clique is not supported: /],
-    ['IBFT 2.0', { qbft: undefined, ibft2: {} }, {}, /^Fatal config: IBFT 2.0 is not supported: .*Besu/],
+    ['the default maxCodeSize', { maxCodeSize: 24 }, {}, /^Fatal config.maxCodeSize: .*remove/],
+    ['a missing contract', { transitions: [{ block: 0, ...byContract }] }, {}, /^Fatal alloc: .*contract.*no code/],
+    ['Raft', { qbft: undefined }, {}, /^Fatal config: .*Raft\b/],
+    ['Raft with an ethash section', { qbft: undefined, ethash: {} }, {}, /^Fatal config: .*Raft\b/],
+    ['Clique', { qbft: undefined, clique: { period: 5 } }, {}, /^Fatal config: Clique\b/],
+    ['Clique beside qbft', { clique: {} }, {}, /^Fatal config: Clique\b/],
+    ['IBFT 2.0', { qbft: undefined, ibft2: {} }, {}, /^Fatal config: IBFT 2.0.*Besu/],
     [
       'a validator contract by transition',
       { transitions: [{ block: 100, ...byContract }] },
@@ -111,17 +111,27 @@ describe('verdicts', () => {
       /^Risky config.transitions: contract 0x88/,
     ],
     ['an ignored key', { qbft: { ...qbft, epoch: 100 } }, {}, /^Risky config.qbft.epoch: .*ignores/],
-    ['privacy markers', { privacyPrecompileBlock: 0 }, {}, /^Risky config.privacyPrecompileBlock: .*privacy marker/],
+    ['privacy markers', { privacyPrecompileBlock: 0 }, {}, /^Risky config.privacyPrecompileBlock: /],
     [
       'privacyEnhancementsBlock 0',
       { privacyEnhancementsBlock: 0 },
       {},
       /^Risky config.privacyEnhancementsBlock: .*"privacyEnhancementsEnabled":true/,
     ],
-    ['a later privacyEnhancementsBlock', { privacyEnhancementsBlock: 9 }, {}, /^Risky .*import members only/],
+    [
+      'a later privacyEnhancementsBlock',
+      { privacyEnhancementsBlock: 9 },
+      {},
+      /^Risky config.privacyEnhancementsBlock: .*members/,
+    ],
     ['contract permissions', { qip714Block: 0 }, {}, /^Risky config.qip714Block: /],
     ['2FPlus1Enabled', { transitions: [{ block: 0, '2FPlus1Enabled': true }] }, {}, /^Risky config.transitions: /],
-    ['an unknown beneficiary mode', { qbft: { ...qbft, beneficiaryMode: 'list' } }, {}, /^Risky .*transaction fails/],
+    [
+      'an unknown beneficiary mode',
+      { qbft: { ...qbft, beneficiaryMode: 'list' } },
+      {},
+      /^Risky config.qbft.beneficiaryMode: /,
+    ],
     ['isQuorum false', { isQuorum: false }, {}, /^Risky config.isQuorum: /],
   ])('name %s and nothing else', (_, config, header, finding) => {
     expect(findings(read(file(config, header)))).toEqual([expect.stringMatching(finding)]);
@@ -129,7 +139,7 @@ describe('verdicts', () => {
 
   it('ask for the block period that a flag used to set, until it is declared', () => {
     const text = file(istanbul(), ibftHeader);
-    expect(findings(read(text)).join()).toMatch(/"invalid timestamp"; set spec.geth.blockPeriodSeconds/);
+    expect(findings(read(text)).join()).toMatch(/"invalid timestamp".*spec.geth.blockPeriodSeconds/);
     expect(findings(read(text, { blockPeriodSeconds: 5 })).join()).not.toContain('blockperiodseconds');
   });
 

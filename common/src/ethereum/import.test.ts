@@ -123,7 +123,8 @@ describe('an imported genesis', () => {
     (_, patch, setting, field) => {
       const found = (genesis: ImportedGenesis) =>
         genesis.verdicts.find((candidate) => candidate.setting === `config.qbft.${setting}`);
-      expect(found(imported(patch))?.message).toContain(`spec.transitions with ${field}`);
+      expect(found(imported(patch))?.message).toContain('spec.transitions');
+      expect(found(imported(patch))?.message).toContain(field);
       const [name, value] = field.split(': ');
       const later = {
         ...patch,

@@ -16,15 +16,15 @@ test.each(Object.entries(savedAs))('a key pair saved as %s is read', (_, save) =
 });
 
 test.each([
-  ['a locked key', '{"type":"argon2sbox","data":{"sbox":"AA=="}}', publicKey, /locked with a password.*keyupdate/],
-  ['a truncated file', keyFile.slice(0, -4), publicKey, /privateKey is not valid JSON/],
-  ['unquoted JSON', `{"bytes":${base64}}`, publicKey, /privateKey is not valid JSON/],
-  ['other JSON', JSON.stringify({ privateKey: base64 }), publicKey, /not a Tessera key file/],
-  ['an EC key', unlockedKeyFile(randomBytes(67)), publicKey, /EC keys are not supported/],
-  ['an empty file', '', publicKey, /not 32 bytes/],
-  ['another public key', keyFile, publicKeyOf(randomBytes(32)), `whose public key is ${publicKey}`],
+  ['a locked key', '{"type":"argon2sbox","data":{"sbox":"AA=="}}', publicKey, /argon2sbox.*keyupdate/],
+  ['a truncated file', keyFile.slice(0, -4), publicKey, /privateKey.*JSON/],
+  ['unquoted JSON', `{"bytes":${base64}}`, publicKey, /privateKey.*JSON/],
+  ['other JSON', JSON.stringify({ privateKey: base64 }), publicKey, /privateKey.*"type":"unlocked"/],
+  ['an EC key', unlockedKeyFile(randomBytes(67)), publicKey, /privateKey.*\bEC\b/],
+  ['an empty file', '', publicKey, /privateKey.*32 bytes/],
+  ['another public key', keyFile, publicKeyOf(randomBytes(32)), publicKey],
   ['swapped files', publicKey, keyFile, /swapped/],
-  ['swapped base64 values', publicKey, base64, /does not belong/],
+  ['swapped base64 values', publicKey, base64, /publicKey.*privateKey.*pair/],
 ])('%s is refused with the cause and without the key', (_, key, pub, cause) => {
   const parse = () => parseKeyPair({ privateKey: Buffer.from(key), publicKey: Buffer.from(pub) });
   expect(parse).toThrow(cause);

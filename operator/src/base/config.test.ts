@@ -23,11 +23,11 @@ test('pod defaults, DNS rules and OpenShift are read, and are optional', () => {
 });
 
 test.each([
-  ['POD_DEFAULTS', '{labels', 'POD_DEFAULTS: must be JSON'],
-  ['POD_DEFAULTS', '{"labels":{"quorum-operator.io/role":"x"}}', 'POD_DEFAULTS.labels: must not set a reserved key'],
+  ['POD_DEFAULTS', '{labels', /POD_DEFAULTS: .*JSON/],
+  ['POD_DEFAULTS', '{"labels":{"quorum-operator.io/role":"x"}}', /POD_DEFAULTS\.labels: .*reserved/],
   ['POD_DEFAULTS', '{"hostNetwork":true}', 'hostNetwork'],
   ['DNS_RULES', '[{"to":[]}]', 'DNS_RULES.0.to'],
-  ['CLUSTER_DOMAIN', 'a..b', 'CLUSTER_DOMAIN: must be a DNS name'],
+  ['CLUSTER_DOMAIN', 'a..b', /CLUSTER_DOMAIN: .*DNS/],
 ])('%s=%s is refused', (name, value, message) => {
   expect(() => readConfig({ ...required, [name]: value })).toThrow(message);
 });

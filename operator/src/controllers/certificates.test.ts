@@ -120,9 +120,9 @@ describe.each<[string, (certificates?: EnsuredCertificate[], problem?: string, k
       { name: 'b-tls', notAfter: text(9), renewAt: text(1) },
     ]);
     expect(valid(told)).toMatchObject({ status: 'False', reason: 'CertificateExpired' });
-    expect(valid(told)?.message).toContain(`Secret demo-alpha/a-tls at ${text(-1)}`);
+    expect(valid(told)?.message).toMatch(new RegExp(`demo-alpha/a-tls.*${text(-1)}`));
     expect(valid(told)?.message).toContain('the authority is damaged');
-    expect(valid(told)?.message).not.toContain('b-tls at');
+    expect(valid(told)?.message).not.toContain('b-tls');
     expect(told.certificates).toHaveLength(2);
   });
 

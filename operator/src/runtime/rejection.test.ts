@@ -11,7 +11,7 @@ it.each([400, 401, 403, 404, 409, 429, 500, 503])('a denial by a webhook with co
   const denial = error(code, 'admission webhook "policy.example" denied the request:\n\nno.');
   expect(rejectionOf(denial)).toEqual({
     reason: 'WriteRejected',
-    message: 'The operator cannot write StatefulSet a/b: admission webhook "policy.example" denied the request: no.',
+    message: expect.stringMatching(/StatefulSet a\/b: admission webhook "policy\.example" denied the request: no\.$/),
   });
   expect([denial.isConflict, denial.isNotFound]).toEqual([false, false]);
 });

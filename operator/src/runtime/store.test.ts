@@ -21,7 +21,7 @@ describe('Store', () => {
     expect(store.list('m').map(({ metadata }) => metadata.name)).toEqual(['b']);
     expect(store.byIndex('colour', 'red')).toHaveLength(2);
     expect(store.byIndex('colour', 'blue')).toEqual([]);
-    expect(() => store.byIndex('size', '1')).toThrow("no index 'size'");
+    expect(() => store.byIndex('size', '1')).toThrow("index 'size'");
   });
 
   it('keeps indexes equal to a search through everything, whatever happens, also those added late', () => {

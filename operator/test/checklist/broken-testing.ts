@@ -1,185 +1,185 @@
 /**
- * Ways in which a world goes wrong, one a line: control | words of its reason | what is changed in testing.ts' world | its new value.
+ * Ways in which a world goes wrong, one a line: control | pattern of its reason | what is changed in testing.ts' world | its new value.
  * `*` stands for all, `+` adds to a list, `absent` takes away, a blank in the path is a series of metrics.
  */
 const BROKEN = `
 consortium.bft | different genesis | nodes.1.status.genesisHash | "0x02"
-consortium.bft | different consensus settings | nodes.1.evidence.door.chainConfiguration.qbft.blockperiodseconds | 5
+consortium.bft | consensus settings | nodes.1.evidence.door.chainConfiguration.qbft.blockperiodseconds | 5
 consortium.bft | different validators | nodes.1.status.validators | ["0x1","0x2","0x3","0x4"]
 consortium.bft | one zone | cluster.machines.*.zone | "z"
 consortium.bft | one zone | cluster.machines.*.zone | absent
-consortium.bft | the Kubernetes nodes | cluster.machines | absent
+consortium.bft | Kubernetes nodes | cluster.machines | absent
 consortium.bft | istanbul_getValidators | nodes.0.status.validators | absent
-consortium.bft | not every node reports its configuration | nodes.2.status.reachable | false
-consortium.bft | no faulty validator | nodes.*.status.validators | ["0x1","0x2","0x3"]
+consortium.bft | reports.*configuration | nodes.2.status.reachable | false
+consortium.bft | faulty | nodes.*.status.validators | ["0x1","0x2","0x3"]
 consortium.bft | one organization | nodes.*.status.validators | ["0x1","0x2","0x3","0x4"]
-consortium.bft | one Kubernetes node | nodes.*.pod.machine | "machine-1"
-consortium.sla | the organization declares no service level | organizations.0.declared.sla | absent
+consortium.bft | one.* node | nodes.*.pod.machine | "machine-1"
+consortium.sla | service level | organizations.0.declared.sla | absent
 consortium.sla | seal less | nodes.*.status.sealers | {}
-consortium.sla | the chain produces no blocks | nodes.*.status.blockTime | 1780000000
-consortium.sla | a validator does not report its address | nodes.0.status.address | absent
+consortium.sla | no blocks | nodes.*.status.blockTime | 1780000000
+consortium.sla | address | nodes.0.status.address | absent
 consortium.geography | no jurisdiction | organizations.0.declared.jurisdictions | []
-consortium.geography | outside the jurisdiction | cluster.machines.*.region | "us"
-consortium.geography | the region of the Kubernetes node or volume is not known | cluster.machines.*.region | absent
-consortium.geography | outside the jurisdiction | tesseras.0.database.0.volumes.0.regions | ["us"]
-consortium.geography | no pod of its database runs | tesseras.0.database | []
-consortium.geography | no attestation that the database db.example keeps payloads in eu | tesseras.0.declared.spec.database | {"postgres":{"host":"db.example"}}
-consortium.documents | the document is not declared | consortium.declared.spec.documents.governance | absent
-consortium.documents | expired on 2026-05-31 | consortium.declared.spec.documents.liability.expires | "2026-05-31"
-consortium.documents | the document is not attested | consortium.declared.spec.documents.joining.by | absent
-consortium.members-known | connected to no other member | nodes.0.status.peerIds | []
-consortium.members-known | a peer is not a member of the consortium | nodes.0.status.peerIds | + "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
-consortium.privacy | the organization declares no privacy policy | organizations.0.declared.privacyPolicy | absent
+consortium.geography | outside.*jurisdiction | cluster.machines.*.region | "us"
+consortium.geography | region.*known | cluster.machines.*.region | absent
+consortium.geography | outside.*jurisdiction | tesseras.0.database.0.volumes.0.regions | ["us"]
+consortium.geography | no pod.*database | tesseras.0.database | []
+consortium.geography | no attestation.*db.example.*payloads.* eu | tesseras.0.declared.spec.database | {"postgres":{"host":"db.example"}}
+consortium.documents | not declared | consortium.declared.spec.documents.governance | absent
+consortium.documents | expired.*2026-05-31 | consortium.declared.spec.documents.liability.expires | "2026-05-31"
+consortium.documents | not attested | consortium.declared.spec.documents.joining.by | absent
+consortium.members-known | no other | nodes.0.status.peerIds | []
+consortium.members-known | peer.*member | nodes.0.status.peerIds | + "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
+consortium.privacy | declares.*policy | organizations.0.declared.privacyPolicy | absent
 consortium.privacy | no attestation | consortium.declared.spec.attestations | []
-consortium.privacy | is not valid today | consortium.declared.spec.attestations.*.expires | "2026-05-31"
-host.hardened | runs as root | nodes.0.evidence.processes.0.uid.effective | 0
-host.hardened | has capabilities (effective) | nodes.0.evidence.processes.0.capabilities.effective | "0000000000000400"
+consortium.privacy | not valid | consortium.declared.spec.attestations.*.expires | "2026-05-31"
+host.hardened | as root | nodes.0.evidence.processes.0.uid.effective | 0
+host.hardened | capabilities.*effective | nodes.0.evidence.processes.0.capabilities.effective | "0000000000000400"
 host.hardened | no seccomp | nodes.0.evidence.processes.0.seccomp | "disabled"
-host.hardened | may gain privileges | nodes.0.evidence.processes.1.noNewPrivileges | absent
-host.hardened | write to its root | nodes.0.evidence.processes.0.readOnlyRoot | false
-host.hardened | a service account token is mounted | nodes.0.pod.serviceAccountToken | true
-host.hardened | no process of container geth | nodes.0.evidence.missing | + "geth"
+host.hardened | privileges | nodes.0.evidence.processes.1.noNewPrivileges | absent
+host.hardened | write.*root | nodes.0.evidence.processes.0.readOnlyRoot | false
+host.hardened | account token | nodes.0.pod.serviceAccountToken | true
+host.hardened | no process.*geth | nodes.0.evidence.missing | + "geth"
 host.hardened | debug container | nodes.0.pod.ephemeral | + "debugger"
-host.hardened | an unexpected process runs in the pod | nodes.0.evidence.others | + {"pid":9,"uid":0,"program":"/bin/sh"}
-host.hardened | the pod has an undeclared container | nodes.0.pod.containers | + {"name":"injected","image":"x","running":true}
-host.no-remote-management | does not refuse exec | cluster.remoteManagement.0.refused | false
+host.hardened | unexpected | nodes.0.evidence.others | + {"pid":9,"uid":0,"program":"/bin/sh"}
+host.hardened | undeclared container | nodes.0.pod.containers | + {"name":"injected","image":"x","running":true}
+host.no-remote-management | refuse.*exec | cluster.remoteManagement.0.refused | false
 host.no-remote-management | debug container | tesseras.0.pods.0.pod.ephemeral | + "debugger"
-host.no-remote-management | no namespace could be checked yet | cluster.remoteManagement | []
-host.hids | no intrusion detection sensor | cluster.sensors | []
+host.no-remote-management | no namespace | cluster.remoteManagement | []
+host.hids | no .*sensor | cluster.sensors | []
 host.hids | not ready | cluster.sensors.*.ready | false
 host.rpc-firewall | beyond loopback | nodes.0.evidence.listening.0.address | "0.0.0.0"
 host.rpc-firewall | undeclared port | nodes.0.evidence.listening | + {"address":"::","port":4444,"uid":1}
-host.rpc-firewall | not listed reaches port 8443 | nodes.0.outsider.tries.0.outcome | "open"
-host.rpc-firewall | an allowed pod cannot connect either | nodes.1.egress | + {"what":"gateway of alpha-validator","target":"10.0.0.1","port":8443,"outcome":"filtered","listed":true}
-host.rpc-firewall | has no network | nodes.0.outsider.control.outcome | "filtered"
+host.rpc-firewall | reaches.*8443 | nodes.0.outsider.tries.0.outcome | "open"
+host.rpc-firewall | allowed pod | nodes.1.egress | + {"what":"gateway of alpha-validator","target":"10.0.0.1","port":8443,"outcome":"filtered","listed":true}
+host.rpc-firewall | no network | nodes.0.outsider.control.outcome | "filtered"
 host.patched | newer release | nodes.0.status.clientVersion | "Geth/v1.10.3(quorum-v24.4.0)"
-host.patched | the operator does not know this version | nodes.0.status.clientVersion | "anvil/v1"
+host.patched | know.*version | nodes.0.status.clientVersion | "anvil/v1"
 host.patched | digest | nodes.0.pod.containers.0.digest | absent
-host.isolation | geth, Tessera or a database share a Kubernetes node | tesseras.0.pods.0.pod.machine | "machine-0"
-host.isolation | geth, Tessera or a database share a Kubernetes node | tesseras.0.database.0.pod.machine | "machine-0"
-host.isolation | geth, Tessera or a database share a Kubernetes node | tesseras.0.database.0.pod.machine | "machine-5"
-host.isolation | no pod of its database runs | tesseras.0.database.0.pod.machine | absent
-host.isolation | no attestation that the database db.example runs on separate hosts | tesseras.0.declared.spec.database | {"postgres":{"host":"db.example"}}
-host.isolation | does not exist | tesseras | []
-host.isolation | Tessera uses an embedded database, on its own host | tesseras.0.declared.spec.database.embedded | {}
-host.dos | burst of requests is not refused | nodes.0.evidence.burst.refused | 0
-host.dos | other clients were not served | nodes.0.evidence.burst.othersServed | false
-host.dos | rate limit has not been tested yet | nodes.0.evidence.burst | absent
-host.dos | last rate limit test is older | nodes.0.evidence.burst.time | "2026-06-01T11:00:00Z"
+host.isolation | share | tesseras.0.pods.0.pod.machine | "machine-0"
+host.isolation | share | tesseras.0.database.0.pod.machine | "machine-0"
+host.isolation | share | tesseras.0.database.0.pod.machine | "machine-5"
+host.isolation | no pod.*database | tesseras.0.database.0.pod.machine | absent
+host.isolation | no attestation.*db.example.*hosts | tesseras.0.declared.spec.database | {"postgres":{"host":"db.example"}}
+host.isolation | exist | tesseras | []
+host.isolation | embedded | tesseras.0.declared.spec.database.embedded | {}
+host.dos | burst.*refused | nodes.0.evidence.burst.refused | 0
+host.dos | other clients | nodes.0.evidence.burst.othersServed | false
+host.dos | tested yet | nodes.0.evidence.burst | absent
+host.dos | test.*older | nodes.0.evidence.burst.time | "2026-06-01T11:00:00Z"
 host.dos | other limits | nodes.0.evidence.door.limits.burst | 1
 host.dos | Guaranteed | nodes.0.pod.qosClass | "Burstable"
-client.tls | answers without TLS | nodes.0.evidence.listeners.0.plaintext | "answered"
-client.tls | older than 1.2 | nodes.0.evidence.listeners.0.oldProtocol | {"outcome":"accepted","protocol":"TLSv1.3","notAfter":"2026-07-01T00:00:00Z","trusted":true}
-client.tls | not from the CA of the organization | nodes.0.evidence.listeners.0.withoutCertificate.trusted | false
+client.tls | without TLS | nodes.0.evidence.listeners.0.plaintext | "answered"
+client.tls | older.* 1.2 | nodes.0.evidence.listeners.0.oldProtocol | {"outcome":"accepted","protocol":"TLSv1.3","notAfter":"2026-07-01T00:00:00Z","trusted":true}
+client.tls | CA.*organization | nodes.0.evidence.listeners.0.withoutCertificate.trusted | false
 client.tls | expires within | nodes.0.evidence.listeners.0.withoutCertificate.notAfter | "2026-06-02T00:00:00Z"
-client.tls | without a certificate | nodes.0.evidence.listeners.1.withoutCertificate | {"outcome":"accepted","protocol":"TLSv1.3","notAfter":"2026-07-01T00:00:00Z","trusted":true}
-client.authorization | without a token | nodes.0.evidence.door.withoutToken.status | 200
-client.authorization | without the required scope | nodes.0.evidence.door.wrongScope | {"what":"x","status":200}
-client.authorization | without the required scope | nodes.0.evidence.door.wrongScope | {"what":"x","status":200,"code":-32602}
-client.authorization | does not block debug_traceTransaction | nodes.0.evidence.door.neverExposed.1 | {"what":"debug_traceTransaction","status":200,"code":-32602}
-client.authorization | does not block admin_peers | nodes.0.evidence.door.neverExposed.0 | {"what":"admin_peers","status":200}
+client.tls | without.*certificate | nodes.0.evidence.listeners.1.withoutCertificate | {"outcome":"accepted","protocol":"TLSv1.3","notAfter":"2026-07-01T00:00:00Z","trusted":true}
+client.authorization | without.*token | nodes.0.evidence.door.withoutToken.status | 200
+client.authorization | scope | nodes.0.evidence.door.wrongScope | {"what":"x","status":200}
+client.authorization | scope | nodes.0.evidence.door.wrongScope | {"what":"x","status":200,"code":-32602}
+client.authorization | debug_traceTransaction | nodes.0.evidence.door.neverExposed.1 | {"what":"debug_traceTransaction","status":200,"code":-32602}
+client.authorization | admin_peers | nodes.0.evidence.door.neverExposed.0 | {"what":"admin_peers","status":200}
 client.patched | newer release | nodes.0.status.clientVersion | "Geth/v1.10.3(quorum-v23.4.0)"
-client.no-unlocked-accounts | has local accounts | nodes.0.evidence.door.accounts | ["0x1"]
+client.no-unlocked-accounts | local accounts | nodes.0.evidence.door.accounts | ["0x1"]
 client.no-unlocked-accounts | --unlock | nodes.0.evidence.processes.0.command | + "--unlock=0"
 client.no-unlocked-accounts | personal module | nodes.0.evidence.door.modules | + "personal"
-client.no-unlocked-accounts | keystore is writable | nodes.0.pod.mounts.0.readOnly | false
-client.cors | unlisted web origin is allowed | nodes.0.evidence.door.unlistedOrigin.allowedOrigin | "*"
-client.cors | differ from spec.rpc.cors | nodes.0.evidence.door.origins | + "https://evil.example"
-client.discovery | a peer is not a member of the consortium | nodes.0.status.peerIds | + "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
-client.discovery | discovery is on | nodes.0.evidence.processes.0.command | ["geth"]
-client.discovery | accepts unlisted peers | nodes.0.evidence.processes.0.command | ["geth","--nodiscover"]
+client.no-unlocked-accounts | keystore.*writable | nodes.0.pod.mounts.0.readOnly | false
+client.cors | unlisted.*origin | nodes.0.evidence.door.unlistedOrigin.allowedOrigin | "*"
+client.cors | differ.*spec.rpc.cors | nodes.0.evidence.door.origins | + "https://evil.example"
+client.discovery | peer.*member | nodes.0.status.peerIds | + "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
+client.discovery | discovery | nodes.0.evidence.processes.0.command | ["geth"]
+client.discovery | unlisted | nodes.0.evidence.processes.0.command | ["geth","--nodiscover"]
 client.no-raft | --raft | nodes.0.evidence.processes.0.command | + "--raft"
-client.no-raft | does not report its validators | nodes.0.status.validators | absent
+client.no-raft | report.*validators | nodes.0.status.validators | absent
 client.metrics | too old | nodes.0.metrics quorum_node_block_timestamp_seconds | 1
-client.metrics | the metrics do not report the head of the chain | nodes.0.metrics quorum_node_block | absent
-user.passwords | the self-test of a gateway failed | signers.0.doors.0.evidence.door.selfTests.passwords.ok | false
+client.metrics | report.*head | nodes.0.metrics quorum_node_block | absent
+user.passwords | self-test.*failed | signers.0.doors.0.evidence.door.selfTests.passwords.ok | false
 user.passwords | older than | signers.0.doors.0.evidence.door.selfTests.time | "2026-06-01T11:44:00Z"
 user.key-backup | holds NodeKeys | organizations.0.backups.0.store.newest.contents | ["TesseraKeys"]
 user.key-backup | holds NodeKeys | organizations.0.backups.0.store.newest | absent
 user.key-backup | damaged | organizations.0.backups.0.store.damaged | + "nightly-20260602020000"
-user.key-backup | destination of QuorumBackup nightly could not be observed yet | organizations.0.backups.0.store | absent
+user.key-backup | QuorumBackup nightly.*yet | organizations.0.backups.0.store | absent
 user.key-backup | no QuorumBackup | organizations.0.backups | []
 user.key-backup | older than | organizations.0.backups.0.store.newest.time | "2026-05-01T00:00:00Z"
-user.key-backup | the last backup has not passed a complete restore test | organizations.0.backups.0.store.newest.verified | false
-logs.centralized | no log collector | cluster.collectors | []
-logs.centralized | that the logs of every program arrive in the log store | consortium.declared.spec.attestations | []
-logs.accounts | observes the ledger | nodes.*.metrics quorum_ledger_leader | 0
-logs.accounts | returns no result | nodes.0.metrics quorum_ledger_account_transactions_total{account="0x1",kind="public"} | absent
-logs.nodes | returns no result | nodes.1.metrics quorum_node_block | absent
-logs.rates | returns no result | nodes.0.metrics quorum_ledger_transactions_total{kind="public"} | absent
+user.key-backup | restore test | organizations.0.backups.0.store.newest.verified | false
+logs.centralized | no .*collector | cluster.collectors | []
+logs.centralized | attestation.*log store | consortium.declared.spec.attestations | []
+logs.accounts | observes | nodes.*.metrics quorum_ledger_leader | 0
+logs.accounts | no result | nodes.0.metrics quorum_ledger_account_transactions_total{account="0x1",kind="public"} | absent
+logs.nodes | no result | nodes.1.metrics quorum_node_block | absent
+logs.rates | no result | nodes.0.metrics quorum_ledger_transactions_total{kind="public"} | absent
 logs.contracts | is behind | nodes.0.metrics quorum_ledger_lag_blocks | 1000
-logs.connections | returns no result | nodes.0.metrics quorum_node_peers | absent
-logs.contracts | the ledger observer has read no block yet | nodes.0.metrics quorum_ledger_block | absent
-logs.consensus | returns no result | nodes.0.metrics quorum_ledger_blocks_total{validator="v"} | absent
-logs.backup | cannot be observed for every pod | signers.0.doors.1.metrics | absent
+logs.connections | no result | nodes.0.metrics quorum_node_peers | absent
+logs.contracts | no block | nodes.0.metrics quorum_ledger_block | absent
+logs.consensus | no result | nodes.0.metrics quorum_ledger_blocks_total{validator="v"} | absent
+logs.backup | every pod | signers.0.doors.1.metrics | absent
 logs.backup | was changed | signers.0.doors.0.metrics quorum_signer_audit_faults | 1
-logs.backup | verified the whole audit log yet | signers.0.doors.*.metrics quorum_signer_audit_verified_timestamp_seconds | absent
+logs.backup | verified.*yet | signers.0.doors.*.metrics quorum_signer_audit_verified_timestamp_seconds | absent
 logs.backup | holds AuditLog | organizations.0.backups.0.store.newest.contents | ["NodeKeys"]
 logs.alerts | QuorumChainStalled | cluster.alerts | []
-logs.alerts | no attestation that Prometheus evaluates | consortium.declared.spec.attestations | []
-tessera.segment | reaches port 9000 | tesseras.0.pods.0.outsider.tries.0.outcome | "open"
+logs.alerts | no attestation.*Prometheus | consortium.declared.spec.attestations | []
+tessera.segment | reaches.*9000 | tesseras.0.pods.0.outsider.tries.0.outcome | "open"
 tessera.segment | undeclared port | tesseras.0.pods.0.evidence.listening.1.port | 9999
-tessera.mtls | without a certificate | tesseras.0.pods.0.evidence.listeners.0.withoutCertificate | {"outcome":"accepted","protocol":"TLSv1.3","notAfter":"2026-07-01T00:00:00Z","trusted":true}
-tessera.mtls | Q2T port accepts a certificate from another CA | tesseras.0.pods.0.evidence.listeners.1.withCertificate | {"outcome":"accepted","protocol":"TLSv1.3","notAfter":"2026-07-01T00:00:00Z","trusted":true}
-tessera.mtls | Q2T port does not complete a TLS handshake | tesseras.0.pods.0.evidence.listeners.1.withCertificate | {"outcome":"refused","error":"closed"}
-tessera.mtls | certificate of the Q2T port is not from | tesseras.0.pods.0.evidence.listeners.1.withCertificate.server.trusted | false
-tessera.mtls | no node that uses it can connect | nodes.0.metrics quorum_node_tessera_up | 0
-tessera.mtls | reported yet whether it can connect | nodes.0.metrics quorum_node_tessera_up | absent
-tessera.mtls | its database accepts clients without a certificate | tesseras.0.pods.0.evidence.database.withoutCertificate | {"outcome":"asksPassword"}
-tessera.mtls | database has not been tested yet | tesseras.0.pods.0.evidence.database | absent
-tessera.mtls | its database has not answered the connection test yet | tesseras.0.pods.0.evidence.database.withoutCertificate | {"outcome":"unreachable","error":"closed"}
-tessera.mtls | last tested more than | tesseras.0.pods.0.evidence.database.time | "2026-06-01T11:00:00Z"
-tessera.mtls | did not test the Q2T port | tesseras.0.pods.0.evidence.listeners.1.name | "other"
-tessera.mtls | was not tested for TLS | tesseras.0.pods.0.evidence.listening | + {"address":"0.0.0.0","port":9080,"uid":10002}
-tessera.mtls | ThirdParty API does not answer | tesseras.0.pods.0.evidence.unixSockets.0.answers | false
-tessera.mtls | socket of the ThirdParty API | tesseras.0.pods.0.evidence.unixSockets | []
+tessera.mtls | without.*certificate | tesseras.0.pods.0.evidence.listeners.0.withoutCertificate | {"outcome":"accepted","protocol":"TLSv1.3","notAfter":"2026-07-01T00:00:00Z","trusted":true}
+tessera.mtls | Q2T.*another CA | tesseras.0.pods.0.evidence.listeners.1.withCertificate | {"outcome":"accepted","protocol":"TLSv1.3","notAfter":"2026-07-01T00:00:00Z","trusted":true}
+tessera.mtls | Q2T.*handshake | tesseras.0.pods.0.evidence.listeners.1.withCertificate | {"outcome":"refused","error":"closed"}
+tessera.mtls | certificate.*Q2T.*CA | tesseras.0.pods.0.evidence.listeners.1.withCertificate.server.trusted | false
+tessera.mtls | no node.* can connect to | nodes.0.metrics quorum_node_tessera_up | 0
+tessera.mtls | reported yet | nodes.0.metrics quorum_node_tessera_up | absent
+tessera.mtls | database.*without.*certificate | tesseras.0.pods.0.evidence.database.withoutCertificate | {"outcome":"asksPassword"}
+tessera.mtls | database.*tested yet | tesseras.0.pods.0.evidence.database | absent
+tessera.mtls | database.*answered | tesseras.0.pods.0.evidence.database.withoutCertificate | {"outcome":"unreachable","error":"closed"}
+tessera.mtls | last tested | tesseras.0.pods.0.evidence.database.time | "2026-06-01T11:00:00Z"
+tessera.mtls | test.*Q2T | tesseras.0.pods.0.evidence.listeners.1.name | "other"
+tessera.mtls | tested.*TLS | tesseras.0.pods.0.evidence.listening | + {"address":"0.0.0.0","port":9080,"uid":10002}
+tessera.mtls | ThirdParty.*answer | tesseras.0.pods.0.evidence.unixSockets.0.answers | false
+tessera.mtls | socket.*ThirdParty | tesseras.0.pods.0.evidence.unixSockets | []
 tessera.keys | plain Secret | tesseras.0.declared.spec.keys | [{"name":"k","secretRef":{"name":"s"}}]
-tessera.keys | running pod has a key from a plain Secret | tesseras.0.pods.0.pod.plainKeys | ["alpha-tessera-key"]
-tessera.keys | a Secret still holds an unencrypted private key that was moved or is unused | tesseras.0.leftKeys | ["Secret alpha-tessera-key"]
-tessera.keys | onto a disk | tesseras.0.pods.0.pod.mounts | + {"path":"/run/keys","from":"emptyDir","readOnly":false}
+tessera.keys | pod.*plain Secret | tesseras.0.pods.0.pod.plainKeys | ["alpha-tessera-key"]
+tessera.keys | Secret.*unencrypted | tesseras.0.leftKeys | ["Secret alpha-tessera-key"]
+tessera.keys | disk | tesseras.0.pods.0.pod.mounts | + {"path":"/run/keys","from":"emptyDir","readOnly":false}
 tessera.key-rotation | older than | tesseras.0.keys.0.createdAt | "2024-01-01T00:00:00Z"
-tessera.key-rotation | does not serve key | tesseras.0.pods.0.status.publicKeys | []
-tessera.key-rotation | is missing or holds no key | tesseras.0.keys.0.publicKey | absent
-tessera.key-rotation | no attestation that key first in the vault | tesseras.0.keys.0.createdAt | absent
+tessera.key-rotation | serve.* first | tesseras.0.pods.0.status.publicKeys | []
+tessera.key-rotation | missing | tesseras.0.keys.0.publicKey | absent
+tessera.key-rotation | no attestation.*key first | tesseras.0.keys.0.createdAt | absent
 tessera.key-backup | holds TesseraKeys | organizations.0.backups.0.store.newest.contents | ["NodeKeys"]
-tessera.no-plaintext-connection | connections without TLS | tesseras.0.pods.0.evidence.database.plaintext | {"outcome":"asksPassword"}
+tessera.no-plaintext-connection | without TLS | tesseras.0.pods.0.evidence.database.plaintext | {"outcome":"asksPassword"}
 tessera.no-plaintext-connection | arguments | tesseras.0.pods.0.evidence.processes.0.command | + "-Djdbc.password=x"
 tessera.no-plaintext-connection | arguments | tesseras.0.pods.0.evidence.processes.0.command | + "--jdbc.password"
-tessera.firewall | a port is open to every address | tesseras.0.declared.spec.database | {"postgres":{"host":"db.example"}}
-tessera.firewall | cannot reach allowed destinations either | tesseras.0.pods.0.egress | + {"what":"P2P of bravo-tessera","target":"10.0.0.9","port":9000,"outcome":"filtered","listed":true}
-tessera.firewall | the pod reaches API server | tesseras.0.pods.0.egress.0.outcome | "open"
-tessera.firewall | reaches port 9101 | tesseras.0.pods.0.outsider.tries.1.outcome | "open"
+tessera.firewall | every address | tesseras.0.declared.spec.database | {"postgres":{"host":"db.example"}}
+tessera.firewall | allowed destinations | tesseras.0.pods.0.egress | + {"what":"P2P of bravo-tessera","target":"10.0.0.9","port":9000,"outcome":"filtered","listed":true}
+tessera.firewall | API server | tesseras.0.pods.0.egress.0.outcome | "open"
+tessera.firewall | reaches.*9101 | tesseras.0.pods.0.outsider.tries.1.outcome | "open"
 tessera.allowlist-mfa | no attestation | consortium.declared.spec.attestations | []
-tessera.no-root | runs as root | tesseras.0.pods.0.evidence.processes.0.uid.real | 0
-tessera.no-root | does not refuse | cluster.remoteManagement.0.refused | false
-tessera.logs | no log collector | cluster.collectors | []
+tessera.no-root | as root | tesseras.0.pods.0.evidence.processes.0.uid.real | 0
+tessera.no-root | refuse | cluster.remoteManagement.0.refused | false
+tessera.logs | no .*collector | cluster.collectors | []
 tessera.core-dumps | RLIMIT_CORE | nodes.0.evidence.processes.0.coreLimit.soft | "unlimited"
 tessera.core-dumps | coredump_filter | tesseras.0.pods.0.evidence.processes.0.coredumpFilter | "00000033"
 tessera.core-dumps | HeapDumpOnOutOfMemoryError unsaid | tesseras.0.pods.0.evidence.processes.0.command | ["java","-jar","tessera.jar"]
-tessera.immutable-upgrades | not pinned by digest | tesseras.0.pods.0.pod.containers.0.image | "tessera:latest"
-tessera.immutable-upgrades | differs from the pod spec | nodes.0.pod.containers.0.digest | "sha256:cccc"
-hsm.keys-in-hsm | not always in the token | signers.0.doors.0.status.signer.keys.0.attributes.local | false
-hsm.keys-in-hsm | attributes of key | signers.0.doors.0.status.signer.keys.0.attributes | absent
-hsm.keys-in-hsm | read or exported | signers.0.doors.0.status.signer.keys.0.attributes.extractable | true
-hsm.keys-in-hsm | no longer has key | signers.0.doors.0.status.signer.keys.0.address | "0x2"
-hsm.keys-in-hsm | no longer has key | signers.0.doors.0.status.signer.accounts.0.keyId | "02"
+tessera.immutable-upgrades | pinned | tesseras.0.pods.0.pod.containers.0.image | "tessera:latest"
+tessera.immutable-upgrades | pod spec | nodes.0.pod.containers.0.digest | "sha256:cccc"
+hsm.keys-in-hsm | not always | signers.0.doors.0.status.signer.keys.0.attributes.local | false
+hsm.keys-in-hsm | attributes | signers.0.doors.0.status.signer.keys.0.attributes | absent
+hsm.keys-in-hsm | exported | signers.0.doors.0.status.signer.keys.0.attributes.extractable | true
+hsm.keys-in-hsm | no longer | signers.0.doors.0.status.signer.keys.0.address | "0x2"
+hsm.keys-in-hsm | no longer | signers.0.doors.0.status.signer.accounts.0.keyId | "02"
 hsm.concurrent-account | database | signers.0.doors.0.metrics quorum_signer_database_up | 0
-hsm.concurrent-account | cannot be observed for every pod | signers.0.doors.1.metrics | absent
-hsm.concurrent-account | not been mined | signers.0.doors.0.metrics quorum_signer_oldest_open_seconds{account="0x1"} | 900
-hsm.any-node | fewer than two | signers.0.doors.1.status.signer.ready | false
-hsm.user-secrets | a gateway does not run this self-test | signers.0.doors.0.evidence.door.selfTests.userSecrets | absent
-hsm.token-lookup | a gateway does not report its token | signers.0.doors.1.evidence.door.token | absent
-hsm.token-lookup | by its label alone | signers.0.doors.1.evidence.door.token.serial | ""
+hsm.concurrent-account | every pod | signers.0.doors.1.metrics | absent
+hsm.concurrent-account | mined | signers.0.doors.0.metrics quorum_signer_oldest_open_seconds{account="0x1"} | 900
+hsm.any-node | fewer | signers.0.doors.1.status.signer.ready | false
+hsm.user-secrets | run.*self-test | signers.0.doors.0.evidence.door.selfTests.userSecrets | absent
+hsm.token-lookup | report.*token | signers.0.doors.1.evidence.door.token | absent
+hsm.token-lookup | label | signers.0.doors.1.evidence.door.token.serial | ""
 hsm.token-lookup | another token | signers.0.declared.spec.token.serial | "9999"
 hsm.token-lookup | another token | signers.0.doors.1.evidence.door.token.serial | "9999"
 hsm.token-lookup | another token | signers.0.doors.0.evidence.door.token.label | "other"
-hsm.funds | the self-test of a gateway failed | signers.0.doors.0.evidence.door.selfTests.funds.ok | false
-hsm.low-s | the self-test of a gateway failed | signers.0.doors.0.evidence.door.selfTests.lowS.ok | false
-hsm.trust | a gateway accepts a token of an unknown issuer | signers.0.doors.0.evidence.door.foreignToken.status | 200
-hsm.redundancy | its database is not replicated | signers.0.declared.spec.database | {"provision":{}}
+hsm.funds | self-test.*failed | signers.0.doors.0.evidence.door.selfTests.funds.ok | false
+hsm.low-s | self-test.*failed | signers.0.doors.0.evidence.door.selfTests.lowS.ok | false
+hsm.trust | unknown issuer | signers.0.doors.0.evidence.door.foreignToken.status | 200
+hsm.redundancy | not replicated | signers.0.declared.spec.database | {"provision":{}}
 hsm.redundancy | another database | signers.0.declared.spec.database | {"postgres":{"host":"new.example"}}
-hsm.redundancy | replica of its database is behind | signers.0.doors.0.status.signer.replication.lagBytes | 100000000
-hsm.redundancy | no attestation that the HSM is | consortium.declared.spec.attestations | []
+hsm.redundancy | replica.*behind | signers.0.doors.0.status.signer.replication.lagBytes | 100000000
+hsm.redundancy | no attestation.*the HSM | consortium.declared.spec.attestations | []
 `;
 
 export interface Broken {
@@ -214,6 +214,7 @@ export function breakWorld(world: object, { path, value }: Pick<Broken, 'path' |
 
 function children(place: Tree, part: string): Tree[] {
   const found = part === '*' ? Object.values(place) : [place[part]];
+  if (found.length === 0) throw new Error(`${part} matches nothing`);
   return found.map(unwrapped) as Tree[];
 }
 

@@ -63,27 +63,31 @@ describe('an archive', () => {
   });
 
   it('is for its recipients alone', async () => {
-    await expect(read(archive, [await generateX25519Identity()], checksum())).rejects.toThrow(
-      'cannot be decrypted: no identity',
-    );
+    await expect(read(archive, [await generateX25519Identity()], checksum())).rejects.toMatchObject({
+      name: 'IdentityError',
+      message: expect.stringContaining('recipients'),
+    });
   });
 
   const flipped = (at: number) => (whole: Buffer) =>
     whole.map((byte, index) => (index === (at + whole.length) % whole.length ? byte ^ 1 : byte));
 
   it.each<[string, (whole: Buffer) => Uint8Array, string]>([
-    ['no bytes', () => Buffer.alloc(0), 'the file is empty'],
-    ['other content', () => Buffer.from('<html>Access denied</html>\n'), 'the file does not begin like a backup'],
-    ['half a header', (whole) => whole.subarray(0, 60), 'it is truncated, with 60 of'],
-    ['only a header', (whole) => whole.subarray(0, 168), 'it is truncated'],
-    ['one byte less', (whole) => whole.subarray(0, -1), 'it is truncated'],
-    ['exactly one chunk', (whole) => whole.subarray(0, 184 + 65_552), 'it is truncated'],
-    ['one byte more', (whole) => Buffer.concat([whole, Buffer.from('\n')]), 'it has'],
-    ['a changed bit in the first chunk', flipped(1_000), 'its content was changed'],
-    ['a changed last bit', flipped(-1), 'its content was changed'],
+    ['no bytes', () => Buffer.alloc(0), 'empty'],
+    ['other content', () => Buffer.from('<html>Access denied</html>\n'), 'begin'],
+    ['half a header', (whole) => whole.subarray(0, 60), 'truncated.* 60 '],
+    ['only a header', (whole) => whole.subarray(0, 168), 'truncated'],
+    ['one byte less', (whole) => whole.subarray(0, -1), 'truncated'],
+    ['exactly one chunk', (whole) => whole.subarray(0, 184 + 65_552), 'truncated'],
+    ['one byte more', (whole) => Buffer.concat([whole, Buffer.from('\n')]), 'bytes.*manifest'],
+    ['a changed bit in the first chunk', flipped(1_000), 'changed'],
+    ['a changed last bit', flipped(-1), 'changed'],
   ])('with %s is damaged', async (_, damage, why) => {
-    await expect(read(damage(archive), [identity], checksum())).rejects.toThrow(`the archive is damaged: ${why}`);
-    await expect(read(damage(archive))).rejects.toThrow('the archive is damaged');
+    await expect(read(damage(archive), [identity], checksum())).rejects.toMatchObject({
+      name: 'DamagedArchiveError',
+      message: expect.stringMatching(why),
+    });
+    await expect(read(damage(archive))).rejects.toThrow(DamagedArchiveError);
   });
 
   it('with a changed bit anywhere in its header is damaged, and the identity is not blamed', async () => {
@@ -96,20 +100,26 @@ describe('an archive', () => {
   it('that decrypts to something else is damaged', async () => {
     const encrypter = new Encrypter();
     encrypter.addRecipient(recipient);
-    await expect(read(await encrypter.encrypt('a letter'))).rejects.toThrow('damaged: its content is not valid gzip');
+    await expect(read(await encrypter.encrypt('a letter'))).rejects.toMatchObject({
+      name: 'DamagedArchiveError',
+      message: expect.stringContaining('gzip'),
+    });
   });
 
   it('does not quote a mistyped identity', async () => {
-    await expect(read(archive, [identity.slice(0, -1)])).rejects.toThrow(
-      /^identity 1 is not a valid age identity: it is incomplete or mistyped$/,
-    );
+    const attempt = read(archive, [identity.slice(0, -1)]);
+    await expect(attempt).rejects.toMatchObject({
+      name: 'IdentityError',
+      message: expect.stringContaining('identity 1'),
+    });
+    await expect(attempt).rejects.not.toThrow(new RegExp(`AGE-SECRET-KEY|${identity.slice(-20, -8)}`, 'i'));
   });
 
   it('names a body that is not as long as was said', async () => {
     const wrong = async function* () {
       yield { path: 'short', content: 'Test', size: 9, body: [Buffer.from('eight by')] };
     };
-    await expect(bytes(writeArchive(wrong(), [recipient], now))).rejects.toThrow('short has 8 bytes');
+    await expect(bytes(writeArchive(wrong(), [recipient], now))).rejects.toThrow(/short.* 8 bytes/);
   });
 });
 
@@ -121,7 +131,7 @@ describe('what is no regular file below the root', () => {
     const consume = async () => {
       for await (const _ of readTar(writeTar(one(), now)));
     };
-    await expect(consume()).rejects.toThrow('contains the unsafe path');
+    await expect(consume()).rejects.toThrow(new RegExp(`unsafe.*${path}`));
   });
 });
 

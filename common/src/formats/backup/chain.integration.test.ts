@@ -106,8 +106,8 @@ describe('what geth said of the copy', () => {
 
   it.each([
     ['an error', said('1', 'Fatal: Failed to open database: corrupted'), 'corrupted'],
-    ['another block', said('0', '', '0x0c'), 'block 12 instead of block 300'],
-    ['no block', said('0', 'done'), 'did not export block 300'],
+    ['another block', said('0', '', '0x0c'), /block 12\b.*block 300/],
+    ['no block', said('0', 'done'), /block 300.*done/],
     ['nothing at all', () => judgeTrial(folder(), { node: 'member', block: 300 }), 'no output'],
   ])('refuses %s', (_, judge, words) => {
     expect(judge).toThrow(words);
@@ -147,6 +147,6 @@ describe.skipIf(geth === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
     const damaged = await unpacked(copied);
     for (const name of readdirSync(join(damaged, 'geth/chaindata'), { withFileTypes: true }))
       if (name.isFile()) truncateSync(join(damaged, 'geth/chaindata', name.name), 0);
-    expect(trial(damaged)).toThrow('cannot be restored');
+    expect(trial(damaged)).toThrow(expect.objectContaining({ reason: 'RestoreFailed' }));
   });
 });

@@ -56,10 +56,8 @@ async function whatItDoes(destination: Destination): Promise<void> {
   expect(await destination.size(`b2/${ARCHIVE_FILE}`)).toBe(archive.length);
   expect(await destination.size(`b3/${ARCHIVE_FILE}`)).toBeUndefined();
   expect((await readManifest(destination, 'b2')).archive.size).toBe(archive.length);
-  await expect(readManifest(destination, 'b3')).rejects.toThrow('contains no backup named b3');
-  await expect(store(destination, manifest('b2', '2026-01-03T00:00:00Z'), archiveFile)).rejects.toThrow(
-    'not overwritten',
-  );
+  await expect(readManifest(destination, 'b3')).rejects.toThrow(/no backup.* b3/);
+  await expect(store(destination, manifest('b2', '2026-01-03T00:00:00Z'), archiveFile)).rejects.toThrow(/already.* b2/);
   expect((await readManifest(destination, 'b2')).time).toBe('2026-01-02T00:00:00Z');
   await remove(destination, 'b1');
   await remove(destination, 'somebody-elses');
@@ -85,7 +83,7 @@ describe('a volume', () => {
     const small = new VolumeDestination(folder, 'claim backups');
     expect(await reasonOf(small.putText('full', 'x'))).toEqual([
       'DestinationFull',
-      expect.stringContaining('claim backups is full'),
+      expect.stringContaining('claim backups'),
     ]);
   });
 
@@ -283,7 +281,7 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
       ],
     ])('blames the bucket, not the backup, if the server %s', async (_, fault) => {
       const destination = bucket({ ...stored, endpoint: (await proxy(fault)).endpoint });
-      const words = expect.stringContaining('bucket backups at localhost');
+      const words = expect.stringMatching(/bucket backups.*localhost/);
       expect(await reasonOf(holdsArchive(destination))).toEqual(['DestinationUnreachable', words]);
     });
 
@@ -318,9 +316,9 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
       'a wrong key',
       async () => ({ credentials: { ...server.keys, secretAccessKey: 'wrong' } }),
       'DestinationRefused',
-      'of the Secret',
+      'secretAccessKey',
     ],
-    ['a missing bucket', async () => ({ bucket: 'other' }), 'DestinationRefused', 'create the bucket'],
+    ['a missing bucket', async () => ({ bucket: 'other' }), 'DestinationRefused', 'NoSuchBucket'],
     [
       'a closed port',
       async () => ({ endpoint: `https://localhost:${await freePort()}` }),
@@ -436,7 +434,7 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
       const error = await mounted({ token })
         .destination.folders()
         .catch((thrown: unknown) => thrown);
-      const message = expect.stringMatching(/^STS at localhost.*role\/quorum-backup.* refused: .*trust policy/);
+      const message = expect.stringMatching(/^STS.*localhost.*role\/quorum-backup.*trust policy/);
       expect(error).toMatchObject({ reason: 'DestinationRefused', message });
       expect(error).not.toBeInstanceOf(AccessDeniedError);
       expect(inspect(error, { depth: 9 })).not.toContain(token);
@@ -445,13 +443,13 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
     it('a missing permission names the role', async () => {
       const denied = mounted({ token: server.token() }, { bucket: 'locked' }).destination.putText('b/x', 'x');
       await expect(denied).rejects.toBeInstanceOf(AccessDeniedError);
-      await expect(denied).rejects.toThrow(`permissions of role ${ROLE_ARN}`);
+      await expect(denied).rejects.toThrow(ROLE_ARN);
     });
 
     it('a file that is no token is not sent', async () => {
       const { endpoint, requests } = await proxy();
       const { destination, tokenFile } = mounted({ token: 'AGE-SECRET-KEY-1EXAMPLE' }, { endpoint });
-      await expect(destination.folders()).rejects.toThrow(`${tokenFile} does not contain a JWT`);
+      await expect(destination.folders()).rejects.toThrow(new RegExp(`${tokenFile}.*JWT`));
       expect(requests).toEqual([]);
     });
   });

@@ -18,10 +18,14 @@ const judge = (nodes: QuorumNode[], name = 'm') =>
   );
 
 describe('who may be stopped for a copy', () => {
-  it.each<[string, ReturnType<typeof judge>, string | undefined]>([
+  it.each<[string, ReturnType<typeof judge>, string | RegExp | undefined]>([
     ['a member', judge([node('m', 'Member'), node('v', 'Validator')]), undefined],
-    ['nobody', judge([]), 'does not exist'],
-    ['a validator beside a member', judge([node('m', 'Member'), node('v', 'Validator')], 'v'), 'is a validator'],
+    ['nobody', judge([]), /spec\.chainData.*exist/],
+    [
+      'a validator beside a member',
+      judge([node('m', 'Member'), node('v', 'Validator')], 'v'),
+      /QuorumNode v .*nodeRef.* m\b/,
+    ],
     [
       'a member that was voted in',
       judge([node('m', 'Member', { validator: true }), node('x', 'Member')]),
@@ -33,11 +37,11 @@ describe('who may be stopped for a copy', () => {
       undefined,
     ],
     ['a node that is suspended', judge([node('m', 'Member', {}, { suspend: true })]), 'suspended'],
-    ['one without a block', judge([node('m', 'Member', { lastBlock: undefined })]), 'has not reported a block'],
-    ['one without an image', judge([node('m', 'Member', {}, { image: undefined })]), 'no image'],
+    ['one without a block', judge([node('m', 'Member', { lastBlock: undefined })]), /QuorumNode m .*block/],
+    ['one without an image', judge([node('m', 'Member', {}, { image: undefined })]), /QuorumNode m .*image/],
   ])('%s', (_, found, words) => {
     if (words === undefined) expect(found).toBeUndefined();
-    else expect(found?.message).toContain(words);
+    else expect(found?.message).toMatch(words);
   });
 });
 
@@ -85,6 +89,6 @@ describe('how long a node stays stopped', () => {
     } as unknown as BackupObservation;
     expect(harmfulCopy(seen)?.name).toBe(needed ? 'j' : undefined);
     expect(harmfulCopy({ ...seen, jobs: [job('done', '2026-01-01T00:59:00Z')] })).toBeUndefined();
-    expect(refusal(seen, seen.nodes[0])?.message.includes('has halted') ?? false).toBe(needed);
+    expect(refusal(seen, seen.nodes[0])?.message.includes('halted') ?? false).toBe(needed);
   });
 });

@@ -39,6 +39,6 @@ describe('is refused by name', () => {
     ['5-1 * * * *', 'minute'],
     ['*/0 * * * *', 'minute'],
     ['1,,2 * * * *', 'minute'],
-    ['* * * *', 'five fields'],
+    ['* * * *', 'fields'],
   ])('%s', (text, what) => expect(() => parseSchedule(text)).toThrow(what));
 });

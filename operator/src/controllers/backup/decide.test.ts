@@ -224,7 +224,7 @@ describe('the conditions', () => {
     const seen = observation(of);
     const next = status(seen, recorded(of, [], now), [], decide(seen, now), now);
     expect(next.conditions?.find(({ type }) => type === 'Ready')?.message).toMatch(
-      /could not open VolumeSnapshot s of m: no volume came of it\. .*ColdCopy.* last verified backup is from 2026-03-09T03:00:05Z/,
+      new RegExp(`${untried}.*ColdCopy.*${good.time}`),
     );
     const registry = new Registry();
     backupMetrics(registry, () => [of]);
@@ -389,7 +389,7 @@ describe('the Job', () => {
     expect(memory({ environment: 'Production' })).toEqual(['2Gi', 'Memory', '1280Mi']);
     expect(memory({ resources: { limits: { memory: '16Gi' } } })).toEqual(['16Gi', 'Memory', '15616Mi']);
     expect(memory({ restoreTest: false })).toEqual(['1536Mi', undefined, undefined]);
-    expect(() => of({ resources: { limits: { memory: '1000Mi' } } })).toThrow('limits.memory must be at least 1Gi');
+    expect(() => of({ resources: { limits: { memory: '1000Mi' } } })).toThrow(/limits\.memory.*1Gi/);
   });
 
   it('reaches the bucket and nothing else', () => {

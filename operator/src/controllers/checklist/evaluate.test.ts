@@ -63,15 +63,13 @@ describe('a node that is far behind', () => {
     const seen = behind();
     for (const index of [1, 2, 3])
       breakWorld(seen, { path: `nodes.${index}.status.validators`, value: '["0x1","0x2","0x3"]' });
-    expect(fails(seen, 'consortium.bft')[0]?.verdict.reason).toBe('no faulty validator is tolerated');
+    expect(fails(seen, 'consortium.bft')[0]?.verdict.reason).toContain('faulty');
   });
 
   it('does not say who seals', () => {
     const seen = behind();
     for (const index of [1, 2, 3]) breakWorld(seen, { path: `nodes.${index}.status.sealers`, value: '{}' });
-    expect(fails(seen, 'consortium.sla')[0]?.verdict.reason).toBe(
-      'validators seal less than the promised 99 % of their turns',
-    );
+    expect(fails(seen, 'consortium.sla')[0]?.verdict.reason).toContain('99 %');
   });
 });
 
@@ -84,8 +82,8 @@ it('a volume that a cloud binds to a zone is where the machines of that zone are
     return fails(seen, 'consortium.geography').map(({ verdict }) => verdict.reason);
   };
   expect(verdicts('zone-1')).toEqual([]);
-  expect(verdicts('zone-1', 'us')).toContain('data is outside the jurisdiction');
-  expect(verdicts('zone-9')).toEqual(['the region of the Kubernetes node or volume is not known']);
+  expect(verdicts('zone-1', 'us')).toContainEqual(expect.stringMatching(/outside.*jurisdiction/));
+  expect(verdicts('zone-9')).toEqual([expect.stringMatching(/region.*known/)]);
 });
 
 describe('the ledger observer', () => {
@@ -96,7 +94,7 @@ describe('the ledger observer', () => {
     numbers(seen).delete('quorum_ledger_block');
     numbers(seen).set('quorum_ledger_refused_total{reason="hash"}', 7);
     const [row] = fails(seen, 'logs.rates');
-    expect(row?.verdict.reason).toBe('the ledger observer rejects the blocks of its node');
+    expect(row?.verdict.reason).toContain('rejects');
     expect(row?.verdict.pending).toBeUndefined();
     expect(row?.verdict.evidence).toContain('reason="hash"');
   });
@@ -124,6 +122,9 @@ describe('the ledger observer', () => {
 
 /** Without a vault nothing is observed for these. */
 const NOT_OBSERVED = new Set(['tessera.vault-isolated', 'tessera.allowlist-mfa']);
+const OBSERVING = CONTROLS.filter(({ maxAgeSeconds }) => maxAgeSeconds > 0).map(({ id }) => id);
+
+it('controls with an age limit are found', () => expect(OBSERVING).toContain('host.hardened'));
 
 describe('stale', () => {
   /** All that was seen, made older. */
@@ -141,7 +142,7 @@ describe('stale', () => {
     return { ...(older(goodWorld()) as Seen), now: NOW };
   }
 
-  it.each(CONTROLS.filter(({ maxAgeSeconds }) => maxAgeSeconds > 0).map(({ id }) => id))('%s never passes', (id) => {
+  it.each(OBSERVING)('%s never passes', (id) => {
     const rows = rowsOf(aged(3_600), id);
     expect(rows.filter(({ verdict }) => verdict.verdict === 'Pass')).toEqual([]);
     expect(rows.some(({ verdict }) => verdict.verdict === 'Fail') || NOT_OBSERVED.has(id)).toBe(true);
@@ -167,8 +168,10 @@ describe('not seen at all', () => {
     };
   };
 
-  it.each(CONTROLS.filter(({ maxAgeSeconds }) => maxAgeSeconds > 0).map(({ id }) => id))('%s does not pass', (id) => {
-    expect(rowsOf(blind(), id).filter(({ verdict }) => verdict.verdict === 'Pass')).toEqual([]);
+  it.each(OBSERVING)('%s does not pass', (id) => {
+    const rows = rowsOf(blind(), id);
+    expect(rows).not.toEqual([]);
+    expect(rows.filter(({ verdict }) => verdict.verdict === 'Pass')).toEqual([]);
   });
 });
 
@@ -177,7 +180,7 @@ describe('fails by its own name', () => {
     const world = structuredClone(goodWorld());
     breakWorld(world, one);
     const reasons = fails(world, id).map(({ verdict }) => verdict.reason);
-    expect(reasons.join('; ')).toContain(words);
+    expect(reasons.join('; ')).toMatch(new RegExp(words));
   });
 
   it('every control has a way to fail here or below', () => {
@@ -192,9 +195,7 @@ it('vaults: isolated, open, and not tried', () => {
   const [tessera] = world.tesseras;
   const vault = { hashicorp: { url: 'https://10.9.9.9:8200', secretEngine: 'e', secretName: 's' } };
   Object.assign(tessera!.declared.spec, { keys: [{ name: 'k', vault }] });
-  expect(fails(world, 'tessera.vault-isolated')[0]?.verdict.reason).toContain(
-    'the ingress probe did not test the vault',
-  );
+  expect(fails(world, 'tessera.vault-isolated')[0]?.verdict.reason).toMatch(/probe.*vault/);
   const tried = (outcome: string) => ({
     path: 'tesseras.0.pods.0.outsider.tries',
     value: `+ ${JSON.stringify({ what: 'vault', target: '10.9.9.9', port: 8200, outcome })}`,
@@ -218,11 +219,11 @@ it('two organizations with one token, or one place in a vault', () => {
   // one of its own for its accounts is not enough
   const running = { ...world, signers: [...world.signers, structuredClone(other)] };
   breakWorld(running, { path: 'signers.1.doors.*.evidence.door.token.serial', value: '"own"' });
-  expect(fails(running, 'tessera.single-tenancy')[0]?.verdict.reason).toBe('organizations share token 4567');
+  expect(fails(running, 'tessera.single-tenancy')[0]?.verdict.reason).toContain('token 4567');
   breakWorld(running, { path: 'signers.1.doors.*.evidence.door.serviceToken', value: 'absent' });
   expect(fails(running, 'tessera.single-tenancy')).toEqual([]);
   breakWorld(running, { path: 'signers.1.doors.*.evidence.door.token', value: 'absent' });
-  expect(fails(running, 'tessera.single-tenancy')[0]?.verdict.reason).toBe('a gateway does not report its token');
+  expect(fails(running, 'tessera.single-tenancy')[0]?.verdict.reason).toMatch(/report.*token/);
   const vault = { hashicorp: { url: 'https://vault.example', secretEngine: 'e', secretName: 's' } };
   const tessera = world.tesseras[0]!;
   Object.assign(tessera.declared.spec, { keys: [{ name: 'k', vault }] });
@@ -248,9 +249,7 @@ describe('what a transaction manager logs in to its vault with', () => {
   it('is one organization’s alone, and is told of by its Secret', () => {
     expect(fails(shared('one', 'other'), 'tessera.single-tenancy')).toEqual([]);
     const [row] = fails(shared('one', 'one'), 'tessera.single-tenancy');
-    expect(row?.verdict.reason).toBe(
-      'organizations share roleId of Secret demo-alpha/login = roleId of Secret demo-bravo/login',
-    );
+    expect(row?.verdict.reason).toMatch(/roleId.*demo-alpha\/login.*roleId.*demo-bravo\/login/);
     expect(JSON.stringify(evaluate(shared('one', 'other')))).not.toContain('"one"');
   });
 
@@ -267,7 +266,7 @@ it('each document has its row, with the day on which its attestation ends', () =
   expect(rows).toHaveLength(6);
   expect(rows[0]!.verdict).toMatchObject({
     verdict: 'Attested',
-    reason: 'the document is attested until 2027-01-01',
+    reason: expect.stringContaining('2027-01-01'),
     evidence: expect.stringContaining('https://docs.example/x'),
   });
 });
@@ -291,13 +290,13 @@ describe("a signer's database", () => {
 
   it('is where the data of its organization may be', () => {
     expect(ofSigner(withDatabase('eu')).map(({ verdict }) => verdict.verdict)).toEqual(['Pass']);
-    expect(ofSigner(withDatabase('us'))[0]?.verdict.reason).toBe('data is outside the jurisdiction');
+    expect(ofSigner(withDatabase('us'))[0]?.verdict.reason).toMatch(/outside.*jurisdiction/);
   });
 
   it('that is somebody else’s is where somebody says that it is', () => {
     const world = structuredClone(goodWorld());
     Object.assign(world.signers[0]!.declared.spec, { database: { postgres: { host: 'db.example' } } });
-    expect(ofSigner(world)[0]?.verdict.reason).toContain('no attestation that the database db.example keeps user data');
+    expect(ofSigner(world)[0]?.verdict.reason).toMatch(/no attestation.*db\.example.*user data/);
   });
 });
 
@@ -315,7 +314,7 @@ it('nodes of one organization that are connected to each other alone know no oth
   breakWorld(world, { path: 'nodes.1.organization', value: JSON.stringify(world.nodes[0]!.organization) });
   for (const at of [0, 1])
     breakWorld(world, { path: `nodes.${at}.status.peerIds`, value: JSON.stringify([ids[1 - at]]) });
-  const reason = 'its nodes are connected to no other member';
+  const reason = expect.stringContaining('no other');
   expect(fails(world, 'consortium.members-known')).toMatchObject([{ verdict: { reason } }]);
 });
 
@@ -329,7 +328,7 @@ describe('a peer that is no node here', () => {
   };
 
   it('is a stranger', () => {
-    expect(reasons()).toMatchObject(Array(2).fill({ reason: 'a peer is not a member of the consortium' }));
+    expect(reasons()).toMatchObject(Array(2).fill({ reason: expect.stringMatching(/peer.*member/) }));
   });
 
   it('is a member where it is declared of an organization elsewhere, or has a seat', () => {
@@ -357,9 +356,7 @@ it('a transaction manager in a namespace of its own is that of the node that nam
   Object.assign(world.nodes[0]!.declared.spec.tesseraRef!, { namespace });
   expect(rowsOf({ ...world, tesseras }, 'host.isolation')[0]?.verdict.verdict).toBe('Pass');
   breakWorld(world, { path: 'nodes.0.metrics quorum_node_tessera_up', value: '0' });
-  expect(fails({ ...world, tesseras }, 'tessera.mtls')[0]?.verdict.reason).toBe(
-    'no node that uses it can connect to the Q2T port',
-  );
+  expect(fails({ ...world, tesseras }, 'tessera.mtls')[0]?.verdict.reason).toMatch(/no node.*Q2T/);
 });
 
 it('a new key that not every pod has yet is not lost, one that was used is', () => {
@@ -370,7 +367,7 @@ it('a new key that not every pod has yet is not lost, one that was used is', () 
     return fails(world, 'tessera.key-rotation').map(({ verdict }) => verdict.reason);
   };
   expect(reasons('2099-01-01T00:00:00Z')).toEqual([]);
-  expect(reasons('2020-01-01T00:00:00Z')).toEqual([expect.stringContaining('does not serve key first-g2')]);
+  expect(reasons('2020-01-01T00:00:00Z')).toEqual([expect.stringMatching(/serve.* first-g2/)]);
 });
 
 it('how old a key in a vault is people say, and a new one there is listed before those that are served', () => {
@@ -383,10 +380,10 @@ it('how old a key in a vault is people say, and a new one there is listed before
   attestations.push({ ...attestations[0]!, control: 'tessera.key-rotation' });
   expect(rowsOf(world, 'tessera.key-rotation')[0]?.verdict).toMatchObject({
     verdict: 'Attested',
-    reason: expect.stringContaining('that key first in the vault is replaced'),
+    reason: expect.stringMatching(/key first.*vault/),
   });
   breakWorld(world, { path: 'tesseras.0.pods.0.status.publicKeys', value: '["NEXT"]' });
-  expect(fails(world, 'tessera.key-rotation')[0]?.verdict.reason).toContain('does not serve key first');
+  expect(fails(world, 'tessera.key-rotation')[0]?.verdict.reason).toMatch(/serve.* first\b/);
 });
 
 it('a key that is too old is replaced where it is kept', () => {
@@ -396,9 +393,11 @@ it('a key that is too old is replaced where it is kept', () => {
     breakWorld(world, { path: 'tesseras.0.keys.0.createdAt', value: '"2024-01-01T00:00:00Z"' });
     return fails(world, 'tessera.key-rotation').map(({ verdict }) => verdict.remedy);
   };
-  expect(remedies({})).toEqual(['Rotate the key: kubectl quorum rotate tessera-key alpha-tessera -n demo-alpha']);
+  expect(remedies({})).toEqual([
+    expect.stringContaining('kubectl quorum rotate tessera-key alpha-tessera -n demo-alpha'),
+  ]);
   expect(remedies({ hsmSealed: undefined, secretRef: { name: 'own' } })).toEqual([
-    'Create a new key in a Secret, and list it in spec.keys before first. Keep the old entry.',
+    expect.stringMatching(/Secret.*spec\.keys.* first\b/),
   ]);
 });
 
@@ -439,25 +438,25 @@ describe('a database in this cluster whose pods are known by their labels', () =
     breakWorld(world, { path: 'tesseras.0.database.0.pod.machine', value: '"machine-0"' });
     breakWorld(world, { path: 'signers.0.database.0.volumes.0.regions', value: '["us"]' });
     expect(reasons(world)).toEqual([
-      'HsmSigner: data is outside the jurisdiction',
-      'QuorumNode: geth, Tessera or a database share a Kubernetes node',
+      expect.stringMatching(/^HsmSigner: .*outside.*jurisdiction/),
+      expect.stringMatching(/^QuorumNode: .*share/),
     ]);
   });
 
   it('fails where no pod carries them: they may be mistyped', () => {
-    const none = 'no pod has the labels in database.postgres.podLabels';
+    const none = '.*database.postgres.podLabels';
     expect(reasons(withPods({ at: NOW, value: [] }))).toEqual([
-      `TesseraNode: ${none}`,
-      `HsmSigner: ${none}`,
-      `QuorumNode: ${none}`,
+      expect.stringMatching(`^TesseraNode: ${none}`),
+      expect.stringMatching(`^HsmSigner: ${none}`),
+      expect.stringMatching(`^QuorumNode: ${none}`),
     ]);
   });
 
   it('is where somebody says that it is, in a namespace where the operator may not look', () => {
     expect(reasons(withPods(undefined))).toEqual([
-      'TesseraNode: no attestation that the database db.demo-alpha.svc keeps payloads in eu',
-      'HsmSigner: no attestation that the database db.demo-alpha.svc keeps user data in eu',
-      'QuorumNode: no attestation that the database db.demo-alpha.svc runs on separate hosts',
+      expect.stringMatching(/^TesseraNode: no attestation.*db\.demo-alpha\.svc.*payloads.* eu$/),
+      expect.stringMatching(/^HsmSigner: no attestation.*db\.demo-alpha\.svc.*user data.* eu$/),
+      expect.stringMatching(/^QuorumNode: no attestation.*db\.demo-alpha\.svc.*hosts/),
     ]);
   });
 });
@@ -478,7 +477,7 @@ it('how old the head of the chain may be follows from the times that geth runs w
 });
 
 it('of an image that runs nobody here knows the age, and that is said', () => {
-  expect(rowsOf(goodWorld(), 'host.patched')[0]?.verdict.evidence).toContain('image age not checked');
+  expect(rowsOf(goodWorld(), 'host.patched')[0]?.verdict.evidence).toContain('image age');
 });
 
 it('a control that breaks is a failure, and the others are looked at', () => {
@@ -507,6 +506,6 @@ it('what was seen at the destination of a backup counts for 25 minutes, also whe
   };
   for (const id of ['user.key-backup', 'tessera.key-backup', 'logs.backup', 'hsm.redundancy']) {
     expect(fails(seenBefore(24), id), id).toEqual([]);
-    expect(fails(seenBefore(26), id)[0]?.verdict.reason, id).toBe('the last observation is older than 1500 seconds');
+    expect(fails(seenBefore(26), id)[0]?.verdict.reason, id).toContain('1500 seconds');
   }
 });

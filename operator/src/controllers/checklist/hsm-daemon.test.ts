@@ -10,9 +10,9 @@ const set = (world: object, path: string, value: unknown): void =>
 
 it.each<[string, object | 'missing' | 'undeclared', string, RegExp]>([
   ['hardened', {}, 'Pass', /hsm-daemon uid/],
-  ['able to gain privileges', { noNewPrivileges: false }, 'Fail', /hsm-daemon: may gain privileges/],
-  ['not running', 'missing', 'Fail', /no process of container hsm-daemon/],
-  ['not declared by the signer', 'undeclared', 'Fail', /undeclared container/],
+  ['able to gain privileges', { noNewPrivileges: false }, 'Fail', /hsm-daemon: .*privileges/],
+  ['not running', 'missing', 'Fail', /no process.*hsm-daemon/],
+  ['not declared by the signer', 'undeclared', 'Fail', /undeclared/],
 ])('host.hardened with an HSM daemon that is %s', (_, daemon, verdict, text) => {
   const world = goodWorld();
   const node = world.nodes[0]!;

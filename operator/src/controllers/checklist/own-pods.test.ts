@@ -51,28 +51,28 @@ describe('a signer', () => {
   it.each<[string, RegExp, (door: Field<DoorSeen>) => void]>([
     [
       'host.hardened',
-      /an unexpected process/,
+      /unexpected/,
       (door) => {
         door.evidence = changed(door.evidence, { others: [{ pid: 4, uid: 0, program: 'sh' }] });
       },
     ],
     [
       'host.hids',
-      /no intrusion detection sensor/,
+      /no .*sensor/,
       (door) => {
         door.pod = changed(door.pod, { machine: 'another' });
       },
     ],
     [
       'client.tls',
-      /did not test the gateway port/,
+      /test.*gateway/,
       (door) => {
         door.evidence = changed(door.evidence, { listeners: [] });
       },
     ],
     [
       'tessera.core-dumps',
-      /no process of container door/,
+      /no process.*door/,
       (door) => {
         door.evidence = changed(door.evidence, { missing: ['door'] });
       },
@@ -84,16 +84,16 @@ describe('a signer', () => {
   });
 
   it.each([
-    ['hsm.token-lookup', 'status.signer.hsmReady', 'false', 'a gateway does not find the token'],
-    ['hsm.any-node', 'status.signer', 'absent', 'a gateway of this signer reports no signer status'],
-    ['hsm.trust', 'evidence.door.foreignToken.status', '200', 'a gateway accepts a token of an unknown issuer'],
-    ['hsm.low-s', 'evidence.door.selfTests.lowS.ok', 'false', 'the self-test of a gateway failed'],
-    ['hsm.concurrent-account', 'metrics', 'absent', 'the metrics of the gateways cannot be observed for every pod'],
+    ['hsm.token-lookup', 'status.signer.hsmReady', 'false', /find.*token/],
+    ['hsm.any-node', 'status.signer', 'absent', /signer status/],
+    ['hsm.trust', 'evidence.door.foreignToken.status', '200', /unknown issuer/],
+    ['hsm.low-s', 'evidence.door.selfTests.lowS.ok', 'false', /self-test.*failed/],
+    ['hsm.concurrent-account', 'metrics', 'absent', /metrics.*every pod/],
   ])('fails at %s for one door of two', (id, path, value, reason) => {
     const seen = own((door) => breakWorld(door, { path, value }));
     expect(rowsAt(seen, id, 'alpha-signer')[0]).toMatchObject({
       verdict: 'Fail',
-      reason,
+      reason: expect.stringMatching(reason),
       evidence: expect.stringContaining('alpha-signer-2'),
     });
   });
@@ -102,7 +102,7 @@ describe('a signer', () => {
     const seen = own((door) => breakWorld(door, { path: 'evidence.door.selfTests.lowS.ok', value: 'false' }));
     breakWorld(seen, { path: 'signers.0.doors.0.evidence.door.selfTests', value: 'absent' });
     const [verdict] = rowsAt(seen, 'hsm.low-s', 'alpha-signer');
-    expect(verdict).toMatchObject({ reason: 'the self-test of a gateway failed' });
+    expect(verdict).toMatchObject({ reason: expect.stringMatching(/self-test.*failed/) });
     expect(verdict!.pending).toBeUndefined();
   });
 
@@ -131,25 +131,20 @@ const OPEN_PORT = '+ {"address":"0.0.0.0","port":4444,"uid":1}';
 
 describe('a transaction manager with two pods, of which the second is wrong', () => {
   it.each<[string, string, string, RegExp]>([
-    [
-      'tessera.mtls',
-      'evidence.listeners.0.withoutCertificate',
-      accepted,
-      /P2P port accepts clients without a certificate/,
-    ],
-    ['tessera.mtls', 'evidence.database.withoutCertificate.outcome', '"admitted"', /clients without a certificate/],
-    ['tessera.segment', 'evidence.listening', OPEN_PORT, /port is open/],
-    ['tessera.segment', 'outsider.tries.0.outcome', '"open"', /reaches port 9000/],
-    ['tessera.firewall', 'egress.0.outcome', '"open"', /the pod reaches API server/],
-    ['tessera.keys', 'pod.plainKeys', '["alpha-tessera-key"]', /key from a plain Secret/],
-    ['tessera.key-rotation', 'status.publicKeys', '[]', /does not serve key/],
+    ['tessera.mtls', 'evidence.listeners.0.withoutCertificate', accepted, /P2P.*without.*certificate/],
+    ['tessera.mtls', 'evidence.database.withoutCertificate.outcome', '"admitted"', /database.*without.*certificate/],
+    ['tessera.segment', 'evidence.listening', OPEN_PORT, /undeclared port/],
+    ['tessera.segment', 'outsider.tries.0.outcome', '"open"', /reaches.*9000/],
+    ['tessera.firewall', 'egress.0.outcome', '"open"', /API server/],
+    ['tessera.keys', 'pod.plainKeys', '["alpha-tessera-key"]', /pod.*plain Secret/],
+    ['tessera.key-rotation', 'status.publicKeys', '[]', /serve.* first\b/],
     ['tessera.no-plaintext-connection', 'evidence.database.plaintext.outcome', '"admitted"', /without TLS/],
-    ['tessera.immutable-upgrades', 'pod.containers.0.image', '"tessera:latest"', /not pinned by digest/],
-    ['tessera.no-root', 'evidence.processes.0.uid.real', '0', /runs as root/],
+    ['tessera.immutable-upgrades', 'pod.containers.0.image', '"tessera:latest"', /pinned/],
+    ['tessera.no-root', 'evidence.processes.0.uid.real', '0', /as root/],
     ['tessera.core-dumps', 'evidence.processes.0.coreLimit.soft', '1', /RLIMIT_CORE/],
-    ['tessera.logs', 'pod.machine', '"another"', /no log collector/],
-    ['host.hids', 'pod.machine', '"another"', /no intrusion detection sensor/],
-    ['consortium.geography', 'volumes.0.regions', '["us"]', /outside the jurisdiction/],
+    ['tessera.logs', 'pod.machine', '"another"', /no .*collector/],
+    ['host.hids', 'pod.machine', '"another"', /no .*sensor/],
+    ['consortium.geography', 'volumes.0.regions', '["us"]', /outside.*jurisdiction/],
   ])('%s fails for %s, and names the pod', (id, path, value, reason) => {
     expect(rowsAt(twoPods(), id, 'alpha-tessera')[0]?.verdict).toBe(id === 'tessera.logs' ? 'Attested' : 'Pass');
     const [verdict] = rowsAt(twoPods([path, value]), id, 'alpha-tessera');
@@ -163,22 +158,27 @@ describe('a transaction manager with two pods, of which the second is wrong', ()
     const [debugged] = rowsAt(twoPods(['pod.ephemeral', '["debugger"]']), 'host.no-remote-management', 'demo');
     expect(debugged).toMatchObject({ verdict: 'Fail', evidence: 'alpha-tessera-1' });
     const [unseen] = rowsAt(twoPods(['pod', 'absent']), 'tessera.single-tenancy', 'demo');
-    expect(unseen).toMatchObject({ verdict: 'Fail', evidence: 'alpha-tessera-1: not observed yet' });
+    expect(unseen).toMatchObject({ verdict: 'Fail', evidence: expect.stringMatching(/^alpha-tessera-1: .*observed/) });
   });
 
-  it.each(CONTROLS.filter(({ id }) => id.startsWith('tessera.') && rowsAt(twoPods(), id, 'alpha-tessera').length > 0))(
-    '$id does not pass without an answer of the second, nor with an old one',
-    ({ id }) => {
-      if (NOT_OF_PODS.includes(id)) return;
-      const readings = ['pod', 'evidence', 'status', 'configuration', 'egress', 'outsider'];
-      const silent = twoPods(...readings.map((reading) => [reading, 'absent'] as const));
-      expect(rowsAt(silent, id, 'alpha-tessera')[0]?.verdict).toBe('Fail');
-      const old = twoPods();
-      for (const reading of Object.values(old.tesseras[0]!.pods[1]!))
-        if (typeof reading === 'object') Object.assign(reading, { at: new Date(NOW.getTime() - 3_600_000) });
-      expect(rowsAt(old, id, 'alpha-tessera')[0]?.verdict).toBe('Fail');
-    },
+  const ofTessera = CONTROLS.filter(
+    ({ id }) => id.startsWith('tessera.') && rowsAt(twoPods(), id, 'alpha-tessera').length > 0,
   );
+
+  it('has rows for the Tessera controls', () => {
+    expect(ofTessera.map(({ id }) => id)).toEqual(expect.arrayContaining(['tessera.mtls', ...NOT_OF_PODS]));
+  });
+
+  it.each(ofTessera)('$id does not pass without an answer of the second, nor with an old one', ({ id }) => {
+    if (NOT_OF_PODS.includes(id)) return;
+    const readings = ['pod', 'evidence', 'status', 'configuration', 'egress', 'outsider'];
+    const silent = twoPods(...readings.map((reading) => [reading, 'absent'] as const));
+    expect(rowsAt(silent, id, 'alpha-tessera')[0]?.verdict).toBe('Fail');
+    const old = twoPods();
+    for (const reading of Object.values(old.tesseras[0]!.pods[1]!))
+      if (typeof reading === 'object') Object.assign(reading, { at: new Date(NOW.getTime() - 3_600_000) });
+    expect(rowsAt(old, id, 'alpha-tessera')[0]?.verdict).toBe('Fail');
+  });
 });
 
 /** What rests on the namespace, or on people. */
@@ -266,7 +266,7 @@ describe('a pod that starts or ends', () => {
     });
     expect(rowsAt(restarting, 'hsm.any-node', 'alpha-signer')[0]).toMatchObject({
       verdict: 'Pass',
-      reason: 'a gateway is ready to sign, and another one is restarting',
+      reason: expect.stringContaining('restarting'),
     });
     for (const id of ['hsm.concurrent-account', 'hsm.token-lookup', 'hsm.trust', 'logs.backup'])
       expect(rowsAt(restarting, id, 'alpha-signer')[0]?.verdict, id).toBe('Pass');

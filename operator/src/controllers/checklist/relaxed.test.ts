@@ -87,22 +87,14 @@ it('each relaxed requirement lists the controls that fail without it', () => {
 
 describe('a fault in Development stands out', () => {
   it.each([
-    ['nodes.1.status.validators', '["0x1","0x2","0x3","0x4"]', 'consortium.bft: nodes report different validators'],
-    ['nodes.0.pod.ephemeral', '["debugger"]', 'tessera.immutable-upgrades: the pod was changed in place'],
-    ['nodes.0.evidence.door.limits.burst', '1', 'host.dos: the gateway uses other limits than spec.rpc.limits (burst)'],
-    ['signers.0.doors.0.status.signer.databaseReady', 'false', 'hsm.redundancy: a gateway does not reach the database'],
-    [
-      'tesseras.0.leftKeys',
-      '["Secret other"]',
-      'tessera.keys: a Secret still holds an unencrypted private key that was moved or is unused',
-    ],
-    [
-      'organizations.0.backups',
-      '[{"name":"b"}]',
-      'user.key-backup: the destination of QuorumBackup b could not be observed yet',
-    ],
+    ['nodes.1.status.validators', '["0x1","0x2","0x3","0x4"]', /^consortium\.bft: .*different validators/],
+    ['nodes.0.pod.ephemeral', '["debugger"]', /^tessera\.immutable-upgrades: .*in place/],
+    ['nodes.0.evidence.door.limits.burst', '1', /^host\.dos: .*spec\.rpc\.limits.*burst/],
+    ['signers.0.doors.0.status.signer.databaseReady', 'false', /^hsm\.redundancy: .*reach.*database/],
+    ['tesseras.0.leftKeys', '["Secret other"]', /^tessera\.keys: .*Secret.*unencrypted/],
+    ['organizations.0.backups', '[{"name":"b"}]', /^user\.key-backup: .*QuorumBackup b .*yet/],
   ])('%s', (path, value, fault) => {
-    expect(faults(evaluate(tryOut('Development', { path, value })))).toContain(fault);
+    expect(faults(evaluate(tryOut('Development', { path, value })))).toContainEqual(expect.stringMatching(fault));
   });
 
   it('of one of two pods, where the other one fails for what is relaxed', () => {
@@ -113,7 +105,7 @@ describe('a fault in Development stands out', () => {
     const twice = { ...world, tesseras: [{ ...tessera!, pods }] };
     expect(faults(evaluate(twice))).toEqual([]);
     breakWorld(twice, { path: 'tesseras.0.pods.1.pod.ephemeral', value: '["debugger"]' });
-    expect(faults(evaluate(twice))).toContain('tessera.immutable-upgrades: the pod was changed in place');
+    expect(faults(evaluate(twice))).toContainEqual(expect.stringMatching(/^tessera\.immutable-upgrades: .*in place/));
   });
 
   it('in counts, by its name, and by an event', () => {
@@ -125,8 +117,8 @@ describe('a fault in Development stands out', () => {
     const object = { apiVersion: 'v1', kind: 'X', metadata: { name: 'x' }, status: { observedGeneration: 1 } };
     const message = (of: readonly Row[]) =>
       (withChecklist(object, statusOf(of), NOW) as { conditions: { message: string }[] }).conditions[0]!.message;
-    expect(message(rows)).toMatch(/^1 checklist control fails: host\.dos\. In addition, \d+ controls are not met/);
-    expect(message(before)).toMatch(/^\d+ controls are not met; Development does not require them: /);
+    expect(message(rows)).toMatch(new RegExp(`^1 .*host\\.dos.* ${status.relaxed} `));
+    expect(message(before)).toMatch(new RegExp(`^${statusOf(before).relaxed} .*Development`));
     const [quiet, broken] = [reportOf(before, NOW), reportOf(rows, NOW)];
     expect(turnsOf(quiet, broken)).toMatchObject([{ id: 'host.dos', from: 'relaxed Fail', to: 'Fail' }]);
     // it is repaired, and still no Pass

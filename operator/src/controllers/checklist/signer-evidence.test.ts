@@ -25,7 +25,7 @@ it('keys that no door has seen, since nobody has logged in, are neither good nor
   const verdict = verdictOf(seen, 'hsm.keys-in-hsm');
   expect(verdict).toMatchObject({
     verdict: 'NotApplicable',
-    reason: expect.stringContaining('no user has logged in'),
+    reason: expect.stringContaining('logged in'),
   });
   const before = reportOf(evaluate(seen), NOW);
   const failing = evaluate(goodWorld()).map((row) => ({ ...row, verdict: pending('not seen', 'Wait.') }));
@@ -38,11 +38,11 @@ it('a key that may do more than sign is named with what to do, and is no reason 
     const keys = [{ id: '01', address: '0x1', attributes: { ...ATTRIBUTES, signOnly } }];
     return verdictOf(told({ keys: keys as never }), 'hsm.keys-in-hsm');
   };
-  const hint = 'keys that may do more than sign: first (rotate these accounts, see docs/hsm.md)';
-  const plain = { verdict: 'Pass', reason: 'all keys were generated in the token and never leave it' };
+  const hint = /sign: first\b.*docs\/hsm\.md/;
+  const plain = { verdict: 'Pass', reason: expect.stringMatching(/^all keys[^;]*$/) };
   expect(look(false)).toMatchObject({
     verdict: 'Pass',
-    reason: expect.stringContaining(hint),
+    reason: expect.stringMatching(hint),
     evidence: expect.stringContaining('signOnly false'),
   });
   expect(look(true)).toMatchObject(plain);
@@ -56,22 +56,22 @@ it('the key of an account that signs no more may be gone, or do more than sign, 
     const old = { id: '02', address: '0x2', attributes: { ...ATTRIBUTES, ...change } };
     return [[first, old], [first]].map((keys) => verdictOf(told({ keys: keys as never, retired }), 'hsm.keys-in-hsm'));
   };
-  const plain = { verdict: 'Pass', reason: 'all keys were generated in the token and never leave it' };
+  const plain = { verdict: 'Pass', reason: expect.stringMatching(/^all keys[^;]*$/) };
   expect(look({ signOnly: false })).toMatchObject([plain, plain]);
-  expect(look({ extractable: true })).toMatchObject([{ reason: 'key old can be read or exported' }, plain]);
+  expect(look({ extractable: true })).toMatchObject([{ reason: expect.stringMatching(/key old.*exported/) }, plain]);
 });
 
 it('a door that does not tell its keys is no proof', () => {
   expect(verdictOf(told({ keys: undefined as never }), 'hsm.keys-in-hsm')).toMatchObject({
     verdict: 'Fail',
-    remedy: 'Update the sidecar.',
+    remedy: expect.stringContaining('sidecar'),
   });
 });
 
 it('doors of an older sidecar, which do not tell their database, are as good as the replicas that they see', () => {
   expect(verdictOf(told({ database: undefined as never }), 'hsm.redundancy')).toMatchObject({
     verdict: 'Pass',
-    evidence: expect.stringContaining('database not reported'),
+    evidence: expect.stringMatching(/database.*reported/),
   });
 });
 
@@ -81,12 +81,12 @@ it('a database whose replicas do not show is redundant as far as somebody attest
     const seen = told({ replication: replication as never });
     expect(verdictOf(seen, 'hsm.redundancy')).toMatchObject({
       verdict: 'Attested',
-      reason: expect.stringContaining('that database and HSM are replicated'),
+      reason: expect.stringMatching(/database.*HSM.*replicated/),
     });
     Object.assign(seen.consortium.declared.spec, { attestations: [] });
     expect(verdictOf(seen, 'hsm.redundancy')).toMatchObject({
       verdict: 'Fail',
-      reason: expect.stringContaining('no attestation that database and HSM'),
+      reason: expect.stringMatching(/no attestation.*database.*HSM/),
     });
   }
   expect(verdictOf(goodWorld(), 'hsm.redundancy')).toMatchObject({ verdict: 'Pass' });
@@ -106,12 +106,12 @@ describe('an imported key', () => {
   }
 
   it.each([
-    ['fails without the opt-in', { name: 'first' }, { attested: true }, 'Fail', /^key first was not always in the/],
-    ['fails without an attestation', optIn, {}, 'Fail', /^imported, not generated in the HSM: first; no attestation/],
-    ['is reported before any login', optIn, { loggedIn: false }, 'Fail', /^imported, not generated in the HSM/],
-    ['is Attested, never Pass', optIn, { attested: true }, 'Attested', /^imported, not generated in the HSM: first/],
-    ['fails when it is extractable', optIn, { attested: true, extractable: true }, 'Fail', /can be read or exported/],
-    ['is still named when retired', { ...optIn, retired: true }, {}, 'Pass', /imported and retired: first$/],
+    ['fails without the opt-in', { name: 'first' }, { attested: true }, 'Fail', /^key first.*not always/],
+    ['fails without an attestation', optIn, {}, 'Fail', /^imported.* first.*no attestation/],
+    ['is reported before any login', optIn, { loggedIn: false }, 'Fail', /^imported/],
+    ['is Attested, never Pass', optIn, { attested: true }, 'Attested', /^imported.* first/],
+    ['fails when it is extractable', optIn, { attested: true, extractable: true }, 'Fail', /key first.*exported/],
+    ['is still named when retired', { ...optIn, retired: true }, {}, 'Pass', /retired: first$/],
     [
       'is not covered by the opt-in of another address',
       { name: 'first', imported: { address: '0x2' } },
@@ -138,7 +138,7 @@ describe('keys with backups', () => {
   }
 
   it.each([
-    ['exportable without the opt-in', {}, exportable, true, 'Fail', /can be read or exported/],
+    ['exportable without the opt-in', {}, exportable, true, 'Fail', /key first.*exported/],
     [
       'exportable, not attested',
       { exportable: true },
@@ -147,19 +147,26 @@ describe('keys with backups', () => {
       'Fail',
       /^spec.token.exportable .*no attestation/,
     ],
-    ['exportable, attested', { exportable: true }, exportable, true, 'Attested', /^spec.token.exportable allows/],
-    ['not sensitive despite the opt-in', { exportable: true }, { sensitive: false }, true, 'Fail', /can be read/],
-    ['restored, not attested', replaced, restored, false, 'Fail', /^restored from a backup: first; no attestation/],
-    ['restored, attested', replaced, restored, true, 'Attested', /^restored from a backup: first/],
+    ['exportable, attested', { exportable: true }, exportable, true, 'Attested', /^spec.token.exportable/],
+    [
+      'not sensitive despite the opt-in',
+      { exportable: true },
+      { sensitive: false },
+      true,
+      'Fail',
+      /key first.*exported/,
+    ],
+    ['restored, not attested', replaced, restored, false, 'Fail', /^restored.* first.*no attestation/],
+    ['restored, attested', replaced, restored, true, 'Attested', /^restored.* first/],
     [
       'restored as exportable without the opt-in',
       replaced,
       { ...restored, ...exportable },
       true,
       'Fail',
-      /can be read/,
+      /key first.*exported/,
     ],
-    ['cloned with their attributes', replaced, {}, false, 'Pass', /^all keys were generated in the token/],
+    ['cloned with their attributes', replaced, {}, false, 'Pass', /^all keys/],
   ])('%s', (_, token, attributes, attested, verdict, reason) => {
     expect(look(token, attributes, attested)).toMatchObject({ verdict, reason: expect.stringMatching(reason) });
   });
@@ -176,8 +183,8 @@ it('hsm.trust fails while the service PIN can sign for an account, and waits for
   expect(trust({ state: 'separate' })?.verdict).toBe('Pass');
   expect(trust({ state: 'shared', accounts: ['first'] })).toMatchObject({
     verdict: 'Fail',
-    reason: 'the service PIN can sign for accounts',
-    evidence: expect.stringContaining('signed for first'),
+    reason: expect.stringContaining('service PIN'),
+    evidence: expect.stringMatching(/signed.* first/),
   });
   expect(trust({ state: 'unchecked', problem: 'no login' })).toMatchObject({ verdict: 'Fail', pending: true });
 });

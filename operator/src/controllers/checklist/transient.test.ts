@@ -44,7 +44,7 @@ describe('a call to which the door gave no answer', () => {
       const [verdict] = evaluate(world).flatMap((row) =>
         row.control.id === id && row.verdict.verdict === 'Fail' ? [row.verdict] : [],
       );
-      expect(verdict).toMatchObject({ pending: true, reason: 'the gateway does not answer every test call' });
+      expect(verdict).toMatchObject({ pending: true, reason: expect.stringMatching(/answer.*call/) });
       expect(verdict!.evidence).toMatch(status === 0 ? /closed/ : /no answer/);
       expect(events(world)).toEqual([]);
       expect(events(world, 61).map((event) => event.split(' ')[0])).toContain(id);

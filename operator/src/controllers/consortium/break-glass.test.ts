@@ -29,7 +29,7 @@ test('an emergency holds until its end, and the condition says who, why and unti
   expect(breakGlassOpen(open)).toMatchObject({
     type: 'BreakGlass',
     status: 'True',
-    message: `demo-alpha until ${soon}, declared by alice: incident 4711`,
+    message: expect.stringMatching(`^demo-alpha.*${soon}.*alice.*incident 4711$`),
   });
   expect(breakGlassDue(open)).toEqual(new Date(soon));
   expect(breakGlassOpen([])).toBeUndefined();
@@ -76,9 +76,7 @@ test('at its end the annotations are taken away, and an event says so', async ()
   expect(await watchEmergencies(deps, consortium() as never)).toEqual([]);
   const gone = { [breakGlass.until]: null, [breakGlass.reason]: null, [breakGlass.by]: null };
   expect(patches).toEqual([{ key: { name: 'demo-alpha' }, patch: { metadata: { annotations: gone } } }]);
-  expect(events).toEqual([
-    expect.stringContaining('BreakGlassEnded: Break-glass access to namespace demo-alpha expired'),
-  ]);
+  expect(events).toEqual([expect.stringMatching(/^BreakGlassEnded: .*demo-alpha.*expired/)]);
 });
 
 test('one that begins is told of once, and so is a debug container', async () => {

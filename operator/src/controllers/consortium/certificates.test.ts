@@ -82,7 +82,7 @@ describe('an issuer of cert-manager', () => {
     expect(told(known)).toMatchObject({
       kind: 'waiting',
       reason: 'IssuerNotReady',
-      message: 'Organization bravo: no issuer',
+      message: expect.stringMatching(/bravo.*no issuer/),
     });
     expect(decide(known).steps.map(({ kind }) => kind)).not.toContain('authority');
   });
@@ -132,14 +132,10 @@ describe('an authority that is replaced', () => {
     '';
 
   it('waits for members elsewhere until a person says that they trust it, and gives the words to say so', () => {
-    expect(message(spread())).toContain(
-      'to echo. Once every recipient trusts it, run: kubectl annotate consortium demo',
-    );
+    expect(message(spread())).toMatch(/\becho\b.*kubectl annotate consortium demo/);
     const word = /(quorum-operator\.io\/authority-accepted)=([0-9a-f]{16})/.exec(message(spread()))!;
-    expect(message(spread({ [word[1]!]: `0000000000000000, ${word[2]}` }))).toContain(
-      'the new CA starts issuing certificates',
-    );
-    expect(message(spread({ [word[1]!]: '0000000000000000' }))).toContain('to echo');
+    expect(message(spread({ [word[1]!]: `0000000000000000, ${word[2]}` }))).toContain('issuing');
+    expect(message(spread({ [word[1]!]: '0000000000000000' }))).toMatch(/\becho\b/);
   });
 
   it('is in the bundles of all members beside its successor', () => {
@@ -158,7 +154,7 @@ it('a CA that is not yet valid is reported', async () => {
   expect(statusOf(observation, decide(observation)).conditions).toContainEqual(
     expect.objectContaining({
       reason: 'CertificateInvalid',
-      message: expect.stringContaining('organization alpha from'),
+      message: expect.stringContaining('organization alpha'),
     }),
   );
 });

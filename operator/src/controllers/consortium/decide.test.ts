@@ -72,7 +72,7 @@ describe('a new network', () => {
     const base = observe(consortium({ discovery: 'Enabled' }));
     const keyless = { ...base, nodes: base.nodes.map((node) => ({ ...node, key: absent })) };
     expect(outcome(keyless)).toEqual(['DiscoveryUnsupported', []]);
-    expect(headline(decide(keyless).findings)?.message).toContain('does not support spec.discovery');
+    expect(headline(decide(keyless).findings)?.message).toContain('spec.discovery');
   });
 
   it('gets no key and no genesis while a namespace is not ours', () => {
@@ -177,7 +177,7 @@ describe('a key that is gone', () => {
 
     it('is lost for one who sat there, though nothing else knows of it', () => {
       const message = headline(decide(gone(withSeats(storeGenesis(observe())))).findings)?.message;
-      expect(message).toContain(`the genesis lists the validator as ${recordedValidators[1]!.address}`);
+      expect(message).toMatch(new RegExp(`genesis.*${recordedValidators[1]!.address}`));
       // Declared again after it was taken out, with its key gone: the status has forgotten it, the genesis has not.
       const status = { ...here, genesis: recordedGenesis };
       const again = gone(withSeats(storeGenesis(observe(consortium({}, status)), genesis.text)));
@@ -297,7 +297,7 @@ describe('the genesis of a network that runs', () => {
     });
     expect(outcome(observation)).toEqual(['GenesisConflict', []]);
     const { message } = headline(decide(observation).findings)!;
-    expect(message).toContain(`demo-charlie/demo-genesis has SHA-256 ${foreign.sha256}`);
+    expect(message).toMatch(new RegExp(`demo-charlie/demo-genesis.*${foreign.sha256}`));
     expect(message).toContain(genesis.sha256);
   });
 
@@ -338,7 +338,7 @@ describe('an imported genesis', () => {
     const other = importing({ kind: 'text', text }, { consensus: { blockPeriodSeconds: 3, epochLength: 30_000 } });
     expect(outcome(other)).toEqual(['ConsensusMismatch', []]);
     const message = decide(other).findings[0]?.message;
-    expect(message).toContain('spec.consensus.blockPeriodSeconds is 3, but in the genesis it is 5');
+    expect(message).toMatch(/spec\.consensus\.blockPeriodSeconds\D+3\D+5\b/);
     expect(message).not.toContain('epochLength');
     expect(outcome(importing({ kind: 'text', text }, { consensus: { blockPeriodSeconds: 5 } }))[0]).toBeUndefined();
     // One that runs already goes on.

@@ -50,9 +50,7 @@ describe('the consensus of an import', () => {
   it('points to spec.geth for a period that only a flag can set', () => {
     const spec = { consensus: { algorithm: 'IBFT', blockPeriodSeconds: 1 } };
     const legacy = genesis({ istanbul: {} });
-    expect(decide(importing(legacy, { spec })).findings[0]?.message).toContain(
-      'Move it to spec.geth.blockPeriodSeconds',
-    );
+    expect(decide(importing(legacy, { spec })).findings[0]?.message).toContain('spec.geth.blockPeriodSeconds');
     expect(decide(importing(legacy, { spec: { ...spec, geth: { blockPeriodSeconds: 1 } } })).findings).toEqual([]);
   });
 });

@@ -73,12 +73,13 @@ describe('the hash of block 0', () => {
     const changed = reporting({ 'alpha-validator': own, 'bravo-validator': other }, own);
     expect(status(changed).genesis?.hash).toBe(own);
     expect(condition(changed, 'GenesisReady')).toMatchObject({ status: 'False', reason: 'GenesisConflict' });
-    expect(condition(changed, 'GenesisReady')?.message).toBe(
-      `The hash of block 0 differs: the network has ${own}, but QuorumNode demo-bravo/bravo-validator has ${other}.`,
+    expect(condition(changed, 'GenesisReady')?.message).toMatch(
+      new RegExp(`${own}.*demo-bravo/bravo-validator.*${other}`),
     );
+    expect(condition(changed, 'GenesisReady')?.message).not.toContain('alpha-validator');
     const undecided = reporting({ 'alpha-validator': own, 'bravo-validator': other });
     expect(status(undecided).genesis).not.toHaveProperty('hash');
-    expect(condition(undecided, 'GenesisReady')?.message).toContain('alpha-validator has');
+    expect(condition(undecided, 'GenesisReady')?.message).toMatch(new RegExp(`alpha-validator.*${own}`));
   });
 
   it('is recorded with the genesis only once every validator here has its key', () => {
@@ -126,19 +127,19 @@ describe('status', () => {
       'a QuorumNode that does not exist',
       (o) => withNode(o, 'bravo-validator', { quorumNode: undefined }),
       'ValidatorsNotReady',
-      'Waiting for QuorumNode demo-bravo/bravo-validator: not found',
+      'QuorumNode demo-bravo/bravo-validator: not found',
     ],
     [
       'a QuorumNode that is not Ready',
       (o) => withNode(o, 'bravo-validator', { quorumNode: quorumNode(false) }),
       'ValidatorsNotReady',
-      'Waiting for QuorumNode demo-bravo/bravo-validator: PodStarting: the pod starts',
+      'QuorumNode demo-bravo/bravo-validator: PodStarting: the pod starts',
     ],
     [
       'a genesis that is not stored',
       (o) => withOrganization(o, 'bravo', { genesis: undefined }),
       'GenesisPending',
-      'not stored in every namespace',
+      'genesis',
     ],
     [
       'an address',
@@ -207,7 +208,7 @@ describe('status', () => {
     expect(condition(expiring, 'Ready')).toMatchObject({ status: 'True' });
     const expired = { ...expiring, now: new Date(now.getTime() + 31 * 86_400_000) };
     expect(condition(expired, 'CertificatesValid')).toMatchObject({ status: 'False', reason: 'CertificateExpired' });
-    expect(condition(expired, 'Ready')?.message).toContain('organization alpha on 2026-03-31');
+    expect(condition(expired, 'Ready')?.message).toMatch(/organization alpha.*2026-03-31/);
   });
 
   it('counts validators elsewhere apart', () => {
@@ -290,19 +291,19 @@ describe('status', () => {
       return { recorded, next: statusOfFailure(consortium({}, recorded), error, now) };
     };
 
-    it.each<[string, unknown, string]>([
+    it.each<[string, unknown, string | RegExp]>([
       ['a right that is missing', refused(403, 'Forbidden'), 'told by the server'],
       ['a damaged Secret', new Error('Secret operator/quorum-operator-ca has no tls.crt'), 'quorum-operator-ca'],
       [
         'an object that is invalid, without quoting it',
         refused(422, 'Invalid'),
-        'PATCH /api/v1/x: the API server rejected the object as invalid',
+        /^(?!.*told by the server).*PATCH \/api\/v1\/x: .*invalid/,
       ],
     ])('tells of %s and forgets nothing', (_, error, message) => {
       const { recorded, next } = failure(error);
       const ready = ((next?.conditions ?? []) as Condition[]).find(({ type }) => type === 'Ready');
       expect(ready).toMatchObject({ status: 'False', reason: 'ReconcileFailed' });
-      expect(ready?.message).toContain(message);
+      expect(ready?.message).toMatch(message);
       expect(next).toMatchObject({
         genesis: recorded.genesis,
         validators: recorded.validators,

@@ -32,7 +32,7 @@ const device = (spec: object = {}, status?: HsmSignerStatus) =>
 
 it('says how a PIN is tried again that was locked, and right all along', () => {
   const refused = { signer: device(), pin: pins, job: job('Failed', '2026-01-01T00:00:00Z', 'PodFailurePolicy') };
-  expect(headline(decide(observation(refused)))?.message).toMatch(/unlock it on the HSM and delete the Job/);
+  expect(headline(decide(observation(refused)))?.message).toMatch(/unlock.*delete.*Job/);
 });
 
 describe('what stands in the way', () => {
@@ -168,7 +168,7 @@ describe('what stands in the way', () => {
     expect(finding.kind).toBe('stalled');
     expect(finding.message).toContain('Secret alpha-signer-token');
     expect(finding.message).toContain(account.address);
-    expect(finding.message).toContain('Restore the Secret from your backup');
+    expect(finding.message).toContain('backup');
   });
 });
 

@@ -62,17 +62,21 @@ it('the gateway configuration marks that account only', () => {
 });
 
 it.each([
-  ['the opt-in is removed', [generated, { name: 'owner' }], `Set spec.keys[1].imported.address to ${OWNER}`],
-  ['the address is changed', [generated, imported('owner', OTHER)], `key owner already has address ${OWNER}`],
-  ['a generated key is to be replaced', [imported('default', OTHER)], 'add the imported key under a new name'],
-  ['a second name is added', [imported('owner', OWNER), imported('alias', OWNER)], 'spec.keys[1].imported.address'],
-  ['a generated key gets a second name', [generated, imported('alias', account.address)], 'address of key default'],
-  ['two new entries have one address', [imported('one', OTHER), imported('two', OTHER)], 'List each address once'],
+  ['the opt-in is removed', [generated, { name: 'owner' }], `Key owner.*spec.keys\\[1].imported.address.*${OWNER}`],
+  ['the address is changed', [generated, imported('owner', OTHER)], `${OTHER}.*key owner.*${OWNER}`],
+  ['a generated key is to be replaced', [imported('default', OTHER)], `${OTHER}.*key default.*${account.address}`],
+  ['a second name is added', [imported('owner', OWNER), imported('alias', OWNER)], 'spec.keys\\[1].imported.address'],
+  [
+    'a generated key gets a second name',
+    [generated, imported('alias', account.address)],
+    `${account.address}.*key default`,
+  ],
+  ['two new entries have one address', [imported('one', OTHER), imported('two', OTHER)], `${OTHER}.*key two`],
 ])('no Job runs and the accounts stay when %s', (_, keys, message) => {
   expect(reconciled(keys)).toMatchObject({
     step: { kind: 'none' },
     accounts: [account],
-    ready: { status: 'False', reason: 'ImportedKeyRefused', message: expect.stringContaining(message) },
+    ready: { status: 'False', reason: 'ImportedKeyRefused', message: expect.stringMatching(message) },
   });
 });
 

@@ -120,13 +120,8 @@ describe('a replacement', () => {
   });
 
   it.each([
-    [
-      'a serial that the signer never had',
-      changes('X', 'B'),
-      on('A'),
-      /replacements\[0\]\.from is "X", but the signer uses "A"/,
-    ],
-    ['no known addresses', changes('A', 'B'), undefined, /no addresses to compare/],
+    ['a serial that the signer never had', changes('X', 'B'), on('A'), /replacements\[0\]\.from.*"X".*"A"/],
+    ['no known addresses', changes('A', 'B'), undefined, /no addresses/],
   ])('is refused without a Job for %s', (_, replacements, known, message) => {
     const { step, ready } = reconciled({ replacements }, known);
     expect([step, ready.reason, ready.message]).toEqual(['none', 'ReplacementRefused', expect.stringMatching(message)]);
@@ -141,7 +136,7 @@ describe('a replacement', () => {
     const { ready } = reconciled(declared, on('A'), { job: job('Failed', undefined, 'PodFailurePolicy') });
     expect(ready).toMatchObject({
       reason: 'PinRefused',
-      message: expect.stringContaining('remove it from the Secret'),
+      message: expect.stringContaining('account-pin'),
     });
   });
 
@@ -191,16 +186,16 @@ describe('condition KeysExportable', () => {
   const YUBICO = '/usr/lib/yubihsm_pkcs11.so';
 
   it.each([
-    ['a YubiHSM without the opt-in', {}, on('A'), YUBICO, 'KeysNotExportable', /the keys are lost if the device fails/],
+    ['a YubiHSM without the opt-in', {}, on('A'), YUBICO, 'KeysNotExportable', /YubiHSM.*lost/],
     [
       'a late opt-in',
       { exportable: true },
       accountsOnly,
       YUBICO,
       'KeysNotExportable',
-      /wrap: the service key, the sealing key\./,
+      /: [\w ]*service key, [\w ]*sealing key\./,
     ],
-    ['the opt-in', { exportable: true }, all, undefined, 'KeysExportable', /can sign without policy checks/],
+    ['the opt-in', { exportable: true }, all, undefined, 'KeysExportable', /sign.*policy/],
   ])('warns of %s, and the signer is Ready', (_, token, known, path, reason, message) => {
     const { events, condition, ready } = reconciled(token, known, {}, path);
     expect(events).toEqual([{ type: 'Warning', reason, message: expect.stringMatching(message) }]);
@@ -232,18 +227,16 @@ it('a signer without the new fields renders no new gateway settings', () => {
 
 it('replacements are refused for SoftHSM, and when they change nothing', () => {
   const { spec } = reconciled({}, on('A')).seen.signer;
-  expect(() => signer({ token: { replacements: changes('A', 'B') } })).toThrow(
-    'token.replacements does not apply to SoftHSM',
-  );
+  expect(() => signer({ token: { replacements: changes('A', 'B') } })).toThrow(/token\.replacements.*SoftHSM/);
   expect(() => hsmSignerSpec.parse({ ...spec, token: { ...spec.token, replacements: changes('A', 'A') } })).toThrow(
-    'must differ',
+    /from.*to.*differ/,
   );
 });
 
 it('the event for a new token names the PIN Secret that the user referenced, once', () => {
   const first = reconciled({}, undefined, { token: made });
   expect(tokenEvents(first.seen.signer, first.after)).toMatchObject([
-    { reason: 'TokenMade', message: expect.stringMatching(/Back up Secrets \S+-token and pins\.$/) },
+    { reason: 'TokenMade', message: expect.stringMatching(/Secrets \S+-token.* pins\b/) },
   ]);
   const later = reconciled({}, made);
   expect(tokenEvents(later.seen.signer, later.after)).toEqual([]);

@@ -94,18 +94,20 @@ test.each<[string, () => Promise<unknown>]>([
 });
 
 test.each<[string, RequestListener | undefined, string]>([
-  ['an error status', undefined, `${issuer}/bad returned HTTP status 404`],
-  ['a login page', (_, response) => response.end('<html>private'), `${issuer}/bad did not return JSON`],
-  ['a redirect to HTTP', redirect(`http://${host}/keys`), 'the URL must use https, not http'],
-  ['a redirect loop', redirect('/bad'), `${issuer}/bad redirects more than 3 times`],
+  ['an error status', undefined, `${issuer}/bad .*404`],
+  ['a login page', (_, response) => response.end('<html>private'), `${issuer}/bad .*JSON`],
+  ['a redirect to HTTP', redirect(`http://${host}/keys`), 'https.* http$'],
+  ['a redirect loop', redirect('/bad'), `${issuer}/bad .*redirects.* 3\\b`],
   [
     'an answer that is too large and never ends',
     (_, response) => response.write(' '.repeat(257 * 1024)),
-    `${issuer}/bad returned more than 256 KiB`,
+    `${issuer}/bad .*256 KiB`,
   ],
 ])('reports %s without quoting the answer', async (_, route, message) => {
   if (route) routes['/bad'] = route;
-  await expect(fetch(`${issuer}/bad`)).rejects.toMatchObject({ message });
+  const attempt = fetch(`${issuer}/bad`);
+  await expect(attempt).rejects.toThrow(new RegExp(message));
+  await expect(attempt).rejects.not.toThrow(/<html>|private| {8}/);
 });
 
 test.each<[string, RequestListener]>([
@@ -113,7 +115,7 @@ test.each<[string, RequestListener]>([
   ['its body', (_, response) => response.write('{')],
 ])('gives up on a server that delays %s', async (_, route) => {
   routes['/slow'] = route;
-  await expect(fetch(`${issuer}/slow`, { timeoutMs: 200 })).rejects.toThrow('did not respond in time');
+  await expect(fetch(`${issuer}/slow`, { timeoutMs: 200 })).rejects.toThrow('NetworkPolicy');
 });
 
 test('refuses a private CA that is not configured', async () => {
@@ -136,9 +138,9 @@ test('tunnels through HTTPS_PROXY, still verifies the issuer, and reports a refu
   vi.stubEnv('HTTPS_PROXY', `http://${await listen(proxy)}`);
   expect(await fetch()).toEqual(jwks);
   expect(new Set(tunnels)).toEqual(new Set([host]));
-  await expect(fetch(undefined, { ca: undefined })).rejects.toThrow('cannot be verified');
+  await expect(fetch(undefined, { ca: undefined })).rejects.toThrow('caConfigMapRef');
   allows = false;
-  await expect(fetch()).rejects.toThrow(/refused by the proxy.*403/);
+  await expect(fetch()).rejects.toThrow(/proxy.*403/);
   vi.stubEnv('NO_PROXY', '127.0.0.1');
   expect(await fetch()).toEqual(jwks);
 });

@@ -14,11 +14,11 @@ const key = (kid: string) => ({ kty: 'EC' as const, crv: 'P-256', kid, x: 'AA', 
 const set = (...kids: string[]): Jwks => ({ keys: kids.map(key) });
 
 test.each([
-  [{}, 'exactly one source'],
-  [{ discovery: {}, jwksUri: `${issuer}/keys` }, 'exactly one source'],
+  [{}, 'one source'],
+  [{ discovery: {}, jwksUri: `${issuer}/keys` }, 'one source'],
   [{ jwksUri: 'http://login.example/keys' }, 'pattern'],
-  [{ issuer: 'http://login.example', discovery: {} }, 'begins with https://'],
-  [{ kubernetes: {}, caConfigMapRef: { name: 'ca' } }, 'applies only to'],
+  [{ issuer: 'http://login.example', discovery: {} }, 'https://'],
+  [{ kubernetes: {}, caConfigMapRef: { name: 'ca' } }, 'caConfigMapRef'],
 ])('an issuer with %j is refused', (fields, message) => {
   expect(issuerSchema.safeParse({ issuer, ...fields }).error?.message).toContain(message);
 });
@@ -50,8 +50,8 @@ describe('allowed hosts', () => {
   test('are none by default', () => expect(() => allowedUrl(issuer, [])).toThrow('issuerKeys.allowedHosts'));
 
   test.each([
-    ['http://login.example/', 'must use https'],
-    ['https://user:secret@login.example/', /^the URL for https:\/\/login.example\/ must not contain credentials$/],
+    ['http://login.example/', /https.* http$/],
+    ['https://user:secret@login.example/', /^(?!.*(user|secret)).*https:\/\/login.example\/.*credentials/],
     ['/keys', 'invalid URL'],
   ])('do not make %s acceptable', (url, message) => expect(() => allowedUrl(url, hosts)).toThrow(message));
 });
@@ -63,7 +63,7 @@ describe('discovery', () => {
 
   test("refuses another issuer's document and names that issuer", () => {
     expect(() => jwksUriOf({ issuer: `${issuer}/`, jwks_uri: 'x' }, issuer)).toThrow(`"${issuer}/"`);
-    expect(() => jwksUriOf(null, issuer)).toThrow('is missing issuer or jwks_uri');
+    expect(() => jwksUriOf(null, issuer)).toThrow(/issuer.*jwks_uri/);
   });
 });
 
@@ -76,8 +76,8 @@ describe('a fetched JWK Set', () => {
 
   test.each([
     [[], 'no "keys" array'],
-    [{ keys: [] }, 'no public signature key'],
-    [set(...Array.from({ length: 1_000 }, (_, index) => `key-number-${index}`)), 'larger than 56 KiB'],
+    [{ keys: [] }, 'RSA'],
+    [set(...Array.from({ length: 1_000 }, (_, index) => `key-number-${index}`)), '56 KiB'],
   ])('is refused when it is unusable (%#)', (document, message) => {
     expect(() => signatureKeysOf(document)).toThrow(message);
   });

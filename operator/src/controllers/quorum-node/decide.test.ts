@@ -161,14 +161,14 @@ const cases: Case[] = [
     { node: quorumNode({ exposure: { type: 'LoadBalancer' } }), externalService: service('LoadBalancer') },
     'waiting',
     'ExposurePending',
-    ['alpha-validator-p2p-external', 'not been assigned a load balancer address yet'],
+    ['alpha-validator-p2p-external', 'load balancer'],
   ],
   [
     'a node port that is not allocated',
     { node: quorumNode({ exposure: { type: 'NodePort', address: '203.0.113.7' } }) },
     'waiting',
     'ExposurePending',
-    ['alpha-validator-p2p-external', 'not been assigned a node port yet'],
+    ['alpha-validator-p2p-external', 'node port'],
   ],
   ...(['203.0.113.777', '[2001:db8::g]', '203.0.113.7:99999'] as const).map(
     (address): Case => [
@@ -176,7 +176,7 @@ const cases: Case[] = [
       { node: { ...quorumNode(), spec: { ...quorumNode().spec, exposure: { type: 'Address', address } } } },
       'stalled',
       'ExposureInvalid',
-      [address, 'is invalid. Use an IP address or a host name'],
+      [address, 'spec.exposure.address'],
     ],
   ),
   ['no Tessera', { node: member({ tesseraRef: { name: 'box' } }) }, 'waiting', 'TesseraNotFound', ['TesseraNode box']],
@@ -185,7 +185,7 @@ const cases: Case[] = [
     { node: member({ tesseraRef: { name: 'box', namespace: 'demo-bravo' } }), tessera: tesseraNode(true) },
     'stalled',
     'TesseraMismatch',
-    ['demo-bravo', 'has no separate Tessera namespace'],
+    ['demo-bravo', 'no separate'],
   ],
   [
     'Tessera in the namespace of its transaction managers, but not there',

@@ -174,6 +174,13 @@ function manifests(observation: NodeObservation): KubeObject[] {
   ];
 }
 
+const GATEWAY_VOLUMES = ['hsm-pin', 'hsm-token', 'database-tls', 'door-config'];
+
+it.each(GATEWAY_VOLUMES)('some fixture has a volume named %s', (name) => {
+  const volumes = Object.values(fixtures).flatMap((one) => manifests(one).at(-1)!.spec.template.spec.volumes);
+  expect(volumes).toContainEqual(expect.objectContaining({ name }));
+});
+
 describe.each(Object.entries(fixtures))('%s', (name, observation) => {
   it('has nothing in its way', () => expect(decide(observation)).toEqual([]));
 
@@ -197,7 +204,7 @@ describe.each(Object.entries(fixtures))('%s', (name, observation) => {
         .filter(({ volumeMounts }) => volumeMounts.some((mount: { name: string }) => mount.name === volume))
         .map((container) => container.name);
     expect(seenBy('nodekey')).toEqual(['geth']);
-    for (const volume of ['hsm-pin', 'hsm-token', 'database-tls', 'door-config']) {
+    for (const volume of GATEWAY_VOLUMES) {
       expect(['', 'door']).toContain(seenBy(volume).join());
     }
   });

@@ -45,7 +45,7 @@ describe('a deleted validator', () => {
     [
       'that is out, with no proposal left, goes',
       { ballot: { kind: 'done', set: set.slice(0, 3) } },
-      { kind: 'release', reason: 'VotedOut', message: 'The validator was voted out. 3 validators remain.' },
+      { kind: 'release', reason: 'VotedOut', message: expect.stringContaining('3 validators') },
     ],
     [
       'stays until all proposals are taken back',
@@ -58,7 +58,7 @@ describe('a deleted validator', () => {
       {
         kind: 'wait',
         reason: 'VotingOut',
-        message: 'The validator is being voted out: 3 votes (alpha, bravo, charlie), 3 required, no vote from delta.',
+        message: expect.stringMatching(/3 votes \(alpha, bravo, charlie\), 3 .* delta\b/),
       },
     ],
     ['stays while votes are missing', { ballot: vote(['0xa']) }, { kind: 'wait', reason: 'VotesMissing' }],

@@ -61,7 +61,7 @@ describe('how it stands', () => {
     expect(seatVerdict(vote(['0xa']), 'in', organizations, node)).toMatchObject({
       kind: 'progressing',
       reason: 'VotesMissing',
-      message: expect.stringContaining('1 vote (alpha), 2 required, no vote from 0xb'),
+      message: expect.stringMatching(/1 vote \(alpha\), 2 .* 0xb\b/),
     });
     expect(seatVerdict(vote(['0xa', '0xb']), 'in', organizations, node)).toMatchObject({ reason: 'VotingIn' });
   });
@@ -80,7 +80,7 @@ describe('how it stands', () => {
       reason: 'JoiningNeedsConfirmation',
       message: expect.stringMatching(
         new RegExp(
-          `would grow to 3,.*kubectl annotate quorumnode ${name} -n ${namespace} quorum-operator.io/confirm-joining=${name} `,
+          `\\b3\\b.*kubectl annotate quorumnode ${name} -n ${namespace} quorum-operator.io/confirm-joining=${name} `,
         ),
       ),
     });

@@ -230,24 +230,26 @@ describe('a crash loop', () => {
       expect(judge(crashing(name, state, {}, door))).toEqual({
         kind: 'failing',
         reason: 'ContainerFailing',
-        message: `Pod alpha-validator-0, container ${name}: CrashLoopBackOff, last exit code 1: ${fatal.message.trim()}`,
+        message: expect.stringMatching(
+          `alpha-validator-0.* ${name}: CrashLoopBackOff.*code 1: ${fatal.message.trim()}$`,
+        ),
       });
     }
   });
 
   it.each([
-    [{ exitCode: 137, reason: 'OOMKilled', message: 'an older line' }, '(OOMKilled): it ran out of memory'],
-    [{ exitCode: 137, message: 'an older line' }, 'it was killed'],
-    [{ exitCode: 2 }, 'see kubectl logs alpha-validator-0 -n demo-alpha -c geth --previous'],
-    [{ exitCode: 112 }, 'Tessera did not answer'],
+    [{ exitCode: 137, reason: 'OOMKilled', message: 'an older line' }, /OOMKilled.*memory/],
+    [{ exitCode: 137, message: 'an older line' }, 'killed'],
+    [{ exitCode: 2 }, 'kubectl logs alpha-validator-0 -n demo-alpha -c geth --previous'],
+    [{ exitCode: 112 }, /code 112.*Tessera/],
   ])('explains the exit %j', (terminated, expected) => {
-    expect(judge(crashing('geth', running, { lastState: { terminated } })).message).toContain(expected);
+    expect(judge(crashing('geth', running, { lastState: { terminated } })).message).toMatch(expected);
   });
 
   it('is not claimed after a single exit, whose error is reported all the same', () => {
     expect(judge(crashing('geth', running, { restartCount: 1 }))).toMatchObject({
       reason: 'PodStarting',
-      message: expect.stringContaining('restarting, exit code 1: Fatal'),
+      message: expect.stringMatching(/restarting.*code 1: Fatal/),
     });
   });
 

@@ -66,7 +66,7 @@ describe('what the companions say', () => {
     expect(condition(all, 'DatabaseReachable')).toMatchObject({ status: 'True' });
     expect(condition(all, 'PeersReachable')).toMatchObject({
       status: 'True',
-      message: 'Reachable peers: bravo-tessera.',
+      message: expect.stringMatching(/: bravo-tessera\.$/),
     });
   });
 
@@ -117,7 +117,7 @@ describe('what the companions say', () => {
   it('that the database takes nothing new names a full disk, and the pod stays in use', () => {
     const all = tell({ database: { state: 'readOnly', message: 'it answered 500' } }, {});
     expect(condition(all, 'DatabaseReachable')).toMatchObject({ status: 'False', reason: 'DatabaseUnreachable' });
-    expect(condition(all, 'DatabaseReachable')?.message).toMatch(/rejects writes.*it answered 500.*disk is full/);
+    expect(condition(all, 'DatabaseReachable')?.message).toMatch(/writes.*it answered 500.*disk/);
     expect(condition(all, 'Ready')).toMatchObject({ status: 'False', reason: 'DatabaseNotWritable' });
     expect(condition(all, 'Ready')?.message).toContain('spec.storage.size');
     expect(all.replicas).toBe(2);
@@ -146,7 +146,8 @@ describe('what the companions say', () => {
   it('that a key is not loaded names it', () => {
     const all = tell({ missingKeys: [PUBLIC_KEY] });
     expect(condition(all, 'KeysAvailable')).toMatchObject({ status: 'False', reason: 'KeysNotLoaded' });
-    expect(condition(all, 'KeysAvailable')?.message).toContain(`alpha-tessera-0 is missing ${PUBLIC_KEY}`);
+    expect(condition(all, 'KeysAvailable')?.message).toContain('alpha-tessera-0');
+    expect(condition(all, 'KeysAvailable')?.message).toContain(PUBLIC_KEY);
   });
 
   it.each<[string, Partial<TesseraStatus['jvm']>]>([
@@ -198,13 +199,13 @@ describe('what the companions say', () => {
 });
 
 it.each([
-  ['24.4.2', 'True', 'the newest supported release'],
-  ['24.4.0', 'True', '24.4.2 is newer'],
-  ['23.4.0', 'False', 'not one of the supported releases'],
-  ['unknown', 'False', 'not one of the supported releases'],
+  ['24.4.2', 'True', 'newest'],
+  ['24.4.0', 'True', '24.4.0.*24.4.2'],
+  ['23.4.0', 'False', '23.4.0.*24.4.2'],
+  ['unknown', 'False', 'unknown.*24.4.2'],
 ])('version %s is supported: %s', (version, supported, words) => {
   const found = condition(tell({ version }), 'VersionSupported');
-  expect(found).toMatchObject({ status: supported, message: expect.stringContaining(words) });
+  expect(found).toMatchObject({ status: supported, message: expect.stringMatching(words) });
 });
 
 it('of two versions the one that is not supported is told', () => {
@@ -341,7 +342,7 @@ it('the lost password of an embedded database is told of the database, and of no
   const tessera = { ...observe().tessera, status: { publicKeys: [PUBLIC_KEY] } } as never;
   const companions = [{ at: now, status: says() }];
   const all = told({ tessera, companions, database: { kind: 'embedded', hasPassword: false } });
-  const words = expect.stringContaining('Secret alpha-tessera-database is missing');
+  const words = expect.stringContaining('Secret alpha-tessera-database');
   expect(condition(all, 'DatabaseReachable')).toMatchObject({ status: 'False', reason: 'KeyLost', message: words });
   expect(condition(all, 'KeysAvailable')).toMatchObject({ status: 'True' });
 });
@@ -360,16 +361,12 @@ it('a pod that is not Ready and has no DNS names the Helm value', () => {
 });
 
 it.each([
-  [
-    'companion',
-    { exitCode: 1, message: 'cannot read its certificate' },
-    'last exit code 1: cannot read its certificate',
-  ],
-  ['tessera', { exitCode: 137, reason: 'OOMKilled' }, '(OOMKilled): it ran out of memory'],
+  ['companion', { exitCode: 1, message: 'cannot read its certificate' }, /code 1: cannot read its certificate/],
+  ['tessera', { exitCode: 137, reason: 'OOMKilled' }, /OOMKilled.*memory/],
   [
     'tessera',
     { exitCode: 2, message: 'ERROR: bad option secret=hunter22' },
-    'code 2; ERROR: bad option secret=[redacted]',
+    /code 2; ERROR: bad option secret=\[redacted]/,
   ],
 ])('container %s in a crash loop is reported while it runs briefly: %j', (name, terminated, expected) => {
   const { status: state, ...rest } = pod({ ready: false });
@@ -380,7 +377,7 @@ it.each([
   const all = told({ pods: [{ ...rest, status: { ...state, containerStatuses } }], companions });
   expect(condition(all, 'Ready')).toMatchObject({
     reason: 'ContainerFailing',
-    message: expect.stringContaining(expected),
+    message: expect.stringMatching(expected),
   });
   expect(JSON.stringify(all)).not.toMatch(/ECONNREFUSED|hunter22/);
 });

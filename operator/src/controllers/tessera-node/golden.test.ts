@@ -211,6 +211,11 @@ const configOf = (observation: TesseraObservation) => tesseraConfig(frameOf(obse
 const podOf = (observation: TesseraObservation) => manifests(observation).at(-1)!.spec.template.spec;
 const fixture = (name: string) => fixtures[name]!;
 
+it.each([/^key-(?!files)/, /^key-files$/, /^database-password$/])('some fixture has a volume named %s', (name) => {
+  const volumes = Object.values(fixtures).flatMap((observation) => podOf(observation).volumes);
+  expect(volumes).toContainEqual(expect.objectContaining({ name: expect.stringMatching(name) }));
+});
+
 describe.each(Object.entries(fixtures))('%s', (name, observation) => {
   it('has nothing in its way', () => expect(decide(observation)).toEqual([]));
 

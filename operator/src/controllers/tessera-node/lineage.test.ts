@@ -92,7 +92,7 @@ describe('a new key is made', () => {
       spec: { keys: [own] },
     });
     expect(due(observation)).toEqual([]);
-    expect(rotationProblem(observation)).toContain('from a vault or a user-provided Secret (own)');
+    expect(rotationProblem(observation)).toMatch(/vault.*Secret \(own\)/);
     expect(rotationProblem(rotating([reading(), other], { asked: 'nope@1' }))).toContain('nope');
     expect(rotationProblem(rotating([reading(), other], { asked: 'now' }))).toBeUndefined();
   });

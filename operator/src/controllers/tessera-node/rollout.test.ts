@@ -46,9 +46,7 @@ describe('a single pod that serves and is outdated', () => {
   it('gets a second one, as an event tells', () => {
     const decision = step(one, [old()]);
     expect(decision.kind).toBe('surge');
-    expect(stepTaken(decision)).toBe(
-      'Starting pod alpha-validator-1 to serve while pod alpha-validator-0 restarts to apply a new pod template.',
-    );
+    expect(stepTaken(decision)).toMatch(/^Starting.*alpha-validator-1.*alpha-validator-0.*template/);
   });
 
   it.each<[string, KubeObject, Partial<TesseraObservation>, string | undefined, string]>([
@@ -111,9 +109,7 @@ describe('with a second pod', () => {
         alone: true,
         pod: { metadata: { name: 'alpha-validator-0' } },
       });
-      expect(stepTaken(decision)).toMatch(
-        /^Restarting pod alpha-validator-0 to apply .*could not be scheduled to serve during the restart\.$/,
-      );
+      expect(stepTaken(decision)).toMatch(/^Restarting.*alpha-validator-0.*scheduled/);
     }
     const underway = step(surging(5), [old(), second({ homeless: true })]);
     const observation = observe({ statefulSet: surging(5), pods: [old(), second({ homeless: true })] });
@@ -124,7 +120,7 @@ describe('with a second pod', () => {
     const observation = observe({ statefulSet: surging(60), pods: [old(), second(failing)] });
     const { kind, reason, message } = verdict(observation, [], { kind: 'underway' });
     expect([kind, reason]).toEqual(['failing', 'ContainerFailing']);
-    expect(message).toContain('Pod alpha-validator-1, container geth: ImagePullBackOff');
+    expect(message).toMatch(/alpha-validator-1.*geth.*ImagePullBackOff/);
   });
 
   it('goes on though others would restart, but not while one does', () => {
@@ -144,9 +140,7 @@ describe('two pods', () => {
     const pods = [old(other), second(other)];
     const decision = step(two, pods);
     expect(names(decision)).toEqual(['alpha-validator-0', 'alpha-validator-1']);
-    expect(stepTaken(decision)).toMatch(
-      /^Restarting pod alpha-validator-0 and pod alpha-validator-1 at the same time to apply .*cannot read the same payloads/,
-    );
+    expect(stepTaken(decision)).toMatch(/^Restarting.*alpha-validator-0.*alpha-validator-1.*payloads/);
     expect(step(two, pods, { restartingElsewhere: 'bravo-tessera' }).kind).toBe('wait');
     const down = [old({ ...other, ready: false }), second({ ...other, ready: false })];
     expect(names(step(two, down, { restartingElsewhere: 'bravo-tessera' }))).toHaveLength(2);

@@ -82,7 +82,8 @@ it('one key in two entries is refused, and either of them may go', async () => {
     edit(tessera, inVault('payloads', first), inVault('next', second), inVault('again', first));
     const finding = await look(tessera);
     expect(finding).toMatchObject({ kind: 'stalled', reason: 'KeyInvalid', blocks: 'template' });
-    expect(finding!.message).toContain(`Key ${first} has two sources`);
+    expect(finding!.message).toContain(first);
+    expect(finding!.message).toMatch(/spec\.keys.* (payloads|next) .* again /);
     edit(tessera, inVault(kept, first), inVault('next', second));
     expect(await look(tessera)).toBeUndefined();
     expect(tessera.status!.publicKeys).toEqual([first, second]);
@@ -122,10 +123,8 @@ it.each([
   const secrets = { login, trusted: storeFiles };
   const finding = await look(tessera, secrets);
   expect(finding).toMatchObject({ kind: 'waiting', reason: 'VaultCredentialsNotFound', blocks: 'template' });
-  expect(finding!.message).toContain(`Secret ${name}, named by spec.keys[0] (payloads)`);
+  expect(finding!.message).toMatch(new RegExp(`Secret ${name}.*spec\\.keys\\[0] \\(payloads\\)`));
   const half = await look(tessera, { ...secrets, [name]: { 'store.jks': 'bytes' } });
-  expect(half?.message).toContain(
-    `Secret ${name}, named by spec.keys[0] (payloads) for its vault, cannot be used: it is missing password`,
-  );
+  expect(half?.message).toMatch(new RegExp(`Secret ${name}.*spec\\.keys\\[0] \\(payloads\\).*missing password`));
   expect(await look(tessera, { ...secrets, [name]: storeFiles })).toBeUndefined();
 });

@@ -67,7 +67,7 @@ describe('a good backup whose retention failed', () => {
 
   it('is a success, with a condition, an event and a metric of its own', async () => {
     expect(conditionOf(failed(), 'Ready')).toMatchObject({ status: 'True', reason: 'BackupCurrent' });
-    const message = expect.stringMatching(/2 old backups could not be deleted.*list and delete/);
+    const message = expect.stringMatching(/2 old backups could not be deleted.*list.*delete/);
     expect(conditionOf(failed(), 'RetentionFailed')).toMatchObject({ status: 'True', message });
     expect(retentionEvent({}, failed().status!)).toMatchObject({ type: 'Warning', reason: 'RetentionFailed', message });
     expect(retentionEvent(failed().status, failed().status!)).toBeUndefined();

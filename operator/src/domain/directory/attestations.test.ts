@@ -22,14 +22,14 @@ test.each([
 ])('at %s the condition is %s, %s', (time, status, reason) => {
   const condition = attestationsCurrent(attested('2026-06-30'), new Date(time));
   expect(condition).toMatchObject({ type: 'AttestationsCurrent', status, reason });
-  expect(condition?.message).toContain('tessera.allowlist-mfa of alpha (last day 2026-06-30)');
+  expect(condition?.message).toMatch(/tessera\.allowlist-mfa.* alpha.*2026-06-30/);
 });
 
 test('documents count as attestations of consortium.documents', () => {
   const of = consortium({ documents: { governance: { ...proof, expires: '2026-01-31' } } });
   expect(attestationsCurrent(of, new Date('2026-03-01T00:00:00Z'))).toMatchObject({
     reason: 'AttestationExpired',
-    message: expect.stringContaining('consortium.documents of governance (last day 2026-01-31)'),
+    message: expect.stringMatching(/consortium\.documents.* governance.*2026-01-31/),
   });
 });
 

@@ -65,7 +65,7 @@ describe('a namespace', () => {
       'without labels is not',
       {},
       'blocked',
-      /no label quorum-operator.io\/consortium and no label .*organization\. .*kubectl label namespace demo-alpha/,
+      /quorum-operator.io\/consortium.*quorum-operator.io\/organization.*kubectl label namespace demo-alpha/,
     ],
     ['of another organization is not', ours('bravo'), 'blocked', /label quorum-operator.io\/organization=bravo/],
     ['of another network is not', ours('alpha', 'other'), 'blocked', /label quorum-operator.io\/consortium=other/],
@@ -102,7 +102,7 @@ describe('a namespace', () => {
       undefined,
       undefined,
     ]);
-    expect(claims[0]?.finding?.message).toContain('Organizations alpha and bravo both use namespace demo-alpha');
+    expect(claims[0]?.finding?.message).toMatch(/ alpha .* bravo .* demo-alpha\b/);
   });
 
   it('belongs to the older Consortium, and by name to one when they have the same age', () => {
@@ -121,9 +121,7 @@ describe('a namespace', () => {
     ];
     const all = [twin, younger, older];
     expect(decideClaims(older, all, new Map())[0]?.state).toBe('create');
-    expect(decideClaims(younger, all, new Map())[0]?.finding?.message).toContain(
-      'already belongs to organization alpha of Consortium z.',
-    );
+    expect(decideClaims(younger, all, new Map())[0]?.finding?.message).toMatch(/organization alpha.*Consortium z\./);
     expect(decideClaims(younger, [younger, twin], new Map())[0]?.state).toBe('create');
     expect(decideClaims(twin, [younger, twin], new Map())[0]?.finding?.reason).toBe('NamespaceConflict');
   });
@@ -138,8 +136,8 @@ describe('a namespace', () => {
     const running = named('bank-test', '2026-01-02T00:00:00Z', { organizations: [{ name: 'alpha' }, ...others] });
     const found = new Map([namespace('bank-test-alpha', ours('alpha', 'bank-test'))]);
     expect(decideClaims(running, [late, running], found)[0]).toMatchObject({ state: 'ours' });
-    expect(decideClaims(late, [late, running], found)[0]?.finding?.message).toContain(
-      'already belongs to organization alpha of Consortium bank-test.',
+    expect(decideClaims(late, [late, running], found)[0]?.finding?.message).toMatch(
+      /organization alpha.*Consortium bank-test\./,
     );
   });
 });
@@ -175,7 +173,7 @@ describe('a namespace of transaction managers', () => {
     const bravo = { name: 'bravo', namespace: 'demo-alpha-tessera' };
     const all = decideClaims(consortium({ organizations: [segmented, bravo, ...others] }), [], new Map());
     expect(all.map(({ state }) => state)).toEqual(['create', 'create', 'create', 'create', 'blocked']);
-    expect(all.at(-1)?.finding?.message).toContain('but organization bravo uses it');
+    expect(all.at(-1)?.finding?.message).toMatch(/demo-alpha-tessera.*organization bravo/);
   });
 
   it('of another, older Consortium is no namespace for an organization', () => {
@@ -186,7 +184,7 @@ describe('a namespace of transaction managers', () => {
       organizations: [{ name: 'alpha', namespace: 'bank-tessera' }, { name: 'bravo' }, ...others],
     });
     const [claim] = decideClaims(younger, [older, younger], new Map());
-    expect(claim?.finding?.message).toContain('belongs to organization alpha of Consortium z');
+    expect(claim?.finding?.message).toMatch(/organization alpha.*Consortium z\b/);
   });
 
   it('is not made where the own namespace of the organization is not ours', () => {

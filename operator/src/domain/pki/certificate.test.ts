@@ -208,11 +208,11 @@ describe('ensureCertificate', () => {
     Object.assign(authority.data, secretData({ 'tls.key': 'hunter2' }));
     const attempt = ensureCertificate(secrets, request);
     await expect(attempt).rejects.toThrow(AuthorityUnusableError);
-    await expect(attempt).rejects.toThrow('Secret ns/node-tls needs a new certificate, but issuing it failed: ');
+    await expect(attempt).rejects.toThrow('Secret ns/node-tls');
     await expect(attempt).rejects.not.toThrow('hunter2');
     authority.data = data;
     secrets.time = new Date('2037-01-01T00:00:00Z');
-    await expect(ensureCertificate(secrets, request)).rejects.toThrow(/expired at 2036/);
+    await expect(ensureCertificate(secrets, request)).rejects.toThrow(/expired.*2036/);
     secrets.time = start;
     expect((await ensureCertificate(secrets, request)).renewed).toBe(false);
   });

@@ -134,7 +134,7 @@ it("a user's certificate that is not yet valid is reported", async () => {
   expect(conditionAt(now)).toMatchObject({
     status: 'False',
     reason: 'CertificateInvalid',
-    message: expect.stringContaining('not valid before'),
+    message: expect.stringMatching(/ns\/own-tls.*before \d{4}-/),
   });
   expect(conditionAt(fast).status).toBe('True');
 });
@@ -148,6 +148,6 @@ it("cert-manager's certificate that is not yet valid is reported", async () => {
     ensureManagedCertificate(cluster(time) as never, request, source, async () =>
       secretOf({ 'tls.crt': certificatePem, 'tls.key': keyPem }),
     );
-  await expect(ensure(now)).rejects.toThrow('not valid before');
+  await expect(ensure(now)).rejects.toThrow(/before \d{4}-.*clock/);
   await expect(ensure(fast)).resolves.toMatchObject({ renewed: false });
 });

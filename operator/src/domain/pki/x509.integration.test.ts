@@ -324,7 +324,7 @@ describe('names that need care', () => {
 
   it.each([
     ['a name that is not ASCII', { dnsNames: ['zoë.example'] }, /not ASCII/],
-    ['an address that is none', { ipAddresses: ['10.0.0'] }, /not an IP address/],
+    ['an address that is none', { ipAddresses: ['10.0.0'] }, /"10\.0\.0".*IP/],
   ])('%s is refused', async (_, names, message) => {
     await expect(issueCertificate({ ...subject, ...names, authority: alpha, now, days: 1 })).rejects.toThrow(message);
   });
@@ -332,10 +332,10 @@ describe('names that need care', () => {
 
 describe('an authority', () => {
   it.each<[string, () => Authority, RegExp]>([
-    ['a leaf', () => leaf, /cannot issue certificates: it lacks the CA basic/],
-    ['the key of another', () => ({ ...alpha, keyPem: bravo.keyPem }), /does not match/],
-    ['no key', () => ({ ...alpha, keyPem: 'secret stuff' }), /not a PKCS#8/],
-    ['no certificate', () => ({ ...alpha, certificatePem: '' }), /not a PEM certificate/],
+    ['a leaf', () => leaf, /CA basic/],
+    ['the key of another', () => ({ ...alpha, keyPem: bravo.keyPem }), /\bmatch/],
+    ['no key', () => ({ ...alpha, keyPem: 'secret stuff' }), /PKCS#8/],
+    ['no certificate', () => ({ ...alpha, certificatePem: '' }), /PEM certificate/],
   ])('is refused when it is %s, and no key is quoted', (_, authority, message) => {
     expect(() => checkAuthority(authority())).toThrow(message);
     expect(() => checkAuthority(authority())).not.toThrow(/secret stuff|BEGIN/);

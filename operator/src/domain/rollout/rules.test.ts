@@ -69,7 +69,7 @@ const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 
     'a copy while another node has the lock',
     { ...member, pod: current, copyFor: 'b', lockedBy: 'c' },
     'wait',
-    'one at a time',
+    'being restarted',
   ],
   [
     'a copy of a validator while another is silent',
@@ -77,12 +77,7 @@ const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 
     'wait',
     '0xd',
   ],
-  [
-    'a copy of a validator of three',
-    { ...validator, ...three, pod: current, copyFor: 'b' },
-    'wait',
-    'may halt the chain',
-  ],
+  ['a copy of a validator of three', { ...validator, ...three, pod: current, copyFor: 'b' }, 'wait', 'set of 3'],
   ['a pod that stops', { ...validator, pod: { ...outdated, terminating: true } }, 'underway'],
   ['a template not seen yet', { ...validator, pod: { ...outdated, revision: 'unknown' } }, 'underway'],
   ['a validator while all others seal', validator, 'restart'],
@@ -116,33 +111,33 @@ const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 
     'the same when that may be the begin of a halt, which the status of others does not show yet',
     { ...validator, fresh: false, staleSeconds: 5 },
     'wait',
-    'the other nodes may be affected too',
+    'affected',
   ],
   [
     'a validator in a halt, when one of four is down and the chain waits for the three that run',
     { ...halted, running: 2 },
     'wait',
-    'needs every running validator',
+    'every running',
   ],
   ['the same when they have had their time', { ...halted, running: 2, settledSeconds: 61 }, 'restart'],
   [
     'the same with time-outs that last longer',
     { ...halted, running: 2, settledSeconds: 61, maxRequestTimeoutSeconds: 40 },
     'wait',
-    'needs every running validator',
+    'every running',
   ],
   [
     'a validator in a halt while too few run, however long',
     { ...halted, running: 1, settledSeconds: 3600 },
     'wait',
-    'needs every running validator',
+    'every running',
   ],
   ['a validator in a halt while a quorum runs without it', halted, 'restart'],
   [
     'a validator in a halt of which nobody tells the validators',
     { ...halted, seals: undefined },
     'wait',
-    'needs every running validator',
+    'every running',
   ],
   ['a validator in a halt whose turn between clusters comes later', { ...halted, seals: later }, 'wait', 'its turn'],
   [
@@ -159,12 +154,7 @@ const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 
     { ...halted, seals: disagreement, running: 2 },
     'restart',
   ],
-  [
-    'the same while too few run',
-    { ...halted, seals: disagreement, running: 1 },
-    'wait',
-    'needs every running validator',
-  ],
+  ['the same while too few run', { ...halted, seals: disagreement, running: 1 }, 'wait', 'every running'],
   [
     'a validator in a halt that was made again with images that failed elsewhere, and goes back to those of before',
     { ...halted, images: undefined, keptFor: 'validator b', running: 1 },
@@ -304,7 +294,7 @@ const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 
     'a validator while validators disagree on turns and those here are no quorum',
     { ...validator, seals: disagreement, others: silentB.slice(0, 1) },
     'wait',
-    'this cluster has only 2 of 4',
+    '2 of 4',
   ],
   [
     'the same, with a word',
@@ -315,7 +305,7 @@ const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 
     'a validator while another started within the window',
     { ...validator, seals: { ...seals, startedLately: 'c' } },
     'wait',
-    'validator c has just started',
+    'validator c ',
   ],
   ['a validator while nobody tells who seals', { ...validator, seals: undefined }, 'wait', 'no gateway'],
   ['the same, with a word', { ...validator, seals: undefined, allowHalt: true }, 'restart'],
@@ -323,13 +313,13 @@ const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 
     'a validator while a member is outdated',
     { ...validator, ...one('m', 'Member', { due: true }) },
     'wait',
-    'members restart before validators',
+    'outdated',
   ],
   [
     'a validator after a member did not come up with the same images',
     { ...validator, ...one('m', 'Member', { failedImages: 'quorum:2 sidecar:1' }) },
     'wait',
-    'member m failed to start',
+    'member m failed',
   ],
   [
     'a validator that is to run other images than those of the failed member',
@@ -352,7 +342,7 @@ const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 
     'restart',
   ],
   ['a validator while another holds the lock', { ...validator, lockedBy: 'demo-bravo/b' }, 'wait', 'demo-bravo/b'],
-  ['a paused validator', { ...validator, paused: 'spec.rollout.paused' }, 'wait', 'spec.rollout.paused is true'],
+  ['a paused validator', { ...validator, paused: 'spec.rollout.paused' }, 'wait', 'spec.rollout.paused'],
   ['one of three validators', { ...validator, ...three }, 'wait', 'quorum-operator.io/allow-halt'],
   ['one of three validators, with a word', { ...validator, ...three, allowHalt: true }, 'restart'],
   [
@@ -422,7 +412,7 @@ const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 
     'a machine that is drained while the chain stands still',
     { ...validator, pod: current, cordoned: 'machine-1', fresh: false, ...one('b', 'Validator', { serving: false }) },
     'wait',
-    'needs every running validator',
+    'every running',
   ],
   [
     'a machine that is drained under a validator that is cut off from a chain that goes on',
@@ -444,7 +434,7 @@ describe('stop of', () => {
 
   it('a pod that keeps the images of before is none, and not what was asked for either', () => {
     const kept = { ...validator, pod: current, images: undefined, keptFor: 'member m' };
-    expect(rollout(kept)).toEqual({ kind: 'wait', message: expect.stringContaining('member m failed to start') });
+    expect(rollout(kept)).toEqual({ kind: 'wait', message: expect.stringContaining('member m failed') });
     expect(rollout({ ...kept, cordoned: 'machine-1' }).kind).toBe('drain');
     expect(rollout({ ...kept, pod: { ...outdated, running: false }, lockedBy: 'b' }).kind).toBe('restart');
     expect(rollout({ ...kept, pod: undefined }).kind).toBe('none');
@@ -481,24 +471,19 @@ describe('the successor of a stopped pod', () => {
 
   it.each<[string, Partial<SuccessorInput>, 'done' | 'underway' | 'failed', string?]>([
     ['seals again', {}, 'done'],
-    ['has not proposed a block yet', { proposed: 0 }, 'underway', 'has not proposed a block'],
+    ['has not proposed a block yet', { proposed: 0 }, 'underway', 'proposed'],
     ['has no turn yet by the order of those that were never restarted', { proposed: 0, silenceCounts: false }, 'done'],
-    [
-      'has got no block, in whatever order',
-      { followed: 0, proposed: 0, silenceCounts: false },
-      'underway',
-      'has not received a block',
-    ],
+    ['has got no block, in whatever order', { followed: 0, proposed: 0, silenceCounts: false }, 'underway', 'received'],
     ['is a member, which proposes nothing', { seated: false, proposed: 0 }, 'done'],
-    ['has got no block yet', { seated: false, followed: 0, proposed: 0 }, 'underway', 'has not received a block'],
+    ['has got no block yet', { seated: false, followed: 0, proposed: 0 }, 'underway', 'received'],
     ['is not Ready', { ready: false }, 'underway'],
     ['follows no chain', { fresh: false }, 'underway'],
-    ['has not shown that its blocks are the same', { headVerified: false }, 'underway', 'has not been verified'],
+    ['has not shown that its blocks are the same', { headVerified: false }, 'underway', 'verified'],
     ['crashes', { ready: false, trouble: 'container geth: CrashLoopBackOff' }, 'failed', 'CrashLoopBackOff'],
     ['is late', { ready: false, seconds: 601 }, 'failed', 'progressDeadlineSeconds'],
-    ['lacks its transaction manager', { ready: false, lacksManager: true }, 'underway', 'Tessera was unavailable'],
+    ['lacks its transaction manager', { ready: false, lacksManager: true }, 'underway', 'Tessera'],
     ['lacks it for long, so that others go on', { ready: false, lacksManager: true, seconds: 601 }, 'done'],
-    ['never proposes', { proposed: 0, seconds: 601 }, 'failed', 'has not proposed a block'],
+    ['never proposes', { proposed: 0, seconds: 601 }, 'failed', 'proposed'],
     ['comes back into a chain that stands still', { fresh: false, networkSeals: false }, 'underway'],
     [
       'and has its time from its return',

@@ -119,7 +119,7 @@ describe('the turn of a validator', () => {
     const at = (seconds: number) => look('0x1', sealed(four, begin - 600), seconds, { halted: true });
     expect(await at(from - 1)).toMatchObject({
       kind: 'later',
-      why: expect.stringMatching(/its turn to restart is from/),
+      why: expect.stringMatching(/turn.*UTC/),
     });
     expect(await at(from)).toEqual({ kind: 'now', until: new Date(until * 1000) });
     expect(await at(until + 1)).toMatchObject({ kind: 'later' });
@@ -138,7 +138,7 @@ describe('the turn of a validator', () => {
       sealed(four, now).map((one) => (one.time < since ? { ...one, validators: four.slice(1) } : one));
     expect(await look('0x1', grown(begin - length + 4), now)).toMatchObject({
       kind: 'later',
-      why: expect.stringMatching(/changed less than/),
+      why: expect.stringMatching(/changed.*\d+ minutes/),
     });
     expect(await look('0x1', grown(begin - length - 4), now)).toMatchObject({ kind: 'now' });
     const transition = (block: number) => {
@@ -146,7 +146,7 @@ describe('the turn of a validator', () => {
       return { consortium: { ...of, status: { transitions: [{ block, blockPeriodSeconds: PERIOD }] } } };
     };
     expect(await look('0x1', sealed(four, now), now, transition(480))).toMatchObject({
-      why: expect.stringMatching(/changed less than/),
+      why: expect.stringMatching(/changed.*\d+ minutes/),
     });
     expect(await look('0x1', sealed(four, now), now, transition(100))).toMatchObject({ kind: 'now' });
   });

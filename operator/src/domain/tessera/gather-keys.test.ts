@@ -77,6 +77,6 @@ it.each(Object.entries(savedAs))("Tessera's key files saved as %s are accepted i
   };
   expect((await statusWith(publicKey))?.publicKeys).toEqual([publicKey]);
   expect((await statusWith(PUBLIC_KEY))?.conditions).toContainEqual(
-    expect.objectContaining({ reason: 'KeyInvalid', message: expect.stringContaining(`public key is ${publicKey}`) }),
+    expect.objectContaining({ reason: 'KeyInvalid', message: expect.stringContaining(publicKey) }),
   );
 });

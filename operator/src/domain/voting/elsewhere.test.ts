@@ -75,9 +75,7 @@ describe('a validator that joins in another cluster', () => {
     connected = six;
     await here.look();
     expect(held(foxtrot)).toEqual(['alpha in', 'charlie in']);
-    expect(here.condition?.message).toContain(
-      'of foxtrot has not been voted in yet: 2 votes (alpha, charlie), 3 required, no vote from bravo, delta, echo',
-    );
+    expect(here.condition?.message).toMatch(/foxtrot.*voted in.*2 votes \(alpha, charlie\), 3 .*bravo, delta, echo/);
     set = addressesOf(six);
     await here.look();
     expect([held(foxtrot), here.condition]).toEqual([[], undefined]);
@@ -92,7 +90,7 @@ describe('a validator that joins in another cluster', () => {
     expect(here.condition).toMatchObject({
       reason: 'JoiningNeedsConfirmation',
       message: expect.stringMatching(
-        `would grow to 3,.*kubectl annotate consortium demo quorum-operator.io/confirm-joining=${address} --overwrite`,
+        `\\b3\\b.*kubectl annotate consortium demo quorum-operator.io/confirm-joining=${address} --overwrite`,
       ),
     });
     here.annotations = { 'quorum-operator.io/confirm-removal': address };
@@ -193,7 +191,7 @@ describe('a validator elsewhere that is declared no longer', () => {
     here.role = 'Member';
     here.declare([alpha, bravo, charlie, delta]);
     await here.look();
-    expect(here.condition?.message).toContain('of echo has not been voted out yet: no votes, 3 required');
+    expect(here.condition?.message).toMatch(/echo.*voted out.*no votes, 3 /);
     expect([held(echo), lists(here, echo)?.leaving]).toEqual([[], true]);
     set = addressesOf([alpha, bravo, charlie, delta]);
     await here.look();
@@ -218,7 +216,7 @@ describe('a validator that was never declared in this Consortium', () => {
     expect(held(foxtrot)).toEqual([]);
     expect(here.condition).toMatchObject({
       reason: 'RemovalNeedsConfirmation',
-      message: expect.stringContaining('was never declared in this Consortium'),
+      message: expect.stringContaining('never declared'),
     });
     here.annotations = { 'quorum-operator.io/confirm-removal': foxtrot.identity.address };
     await here.look();

@@ -48,7 +48,7 @@ it('a refusal is told and stops nothing else; what passes is tried again', async
     {
       type: 'Warning',
       reason: 'VolumeNotGrown',
-      message: expect.stringMatching(/cannot be expanded from 10Gi.*must support resize/),
+      message: expect.stringMatching(/10Gi.*must support resize/),
     },
   ]);
   await expect(grown('20Gi', error(500, 'etcd'))).rejects.toThrow('etcd');

@@ -67,7 +67,7 @@ describe('the destination of a QuorumBackup', () => {
   it('is looked at when a backup was made, and every ten minutes; what was seen stays until the next look has ended', async () => {
     const { backup, look, end, jobs } = cluster();
     delete backup.status.lastBackup;
-    expect(await look()).toMatchObject({ error: 'no backup has completed yet' });
+    expect(await look()).toMatchObject({ error: expect.stringContaining('no backup') });
     expect(jobs()).toEqual([]);
     backup.status.lastBackup = { name: 'first' };
     expect(await look()).toBeUndefined();

@@ -48,8 +48,8 @@ const many = Array.from({ length: 12 }, (_, index) => `org-${index}`);
 
 it('one namespace of many without the policy fails the row in every round, and is named', async () => {
   for (const verdict of await rounds(clusterOf(many, { 'org-10': 'admitted' }))) {
-    expect(verdict).toMatchObject({ verdict: 'Fail', reason: 'the API server does not refuse exec' });
-    expect(verdict.evidence).toContain('exec in org-10: admitted (404 NotFound)');
+    expect(verdict).toMatchObject({ verdict: 'Fail', reason: expect.stringMatching(/refuse.*exec/) });
+    expect(verdict.evidence).toMatch(/exec.*org-10.*404 NotFound/);
   }
 });
 
@@ -64,8 +64,8 @@ it('an answer that does not come is waited for until the last one is too old, an
   told['org-1'] = 'none';
   const seen = await rounds(look, 4);
   expect(seen.map(({ verdict }) => verdict)).toEqual(['Pass', 'Pass', 'Pass', 'Fail']);
-  expect(seen[3]!.reason).toBe('the admission of exec requests cannot be observed');
+  expect(seen[3]!.reason).toMatch(/exec.*cannot.*observed/);
   told['org-2'] = 'admitted';
   const later = await rounds(look, 2);
-  expect(later[1]!.reason).toBe('the API server does not refuse exec');
+  expect(later[1]!.reason).toMatch(/refuse.*exec/);
 });

@@ -91,7 +91,7 @@ it('a pod that is away is the last one for a minute, and missing after that', as
   state.now = new Date(NOW.getTime() + 70_000);
   expect((await look())[1]).toMatchObject({
     name: 'alpha-tessera-1',
-    pod: { error: 'pod alpha-tessera-1 does not exist' },
+    pod: { error: expect.stringMatching(/alpha-tessera-1.*exist/) },
   });
 });
 

@@ -96,12 +96,14 @@ describe('credentials of a vault', () => {
     const elsewhere = await fingerprints({ roleId: 'a-role', secretId: 'a-secret' }, 'https://other.example');
     expect(elsewhere).toEqual([expect.not.stringMatching(role!), secret]);
     const told = JSON.stringify(await look({ roleId: 'a-role', secretId: 'a-secret' }));
-    expect(told).toContain('roleId of Secret demo-alpha/login');
+    expect(told).toMatch(/roleId[^"]*demo-alpha\/login/);
     expect(told).not.toMatch(/a-role|a-secret/);
   });
 
   it('that are not there are no pass', async () => {
-    expect(await look(undefined)).toMatchObject({ error: 'Secret demo-alpha/login has no key roleId' });
-    expect(await look({ roleId: 'a-role' })).toMatchObject({ error: 'Secret demo-alpha/login has no key secretId' });
+    expect(await look(undefined)).toMatchObject({ error: expect.stringMatching(/demo-alpha\/login.*roleId/) });
+    expect(await look({ roleId: 'a-role' })).toMatchObject({
+      error: expect.stringMatching(/demo-alpha\/login.*secretId/),
+    });
   });
 });

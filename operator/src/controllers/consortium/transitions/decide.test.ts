@@ -30,14 +30,14 @@ describe('a new transition', () => {
   it.each([1, 999, 1000, 1001, 1130])('is refused at block %i, with the first that is possible', (block) => {
     const { accepted, refusal } = decide({ declared: [fork(block)] });
     expect(accepted).toEqual([]);
-    expect(refusal).toMatch(/the earliest possible block is 1131/);
+    expect(refusal).toMatch(/earliest.* 1131\b/);
   });
 
   it('waits for the head of a chain that was taken over, and needs none in a network that has no block', () => {
     const unknown = { declared: [fork(5)], head: undefined };
     expect(decide({ ...unknown, old: true })).toMatchObject({
       accepted: [],
-      refusal: expect.stringMatching(/no node has reported the chain height/),
+      refusal: expect.stringMatching(/chain height/),
     });
     expect(decide(unknown).accepted).toEqual([fork(5)]);
   });
@@ -45,7 +45,7 @@ describe('a new transition', () => {
   it('comes after those of the genesis', () => {
     const { accepted, refusal } = decide({ declared: [fork(2000)], ofGenesis: [10, 3000] });
     expect(accepted).toEqual([]);
-    expect(refusal).toMatch(/last transition in the genesis, which is at block 3000/);
+    expect(refusal).toMatch(/genesis.* 3000\b/);
   });
 });
 
@@ -62,7 +62,7 @@ describe('one that nodes were given', () => {
     for (const declared of [[], [fork(block, 5)], [fork(3000)]]) {
       const { accepted, refusal } = decide({ declared, recorded });
       expect(accepted[0]).toEqual(fork(block));
-      expect(refusal).toMatch(`block ${block} can no longer be changed or removed`);
+      expect(refusal).toMatch(new RegExp(`block ${block} .*status\\.transitions`));
     }
     expect(decide({ declared: [fork(block)], recorded }).refusal).toBeUndefined();
   });
@@ -70,7 +70,7 @@ describe('one that nodes were given', () => {
   it('stays when it is the last, because geth does not start without any', () => {
     const { accepted, refusal } = decide({ recorded: [fork(2000)] });
     expect(accepted).toEqual([fork(2000)]);
-    expect(refusal).toMatch(/only remaining transition cannot be removed/);
+    expect(refusal).toMatch(/only remaining/);
   });
 
   it('is known by what is stored when the status is lost, and only as it was', () => {

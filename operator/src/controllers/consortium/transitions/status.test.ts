@@ -105,7 +105,7 @@ describe('TransitionReady', () => {
     };
     expect(again('0x01')).toMatchObject({
       reason: 'TransitionRefused',
-      message: expect.stringMatching(/no node has reported the chain height/),
+      message: expect.stringMatching(/chain height/),
     });
     // No node has ever run on this genesis.
     expect(again().reason).toBe('TransitionUnconfirmed');

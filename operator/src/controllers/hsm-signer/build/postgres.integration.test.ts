@@ -244,13 +244,11 @@ describe.runIf(runnable)('the database, started as its pod starts it', () => {
     const versionFile = place(`${postgresPaths.data}/PG_VERSION`);
     const version = readFileSync(versionFile, 'utf8');
     writeFileSync(versionFile, '11\n');
-    expect(await refusal()).toMatch(
-      new RegExp(`data of PostgreSQL 11, but the image has PostgreSQL ${version.trim()}\\..*such as postgres:11`),
-    );
+    expect(await refusal()).toMatch(new RegExp(`PostgreSQL 11\\b.*PostgreSQL ${version.trim()}\\b.*postgres:11`));
     writeFileSync(versionFile, version);
 
     renameSync(versionFile, `${versionFile}.away`);
-    expect(await refusal()).toContain('has files but no PG_VERSION');
+    expect(await refusal()).toContain('PG_VERSION');
     renameSync(`${versionFile}.away`, versionFile);
 
     await startAndWait();

@@ -160,7 +160,7 @@ describe('a signer with pods of its own', () => {
     const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'signer-1' }, status: { containerStatuses } };
     expect(podsVerdict(placed({ pods: { ...reading, pods: [pod] } }))).toMatchObject({
       reason: 'SignersFailing',
-      message: 'Pod signer-1: container door: CrashLoopBackOff, last exit code 1: cannot read the door configuration',
+      message: expect.stringMatching(/signer-1.*door.*CrashLoopBackOff.*code 1.*cannot read the door configuration$/),
     });
   });
 

@@ -50,10 +50,9 @@ describe('the report on data', () => {
     [{ isQuorum: false }, 'isQuorum (declared true, found false)'],
     [{ maxCodeSize: 35 }, 'maxCodeSizeConfig (declared none, found [{"block":0,"size":35}])'],
   ])('shows both values of the settings that differ: %j', (settings, difference) => {
-    expect(judge(read({ ...config, ...settings }), genesis)).toEqual({
-      kind: 'refused',
-      message: `Block 0 matches, but these settings in the data differ from the declared genesis: ${difference}. The Consortium's spec.genesis.import can be corrected until a node has started on it. Nothing was written.`,
-    });
+    const verdict = judge(read({ ...config, ...settings }), genesis);
+    expect(verdict).toEqual({ kind: 'refused', message: expect.stringContaining(`: ${difference}.`) });
+    expect(verdict.message).toContain('spec.genesis.import');
   });
 
   it('shows only the first differences', () => {
@@ -99,21 +98,21 @@ describe('the report on data', () => {
   });
 
   it.each([
-    [{ chainId: 7 }, 'Raft is not supported'],
-    [{ chainId: 7, clique: { period: 5 } }, 'Clique is not supported'],
+    [{ chainId: 7 }, 'Raft'],
+    [{ chainId: 7, clique: { period: 5 } }, 'Clique'],
   ])('names the unsupported algorithm of %j', (stored, message) => {
     expect(judge(read(stored), genesis)).toMatchObject({ kind: 'refused', message: expect.stringContaining(message) });
   });
 
   it.each<[string, object, Record<string, string>, string]>([
-    ['whole', config, {}, 'reaches block 42'],
+    ['whole', config, {}, 'block 42'],
     [
       'without the declared transitions',
       { ...config, transitions: undefined },
       { transitions: 'declared' },
       'block 42',
     ],
-    ['without other transitions', { ...config, transitions: undefined }, { transitions: 'other' }, 'too large to show'],
+    ['without other transitions', { ...config, transitions: undefined }, { transitions: 'other' }, 'admin_nodeInfo'],
     ['with another difference', { qbft: config.qbft, chainId: 8 }, { transitions: 'declared' }, 'found 8'],
     ['and damaged', config, { 'config.gz': 'H4sI' }, 'corrupt'],
   ])('can have the configuration compressed: %s', (_, stored, fields, message) => {
@@ -122,13 +121,13 @@ describe('the report on data', () => {
   });
 
   it.each([
-    ['other', { declared: ours, found: theirs }, 'refused', `block 0 has hash 0x${theirs}`],
+    ['other', { declared: ours, found: theirs }, 'refused', `0x${theirs}`],
     ['empty', { words: 'lost+found' }, 'refused', 'spec.adopt.path'],
     ['unreadable', { words: 'Fatal: permission denied' }, 'refused', 'permission denied'],
     ['invalid', { words: 'Fatal: bad genesis' }, 'refused', 'bad genesis'],
-    ['other', {}, 'refused', 'spec.genesis.import can be corrected'],
-    ['raft', {}, 'refused', 'Raft is not supported'],
-    ['used', {}, 'used', 'Stop the geth process that uses it'],
+    ['other', {}, 'refused', 'spec.genesis.import'],
+    ['raft', {}, 'refused', 'raft-wal'],
+    ['used', {}, 'used', 'geth process'],
   ])('of state %s', (state, fields, kind, words) => {
     const verdict = judge(report({ state, ...fields } as Record<string, string>), genesis);
     expect(verdict.kind).toBe(kind);

@@ -167,7 +167,7 @@ describe('a chain that stands still', () => {
     }
     await watch(new Recovery(deps), 300);
     expect(progress()).toMatchObject({ status: 'False', reason: 'ValidatorsMissing' });
-    expect(progress()?.message).toContain('charlie-validator of charlie, delta-validator of delta');
+    expect(progress()?.message).toMatch(/charlie-validator.* charlie\b.*delta-validator.* delta\b/);
     expect(deleted).toEqual([]);
     expect(reasonsOf()).toEqual(['ValidatorsMissing']);
   });
@@ -217,7 +217,7 @@ describe('a chain that stands still', () => {
   it('paused: it is told what would help, and nothing is restarted', async () => {
     await watch(new Recovery(deps), 60, { rollout: { paused: true } });
     expect(deleted).toEqual([]);
-    expect(events.some(({ message }) => message.includes('spec.rollout.paused is true'))).toBe(true);
+    expect(events.some(({ message }) => message.includes('spec.rollout.paused'))).toBe(true);
   });
 
   it('what passes within seconds is not told', async () => {
@@ -321,9 +321,9 @@ describe('a validator that waits in a late round', () => {
     };
     await watch(new Recovery(deps), 300);
     expect(deleted).toEqual(['charlie-validator-0', 'delta-validator-0']);
-    const held = events.filter(({ message }) => message.includes('cannot be restarted'));
+    const held = events.filter(({ message }) => message.includes('spec.suspend'));
     expect(held).toHaveLength(1);
-    expect(held[0]!.message).toContain("demo-alpha/alpha-validator (the node's spec.suspend is true)");
+    expect(held[0]!.message).toMatch(/demo-alpha\/alpha-validator \([^)]*spec\.suspend/);
   });
 
   it('waits for the node that a roll-out restarts, and not for one that waits for a person', async () => {

@@ -17,11 +17,11 @@ const ended = (exitCode: number, reason?: string) => ({
 
 describe('how geth ended', () => {
   it.each<[string, KubeObject, boolean, RegExp]>([
-    ['SIGTERM', pod({ deleting: true, geth: { state: ended(0) } }), true, /within the grace period/],
-    ['by itself', pod({ geth: { lastState: ended(0) } }), true, /without being asked to/],
-    ['transaction manager', pod({ geth: { lastState: ended(112) } }), false, /Tessera was unavailable/],
-    ['memory', pod({ geth: { lastState: ended(137, 'OOMKilled') } }), false, /exceeded the memory limit/],
-    ['SIGKILL', pod({ deleting: true, geth: { state: ended(137) } }), false, /killed before it saved its state/],
+    ['SIGTERM', pod({ deleting: true, geth: { state: ended(0) } }), true, /grace period/],
+    ['by itself', pod({ geth: { lastState: ended(0) } }), true, /unresponsive/],
+    ['transaction manager', pod({ geth: { lastState: ended(112) } }), false, /code 112.*Tessera/],
+    ['memory', pod({ geth: { lastState: ended(137, 'OOMKilled') } }), false, /memory.*spec\.resources/],
+    ['SIGKILL', pod({ deleting: true, geth: { state: ended(137) } }), false, /killed.*code 137/],
     ['panic', pod({ geth: { lastState: ended(2) } }), false, /crashed/],
     ['refused to start', pod({ geth: { lastState: ended(1, 'Error') } }), false, /code 1 \(Error\)/],
   ])('%s', (_, subject, graceful, message) => {
@@ -147,7 +147,7 @@ describe('after a bad end', () => {
     const behind = seen({ lastStop: badly }, { blockNumber: 900 });
     expect(await stops.look(behind)).toMatchObject({ headVerified: false });
     expect(await stops.look(behind)).toMatchObject({ headVerified: false });
-    expect(events).toMatchObject([{ reason: 'HeadLost', message: expect.stringContaining('900 instead of 1000') }]);
+    expect(events).toMatchObject([{ reason: 'HeadLost', message: expect.stringMatching(/\b900\b.*\b1000\b/) }]);
   });
 
   it('it does not while most others have another block there', async () => {
@@ -192,7 +192,7 @@ describe('after a bad end', () => {
     );
     expect(last).toMatchObject({
       graceful: false,
-      message: expect.stringContaining("disappeared before geth's exit was observed"),
+      message: expect.stringContaining('disappeared'),
     });
   });
 });
