@@ -27,7 +27,7 @@ it('one line a QuorumBackup: what was made, whether it was proved, and how it st
 });
 
 it('no QuorumBackup is said, and only the condition makes one current', () => {
-  expect(renderBackups([])).toContain('Nothing is backed up');
+  expect(renderBackups([])).toContain('No QuorumBackup');
   expect(isCurrent(backup({ conditions: [condition('BackupsCurrent', 'True')] }))).toBe(true);
   expect(isCurrent(backup({ conditions: [condition('BackupsCurrent', 'False'), condition('Ready', 'True')] }))).toBe(
     false,

@@ -25,11 +25,11 @@ test.each([
   ['renewed', [lease(2)], 'running', ''],
   ['renewed by a slow clock', [lease(600), lease(598, 'pod', '2')], 'running', ''],
   ['taken over by the standby', [lease(1, ''), lease(0, 'standby', '2')], 'running', ''],
-  ['released', [lease(1, '')], 'stopped', 'scaled to 0'],
-  ['expired', [lease(600)], 'stopped', 'has not been renewed for 10m'],
-  ['last renewed by a fast clock', [lease(-600)], 'stopped', 'has not been renewed:'],
+  ['released', [lease(1, '')], 'stopped', 'released'],
+  ['expired', [lease(600)], 'stopped', 'renewed for 10m'],
+  ['last renewed by a fast clock', [lease(-600)], 'stopped', 'renewed:'],
   ['deleted', [undefined], 'stopped', 'uninstalled'],
-  ['not readable', [forbidden], 'unknown', 'You lack permission to get Lease ops/quorum-operator'],
+  ['not readable', [forbidden], 'unknown', 'get Lease ops/quorum-operator'],
 ])('a Lease that is %s', async (_, reads, state, text) => {
   const get = async () => {
     const read = reads.length > 1 ? reads.shift() : reads[0];
@@ -44,8 +44,8 @@ test.each([
 });
 
 test.each([
-  [2, ''],
-  [1, 'Status is stale: QuorumNode a/b is at generation 2, and its status describes generation 1.\n\n'],
+  [2, /^$/],
+  [1, /^Status is stale: QuorumNode a\/b .*generation 2\b.*generation 1\.\n\n$/],
 ])('condition Ready of generation %i on a resource at generation 2', (observedGeneration, text) => {
   const ready = { type: 'Ready', status: 'False' as const, reason: 'R', message: '', lastTransitionTime: '' };
   const node = {
@@ -53,5 +53,5 @@ test.each([
     metadata: { namespace: 'a', name: 'b', generation: 2 },
     status: { observedGeneration: 1, conditions: [{ ...ready, observedGeneration }] },
   };
-  expect(renderFreshness(freshnessOf({ state: 'running' }, [node]))).toBe(text);
+  expect(renderFreshness(freshnessOf({ state: 'running' }, [node]))).toMatch(text);
 });

@@ -20,13 +20,16 @@ test('the reference is the help of all commands', async () => {
 
 test('commands and options that the documentation writes are there', () => {
   const pages = ['README.md', 'cli/README.md'].concat(
-    ['docs', 'examples', 'charts'].flatMap((folder) =>
-      readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
-        .filter((file) => file.endsWith('.md') && file !== 'kubectl-quorum.md')
-        .map((file) => join(folder, file)),
-    ),
+    ['docs', 'examples', 'charts'].flatMap((folder) => {
+      const files = readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).filter(
+        (file) => file.endsWith('.md') && file !== 'kubectl-quorum.md',
+      );
+      expect(files, folder).not.toEqual([]);
+      return files.map((file) => join(folder, file));
+    }),
   );
   let seen = 0;
+  let optionsSeen = 0;
   const wrong: string[] = [];
   for (const page of pages) {
     const text = readFileSync(join(root, page), 'utf8').replaceAll(/\\\n\s*/g, ' ');
@@ -37,12 +40,14 @@ test('commands and options that the documentation writes are there', () => {
         .flatMap((each) => each?.options ?? [])
         .flatMap(({ long, short }) => [long, short]);
       const options = [...rest!.matchAll(/(?<=\s)--?[a-z][a-z-]*/g)].map(([option]) => option);
+      optionsSeen += options.length;
       if (!command || !options.every((option) => option === '--help' || known.includes(option)))
         wrong.push(`${page}: ${line}`);
     }
   }
   expect(wrong).toEqual([]);
   expect(seen).toBeGreaterThan(50);
+  expect(optionsSeen).toBeGreaterThan(50);
 });
 
 test('the examples in the help use options of their command', () => {

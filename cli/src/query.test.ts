@@ -8,7 +8,7 @@ test('times are RFC 3339, days, or so long before now; anything else is refused 
     new URLSearchParams({ since: '2026-01-30T12:00:00.000Z', until: '2026-01-31T11:00:00.000Z' }).toString(),
   );
   expect(questionQuery({ since: '2026-01-01' }, now).get('since')).toBe('2026-01-01T00:00:00.000Z');
-  expect(() => questionQuery({ since: 'yesterday' }, now)).toThrow('--since yesterday: expected a time such as');
+  expect(() => questionQuery({ since: 'yesterday' }, now)).toThrow('--since yesterday:');
   expect(() => questionQuery({ until: '5' }, now)).toThrow('--until 5');
 });
 

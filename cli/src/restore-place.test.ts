@@ -4,12 +4,15 @@ import { restore } from './restore.ts';
 const FROM = '--from https://localhost/backups/nightly';
 
 it.each([
-  [FROM, 'credentials are missing. Pass --credentials DIRECTORY'],
-  [`${FROM} --role-arn arn`, 'needs both --role-arn and --web-identity-token-file'],
-  [`${FROM} --web-identity-token-file token`, 'needs both'],
-  [`${FROM} --credentials keys --role-arn arn`, 'either --credentials or --role-arn'],
-  [`${FROM} --role-arn arn --web-identity-token-file token --sts-endpoint http://localhost`, 'expected https://HOST'],
-  ['--from s3://backups/nightly', 'Use https://SERVER/BUCKET/FOLDER'],
+  [FROM, /--credentials DIRECTORY.*accessKeyId/],
+  [`${FROM} --role-arn arn`, /both --role-arn .*--web-identity-token-file/],
+  [`${FROM} --web-identity-token-file token`, /both --role-arn .*--web-identity-token-file/],
+  [`${FROM} --credentials keys --role-arn arn`, /either --credentials .*--role-arn/],
+  [
+    `${FROM} --role-arn arn --web-identity-token-file token --sts-endpoint http://localhost`,
+    '--sts-endpoint http://localhost:',
+  ],
+  ['--from s3://backups/nightly', /--from .*s3:\/\/.*https:\/\/SERVER\/BUCKET\/FOLDER/],
 ])('restore --list %s says what to write', async (args, message) => {
   await expect(restore(['--list', ...args.split(' ')])).rejects.toThrow(message);
 });

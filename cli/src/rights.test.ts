@@ -7,8 +7,8 @@ const refused = (code: number, details?: object) =>
 
 test('an object that is not there is named; a kind that is not there says that the operator is missing', () => {
   const details = { name: 'nightly', group: 'quorum-operator.io', kind: 'quorumbackups' };
-  expect(explain(refused(404, details))).toContain('quorumbackups.quorum-operator.io nightly does not exist');
-  expect(explain(refused(404))).toContain('Check that the operator is installed');
+  expect(explain(refused(404, details))).toMatch(/^quorumbackups\.quorum-operator\.io nightly .*kubectl get/);
+  expect(explain(refused(404))).toContain('helm install quorum-operator');
 });
 
 test('a right that somebody has already can be given to the next one, whatever he is called', () => {

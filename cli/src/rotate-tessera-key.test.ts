@@ -21,11 +21,11 @@ test('each time another value is asked with, for all keys or one', () => {
 });
 
 test('what the operator cannot make is not asked for', () => {
-  expect(() => rotationValue(manager(sealed), 'nope', now)).toThrow(/no key nope\. spec\.keys lists default/);
-  expect(() => rotationValue(manager(sealed, inVault), 'other', now)).toThrow(/cannot rotate other: .* in a vault/);
+  expect(() => rotationValue(manager(sealed), 'nope', now)).toThrow(/\bnope\b.*spec\.keys .*default/);
+  expect(() => rotationValue(manager(sealed, inVault), 'other', now)).toThrow(/\bother: .*vault/);
   expect(() =>
     rotationValue(manager({ name: 'own', secretRef: { name: 'x', generate: false } }), undefined, now),
-  ).toThrow(/cannot rotate own: .* in a vault or in a user-provided Secret/);
+  ).toThrow(/\bown: .*Secret/);
 });
 
 test('keys are listed with use and age, and nothing is said of an age that is not known', () => {

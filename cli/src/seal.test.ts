@@ -78,8 +78,8 @@ test('the Secret has the name that the TesseraNode declares, in its own namespac
 
 test.each([
   [['--public-key', file('other.pub', PUBLIC_KEY)], /other\.pub does not belong to .*tm\.key/],
-  [['--private-key', file('locked.key', '{"type":"argon2sbox"}')], /locked\.key is locked with a password/],
-  [['--private-key', join(folder, 'absent')], /^--private-key: the file cannot be read \(ENOENT\)/],
+  [['--private-key', file('locked.key', '{"type":"argon2sbox"}')], /locked\.key .*argon2sbox.*tessera keyupdate/],
+  [['--private-key', join(folder, 'absent')], /^--private-key: .*ENOENT/],
   [['--signer', 'absent'], /HsmSigner demo-alpha\/absent does not exist/],
   [['--key', 'default-g2'], /--key default-g2/],
   [['--key', 'Tm1'], /--key Tm1/],
@@ -88,12 +88,12 @@ test.each([
 });
 
 test.each([
-  ['alpha-signer', { ...signer, status: {} }, /no sealing key yet/],
+  ['alpha-signer', { ...signer, status: {} }, /HsmSigner alpha-signer .*sealing key/],
   ['alpha-tessera', tesseraNode({ organization: 'bravo' }), /Use a signer of bravo/],
   [
     'alpha-tessera',
     { ...tessera, status: { keys: [{ name: 'default', publicKey: PUBLIC_KEY }] } },
-    /already exists with public key/,
+    /TesseraNode .*public key .*--key/,
   ],
   [
     'alpha-tessera',

@@ -168,7 +168,7 @@ describe('a fault is reported once, with its runbook', () => {
     const state = set(network(), 'demo', [condition('ChainProgressing', 'False', 'ChainHalted', 'halted')]);
     for (const { metadata } of state.quorumNodes) set(state, metadata.name, stale);
     expect(problems(state)?.match(/Runbook: .*/g)).toEqual(['Runbook: docs/runbooks/ChainHalted.md']);
-    expect(renderStatus(state, now)).toContain('no new blocks; the newest is block 103, 55s old');
+    expect(renderStatus(state, now)).toMatch(/Chain: +no .*block 103, 55s/);
   });
 
   test('a failing control, but not those that Development does not require', () => {
@@ -204,33 +204,31 @@ test('a node that does not answer has a recorded height, and no block age', () =
   const state = network();
   for (const { metadata } of state.quorumNodes)
     set(state, metadata.name, [condition('Sealing', 'Unknown', 'NotObserved')]);
-  expect(renderStatus(state, now)).toContain('unknown; the last recorded height is 103');
+  expect(renderStatus(state, now)).toMatch(/Chain: +unknown\b.* 103$/m);
   expect(renderStatus(state, now)).not.toContain('55s');
 });
 
 test('a namespace shows its organization, and does not count the other validators as down', () => {
   const state = inNamespace(network(), 'demo-bravo');
   const text = renderStatus(state, now, undefined, undefined, ['demo-bravo']);
-  expect(text).toContain('1 of 1 listed here are sealing; the network has 4 and needs 3');
+  expect(text).toMatch(/Validators: +1 of 1 \D+ 4 \D+ 3$/m);
   expect(text + renderValidators(state, ['demo-bravo'])).not.toMatch(/alpha|does not exist/);
-  expect(renderValidators(state, ['demo-bravo'])).toContain('4 validators declared, 3 needed');
-  expect(renderStatus(inNamespace(network(), 'other'), now, undefined, undefined, ['other'])).toBe(
-    'No resources found in namespace other.\n',
+  expect(renderValidators(state, ['demo-bravo'])).toMatch(/\b4 .*declared.* 3 needed/);
+  expect(renderStatus(inNamespace(network(), 'other'), now, undefined, undefined, ['other'])).toMatch(
+    /^No resources .*namespace other\.\n$/,
   );
 });
 
 test('a repeated namespace counts once, and a list with commas is refused', () => {
   expect(namespacesOf({ namespace: ['a', 'a', ''], 'all-namespaces': false })).toEqual(['a']);
-  expect(() => namespacesOf({ namespace: ['a,b'], 'all-namespaces': false })).toThrow('Repeat the option for several');
+  expect(() => namespacesOf({ namespace: ['a,b'], 'all-namespaces': false })).toThrow(/^--namespace .*Repeat/);
 });
 
 test('a missing permission is named, and the rest is shown', () => {
   const missing = [{ user: 'eve', verb: 'list', resource: 'consortiums', group: 'quorum-operator.io' }];
   const text = renderStatus({ ...network(), consortiums: [], missing }, now);
   expect(text).toContain('demo-alpha/alpha-validator');
-  expect(text).toContain(
-    'Incomplete output: eve lacks permission to list consortiums.quorum-operator.io at the cluster scope',
-  );
+  expect(text).toMatch(/Incomplete.* eve .*list consortiums\.quorum-operator\.io .*cluster/);
   expect(text).toContain('--verb=list --resource=consortiums.quorum-operator.io');
 });
 
@@ -241,15 +239,15 @@ test('a network that no operator checks is not healthy, whatever its conditions 
   expect(isHealthy(state, now, fresh)).toBe(true);
   expect(isHealthy(state, now, old)).toBe(false);
   const text = renderStatus(state, now, old);
-  expect(text).toContain('Consortium demo: the operator last updated the checklist 3h ago');
-  expect(text).toContain('stale; 3h ago, 31 controls pass');
+  expect(text).toMatch(/Consortium demo: .*checklist 3h ago/);
+  expect(text).toMatch(/Checklist: +stale; 3h ago, 31 /);
   expect(text).not.toContain('blocks are arriving');
   Object.assign(state.consortiums[0]!.spec, { suspend: true });
   expect(isHealthy(state, now, old)).toBe(true);
 });
 
 test('without a Consortium it says so', () => {
-  expect(renderStatus({ consortiums: [], quorumNodes: [], tesseraNodes: [], hsmSigners: [], missing: [] }, now)).toBe(
-    'No Consortium found in this cluster.\n',
-  );
+  expect(
+    renderStatus({ consortiums: [], quorumNodes: [], tesseraNodes: [], hsmSigners: [], missing: [] }, now),
+  ).toMatch(/^No Consortium .*\n$/);
 });

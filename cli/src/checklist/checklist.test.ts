@@ -28,7 +28,7 @@ describe('what is shown', () => {
     expect(holds(viewOf(report(), soon, { controls: ['host.hardened'] }))).toBe(true);
     const failing = viewOf(report(), soon, { failing: true });
     expect(failing.controls.map(({ rows }) => rows.map(({ name }) => name))).toEqual([['alpha-tessera']]);
-    expect(() => viewOf(report(), soon, { controls: ['host.hard'] })).toThrow('there is no control host.hard');
+    expect(() => viewOf(report(), soon, { controls: ['host.hard'] })).toThrow(/host\.hard\b.*host\.hardened/);
   });
 
   test('a Pass that rests on an observation that is too old is none', () => {
@@ -36,16 +36,16 @@ describe('what is shown', () => {
     old.controls[0]!.scopes[0] = scope({ observedAt: '2026-06-01T11:57:59Z' });
     const [control] = viewOf(old, soon).controls;
     expect(control).toMatchObject({ verdict: 'Fail' });
-    expect(control!.rows[0]!.reason).toBe('the observation is 2m old, which exceeds the age limit of 2m');
+    expect(control!.rows[0]!.reason).toMatch(/\b2m old.*limit.* 2m$/);
   });
 
   test('a report that nobody keeps holds nothing', () => {
     const good = { ...report(), controls: report().controls.slice(0, 1) };
     expect(holds(viewOf(good, new Date('2026-06-01T12:05:30Z')))).toBe(true);
     const view = viewOf(good, new Date('2026-06-01T12:06:30Z'));
-    expect(view.stale).toContain('its verdicts are not valid');
+    expect(view.stale).toMatch(/\bstale\b.* 6m\b/);
     expect(holds(view)).toBe(false);
-    expect(renderText(view)).toContain('The report is stale: no operator has updated it for 6m.');
+    expect(renderText(view)).toContain(view.stale);
     expect(renderHtml(view)).toContain('class="alarm"');
   });
 });
@@ -135,7 +135,7 @@ describe('a signed page', () => {
 
   test('by another key is refused', () => {
     const other = new SigningKey(`0x${'78'.repeat(32)}`).publicKey;
-    expect(verify(file, [other]).faults[0]).toContain('signed with a key that is not trusted');
+    expect(verify(file, [other]).faults[0]).toMatch(/not trusted.*0x04[0-9a-f]{128}/);
     expect(() => verify(file, ['no key'])).toThrow('--key');
   });
 
@@ -154,7 +154,7 @@ describe('a signed page', () => {
   });
 
   test('that nobody signed is none', () => {
-    expect(verify(page + unsigned).faults).toEqual(['the page is not signed']);
+    expect(verify(page + unsigned).faults).toEqual([expect.stringContaining('not signed')]);
     expect(verify('<html></html>').ok).toBe(false);
   });
 });

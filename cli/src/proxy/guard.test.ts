@@ -33,6 +33,6 @@ test('--allow-origin takes exact origins only', () => {
     'chrome-extension://abc',
   ]);
   for (const text of ['*', 'null', 'https://*.example', 'localhost:3000', 'https://app.example/page']) {
-    expect(() => originOf(text)).toThrow('expected one origin');
+    expect(() => originOf(text)).toThrow(`--allow-origin ${text}:`);
   }
 });

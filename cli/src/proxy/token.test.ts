@@ -28,9 +28,9 @@ test.each([
 });
 
 test.each([
-  ['a | b', 'without a shell'],
-  ['a; b', 'without a shell'],
-  ['a $(b)', 'without a shell'],
+  ['a | b', /shell.* \| /],
+  ['a; b', /shell.* ; /],
+  ['a $(b)', /shell.* \$/],
   ["a 'b", 'not closed'],
   [' ', 'empty'],
 ])('the command %j is refused', (line, problem) => {

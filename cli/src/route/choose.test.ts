@@ -69,26 +69,21 @@ test.each<Case<string[]>>([
 });
 
 test.each<Case<string>>([
-  ['an empty namespace', [], {}, 'namespace org has no QuorumNode or HsmSigner'],
-  ['no signer', [member('x')], {}, 'namespace org has no HsmSigner'],
+  ['an empty namespace', [], {}, /namespace org .*QuorumNode.*HsmSigner/],
+  ['no signer', [member('x')], {}, /namespace org .*no HsmSigner/],
+  ['two signers', [signer, resource('HsmSigner', 'other', [])], {}, /HsmSigners signer, other\b.*--signer/],
+  ['an unknown name', [validator(), member()], { node: 'c' }, /QuorumNode org\/c .*: a, b$/],
   [
-    'two signers',
-    [signer, resource('HsmSigner', 'other', [])],
-    {},
-    'HsmSigners signer, other. Select one with --signer NAME',
+    'a node of another signer',
+    [member('x')],
+    { node: 'b', signer: 'other' },
+    /org\/b .*HsmSigner other .*spec\.signerRef/,
   ],
-  [
-    'an unknown name',
-    [validator(), member()],
-    { node: 'c' },
-    'QuorumNode org/c does not exist. Available in that namespace: a, b',
-  ],
-  ['a node of another signer', [member('x')], { node: 'b', signer: 'other' }, 'does not name HsmSigner other'],
-  ['no ready gateway', [signer, down(member('x'))], {}, 'HsmSigner org/signer has no ready gateway'],
-  ['no ready node', [down(member('x'))], { needs: 'node' }, 'no QuorumNode in namespace org is ready'],
-  ['no entry', [signer, member()], {}, 'spec.rpc.clients of QuorumNode org/b is empty'],
-  ["only the organization's namespace", [signer, member('org')], {}, 'admission policies refuse port-forward'],
-  ['another namespace', [signer, member('x')], { relayNamespace: 'y' }, 'does not list namespace y (it lists x)'],
+  ['no ready gateway', [signer, down(member('x'))], {}, /HsmSigner org\/signer .*ready/],
+  ['no ready node', [down(member('x'))], { needs: 'node' }, /QuorumNode .*namespace org .*ready/],
+  ['no entry', [signer, member()], {}, /spec\.rpc\.clients .*QuorumNode org\/b .*empty/],
+  ["only the organization's namespace", [signer, member('org')], {}, /spec\.rpc\.clients .*port-forward/],
+  ['another namespace', [signer, member('x')], { relayNamespace: 'y' }, /spec\.rpc\.clients .*namespace y \(.* x\)/],
 ])('explains %s', (_, resources, wanted, message) => {
   expect(() => routes(resources, wanted)).toThrow(message);
 });

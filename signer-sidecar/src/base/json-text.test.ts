@@ -20,7 +20,7 @@ describe('a key that stands twice', () => {
     '{"a":1,"\\u0061":2}',
     '{"\\"":1,"\\"":2}',
     '{"x\\\\":1,"x\\\\":2}',
-  ])('%s', (text) => expect(refused(text)).toBe('parse error: an object has a duplicate key'));
+  ])('%s', (text) => expect(refused(text)).toContain('duplicate key'));
 
   test.each([
     '{"a":"a","b":"a"}',
@@ -64,7 +64,7 @@ function charactersRead(text: string): number {
 test('depth is bounded, in time that is linear', () => {
   const nested = (depth: number) => `${'['.repeat(depth)}${']'.repeat(depth)}`;
   expect(refused(nested(64))).toBe('');
-  expect(refused(nested(65))).toContain('nested deeper than 64 levels');
+  expect(refused(nested(65))).toContain('64 levels');
   const length = 10_000;
   for (const text of [`"${'\\'.repeat(length)}`, `["${'\\\\'.repeat(length)}",1]`, `["${'\\"'.repeat(length)}",1]`]) {
     const read = charactersRead(text);

@@ -29,7 +29,7 @@ test('a node that does not answer the probes: the advice claims no version, and 
   const chain = { call: away, batch: away };
   const explain = () => withEvmVersion(chain, 'eth_call', { code: -32000, message: 'invalid opcode: SHR' });
   const { message, data } = await explain();
-  expect(message).toContain('the last fork in its genesis');
+  expect(message).toMatch(/evmVersion "istanbul" .*genesis/);
   expect(data).not.toHaveProperty('evmVersion');
   await explain();
   expect(asked).toBe(2);

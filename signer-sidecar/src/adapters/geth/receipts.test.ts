@@ -36,7 +36,9 @@ test('however many there are, no request asks for more than 50', async () => {
 
 test('a node that takes fewer is asked for fewer; one that takes none at all is an error', async () => {
   expect(await receiptsOf(nodeThatTakes(7).chain, transactions)).toEqual(expected);
-  await expect(receiptsOf(nodeThatTakes(0).chain, transactions)).rejects.toThrow("exceeds the node's size limit");
+  await expect(receiptsOf(nodeThatTakes(0).chain, transactions)).rejects.toMatchObject({
+    data: { reason: 'too_large' },
+  });
 });
 
 test.each([

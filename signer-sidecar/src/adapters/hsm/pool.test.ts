@@ -220,9 +220,11 @@ describe('a signature', () => {
     const digest = randomBytes(32);
     const { signature } = secp256k1.ecdsaSign(digest, randomBytes(32));
     expect(() => finishSignature(Buffer.from(signature), digest, library.publicKey)).toThrow(
-      /does not match the key and digest/,
+      expect.objectContaining({ code: 'SIGNATURE_WRONG', message: expect.stringContaining('digest') }),
     );
-    expect(() => finishSignature(Buffer.alloc(64, 0xff), digest, library.publicKey)).toThrow(/outside the curve/);
+    expect(() => finishSignature(Buffer.alloc(64, 0xff), digest, library.publicKey)).toThrow(
+      expect.objectContaining({ code: 'SIGNATURE_WRONG', message: expect.stringContaining('curve') }),
+    );
     expect(() => finishSignature(Buffer.alloc(63), digest, library.publicKey)).toThrow(/63 bytes/);
   });
 });

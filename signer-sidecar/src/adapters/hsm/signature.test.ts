@@ -42,8 +42,12 @@ it('one of another digest, another key or another r or s is none', () => {
     const digest = randomBytes(32);
     const other = Buffer.from(digest);
     other[index % 32]! ^= 1 << (index % 8);
-    expect(() => finish(signed(digest).raw, other)).toThrow(/does not match the key and digest/);
-    expect(() => finish(signed(digest, randomBytes(32)).raw, digest)).toThrow(/does not match the key and digest/);
+    expect(() => finish(signed(digest).raw, other)).toThrow(
+      expect.objectContaining({ code: 'SIGNATURE_WRONG', message: expect.stringContaining('digest') }),
+    );
+    expect(() => finish(signed(digest, randomBytes(32)).raw, digest)).toThrow(
+      expect.objectContaining({ code: 'SIGNATURE_WRONG', message: expect.stringContaining('digest') }),
+    );
     const { raw } = signed(digest);
     raw[index % 64]! ^= 1 << (index % 8);
     expect(() => finish(raw, digest)).toThrow(expect.objectContaining({ code: 'SIGNATURE_WRONG' }));

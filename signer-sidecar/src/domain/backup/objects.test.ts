@@ -76,42 +76,42 @@ it('objects of a backup pass when each gives what the network knows', async () =
 it('a compressed genesis is checked by its text', async () => {
   const compressed = (text: string) => ({ 'ConfigMap-genesis': secret({ 'genesis.json.gz': gzipSync(text) }) });
   await expect(check(compressed(GENESIS))).resolves.toBeUndefined();
-  await expect(check(compressed('{}'))).rejects.toThrow("but the network's genesis has");
+  await expect(check(compressed('{}'))).rejects.toThrow(/ConfigMap genesis .*SHA-256 \w{64}\b.* [0-9a-f]{12,}$/);
 });
 
 const otherKey = randomBytes(32);
-it.each<[string, string, StoredData | undefined, string]>([
-  ['an object that is missing', 'Secret-token', undefined, 'Secret token (SignerToken) is missing from the archive'],
-  ['an object without data', 'Secret-plain', {}, 'Secret plain (TesseraKeys) is empty'],
-  ["another node's key", 'Secret-member-nodekey', secret({ nodekey: '43'.repeat(32) }), "the node's address is"],
-  ['no node key', 'Secret-member-nodekey', secret({ nodekey: 'x' }), 'does not contain a valid node key'],
+it.each<[string, string, StoredData | undefined, RegExp]>([
+  ['an object that is missing', 'Secret-token', undefined, /Secret token \(SignerToken\) .*missing/],
+  ['an object without data', 'Secret-plain', {}, /Secret plain \(TesseraKeys\) .*empty/],
+  [
+    "another node's key",
+    'Secret-member-nodekey',
+    secret({ nodekey: '43'.repeat(32) }),
+    /Secret member-nodekey .*0x\w{40}\b.* 0x\w{40}$/,
+  ],
+  ['no node key', 'Secret-member-nodekey', secret({ nodekey: 'x' }), /Secret member-nodekey .*node key/],
   [
     'an authority without its key',
     'Secret-organization-ca',
     secret({ 'tls.crt': 'x' }),
-    'does not contain a certificate with a matching private key',
+    /Secret organization-ca .*certificate/,
   ],
   [
     "another manager's key",
     'Secret-plain',
     secret({ privateKey: otherKey.toString('base64') }),
-    "Tessera's public key is",
+    /Secret plain .*\S{43}=.* \S{43}=$/,
   ],
-  ['half a key', 'Secret-plain', secret({ privateKey: 'AAAA' }), 'does not contain a valid Tessera key'],
-  [
-    'a sealed key that is damaged',
-    'Secret-sealed',
-    secret({ 'main.json': '{"v":1}' }),
-    'does not contain a valid Tessera key',
-  ],
-  ['another genesis', 'ConfigMap-genesis', { 'genesis.json': '{}' }, "but the network's genesis has"],
+  ['half a key', 'Secret-plain', secret({ privateKey: 'AAAA' }), /Secret plain .*Tessera key/],
+  ['a sealed key that is damaged', 'Secret-sealed', secret({ 'main.json': '{"v":1}' }), /Secret sealed .*Tessera key/],
+  ['another genesis', 'ConfigMap-genesis', { 'genesis.json': '{}' }, /ConfigMap genesis .*SHA-256 \w{64}\b.* [0-9a-f]{12,}$/],
   [
     'a token without the account',
     'Secret-token',
     secret({ 'token.json': '{}' }),
-    `does not contain a token with account ${ACCOUNT}`,
+    new RegExp(`Secret token .*${ACCOUNT}`),
   ],
-  ['a token without files', 'Secret-token', await token([]), 'contains an empty token'],
+  ['a token without files', 'Secret-token', await token([]), /Secret token .*empty token/],
 ])('%s fails it by name', async (_, name, data, words) => {
   await expect(check({ [name]: data })).rejects.toThrow(words);
 });

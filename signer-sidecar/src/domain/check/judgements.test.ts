@@ -38,8 +38,8 @@ it.each([
 it.each([
   ['', 'cannot be loaded: libx.so.1: cannot open shared object file', /^fail,Missing: libx.so.1\./],
   ['', 'cannot be loaded: /etc/quorum/hsm/m.so: cannot open shared object file', /^pass/],
-  ["libc.so.6: version `GLIBC_2.38' not found (required by m.so)", '', /^fail,The module needs GLIBC_2.38/],
-  ['\tlibc.musl-x86_64.so.1 => not found', '', /^fail,The module needs musl/],
+  ["libc.so.6: version `GLIBC_2.38' not found (required by m.so)", '', /^fail,.*GLIBC_2\.38/],
+  ['\tlibc.musl-x86_64.so.1 => not found', '', /^fail,.* musl\b/],
 ])('the loader says %j and %j', (trace, error, expected) => {
   expect(judgeLibraries(trace, error).join()).toMatch(expected);
 });
@@ -61,7 +61,7 @@ it.each([
   [{ label: 'hsm' }, /^pass/],
   [{ label: 'hsm', serial: '' }, /^pass/],
   [{ label: 'twin', serial: '2' }, /^pass.*"2"/],
-  [{ label: 'twin' }, /^fail.*Set spec.token.service.serial/],
+  [{ label: 'twin' }, /^fail.*spec\.token\.service\.serial/],
   [{ label: 'other' }, /^fail.*reports "hsm" \(serial ""\), "twin"/],
 ])('selecting token %j', (wanted, expected) => {
   expect(selectToken(seen, wanted, 'service', false).judgement.join()).toMatch(expected);

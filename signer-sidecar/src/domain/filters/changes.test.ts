@@ -60,6 +60,9 @@ test("many users' large filters do not outgrow a gateway's memory", async () => 
   const add = (at: number, polledAt = 0) =>
     store.add({ id: `${at}`, owner: `${at}`, definition, progress: { block: 0 }, version: 0, polledAt });
   for (let at = 0; at < 500; at += 1) await add(at);
-  await expect(add(500)).rejects.toThrow('the limit per gateway is 32 MiB');
+  await expect(add(500)).rejects.toMatchObject({
+    data: { reason: 'too_many_filters' },
+    message: expect.stringMatching(/gateway.* 32 MiB/),
+  });
   await add(500, FILTER_LIMITS.idleMs);
 });

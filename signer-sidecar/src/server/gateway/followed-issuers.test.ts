@@ -104,7 +104,10 @@ test('an invalid or missing file leaves the issuers in force', async () => {
 });
 
 test('the keys in door.json are not trusted while the file is missing', async () => {
-  await expect(follow(undefined).verifier.verify(first.token)).rejects.toThrow('issuer is not configured');
+  await expect(follow(undefined).verifier.verify(first.token)).rejects.toMatchObject({
+    data: { reason: 'invalid_token' },
+    message: expect.stringContaining('not configured'),
+  });
 });
 
 test('the body of a client that left while its token waited fails instead of hanging', async () => {

@@ -66,7 +66,9 @@ test('the statement says who asked, of whom and when; an audit entry comes befor
 
 test('another text, another statement, another signature: each is found', async () => {
   const answer = await signed(report);
-  expect(reportFault(answer, digestOf(`${report} `))).toContain('was changed after it was signed');
+  expect(reportFault(answer, digestOf(`${report} `))).toMatch(
+    new RegExp(`${digestOf(`${report} `)}.*${digestOf(report)}`),
+  );
   const { statement, signature } = answer;
   for (const change of [
     { time: '2020-01-01T00:00:00.000Z' },

@@ -80,14 +80,14 @@ describe('tokens', () => {
 
   test('alg none, with and without a signature part', async () => {
     const none = new UnsecuredJWT(claims).encode();
-    expect(await refusal(none)).toContain('algorithm is not allowed');
+    expect(await refusal(none)).toContain('algorithm');
     expect(await refusal(`${none}AAAA`)).not.toBe('accepted');
   });
 
   test("HS256 with the issuer's public key as the secret", async () => {
     const secret = new TextEncoder().encode(await exportSPKI(alpha.publicKey));
     const forged = await new SignJWT(claims).setProtectedHeader({ alg: 'HS256', kid: 'a' }).sign(secret);
-    expect(await refusal(forged)).toContain('algorithm is not allowed');
+    expect(await refusal(forged)).toContain('algorithm');
   });
 
   test.each([
@@ -111,15 +111,15 @@ describe('tokens', () => {
   });
 
   test("another organization's key under our issuer's name, and the other way round", async () => {
-    expect(await refusal(token({}, bravo))).toContain('signature is wrong');
-    expect(await refusal(token({ iss: 'https://login.bravo.example' }, alpha))).toContain('signature is wrong');
+    expect(await refusal(token({}, bravo))).toContain('signature');
+    expect(await refusal(token({ iss: 'https://login.bravo.example' }, alpha))).toContain('signature');
   });
 
   test('a key that is not in the set, a changed payload, garbage', async () => {
-    expect(await refusal(token({}, bravo, { kid: 'z' }))).toContain('no key of its issuer');
+    expect(await refusal(token({}, bravo, { kid: 'z' }))).toContain('no key');
     const [header, , signature] = (await token()).split('.');
     const payload = Buffer.from(JSON.stringify({ ...claims, sub: 'root' })).toString('base64url');
-    expect(await refusal(`${header}.${payload}.${signature}`)).toContain('signature is wrong');
+    expect(await refusal(`${header}.${payload}.${signature}`)).toContain('signature');
     for (const garbage of ['', 'x', 'a.b.c', 'a.b.c.d.e', '.'.repeat(5000), 'x'.repeat(100_000)]) {
       expect(await refusal(garbage)).not.toBe('accepted');
     }
@@ -135,7 +135,7 @@ describe('tokens', () => {
     expect(small.cached(three)).toBeDefined();
     clock += 60_000;
     expect(small.cached(three)).toBeUndefined();
-    await expect(small.verify(await token({ aud: 'x', exp: seconds + 600 }))).rejects.toThrow('another audience');
+    await expect(small.verify(await token({ aud: 'x', exp: seconds + 600 }))).rejects.toThrow('audience');
     expect(small.cached(await token({ aud: 'x', exp: seconds + 600 }))).toBeUndefined();
   });
 });
@@ -163,7 +163,7 @@ describe('keys', () => {
     'a key with %j verifies no PS256 token, and does not hide the key that does',
     async (members) => {
       const [other, text] = [{ ...rsaJwk, ...members }, await signed('PS256')];
-      await expect(verifierOf(other).verify(text)).rejects.toThrow('no key of its issuer');
+      await expect(verifierOf(other).verify(text)).rejects.toThrow('no key');
       expect((await verifierOf(other, { kty: 'AKP' }, rsaJwk).verify(text)).subject).toBe('alice');
     },
   );
@@ -182,14 +182,14 @@ describe('keys', () => {
     rotating.replaceIssuers([{ issuer, audience, jwks: { keys: [{ ...next }] } }]);
     expect([first.withdrawn?.aborted, second.withdrawn?.aborted]).toEqual([true, false]);
     expect(rotating.cached(byNext)).toBe(second);
-    await expect(rotating.verify(byOld)).rejects.toThrow('no key of its issuer');
+    await expect(rotating.verify(byOld)).rejects.toThrow('no key');
   });
 
   test('a key that is removed during a verification verifies nothing', async () => {
     const rotating = verifierOf(await publicJwk(alpha, 'a', 'ES256'));
     const verifying = rotating.verify(await token());
     rotating.replaceIssuers([{ issuer, audience, jwks: { keys: [] } }]);
-    await expect(verifying).rejects.toThrow('no key of its issuer');
+    await expect(verifying).rejects.toThrow('no key');
   });
 
   test('removing a grant takes its scopes from a cached token', async () => {

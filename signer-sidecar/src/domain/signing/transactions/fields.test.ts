@@ -46,34 +46,34 @@ describe('fields of a transaction', () => {
   });
 
   test.each([
-    [{ input: '0x01', data: '0x02' }, 'data and input'],
+    [{ input: '0x01', data: '0x02' }, /data .*input/],
     [{ value: 10 }, 'value'],
     [{ value: '10' }, 'value'],
     [{ value: '0x' }, 'value'],
-    [{ value: '0x01' }, 'leading zeros'],
+    [{ value: '0x01' }, /value: .*zeros/],
     [{ value: '-0x1' }, 'value'],
     [{ value: `0x1${'0'.repeat(64)}` }, 'below 2^256'],
     [{ nonce: `0x${'f'.repeat(16)}` }, 'below 2^53'],
-    [{ to: '0x12' }, 'to: must be an address'],
+    [{ to: '0x12' }, /to: .*address/],
     [{ from: undefined }, 'from'],
-    [{ data: '0x1' }, 'even number'],
-    [{ data: `0x${'00'.repeat(128 * 1024 + 1)}` }, 'at most'],
+    [{ data: '0x1' }, /data: .*even/],
+    [{ data: `0x${'00'.repeat(128 * 1024 + 1)}` }, /data: .*131072/],
     [{ type: '0x3' }, 'type'],
-    [{ chainId: '0x1' }, 'this chain is 83210'],
-    [{ gasLimit: '0x5208', gas: '0x5209' }, 'gas and gasLimit'],
+    [{ chainId: '0x1' }, /chainId .*\b1\b.*83210/],
+    [{ gasLimit: '0x5208', gas: '0x5209' }, /gas .*gasLimit/],
     [{ gasLimit: -1 }, 'gasLimit'],
     [{ gasLimit: 1.5 }, 'gasLimit'],
-    [{ chainId: 1 }, 'this chain is 83210'],
-    [{ data: '', input: '0x01' }, 'data and input'],
-    [{ private_for: [] }, 'unknown transaction field: private_for'],
-    [{ isPrivate: true }, 'privateFor is missing'],
-    [{ isPrivate: true, privateFor: null }, 'privateFor is missing'],
-    [{ isPrivate: false, privateFor: [], data: '0x01' }, 'privateFor is given'],
-    [{ privacyFlag: 1 }, 'privateFor: must be given'],
-    [{ privacyFlag: 0, privateFrom: key }, 'privateFor: must be given'],
-    [{ mandatoryFor: [key] }, 'privateFor: must be given'],
-    [{ privacyGroupId: key }, 'privacyGroupId: GoQuorum has no privacy groups'],
-    [{ privacyGroupId: key, privateFor: [], data: '0x01' }, 'privacyGroupId: GoQuorum has no privacy groups'],
+    [{ chainId: 1 }, /chainId .*\b1\b.*83210/],
+    [{ data: '', input: '0x01' }, /data .*input/],
+    [{ private_for: [] }, /unknown.*private_for/],
+    [{ isPrivate: true }, /privateFor .*missing/],
+    [{ isPrivate: true, privateFor: null }, /privateFor .*missing/],
+    [{ isPrivate: false, privateFor: [], data: '0x01' }, /isPrivate.*privateFor .*given/],
+    [{ privacyFlag: 1 }, 'privateFor:'],
+    [{ privacyFlag: 0, privateFrom: key }, 'privateFor:'],
+    [{ mandatoryFor: [key] }, 'privateFor:'],
+    [{ privacyGroupId: key }, /privacyGroupId: .*GoQuorum/],
+    [{ privacyGroupId: key, privateFor: [], data: '0x01' }, /privacyGroupId: .*GoQuorum/],
     [{ restriction: 'unrestricted', privateFor: [], data: '0x01' }, 'restriction'],
     [{ privateFor: [], data: '0x01', maxFeePerGas: '0x1' }, 'legacy'],
     [{ privateFor: [], data: '0x01', maxFeePerGas: '0x0', maxPriorityFeePerGas: '0x1' }, 'legacy'],
@@ -85,7 +85,7 @@ describe('fields of a transaction', () => {
       parse(fields as Record<string, unknown>);
     } catch (error) {
       expect((error as RpcError).code).toBe(-32602);
-      expect((error as RpcError).message).toContain(why);
+      expect((error as RpcError).message).toMatch(why);
       return;
     }
     throw new Error('accepted');

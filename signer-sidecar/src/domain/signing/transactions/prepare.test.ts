@@ -29,8 +29,8 @@ test('the type is the one that the given fields need, where the chain takes it',
   const [before, since] = [await factsOf('0x0'), await factsOf('0x0', '0x0')];
   expect(chooseFees({ ...request, accessList: [] }, before).type).toBe(1);
   expect(chooseFees({ ...request, gasPrice: 1n }, since).type).toBe(0);
-  expect(() => chooseFees({ ...request, maxFeePerGas: 1n }, before)).toThrow('no base fee');
-  expect(() => chooseFees({ ...request, type: 2 }, before)).toThrow('no base fee');
+  expect(() => chooseFees({ ...request, maxFeePerGas: 1n }, before)).toThrow('EIP-1559');
+  expect(() => chooseFees({ ...request, type: 2 }, before)).toThrow('EIP-1559');
 });
 
 test('what a transaction takes at most is what it sends, and all of its gas at the highest price it allows', () => {
