@@ -8,13 +8,13 @@ import { repository } from '@quorum-operator/common/test/programs/repository.ts'
 import { programForTests } from '@quorum-operator/common/test/programs-fixture.ts';
 import { ROLE_ARN, type SeaweedFs, startSeaweedFs } from '@quorum-operator/common/test/seaweedfs-fixture.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { useStored } from './release-fixture.ts';
+import { RELEASES, useStored } from './release-fixture.ts';
 
 const weed = await programForTests('weed');
-const RELEASED = 'nightly-20261226030000';
 
 describe.skipIf(weed === undefined)('the bundles and a bucket of SeaweedFS, with a web identity', () => {
-  const { path, json } = useStored();
+  const first = RELEASES[0]!;
+  const { path, json } = useStored(first);
   let server: SeaweedFs;
 
   beforeAll(async () => {
@@ -45,7 +45,7 @@ describe.skipIf(weed === undefined)('the bundles and a bucket of SeaweedFS, with
       backup: { namespace: 'demo-alpha', name: 'nightly' },
       consortium: 'demo',
       organization: 'alpha',
-      recipients: json<{ recipients: string[] }>(`backups/${RELEASED}/manifest.json`).recipients,
+      recipients: json<{ recipients: string[] }>(`backups/${first.backup}/manifest.json`).recipients,
       restoreTest: true,
       retention: { count: 1 },
       destination: {
@@ -108,13 +108,18 @@ describe.skipIf(weed === undefined)('the bundles and a bucket of SeaweedFS, with
       expect(readFileSync(path('new/logs/large')).equals(content)).toBe(true);
     });
 
-    test('a backup of release 0.1.0 restores', async () => {
-      for (const file of readdirSync(path(`backups/${RELEASED}`))) {
-        const Body = readFileSync(path(`backups/${RELEASED}/${file}`));
-        await server.admin.putObject({ Bucket: 'backups', Key: `released/${RELEASED}/${file}`, Body });
-      }
-      const { stdout, stderr } = await restore('released', 'last', ...identity());
-      expect(stdout, stderr).toMatch(new RegExp(`^Backup ${RELEASED} .* is intact`));
+    describe.each(RELEASES)('release $name', (release) => {
+      const stored = useStored(release);
+
+      test('the released backup restores', async () => {
+        const folder = `released-${release.name}`;
+        for (const file of readdirSync(stored.path(`backups/${release.backup}`))) {
+          const Body = readFileSync(stored.path(`backups/${release.backup}/${file}`));
+          await server.admin.putObject({ Bucket: 'backups', Key: `${folder}/${release.backup}/${file}`, Body });
+        }
+        const { stdout, stderr } = await restore(folder, 'last', '--identity', stored.path('test-only-age-identity'));
+        expect(stdout, stderr).toMatch(new RegExp(`^Backup ${release.backup} .* is intact`));
+      });
     });
   });
 });

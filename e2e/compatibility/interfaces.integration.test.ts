@@ -3,58 +3,86 @@ import { KubeMetrics } from '@quorum-operator/common/kube/metrics.ts';
 import { backupMetrics } from '@quorum-operator/operator/controllers/backup/metrics.ts';
 import { checklistMetrics } from '@quorum-operator/operator/controllers/checklist/metrics.ts';
 import { transitionMetrics } from '@quorum-operator/operator/controllers/consortium/transitions/metrics.ts';
+import { issuersControllers } from '@quorum-operator/operator/controllers/issuers/controller.ts';
 import { resourceMetrics } from '@quorum-operator/operator/domain/monitoring/resource-metrics.ts';
 import { certificateMetrics } from '@quorum-operator/operator/domain/pki/metrics.ts';
-import { LOCAL_METHODS, PASSED_METHODS, PRIVATE_METHODS } from '@quorum-operator/signer-sidecar/base/methods.ts';
+import {
+  LOCAL_METHODS,
+  PASSED_METHODS,
+  PRIVATE_METHODS,
+  TRACE_METHOD,
+} from '@quorum-operator/signer-sidecar/base/methods.ts';
 import { stateMetrics, tesseraMetrics, upMetric } from '@quorum-operator/signer-sidecar/server/companion/metrics.ts';
 import { reasonsByKind } from '@quorum-operator/tools/generate/runbooks.ts';
-import { expect, test } from 'vitest';
-import { cli, metricsOf, missing, released, sidecar } from './release-fixture.ts';
+import { pino } from 'pino';
+import { describe, expect, test } from 'vitest';
+import { cli, metricsOf, missing, RELEASES, released, sidecar } from './release-fixture.ts';
 
-const wordsOf = (text: string): string[] => text.match(/[\w-]+/g) ?? [];
+/** Help text per command. Each costs a process, so the releases share them. */
+const helpTexts = new Map<string, string>();
 
-test.each(released('cli'))('kubectl quorum %s has its released actions and flags', async (command, words) => {
-  const help = wordsOf(await cli(command, '--help'));
-  const undocumented = (): string[] => words.filter((word) => !help.includes(word));
-  for (const action of words.filter((word) => !word.startsWith('-'))) {
-    if (undocumented().length > 0) help.push(...wordsOf(await cli(command, action, '--help')));
-  }
-  expect(undocumented()).toEqual([]);
-});
+async function helpWords(...command: string[]): Promise<string[]> {
+  const key = command.join(' ');
+  if (!helpTexts.has(key)) helpTexts.set(key, await cli(...command, '--help'));
+  return helpTexts.get(key)!.match(/[\w-]+/g) ?? [];
+}
 
-test('the released sidecar subcommands exist', async () => {
-  expect(missing('sidecar', { subcommands: (await sidecar()).stderr.match(/(?<=^ +)\S+/gm) ?? [] })).toEqual([]);
-});
+describe.each(RELEASES)('release $name', (release) => {
+  test.each(released(release, 'cli'))(
+    'kubectl quorum %s has its released actions and flags',
+    async (command, words) => {
+      const help = await helpWords(command);
+      const undocumented = (): string[] => words.filter((word) => !help.includes(word));
+      for (const action of words.filter((word) => !word.startsWith('-'))) {
+        if (undocumented().length > 0) help.push(...(await helpWords(command, action)));
+      }
+      expect(undocumented()).toEqual([]);
+    },
+  );
 
-test('the released npm scripts exist', () => {
-  const { scripts } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
-  expect(missing('npm', { scripts: Object.keys(scripts) })).toEqual([]);
-});
+  test('the released sidecar subcommands exist', async () => {
+    expect(missing(release, 'sidecar', { subcommands: (await sidecar()).stderr.match(/(?<=^ +)\S+/gm) ?? [] })).toEqual(
+      [],
+    );
+  });
 
-test('the gateway offers the released JSON-RPC methods', () => {
-  expect(missing('rpc', { methods: [...PASSED_METHODS, ...LOCAL_METHODS, ...PRIVATE_METHODS] })).toEqual([]);
-});
+  test('the released npm scripts exist', () => {
+    const { scripts } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
+    expect(missing(release, 'npm', { scripts: Object.keys(scripts) })).toEqual([]);
+  });
 
-test('each kind has its released reasons', () => {
-  expect(missing('reasons', reasonsByKind)).toEqual([]);
-});
+  test('the gateway offers the released JSON-RPC methods', () => {
+    expect(
+      missing(release, 'rpc', { methods: [...PASSED_METHODS, ...LOCAL_METHODS, ...PRIVATE_METHODS, TRACE_METHOD] }),
+    ).toEqual([]);
+  });
 
-test("the operator's released metrics have their types and labels", () => {
-  const { registry } = new KubeMetrics();
-  certificateMetrics(registry, { secrets: () => [], others: () => [] });
-  resourceMetrics(registry, { resources: () => [], pods: () => [] });
-  backupMetrics(registry, () => []);
-  checklistMetrics(registry, new Map());
-  transitionMetrics(registry, () => []);
-  expect(missing('operator-metric', metricsOf(registry))).toEqual([]);
-});
+  test('each kind has its released reasons', () => {
+    expect(missing(release, 'reasons', reasonsByKind)).toEqual([]);
+  });
 
-test("the Tessera sidecar's released metrics have their labels", () => {
-  const labels = { consortium: 'demo', organization: 'alpha', tessera: 'alpha-tessera' };
-  const text =
-    upMetric(true, labels) +
-    stateMetrics({ ready: true, database: 'reachable' }, labels) +
-    tesseraMetrics('tessera_P2P_GET_upCheck_RequestCount 7', labels);
-  const series = [...text.matchAll(/^(\w+)\{(.*)\}/gm)].map(([, name, pairs]) => [name, pairs!.match(/\w+(?==)/g)]);
-  expect(missing('tessera-metric', Object.fromEntries(series))).toEqual([]);
+  test("the operator's released metrics have their types and labels", () => {
+    const metrics = new KubeMetrics();
+    const { registry } = metrics;
+    // These controllers register their metric when they are constructed. They are never started.
+    const informers = { quorumNodes: { metrics }, hsmSigners: { metrics } };
+    const deps = { client: { metrics }, informers, log: pino({ level: 'silent' }) };
+    issuersControllers(deps as unknown as Parameters<typeof issuersControllers>[0]);
+    certificateMetrics(registry, { secrets: () => [], others: () => [] });
+    resourceMetrics(registry, { resources: () => [], pods: () => [] });
+    backupMetrics(registry, () => []);
+    checklistMetrics(registry, new Map());
+    transitionMetrics(registry, () => []);
+    expect(missing(release, 'operator-metric', metricsOf(registry))).toEqual([]);
+  });
+
+  test("the Tessera sidecar's released metrics have their labels", () => {
+    const labels = { consortium: 'demo', organization: 'alpha', tessera: 'alpha-tessera' };
+    const text =
+      upMetric(true, labels) +
+      stateMetrics({ ready: true, database: 'reachable' }, labels) +
+      tesseraMetrics('tessera_P2P_GET_upCheck_RequestCount 7', labels);
+    const series = [...text.matchAll(/^(\w+)\{(.*)\}/gm)].map(([, name, pairs]) => [name, pairs!.match(/\w+(?==)/g)]);
+    expect(missing(release, 'tessera-metric', Object.fromEntries(series))).toEqual([]);
+  });
 });

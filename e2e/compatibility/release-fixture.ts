@@ -1,4 +1,4 @@
-/** What was recorded from release 0.1.0; see 0.1.0/README.md. */
+/** What was recorded from each release; see the README.md in its directory. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,21 +7,61 @@ import { fileURLToPath } from 'node:url';
 import { type RunResult, run } from '@quorum-operator/common/test/programs/process.ts';
 import { afterAll, beforeAll } from 'vitest';
 
-const INTERFACES = new URL('./0.1.0/interfaces.txt', import.meta.url);
-const STORED = fileURLToPath(new URL('./0.1.0/stored.tar.gz', import.meta.url));
 const CLI = fileURLToPath(new URL('../../cli/src/main.ts', import.meta.url));
 const SIDECAR = fileURLToPath(new URL('../../signer-sidecar/src/main.ts', import.meta.url));
 
+/** A release, and the contents of its stored.tar.gz. */
+export interface Release {
+  /** Name of its directory. */
+  readonly name: string;
+  /** Newest migration of the signer database. */
+  readonly migration: number;
+  readonly backup: string;
+  /** Rows per table in the backup's signer database. */
+  readonly backupRows: Readonly<Record<string, number>>;
+  readonly auditEntries: number;
+  readonly logLines: number;
+}
+
+export const RELEASES: readonly Release[] = [
+  {
+    name: '0.1.0',
+    migration: 16,
+    backup: 'nightly-20261226030000',
+    backupRows: { users: 2, sessions: 2, transactions: 3 },
+    auditEntries: 13,
+    logLines: 32,
+  },
+  {
+    name: '7fc8aea',
+    migration: 21,
+    backup: 'nightly-20261226230000',
+    backupRows: { users: 2, sessions: 2, transactions: 4, credential_failures: 2, token_replacements: 1, filters: 4 },
+    auditEntries: 21,
+    logLines: 63,
+  },
+];
+
+/** Path of a file in the release's directory. */
+export function recorded({ name }: Release, file: string): string {
+  return fileURLToPath(new URL(`./${name}/${file}`, import.meta.url));
+}
+
 /** The lines `<kind> <name>: <words>` of interfaces.txt with this kind. @throws Error when there is none */
-export function released(kind: string): [name: string, words: string[]][] {
-  const lines = [...readFileSync(INTERFACES, 'utf8').matchAll(new RegExp(`^${kind} (.+?):(.*)$`, 'gm'))];
-  if (lines.length === 0) throw new Error(`interfaces.txt has no line of kind ${kind}`);
+export function released(release: Release, kind: string): [name: string, words: string[]][] {
+  const text = readFileSync(recorded(release, 'interfaces.txt'), 'utf8');
+  const lines = [...text.matchAll(new RegExp(`^${kind} (.+?):(.*)$`, 'gm'))];
+  if (lines.length === 0) throw new Error(`${release.name}/interfaces.txt has no line of kind ${kind}`);
   return lines.map(([, name, words]) => [name!, words!.match(/\S+/g) ?? []]);
 }
 
 /** The released names and words of a kind that `current` lacks. Additions are allowed. */
-export function missing(kind: string, current: Readonly<Record<string, readonly string[]>>): string[] {
-  return released(kind).flatMap(([name, words]) => {
+export function missing(
+  release: Release,
+  kind: string,
+  current: Readonly<Record<string, readonly string[]>>,
+): string[] {
+  return released(release, kind).flatMap(([name, words]) => {
     const found = current[name];
     return found ? words.filter((word) => !found.includes(word)).map((word) => `${name}: ${word}`) : [name];
   });
@@ -38,12 +78,12 @@ export interface Stored {
   json<T>(name: string): T;
 }
 
-/** Unpacks stored.tar.gz into a temporary directory for the tests of one file. */
-export function useStored(): Stored {
+/** Unpacks stored.tar.gz into a temporary directory for the tests of one suite. */
+export function useStored(release: Release): Stored {
   let directory: string;
   beforeAll(() => {
     directory = mkdtempSync(join(tmpdir(), 'quorum-release-'));
-    execFileSync('tar', ['-xzf', STORED, '-C', directory]);
+    execFileSync('tar', ['-xzf', recorded(release, 'stored.tar.gz'), '-C', directory]);
   });
   afterAll(() => rmSync(directory, { recursive: true, force: true }));
   const path = (name: string): string => join(directory, name);
@@ -55,10 +95,21 @@ export interface Facts {
   readonly user: string;
   readonly password: string;
   readonly session: string;
-  /** Hashes, in the order of their nonces. */
+  /** Hashes of the public transactions, in the order of their nonces. */
   readonly transactions: readonly string[];
   readonly tesseraPrivateKey: string;
   readonly logExportPublicKey: string;
+}
+
+/** test-only-facts.json of a release at migration 0021 or later. */
+export interface LaterFacts extends Facts {
+  /** Hash of a reverted private transaction, whose nonce follows the public ones. */
+  readonly privateTransaction: string;
+  readonly wrongPassword: { readonly user: string; readonly password: string };
+  /** Filter ids. */
+  readonly filters: Readonly<Record<'blocks' | 'pending' | 'logs' | 'privateLogs', string>>;
+  /** The contract that both log filters watch. */
+  readonly logAddress: string;
 }
 
 /** Runs `kubectl quorum`. @returns its standard output @throws CommandError unless it exits with 0 */

@@ -1,15 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { gunzipSync } from 'node:zlib';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
+import { RELEASES, recorded } from './release-fixture.ts';
 import { type Keywords, schemaFields } from './schema-fields.ts';
 
-const SCHEMAS = new URL('./0.1.0/schemas.txt.gz', import.meta.url);
-const released = [
-  ...gunzipSync(readFileSync(SCHEMAS))
-    .toString()
-    .matchAll(/^(\S+) (.+)$/gm),
-].map(([, path, keywords]): [string, Keywords] => [path!, JSON.parse(keywords!)]);
 const current = schemaFields();
 
 const list = (value: unknown): unknown[] => [value ?? []].flat();
@@ -18,12 +13,14 @@ const INT_OR_STRING = 'x-kubernetes-int-or-string';
 /** A string field that also takes integers has these keywords for the integers only. */
 const OF_INTEGERS = [INT_OR_STRING, 'type', 'minimum', 'maximum', 'allOf'];
 
-/** Empty in the release, where a Development resource without an image never started. See docs/compatibility.md. */
-const NEW_DEFAULTS = [
-  'values.images.postgres default: "" -> "docker.io/library/postgres:15-bookworm"',
-  'values.images.quorum default: "" -> "docker.io/quorumengineering/quorum:24.4.1"',
-  'values.images.tessera default: "" -> "docker.io/quorumengineering/tessera:24.4.2"',
-];
+/** By release. The images were empty in 0.1.0, where a Development resource without an image never started. See docs/compatibility.md. */
+const NEW_DEFAULTS: Record<string, string[]> = {
+  '0.1.0': [
+    'values.images.postgres default: "" -> "docker.io/library/postgres:15-bookworm"',
+    'values.images.quorum default: "" -> "docker.io/quorumengineering/quorum:24.4.1"',
+    'values.images.tessera default: "" -> "docker.io/quorumengineering/tessera:24.4.2"',
+  ],
+};
 
 /** Whether a keyword still accepts what it accepted. Patterns and CEL rules are compared in their own test. */
 function accepts(keyword: string, before: unknown, now: unknown): boolean {
@@ -37,27 +34,38 @@ function accepts(keyword: string, before: unknown, now: unknown): boolean {
   return false;
 }
 
-test('every released CRD field and chart value exists, accepts what it accepted and has the same default', () => {
-  const broken = released.flatMap(([path, before]) => {
-    const now = current.get(path);
-    if (now === undefined) return [`${path} is gone`];
-    const widened = before.type === 'string' && now[INT_OR_STRING] === true;
-    return Object.keys({ ...before, ...now })
-      .filter((keyword) => !(widened && OF_INTEGERS.includes(keyword)))
-      .filter((keyword) => !accepts(keyword, before[keyword], now[keyword]))
-      .map((keyword) => `${path} ${keyword}: ${JSON.stringify(before[keyword])} -> ${JSON.stringify(now[keyword])}`);
-  });
-  expect(broken.sort()).toEqual(NEW_DEFAULTS);
-  expect(released.length).toBeGreaterThan(900);
-});
+describe.each(RELEASES)('release $name', (release) => {
+  const released = [
+    ...gunzipSync(readFileSync(recorded(release, 'schemas.txt.gz')))
+      .toString()
+      .matchAll(/^(\S+) (.+)$/gm),
+  ].map(([, path, keywords]): [string, Keywords] => [path!, JSON.parse(keywords!)]);
 
-// No program can tell whether a regular expression or CEL rule is stricter than another. Before you update the
-// snapshot, check that each new line accepts every resource that worked with the release.
-test('new patterns and CEL rules on released fields have been reviewed', async () => {
-  const changes = released.flatMap(([path, before]) =>
-    ['pattern', 'rules'].flatMap((keyword) =>
-      added(before[keyword], current.get(path)?.[keyword]).map((one) => `${path}: ${one}\n`),
-    ),
-  );
-  await expect(changes.join('')).toMatchFileSnapshot('./0.1.0/rules-added-since.txt');
+  test('the recording has the CRD fields and chart values', () => {
+    expect(released.length).toBeGreaterThan(900);
+  });
+
+  test('every released CRD field and chart value exists, accepts what it accepted and has the same default', () => {
+    const broken = released.flatMap(([path, before]) => {
+      const now = current.get(path);
+      if (now === undefined) return [`${path} is gone`];
+      const widened = before.type === 'string' && now[INT_OR_STRING] === true;
+      return Object.keys({ ...before, ...now })
+        .filter((keyword) => !(widened && OF_INTEGERS.includes(keyword)))
+        .filter((keyword) => !accepts(keyword, before[keyword], now[keyword]))
+        .map((keyword) => `${path} ${keyword}: ${JSON.stringify(before[keyword])} -> ${JSON.stringify(now[keyword])}`);
+    });
+    expect(broken.sort()).toEqual(NEW_DEFAULTS[release.name] ?? []);
+  });
+
+  // No program can tell whether a regular expression or CEL rule is stricter than another. Before you update the
+  // snapshot, check that each new line accepts every resource that worked with the release.
+  test('new patterns and CEL rules on released fields have been reviewed', async () => {
+    const changes = released.flatMap(([path, before]) =>
+      ['pattern', 'rules'].flatMap((keyword) =>
+        added(before[keyword], current.get(path)?.[keyword]).map((one) => `${path}: ${one}\n`),
+      ),
+    );
+    await expect(changes.join('')).toMatchFileSnapshot(recorded(release, 'rules-added-since.txt'));
+  });
 });

@@ -1,5 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { TokenFile, TokenRecord } from '@quorum-operator/common/contracts/token-file.ts';
+import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
 import { postgresClient } from '@quorum-operator/signer-sidecar/domain/backup/postgres.ts';
 import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
 import {
@@ -15,13 +16,31 @@ import {
 } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
 import { postgresBinaries, TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { SOFTHSM_MODULE } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
-import { hexlify, toUtf8Bytes, verifyMessage } from 'ethers';
+import { hexlify, toQuantity, toUtf8Bytes, verifyMessage } from 'ethers';
 import { pino } from 'pino';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { cli, type Facts, metricsOf, missing, released, sidecar, useStored } from './release-fixture.ts';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import {
+  cli,
+  type Facts,
+  type LaterFacts,
+  metricsOf,
+  missing,
+  RELEASES,
+  released,
+  sidecar,
+  useStored,
+} from './release-fixture.ts';
 
-describe.skipIf(postgresBinaries() === undefined)("a gateway on the release's Postgres database and tokens", () => {
-  const { path, json } = useStored();
+const log = pino({ level: 'silent' });
+/** PUSH1 0, PUSH1 0, LOG0. */
+const EMIT_LOG = '0x60006000a0';
+const describeReleases = describe.skipIf(postgresBinaries() === undefined).each(RELEASES);
+
+describeReleases('a gateway on the Postgres database and tokens of release $name', (release) => {
+  const { path, json } = useStored(release);
+  /** The recording has rows in what migrations 0017 to 0021 added. */
+  const hasLaterData = release.migration >= 21;
+  let issuer: Awaited<ReturnType<typeof makeIssuer>>;
   let pki: TestPki;
   let postgres: TestPostgres;
   let chain: TestChain;
@@ -35,30 +54,17 @@ describe.skipIf(postgresBinaries() === undefined)("a gateway on the release's Po
   beforeAll(async () => {
     facts = json('test-only-facts.json');
     tokens = json('token.json');
-    const [account, issuer] = [tokens.keys[0]!, await makeIssuer()];
-    address = account.address.toLowerCase();
+    address = tokens.keys[0]!.address.toLowerCase();
+    issuer = await makeIssuer();
     [pki, postgres, chain] = await Promise.all([TestPki.create(), TestPostgres.start(), TestChain.start('istanbul')]);
-    await chain.rpc('anvil_setNonce', [address, `0x${facts.transactions.length}`]);
+    await chain.rpc('anvil_setNonce', [address, toQuantity(release.backupRows.transactions!)]);
     await execute(readFileSync(path('signer.sql'), 'utf8'));
-
-    const hsm = ({ label, serial }: TokenRecord) => ({
-      modulePath: SOFTHSM_MODULE,
-      tokenLabel: label,
-      tokenSerial: serial,
-      softhsm: { archiveFile: path('token.tar.gz'), directory: path(label) },
-    });
-    const serviceHsm = { ...hsm(tokens.service), pinFile: path('test-only-service-pin') };
-    const signer = {
-      name: 'alpha-signer',
-      accounts: [{ name: 'default', address: account.address, keyId: account.id }],
-      hsm: hsm(tokens),
-      service: { hsm: serviceHsm, keyId: tokens.service.keys[0]!.id },
-      database: postgres.config,
-      policiesFile: path('policies.json'),
-    };
-    const upstream = { http: chain.url, ws: chain.url.replace('http', 'ws'), metrics: chain.url };
-    const config = testConfig(pki, { issuers: issuer.config, upstream, signer });
-    gateway = await startDoor(config, pino({ level: 'silent' }));
+    await execute('CREATE DATABASE untouched TEMPLATE postgres', 'template1');
+    if (hasLaterData) {
+      // Both expire after an hour, so the test dates them as if the upgrade followed at once.
+      await execute(`UPDATE filters SET polled_ms = ${Date.now()}; UPDATE credential_failures SET last_at = now()`);
+    }
+    gateway = await startGateway('alpha-member', '.');
     user = { token: await issuer.token(facts.user, 'rpc://eth_* rpc://personal_sign') };
     operator = { client: await pki.issue(pki.operator, OPERATOR_URI) };
   });
@@ -69,33 +75,80 @@ describe.skipIf(postgresBinaries() === undefined)("a gateway on the release's Po
     pki?.remove();
   });
 
-  async function execute(sql: string): Promise<void> {
-    const client = postgresClient(postgres.config);
+  /** @param folder with token.json and token.tar.gz */
+  function startGateway(name: string, folder: string): Promise<RunningDoor> {
+    const { keys, service, replacement, ...accountToken } = json<TokenFile>(`${folder}/token.json`);
+    const hsm = ({ label, serial }: Omit<TokenRecord, 'keys'>) => ({
+      modulePath: SOFTHSM_MODULE,
+      tokenLabel: label,
+      tokenSerial: serial,
+      softhsm: { archiveFile: path(`${folder}/token.tar.gz`), directory: path(`${folder}/${label}`) },
+    });
+    const signer = {
+      name: 'alpha-signer',
+      accounts: [{ name: 'default', address: keys[0]!.address, keyId: keys[0]!.id }],
+      hsm: { ...hsm(accountToken), earlierSerials: replacement?.earlierSerials },
+      replacements: replacement?.declared,
+      service: { hsm: { ...hsm(service), pinFile: path('test-only-service-pin') }, keyId: service.keys[0]!.id },
+      database: { ...postgres.config, ...(hasLaterData && { fingerprintKeyFile: path('test-only-fingerprint-key') }) },
+      policiesFile: path('policies.json'),
+    };
+    const upstream = { http: chain.url, ws: chain.url.replace('http', 'ws'), metrics: chain.url };
+    const config = testConfig(pki, { issuers: issuer.config, upstream, signer });
+    return startDoor({ ...config, node: { ...config.node, name } }, log, { preStopMs: 0 });
+  }
+
+  async function execute<Row>(sql: string, database = postgres.config.database): Promise<Row[]> {
+    const client = postgresClient({ ...postgres.config, database });
     await client.connect();
-    await client.query(sql).finally(() => client.end());
+    return (await client.query(sql).finally(() => client.end())).rows;
   }
 
   const verifyAudit = (file: string): Promise<string> =>
     cli('audit', 'verify', path(file), '--public-key', tokens.service.keys[0]!.publicKey);
 
   /** Repeats a request that the gateway refuses while its database or HSM is starting. */
-  async function ask(body: object, send: Send): Promise<Reply> {
+  async function ask(body: object, send: Send, { ports } = gateway): Promise<Reply> {
     let reply: Reply;
     const isRetryable = async (): Promise<boolean> => {
-      reply = await post(gateway.ports.door, pki, body, { ...user, ...send });
+      reply = await post(ports.door, pki, body, { ...user, ...send });
       return (reply.body.error?.data ?? reply.body).retryable === true;
     };
     await expect.poll(isRetryable, { timeout: 60_000 }).toBe(false);
     return reply!;
   }
 
-  const call = (method: string, params: unknown[], session = facts.session): Promise<Reply> =>
-    ask(rpc(method, params), { headers: { 'quorum-session': session } });
+  const call = (method: string, params: unknown[], session = facts.session, at = gateway): Promise<Reply> =>
+    ask(rpc(method, params), { headers: { 'quorum-session': session } }, at);
+
+  test('the migrations keep every released row and value', async () => {
+    const rowsOf = async (tables: string[]) => {
+      const selects = tables.map((name) => `SELECT '${name}' AS "table", to_jsonb(t) AS "row" FROM ${name} t`);
+      return execute<{ table: string; row: object }>(selects.join(' UNION ALL '), 'untouched');
+    };
+    const inserts = readFileSync(path('signer.sql'), 'utf8').match(/(?<=^INSERT INTO public\.)\w+/gm) ?? [];
+    const tables = [...new Set(inserts)];
+    const before = await rowsOf(tables);
+    expect(before).toHaveLength(inserts.length);
+    expect(before).toContainEqual({
+      table: 'schema_migrations',
+      row: expect.objectContaining({ version: release.migration }),
+    });
+
+    const store = new PostgresStore({ ...postgres.config, database: 'untouched' }, log);
+    await store.whenReady().finally(() => store.close());
+    const after = await rowsOf(tables);
+    for (const { table, row } of before) expect(after).toContainEqual({ table, row: expect.objectContaining(row) });
+  });
 
   test('the released session sends a transaction from the same address, with the next nonce', async () => {
     const { body } = await call('eth_sendTransaction', [{ from: address, to: address }]);
     expect(body).toHaveProperty('result');
-    const mined = { from: address, nonce: '0x3', blockNumber: expect.any(String) };
+    const mined = {
+      from: address,
+      nonce: toQuantity(release.backupRows.transactions!),
+      blockNumber: expect.any(String),
+    };
     await expect.poll(() => chain.rpc('eth_getTransactionByHash', [body.result])).toMatchObject(mined);
   });
 
@@ -134,12 +187,70 @@ describe.skipIf(postgresBinaries() === undefined)("a gateway on the release's Po
     expect(json(`keys/${name}.key`)).toEqual({ type: 'unlocked', data: { bytes: facts.tesseraPrivateKey } });
   });
 
+  if (hasLaterData) {
+    const later = () => facts as LaterFacts;
+
+    test('the released private transaction is listed as reverted', async () => {
+      const { body } = await ask({}, { method: 'GET', path: `/v1/transactions/${later().privateTransaction}` });
+      expect(body).toMatchObject({ nonce: 3, state: 'mined', private: true, receipt: { status: 'reverted' } });
+    });
+
+    test('a wrong password that the release has counted is not counted again', async () => {
+      const { user: subject, password } = later().wrongPassword;
+      const token = await issuer.token(subject, 'rpc://eth_*');
+      const failuresAfter = async (attempt: string) => {
+        const { body } = await ask({ password: attempt }, { path: '/v1/sessions', token });
+        expect(body.reason).toBe('wrong_password');
+        return execute(`SELECT failures FROM credential_failures WHERE key LIKE '%"${subject}"%'`);
+      };
+      expect(await failuresAfter(password)).toEqual([{ failures: 1 }]);
+      expect(await failuresAfter(`another ${password}`)).toEqual([{ failures: 2 }]);
+    });
+
+    test('the released session signs on the replacement token, which is not proved a second time', async () => {
+      const replaced = await startGateway('alpha-private', 'replacement');
+      onTestFinished(() => replaced.stop());
+      const message = hexlify(toUtf8Bytes('replaced'));
+      const { body } = await call('personal_sign', [message, address], facts.session, replaced);
+      expect(verifyMessage('replaced', body.result).toLowerCase()).toBe(address);
+      const actions = await execute(
+        `SELECT action FROM audit, LATERAL (SELECT entry::json #>> '{purpose,action}' AS action) AS purpose
+         WHERE action LIKE 'token-replace%' ORDER BY action`,
+      );
+      expect(actions).toEqual([{ action: 'token-replace' }, { action: 'token-replace-begin' }]);
+    });
+
+    test('the released filters deliver what follows their last poll', async () => {
+      const { filters, logAddress } = later();
+      const changes = async (id: string) => (await call('eth_getFilterChanges', [id])).body.result;
+      // The block filter has delivered block 22 of the recorded chain, and the others stand before it.
+      await chain.rpc('anvil_mine', [toQuantity(23)]);
+      const { hash } = (await chain.rpc('eth_getBlockByNumber', [toQuantity(23), false])) as { hash: string };
+      expect((await changes(filters.blocks))[0]).toBe(hash);
+
+      const [from, unwatched] = [`0x${'66'.repeat(20)}`, `0x${'77'.repeat(20)}`];
+      await chain.rpc('anvil_impersonateAccount', [from]);
+      const emit = async (to: string) => {
+        await chain.rpc('anvil_setCode', [to, EMIT_LOG]);
+        return chain.rpc('eth_sendTransaction', [{ from, to, gasPrice: '0x0' }]);
+      };
+      const sent = [await emit(unwatched), await emit(logAddress)];
+      await chain.rpc('anvil_mine');
+      expect(await changes(filters.pending)).toEqual(expect.arrayContaining(sent));
+      for (const id of [filters.logs, filters.privateLogs]) {
+        expect(await changes(id)).toMatchObject([{ address: logAddress, transactionHash: sent[1] }]);
+      }
+    });
+  }
+
   test("the audit log continues the release's chain", async () => {
     await call('personal_sign', ['0x01', address]);
     const request = { ...operator, method: 'GET', path: '/audit?limit=1000&tail=true' };
     const { text } = await post(gateway.ports.ops, pki, '', request);
     const before = readFileSync(path('audit.ndjson'), 'utf8').trim().split('\n');
-    expect(text.split('\n')).toEqual(expect.arrayContaining(before.filter((line) => line.includes('"purpose"'))));
+    const entries = before.filter((line) => line.includes('"purpose"'));
+    expect(entries).toHaveLength(release.auditEntries);
+    expect(text.split('\n')).toEqual(expect.arrayContaining(entries));
     expect(text).toContain('"kind":"message"');
     writeFileSync(path('continued.ndjson'), text);
     await verifyAudit('continued.ndjson');
@@ -158,10 +269,10 @@ describe.skipIf(postgresBinaries() === undefined)("a gateway on the release's Po
     writeFileSync(path('load.json'), JSON.stringify({ dump, database: { ...postgres.config, database: 'restored' } }));
     const { code, stdout, stderr } = await sidecar('load-database', '--config', path('load.json'));
     expect(code, stderr).toBe(0);
-    expect(JSON.parse(stdout).rows).toMatchObject({ users: 2, sessions: 2, transactions: 3 });
+    expect(JSON.parse(stdout).rows).toMatchObject(release.backupRows);
   });
 
-  test.each(released('route'))('the released routes exist: %s', async (name, paths) => {
+  test.each(released(release, 'route'))('the released routes exist: %s', async (name, paths) => {
     const [port, method] = name.split(' ') as [keyof RunningDoor['ports'], string];
     const exists = async (route: string): Promise<boolean> => {
       if (port === 'probes') return (await fetch(`http://127.0.0.1:${gateway.ports.probes}${route}`)).status !== 404;
@@ -175,6 +286,6 @@ describe.skipIf(postgresBinaries() === undefined)("a gateway on the release's Po
   });
 
   test('the released metrics have their types and labels', () => {
-    expect(missing('gateway-metric', metricsOf(gateway.metrics.registry))).toEqual([]);
+    expect(missing(release, 'gateway-metric', metricsOf(gateway.metrics.registry))).toEqual([]);
   });
 });
