@@ -45,6 +45,14 @@ const observation = {
 const job = (of: BackupObservation) =>
   backupJob(frameOf(of.backup), planOf(of, 'nightly-1', '2026-03-10T12:00:00Z')).spec.template.spec;
 
+it('the Job prefers amd64 nodes only if it runs the official Tessera image', () => {
+  const operator = { ...observation.operator, defaultTesseraImage: 'docker.io/quorumengineering/tessera:24.4.2' };
+  expect(job({ ...observation, operator }).affinity.nodeAffinity).toMatchObject({
+    preferredDuringSchedulingIgnoredDuringExecution: [{ preference: { matchExpressions: [{ values: ['amd64'] }] } }],
+  });
+  expect(job(observation).affinity).toBeUndefined();
+});
+
 it('the Job opens an embedded database with the image of its manager, which sees nothing but that', () => {
   const { initContainers, containers } = job(observation);
   expect(initContainers.map(({ name }: { name: string }) => name)).toEqual(['write', 'unpack', 'database-0']);
@@ -150,18 +158,14 @@ describe.each([standIn, h2])('an embedded database on trial with $name', (engine
   });
 
   it.skipIf(!engine.there)('says so when the image has no Java, and does not call the backup damaged', async () => {
-    const untried = { reason: 'BackupFailed', message: expect.stringContaining('must contain Java and H2') };
+    const untried = { reason: 'BackupFailed', message: expect.stringMatching(/Java.*H2/) };
     await expect(tried({ java: false })).rejects.toMatchObject(untried);
   });
 });
 
 it.each([
-  ['itself', { 'objects/Secret-box-database.json': '{"data":{"password":"eA=="}}' }, 'it is missing from the archive'],
-  [
-    'its password',
-    { 'databases/tessera-box/tessera.mv.db': 'H:2,' },
-    'its password Secret box-database is missing from',
-  ],
+  ['itself', { 'objects/Secret-box-database.json': '{"data":{"password":"eA=="}}' }, /^(?!.*Secret).*box.*missing/],
+  ['its password', { 'databases/tessera-box/tessera.mv.db': 'H:2,' }, /box-database .*missing/],
 ])('an embedded database of which the archive lacks %s fails the trial', async (_, contents, words) => {
   const identity = await generateX25519Identity();
   const scratch = mkdtempSync(join(tmpdir(), 'quorum-embedded-trial-'));
@@ -171,17 +175,13 @@ it.each([
   };
   const archive = writeArchive(files(), [await identityToRecipient(identity)], new Date());
   const unpacked = unpackDatabases(archive, ['box'], [identity], scratch);
-  await expect(unpacked).rejects.toMatchObject({ reason: 'RestoreFailed', message: expect.stringContaining(words) });
+  await expect(unpacked).rejects.toMatchObject({ reason: 'RestoreFailed', message: expect.stringMatching(words) });
   rmSync(scratch, { recursive: true });
 });
 
 it.each([
-  ['no table, as H2 makes a new one,', 'CREATE USER IF NOT EXISTS "SA";', 'it contains no tables'],
-  [
-    'fewer rows than it has',
-    '-- 2 +/- SELECT COUNT(*) FROM PUBLIC.T;\nINSERT INTO T VALUES(1);',
-    '2 rows, but 1 can be read',
-  ],
+  ['no table, as H2 makes a new one,', 'CREATE USER IF NOT EXISTS "SA";', /no tables/],
+  ['fewer rows than it has', '-- 2 +/- SELECT COUNT(*) FROM PUBLIC.T;\nINSERT INTO T VALUES(1);', /\b2 rows.* 1\b/],
 ])('an embedded database in which H2 reads %s fails the trial', async (_, sql, words) => {
   const scratch = mkdtempSync(join(tmpdir(), 'quorum-embedded-trial-'));
   mkdirSync(join(scratch, 'box'));

@@ -41,3 +41,21 @@ it('nor on one of a server in this cluster whose labels are declared; of any oth
   expect(keptAway('Production', { postgres })).toHaveLength(1);
   expect(keptAway('Development', labelled)).toEqual([]);
 });
+
+const prefersAmd64 = [
+  { weight: 100, preference: { matchExpressions: [{ key: 'kubernetes.io/arch', operator: 'In', values: ['amd64'] }] } },
+];
+
+it.each([
+  ['docker.io/quorumengineering/tessera:24.4.2', prefersAmd64],
+  ['quorumengineering/tessera:hashicorp-24.4.2', prefersAmd64],
+  [`registry.example/quorumengineering/tessera@sha256:${'a'.repeat(64)}`, prefersAmd64],
+  ['registry.example/tessera:24.4.2', undefined],
+  ['quorumengineering/tessera-arm64:1', undefined],
+])('a Tessera pod with image %s keeps its jurisdictions and prefers %j', (image, preferred) => {
+  const observation = observe({ tessera: tesseraNode({ image }) });
+  const plan = podPlanOf(observation, planOf(observation), { name: 'config', files: [] }, 'f');
+  const { affinity } = tesseraStatefulSet(frameOf(observation), { ...plan, regions: ['eu'] }).spec.template.spec;
+  expect(affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution).toEqual(preferred);
+  expect(affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms).toHaveLength(1);
+});

@@ -56,10 +56,21 @@ export const REGION_LABEL = 'topology.kubernetes.io/region';
 function within(regions: readonly string[]): Record<string, unknown> {
   const expression = { key: REGION_LABEL, operator: 'In', values: [...regions].sort() };
   return {
-    nodeAffinity: {
-      requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions: [expression] }] },
-    },
+    requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions: [expression] }] },
   };
+}
+
+/** The official Tessera image and its vault variants, in any registry. They are published for amd64 only. */
+const OFFICIAL_TESSERA = /(^|\/)quorumengineering\/tessera([:@]|$)/;
+
+/**
+ * Node affinity for a pod with these images, if one of them exists only for amd64. It is a preference, because an arm64
+ * node may emulate amd64, as Docker Desktop does.
+ */
+export function architecturePreference(images: readonly string[]): Record<string, unknown> | undefined {
+  if (!images.some((image) => OFFICIAL_TESSERA.test(image))) return undefined;
+  const preference = { matchExpressions: [{ key: 'kubernetes.io/arch', operator: 'In', values: ['amd64'] }] };
+  return { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference }] };
 }
 
 export interface Placement {
@@ -71,18 +82,21 @@ export interface Placement {
   readonly regions: readonly string[];
   /** Pods of the database that keeps what the pod writes, where they are known. */
   readonly database?: DatabasePods | undefined;
+  /** The image of the pod's main container. */
+  readonly image?: string;
 }
 
 /** Where a pod may run, as the part `affinity` of its spec; nothing where anywhere will do. */
-export function podAffinity({ environment, consortium, role, regions, database }: Placement): {
+export function podAffinity({ environment, consortium, role, regions, database, image = '' }: Placement): {
   affinity?: Record<string, unknown>;
 } {
   const podAntiAffinity = {
     ...(environment === 'Production' ? apart(consortium, database) : {}),
     ...(role === 'Validator' ? acrossZones(consortium) : {}),
   };
+  const nodeAffinity = { ...(regions.length > 0 ? within(regions) : {}), ...architecturePreference([image]) };
   const affinity = {
-    ...(regions.length > 0 ? within(regions) : {}),
+    ...(Object.keys(nodeAffinity).length > 0 ? { nodeAffinity } : {}),
     ...(Object.keys(podAntiAffinity).length > 0 ? { podAntiAffinity } : {}),
   };
   return Object.keys(affinity).length > 0 ? { affinity } : {};

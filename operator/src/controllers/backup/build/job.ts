@@ -6,6 +6,7 @@ import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { backupPaths } from '../../../domain/backup/destination.ts';
 import { type BackupFrame, backupLabels, backupSelector } from '../../../domain/backup/frame.ts';
 import { JVM_OPTIONS, NO_OTHER_OPTIONS } from '../../../domain/tessera/jvm-options.ts';
+import { architecturePreference } from '../../../domain/workload/affinity.ts';
 import { gethScript } from '../../../domain/workload/geth-script.ts';
 import { hardenedCommand } from '../../../domain/workload/hardened-command.ts';
 import { stableJson } from '../../../domain/workload/hash.ts';
@@ -53,6 +54,7 @@ export function backupNetworkPolicy(frame: BackupFrame, plan: BackupPlan): KubeO
  */
 export function backupJob(frame: BackupFrame, plan: BackupPlan): KubeObject {
   const labels = backupLabels(frame);
+  const nodeAffinity = architecturePreference(plan.embedded.map(({ image }) => image));
   return manifest(head(frame, 'batch/v1', 'Job', plan.config.name), {
     spec: {
       backoffLimit: 0,
@@ -62,6 +64,7 @@ export function backupJob(frame: BackupFrame, plan: BackupPlan): KubeObject {
         spec: {
           ...podDefaults(uids.sidecar),
           ...(plan.serviceAccountName ? { serviceAccountName: plan.serviceAccountName } : {}),
+          ...(nodeAffinity ? { affinity: { nodeAffinity } } : {}),
           shareProcessNamespace: false,
           restartPolicy: 'Never',
           terminationGracePeriodSeconds: 5,

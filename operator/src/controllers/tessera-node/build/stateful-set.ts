@@ -43,7 +43,12 @@ export function tesseraStatefulSet(frame: TesseraFrame, plan: TesseraPodPlan): K
             ...podDefaults(uids.tessera),
             terminationGracePeriodSeconds: GRACE_SECONDS,
             ...(plan.aliases?.length ? { hostAliases: plan.aliases } : {}),
-            ...podAffinity({ ...frame, regions: plan.regions, database: plan.databasePods }),
+            ...podAffinity({
+              ...frame,
+              regions: plan.regions,
+              database: plan.databasePods,
+              image: plan.images.tessera,
+            }),
             initContainers: [
               ...driverContainer(frame, plan),
               keysContainer(frame, plan),
