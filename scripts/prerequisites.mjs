@@ -98,7 +98,7 @@ function missingWithoutDocker(given) {
 }
 
 const LOCAL_CLUSTER = ['kube-apiserver', 'kubelet', 'coredns', 'kube-network-policies'];
-const IN_CONDA_FORGE = ['kubectl', 'helm', 'kube-apiserver', 'kubelet'];
+const IN_CONDA_FORGE = ['kubectl', 'helm', 'kube-apiserver', 'kubelet', 'coredns'];
 
 /** The sources are those of `ensurePrograms` in common/test/programs/tools.ts: the cache, PATH, conda-forge and Go. */
 function missingTools(programs) {

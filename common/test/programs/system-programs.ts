@@ -1,4 +1,7 @@
 import { access, constants, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { cacheDirectory } from './cache.ts';
+import { withLock } from './lock.ts';
 import { findProgram, run } from './process.ts';
 import type { Log } from './tools.ts';
 
@@ -88,7 +91,16 @@ export async function canInstall(): Promise<boolean> {
 }
 
 /** Installs packages without letting their services start: an etcd or containerd of the machine's own is not wanted. */
-export async function installPackages(packages: string[], log: Log): Promise<void> {
+export function installPackages(packages: string[], log: Log): Promise<void> {
+  // Images and the cluster are prepared at the same time, and a second apt-get would fail on dpkg's lock.
+  return withLock(
+    join(cacheDirectory(), 'apt.lock'),
+    () => {},
+    () => aptInstall(packages, log),
+  );
+}
+
+async function aptInstall(packages: string[], log: Log): Promise<void> {
   log(`installing ${packages.join(' ')}`);
   const policy = '/usr/sbin/policy-rc.d';
   const ours = await writeFile(policy, '#!/bin/sh\nexit 101\n', { mode: 0o755, flag: 'wx' }).then(

@@ -1,19 +1,7 @@
 import { POLICY_QUEUE } from './policy-queue.ts';
 
-const COREDNS_PLUGINS = [
-  'bind',
-  'cache',
-  'errors',
-  'forward',
-  'health',
-  'hosts',
-  'kubernetes',
-  'loadbalance',
-  'log',
-  'metrics',
-  'ready',
-  'reload',
-];
+/** The plugins in the Corefile of tools/src/cluster/local/addons.ts. */
+const COREDNS_PLUGINS = ['cache', 'errors', 'health', 'kubernetes', 'ready'];
 
 /** The main package of a CoreDNS with only the plugins that a cluster needs. */
 export const COREDNS_MAIN = `package main
@@ -215,17 +203,42 @@ import (
 \t"context"
 \t"os"
 \t"os/signal"
+\t"reflect"
 \t"strings"
 \t"syscall"
 
-\t"k8s.io/client-go/informers"
+\t"k8s.io/apimachinery/pkg/runtime"
+\tcore "k8s.io/client-go/informers/core/v1"
+\t"k8s.io/client-go/informers/internalinterfaces"
+\tnetworking "k8s.io/client-go/informers/networking/v1"
 \t"k8s.io/client-go/kubernetes"
 \t"k8s.io/client-go/rest"
+\t"k8s.io/client-go/tools/cache"
 \t"sigs.k8s.io/kube-network-policies/pkg/networkpolicy"
 )
 
 // longer than the kernel's NFT_TABLE_MAXNAMELEN
 var refusedName = strings.Repeat("unused", 50)
+
+// client-go's own factory imports the informers of all API groups, which takes long to compile.
+type factory struct {
+\tclient    kubernetes.Interface
+\tinformers map[reflect.Type]cache.SharedIndexInformer
+}
+
+func (f factory) InformerFor(object runtime.Object, create internalinterfaces.NewInformerFunc) cache.SharedIndexInformer {
+\tkind := reflect.TypeOf(object)
+\tif f.informers[kind] == nil {
+\t\tf.informers[kind] = create(f.client, 0)
+\t}
+\treturn f.informers[kind]
+}
+
+func (f factory) Start(stop <-chan struct{}) {
+\tfor _, informer := range f.informers {
+\t\tgo informer.Run(stop)
+\t}
+}
 
 func fail(err error) {
 \tif err != nil {
@@ -240,17 +253,17 @@ func main() {
 \tfail(err)
 \tclient, err := kubernetes.NewForConfig(config)
 \tfail(err)
-\tfactory := informers.NewSharedInformerFactory(client, 0)
+\tshared := factory{client, map[reflect.Type]cache.SharedIndexInformer{}}
 \tcontroller, err := networkpolicy.NewController(
 \t\tclient,
-\t\tfactory.Networking().V1().NetworkPolicies(),
-\t\tfactory.Core().V1().Namespaces(),
-\t\tfactory.Core().V1().Pods(),
+\t\tnetworking.New(shared, "", nil).NetworkPolicies(),
+\t\tcore.New(shared, "", nil).Namespaces(),
+\t\tcore.New(shared, "", nil).Pods(),
 \t\tnil, nil, nil, nil,
 \t\tnetworkpolicy.Config{NodeName: os.Getenv("NODE"), QueueID: ${POLICY_QUEUE}, NFTableName: refusedName},
 \t)
 \tfail(err)
-\tfactory.Start(ctx.Done())
+\tshared.Start(ctx.Done())
 \tfail(controller.Run(ctx))
 }
 `;

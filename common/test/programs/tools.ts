@@ -33,6 +33,8 @@ export const VERSIONS = {
   kubernetes: 'v1.34.3',
   helm: 'v3.19.0',
   coredns: 'v1.13.1',
+  // The only version on conda-forge.
+  packagedCoredns: '1.8.4',
   networkPolicies: 'v0.8.0',
   kind: 'v0.33.0',
   certManager: 'v1.21.2',
@@ -127,6 +129,9 @@ const KUBERNETES_MINUTES: Partial<Record<Program, string>> = { 'kube-apiserver':
 /** For large programs whose speed does not matter: no inlining and no debug information. */
 const QUICK_BUILD = ['-gcflags=all=-l -dwarf=false'];
 
+/** For the local cluster's add-ons, which the demo waits for and which do little work: no optimization at all. */
+const UNOPTIMIZED_BUILD = ['-gcflags=all=-N -l -dwarf=false'];
+
 const RECIPES = {
   ...(Object.fromEntries(KUBERNETES_PROGRAMS.map((program) => [program, kubernetes(program)])) as Record<
     (typeof KUBERNETES_PROGRAMS)[number],
@@ -176,17 +181,20 @@ const RECIPES = {
     module: (build) => toolModule(build, `github.com/versity/versitygw/cmd/versitygw@${VERSIONS.versitygw}`),
   },
   coredns: {
-    directory: `coredns-${VERSIONS.coredns}`,
+    directory: `coredns-${VERSIONS.packagedCoredns}-or-${VERSIONS.coredns}`,
     duration: 'about 2 minutes',
     package: '.',
     ldflags: '',
+    flags: UNOPTIMIZED_BUILD,
     module: corednsModule,
+    packaged: { name: 'coredns', version: VERSIONS.packagedCoredns, programs: ['coredns'] },
   },
   'kube-network-policies': {
     directory: `network-policy-agent-${VERSIONS.networkPolicies}`,
     duration: 'about 3 minutes',
     package: '.',
     ldflags: '',
+    flags: UNOPTIMIZED_BUILD,
     module: networkPoliciesModule,
   },
   'cert-manager': {
@@ -262,19 +270,20 @@ export function hasGo(): Promise<boolean> {
  * processes that want the same program do it once: the second waits. A program appears under its final name only when it is complete.
  */
 export async function ensurePrograms<P extends Program>(programs: readonly P[], log: Log): Promise<Record<P, string>> {
-  const found = {} as Record<P, string>;
-  for (const program of programs) {
+  const ensure = async (program: P): Promise<[P, string]> => {
     const path = await findTool(program);
     if (path === undefined) await build(program, programPath(program), log);
-    found[program] = path ?? programPath(program);
-  }
-  return found;
+    return [program, path ?? programPath(program)];
+  };
+  return Object.fromEntries(await Promise.all(programs.map(ensure))) as Record<P, string>;
 }
 
 async function build(program: Program, path: string, log: Log): Promise<void> {
   const recipe: Recipe | PackageOnly = RECIPES[program];
   const directory = join(cacheDirectory(), 'build', recipe.directory);
-  const waiting = (pid: number) => log(`waiting for process ${pid}, which builds ${recipe.directory}`);
+  const waiting = (pid: number): void => {
+    if (pid !== process.pid) log(`waiting for process ${pid}, which builds ${recipe.directory}`);
+  };
   await withLock(`${directory}.lock`, waiting, async () => {
     if (await isExecutable(path)) return;
     if (recipe.packaged && (await install(recipe.packaged, dirname(path), log))) return;

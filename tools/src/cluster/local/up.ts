@@ -26,9 +26,9 @@ import { type ClusterCredentials, writeCredentials } from './pki.ts';
 import { Runner } from './runner.ts';
 import { type ClusterState, register, writeState } from './state.ts';
 
-/** Finds or makes every program that a local cluster needs; the first time this takes a quarter of an hour. */
+/** Finds or makes every program that a local cluster needs. The first time this takes minutes. */
 export async function clusterPrograms(log: Log) {
-  const system = await ensureSystemPrograms(
+  const system = ensureSystemPrograms(
     [
       'etcd',
       'containerd',
@@ -47,7 +47,7 @@ export async function clusterPrograms(log: Log) {
     ],
     log,
   );
-  const built = await ensurePrograms(
+  const built = ensurePrograms(
     [
       'kube-apiserver',
       'kube-controller-manager',
@@ -61,7 +61,8 @@ export async function clusterPrograms(log: Log) {
     ],
     log,
   );
-  return { ...system, ...built };
+  const [ofSystem, ofCache] = await Promise.all([system, built]);
+  return { ...ofSystem, ...ofCache };
 }
 
 type Programs = Awaited<ReturnType<typeof clusterPrograms>>;
