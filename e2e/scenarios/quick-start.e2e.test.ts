@@ -3,26 +3,39 @@ import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { clusterDirectory } from '@quorum-operator/common/test/programs/cache.ts';
+import { canProvide } from '@quorum-operator/common/test/programs/tools.ts';
 import { findCluster } from '@quorum-operator/tools/cluster/find.ts';
+import { kindObstacle } from '@quorum-operator/tools/cluster/kind.ts';
 import { localObstacle } from '@quorum-operator/tools/cluster/local/cluster.ts';
+import { askedProvider } from '@quorum-operator/tools/cluster/provider.ts';
 import { filesOf } from '@quorum-operator/tools/demo/commands.ts';
+import { installedImages } from '@quorum-operator/tools/demo/install.ts';
 import { demoDirectory } from '@quorum-operator/tools/demo/workstation.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { commandsUnder } from '../src/docs/page.ts';
 import { expectMined, expectPageSends, pageCommands, shell, USER_PATH, withProxy } from '../src/docs/quick-start.ts';
 
-const NAME = 'quick-start';
-const possible = process.env.QUORUM_NIGHTLY === '1' && localObstacle() === undefined;
+const isNightly = process.env.QUORUM_NIGHTLY === '1';
+const hasKind = isNightly && (await kindObstacle()) === undefined && (await canProvide('kind', 'kubectl', 'helm'));
+const hasLocal = isNightly && localObstacle() === undefined && askedProvider() !== 'kind';
+const options = { timeout: 600_000 };
 
-describe.skipIf(!possible)('the quick start (QUORUM_NIGHTLY=1, root on Linux)', { timeout: 600_000 }, () => {
+describe.skipIf(!hasLocal)('the quick start (QUORUM_NIGHTLY=1, root on Linux)', options, () => quickStart('local'));
+describe.skipIf(!hasKind)('the quick start on kind (QUORUM_NIGHTLY=1, Docker)', options, () => quickStart('kind'));
+
+function quickStart(provider: 'local' | 'kind'): void {
+  const NAME = `quick-start-${provider}`;
   const workstation = { directory: demoDirectory(NAME), kubeconfig: join(clusterDirectory(NAME), 'kubeconfig') };
   const files = filesOf(workstation.directory);
   let printed: string;
 
   /** The page's `npm run demo`, with another name. */
-  const demo = (heading: string) =>
+  const demo = (heading: string, env: NodeJS.ProcessEnv = {}) =>
     shell(pageCommands(heading).replace(/^npm run demo( --(?= ))?/, `npm run demo -- --name ${NAME}`), {
       ...process.env,
       PATH: USER_PATH,
+      QUORUM_E2E_PROVIDER: provider,
+      ...env,
     });
 
   beforeAll(async () => {
@@ -31,7 +44,8 @@ describe.skipIf(!possible)('the quick start (QUORUM_NIGHTLY=1, root on Linux)', 
   }, 3_600_000);
   afterAll(() => demo('Remove the demo'));
 
-  test('the demo shows a transfer, a private transaction and the checklist, and one progress line', () => {
+  test('the demo shows a transfer, a private transaction and the checklist, and one progress line', async () => {
+    expect((await findCluster(NAME))?.kind).toBe(provider);
     expect(printed).toContain('transfer of 12.5: mined');
     expect(printed).toContain("bravo reads alpha's balance: 1000.0");
     expect(printed).toMatch(/\d+ controls pass, \d+ fail/);
@@ -50,6 +64,31 @@ describe.skipIf(!possible)('the quick start (QUORUM_NIGHTLY=1, root on Linux)', 
     await withProxy(pageCommands('Start the proxy', workstation), (url) => expectPageSends(url, workstation));
   });
 
+  test("the demo's token runs examples of the manual that need further scopes", async () => {
+    const run = (...commands: string[]) =>
+      shell(
+        [`DEMO=${workstation.directory}`, pageCommands('Use the rest of the manual', workstation), ...commands].join(
+          '\n',
+        ),
+      );
+    const signer = '--signer alpha-signer -n demo-alpha --token-file token';
+    const output = await run(
+      commandsUnder('logging.md', 'Query the ledger'),
+      `kubectl quorum checklist demo -o html --to checklist.html --sign ${signer}`,
+      `kubectl quorum signer invite amir ${signer} --password-file password --code-file amir.code`,
+    );
+    expect(output.toLowerCase()).toContain(/account (0x\w{40})/.exec(printed)?.[1]?.toLowerCase());
+    for (const file of ['checklist.html', 'amir.code'])
+      expect(existsSync(join(workstation.directory, file))).toBe(true);
+  });
+
+  test('a second run without GOQUORUM_BIN keeps the images of GoQuorum, Tessera and Postgres', async () => {
+    const cluster = (await findCluster(NAME))!;
+    const before = await installedImages(cluster);
+    await demo('Run the demo', { GOQUORUM_BIN: '' });
+    expect(await installedImages(cluster)).toEqual(before);
+  });
+
   test('its commands show the network, and then remove it', async () => {
     const script = [
       `DEMO=${workstation.directory}`,
@@ -65,4 +104,4 @@ describe.skipIf(!possible)('the quick start (QUORUM_NIGHTLY=1, root on Linux)', 
     expect(await findCluster(NAME)).toBeUndefined();
     expect(existsSync(workstation.directory)).toBe(false);
   });
-});
+}

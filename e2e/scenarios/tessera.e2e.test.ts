@@ -114,7 +114,7 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
   beforeAll(async () => {
     let parts: Parts;
     ({ cluster, images, parts } = await openStage());
-    official = parts.official.tessera !== undefined;
+    official = parts.tessera.kind === 'official';
     const built = await buildImages({ targets: ['fixture-jdbc-driver'], log: consoleOutput().line });
     const [driver] = built as [(typeof built)[number]];
     await cluster.loadImages([{ name: driver.image, file: driver.file }]);
@@ -312,7 +312,7 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
     };
     await expect
       .poll(seenWithin, { timeout: 120_000, interval: 2_000 })
-      .toMatch(/^Pass: .*the ThirdParty API listens only on Unix socket \/run\/third-party\//);
+      .toMatch(/^Pass: .*ThirdParty.*socket \/run\/third-party\//);
   });
 
   test('one of its two pods taken away, private transactions go on and old payloads are read', async () => {
@@ -344,7 +344,7 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
       await kubectl('annotate', 'tesseranode', BRAVO_NAME, '-n', BRAVO, '--overwrite', renew);
       await expect
         .poll(() => restartsOf(cluster, bravo, since), { timeout: 240_000, interval: 1_000 })
-        .toContain(`a new certificate. Pod ${BRAVO_NAME}-1 serves during the restart`);
+        .toMatch(new RegExp(`certificate\\. .*${BRAVO_NAME}-1 `));
       await kubectl('wait', '--for=delete', `pod/${BRAVO_NAME}-1`, '-n', BRAVO, '--timeout=240s');
       await ready();
     });

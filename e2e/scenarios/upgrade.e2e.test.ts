@@ -8,6 +8,7 @@ import {
   applyManifests,
   type Images,
   imageOf,
+  imageOfPart,
   installOperator,
   namespace,
   OPERATOR_NAMESPACE,
@@ -102,8 +103,8 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
     const values = {
       operator: release.images[0]!.image,
       sidecar: release.images[1]!.image,
-      quorum: parts.official.quorum ?? imageOf(images, 'fixture-goquorum'),
-      tessera: parts.official.tessera ?? imageOf(images, 'fixture-tessera'),
+      quorum: imageOfPart(images, parts, 'quorum'),
+      tessera: imageOfPart(images, parts, 'tessera'),
       softhsm: imageOf(images, 'softhsm'),
       postgres: release.images[2]!.image,
     };
@@ -153,7 +154,8 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
 
   test('after helm upgrade every pod is replaced and every resource is Ready', async () => {
     expect(await podsOfRelease()).not.toEqual([]);
-    await installOperator(cluster, images, parts);
+    // The volumes were created by Debian's Postgres, which sorts text differently from the official image.
+    await installOperator(cluster, images, { ...parts, postgres: { kind: 'stand-in', cause: 'existing volumes' } });
     await expect.poll(podsOfRelease, { ...PATIENT, timeout: 1_500_000 }).toEqual([]);
     await waitReady(cluster, output, 600);
   }, 2_400_000);
@@ -199,6 +201,7 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
     const { code, stdout, stderr } = await quorum(undefined, 'audit', 'verify', file, '--public-key', before.auditKey);
     expect(code, stdout + stderr).toBe(0);
     const audited = new Set((await readFile(file, 'utf8')).match(/(?<="nonce":)\d+/g));
+    expect(mined).not.toEqual([]);
     expect(mined.filter(({ nonce }) => !audited.has(`${Number(nonce)}`))).toEqual([]);
   }, 420_000);
 });

@@ -1,7 +1,6 @@
-import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { findCluster } from '@quorum-operator/tools/cluster/find.ts';
-import { openCluster, possibleProvider } from '@quorum-operator/tools/cluster/provider.ts';
-import { installOperator, loadNetworkImages } from '@quorum-operator/tools/demo/install.ts';
+import { askedProvider, openCluster, possibleProvider } from '@quorum-operator/tools/cluster/provider.ts';
+import { buildNetworkImages, installOperator, loadNetworkImages } from '@quorum-operator/tools/demo/install.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { findParts, type Parts, partsNotice } from '@quorum-operator/tools/demo/parts.ts';
 import type { BuiltImage, ImageTarget } from '@quorum-operator/tools/images/build.ts';
@@ -28,7 +27,7 @@ const CLUSTER_NAME = process.env.QUORUM_E2E_CLUSTER ?? 'scenarios';
  */
 export default async function setup(project: TestProject): Promise<() => Promise<void>> {
   const output = consoleOutput();
-  const prefer = process.env.QUORUM_E2E_PROVIDER === 'kind' ? 'kind' : 'local';
+  const prefer = askedProvider() ?? 'local';
   const possible = await possibleProvider(prefer);
   if ('why' in possible) {
     output.line(`scenarios are skipped, since there can be no cluster: ${possible.why}`);
@@ -39,9 +38,15 @@ export default async function setup(project: TestProject): Promise<() => Promise
   for (const notice of partsNotice(parts)) output.line(notice);
   const keep = process.env.QUORUM_E2E_KEEP === '1';
   if (!keep) await (await findCluster(CLUSTER_NAME))?.down();
-  const cluster: Cluster = await openCluster({ name: CLUSTER_NAME, prefer, log: output.line });
+  // Scenarios start databases of their own from the Postgres fixture.
+  const building = buildNetworkImages(parts, output.line, { also: ['fixture-postgres'] });
+  const [cluster] = await Promise.all([
+    openCluster({ name: CLUSTER_NAME, prefer, log: output.line }),
+    // A failed build is thrown below, where the cluster is removed.
+    building.catch(() => undefined),
+  ]);
   try {
-    const images = await loadNetworkImages(cluster, parts, output);
+    const images = await loadNetworkImages(cluster, await building, parts, output.line);
     await installOperator(cluster, images, parts);
     output.line('the operator is installed and ready');
     project.provide('stage', {

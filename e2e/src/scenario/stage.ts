@@ -1,7 +1,7 @@
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { findCluster } from '@quorum-operator/tools/cluster/find.ts';
 import type { Images } from '@quorum-operator/tools/demo/install.ts';
-import type { Parts } from '@quorum-operator/tools/demo/parts.ts';
+import { isStandIn, type Parts } from '@quorum-operator/tools/demo/parts.ts';
 import { inject } from 'vitest';
 import type { Stage } from './setup.ts';
 
@@ -32,12 +32,12 @@ export function isLocal(): boolean {
 /** True when GoQuorum itself runs in the cluster, not the stand-in. */
 export function hasGoQuorum(): boolean {
   const parts = available()?.parts;
-  return (parts?.goquorumBinary ?? parts?.official.quorum) !== undefined;
+  return parts !== undefined && !isStandIn(parts.quorum);
 }
 
 /** True when Tessera itself runs in the cluster, not the stand-in. */
 export function hasTessera(): boolean {
-  return available()?.parts.official.tessera !== undefined;
+  return available()?.parts.tessera.kind === 'official';
 }
 
 /** The cluster and the images of this run. */

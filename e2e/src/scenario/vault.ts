@@ -6,10 +6,15 @@ import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { ensurePrograms, programPath } from '@quorum-operator/common/test/programs/tools.ts';
 import { trustStore } from '@quorum-operator/operator/domain/pki/trust-store.ts';
 import { applyManifests, namespace } from '@quorum-operator/tools/demo/install.ts';
-import { loadVaultVariant, type Parts } from '@quorum-operator/tools/demo/parts.ts';
+import type { Parts } from '@quorum-operator/tools/demo/parts.ts';
 import { buildImages } from '@quorum-operator/tools/images/build.ts';
+import { findEngine } from '@quorum-operator/tools/images/engine.ts';
+import { commandsOf, obtainImage, saveOfficial } from '@quorum-operator/tools/images/official.ts';
 import type { VaultSetup } from '../../fixtures/vault/run.ts';
 import { restrictedContainer, restrictedPod } from './restricted-pod.ts';
+
+/** The variant of Tessera that reads keys from HashiCorp Vault. */
+const VAULT_VARIANT = 'quorumengineering/tessera:hashicorp-24.4.2';
 
 /** A vault of somebody else's, with one organization's key of a transaction manager in it. */
 export const VAULT_NAMESPACE = 'payload-vault';
@@ -37,15 +42,19 @@ export type Vault = Awaited<ReturnType<typeof start>> & {
  */
 export async function startVault(
   cluster: Cluster,
-  parts: Pick<Parts, 'official'>,
+  parts: Pick<Parts, 'tessera'>,
   beside: string,
   log: (line: string) => void,
 ): Promise<Vault | undefined> {
-  const official = parts.official.tessera !== undefined;
-  const tessera = await loadVaultVariant(cluster, parts, log);
-  if (official && tessera === undefined) {
-    log('the variant of Tessera for vaults cannot be pulled, so nothing is shown of keys in one');
-    return undefined;
+  const official = parts.tessera.kind === 'official';
+  const tessera = official ? VAULT_VARIANT : undefined;
+  if (tessera !== undefined) {
+    const found = await obtainImage(tessera, await commandsOf(await findEngine()), log);
+    if (found.kind === 'unavailable') {
+      log(`keys in a vault are not tested: ${found.cause}`);
+      return undefined;
+    }
+    await cluster.loadImages(await saveOfficial([tessera]));
   }
   if (!official && !existsSync(programPath('vault')) && process.env.QUORUM_NIGHTLY !== '1') {
     log('no vault, so nothing is shown of keys in one: QUORUM_NIGHTLY=1 builds it');

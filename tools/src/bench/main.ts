@@ -3,6 +3,7 @@
  * Prints a line a figure and a summary; ends with 0 when all was measured, whatever the figures. docs/benchmarks.md
  * says what each figure means. `npm run bench -- signer operator.bringup` runs those whose names begin so.
  */
+import { provideGoQuorum } from '../goquorum/binary.ts';
 import { type Bench, selectBenches } from './bench.ts';
 import { awayBench, haltBench, rollOutBench } from './consensus/consensus.ts';
 import { type Figure, figureLine, summaryLines } from './figures.ts';
@@ -52,6 +53,7 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) {
 
 const started = performance.now();
 const log = (line: string) => console.log(`[${Math.round((performance.now() - started) / 1000)} s] ${line}`);
+await provideGoQuorum(log);
 const measured: Figure[] = [];
 const skipped: { name: string; why: string }[] = [];
 const failed: string[] = [];

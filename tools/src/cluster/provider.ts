@@ -10,6 +10,12 @@ type Obstacles = Readonly<Record<'kind' | 'local', () => Promise<string | undefi
 
 const obstaclesHere: Obstacles = { kind: kindObstacle, local: async () => localObstacle() };
 
+/** The provider that QUORUM_E2E_PROVIDER names. */
+export function askedProvider(): 'kind' | 'local' | undefined {
+  const asked = process.env.QUORUM_E2E_PROVIDER;
+  return asked === 'kind' || asked === 'local' ? asked : undefined;
+}
+
 /** With what a cluster can be made here: what is preferred, else the other one; or all that stands in the way. */
 export async function possibleProvider(
   prefer: 'kind' | 'local',

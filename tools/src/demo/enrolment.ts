@@ -15,6 +15,7 @@ const enrolled = new Set<string>();
  * Makes users of the organization's signer: the first one begins with the account token's PIN, and invites
  * the others. Passwords are in a Secret in the clients' namespace, in place of people's heads.
  * @param signer name of the HsmSigner; absent: the organization's of the example
+ * @param administrators the users who are invited as administrators
  * @returns each user's password
  */
 export async function enrolUsers(
@@ -24,6 +25,7 @@ export async function enrolUsers(
   node: string,
   users: readonly string[],
   signer = `${issuer.organization}-signer`,
+  administrators: readonly string[] = [],
 ): Promise<Map<string, string>> {
   const { organization } = issuer;
   const namespace = organizationNamespace(organization);
@@ -37,6 +39,7 @@ export async function enrolUsers(
       subject,
       token: await issuer.token(subject, subject === ADMINISTRATOR ? `${USER_SCOPE} ${ADMIN_SCOPE}` : USER_SCOPE),
       password: passwords.get(subject),
+      role: administrators.includes(subject) ? 'administrator' : undefined,
     })),
   );
   const job = {

@@ -2,43 +2,73 @@ import { join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { ensureSystemPrograms } from '@quorum-operator/common/test/programs/system-programs.ts';
+import type { Log } from '@quorum-operator/common/test/programs/tools.ts';
 import { type BuiltImage, buildImages, type ImageTarget } from '../images/build.ts';
 import { findEngine } from '../images/engine.ts';
+import { saveOfficial } from '../images/official.ts';
 import { pushImages } from '../images/push.ts';
-import type { Output } from './output.ts';
-import { type Parts, saveOfficial } from './parts.ts';
+import { PART_NAMES, type Part, type PartName, type Parts } from './parts.ts';
 
 export const REPOSITORY = repository;
 export const OPERATOR_NAMESPACE = 'quorum-system';
 export const EXAMPLE = join(REPOSITORY, 'examples', 'consortium.yaml');
 
+const RELEASE = 'quorum-operator';
 const chart = join(REPOSITORY, 'charts', 'quorum-operator');
 
 export type Images = ReadonlyMap<ImageTarget, BuiltImage>;
 
+const STAND_IN_TARGETS = {
+  quorum: 'fixture-quorum',
+  tessera: 'fixture-tessera',
+  postgres: 'fixture-postgres',
+} as const;
+
+/** The target of the Dockerfile that provides a part, unless the part brings its own image. */
+function targetOf(name: PartName, { kind }: Part): ImageTarget | undefined {
+  if (kind === 'binary') return 'fixture-goquorum';
+  return kind === 'stand-in' ? STAND_IN_TARGETS[name] : undefined;
+}
+
 /**
- * Builds the images that a network needs, or finds them in the cache, and gets them into the cluster: from files, or by way
- * of a registry that it pulls from.
+ * Builds the images that a network needs, or finds them in the cache.
+ * @param options.cluster an existing cluster, whose architecture may differ from the workstation's
+ * @param options.also further targets
  */
+export async function buildNetworkImages(
+  parts: Parts,
+  log: Log,
+  { cluster, also = [] }: { cluster?: Cluster; also?: readonly ImageTarget[] } = {},
+): Promise<BuiltImage[]> {
+  const ofParts = PART_NAMES.flatMap((name) => targetOf(name, parts[name]) ?? []);
+  const targets = new Set<ImageTarget>([
+    'operator',
+    'signer-sidecar',
+    'softhsm',
+    'fixture-client',
+    ...ofParts,
+    ...also,
+  ]);
+  // Without Docker, podman builds on base images made by mmdebstrap.
+  if ((await findEngine()).name !== 'docker') await ensureSystemPrograms(['mmdebstrap'], log);
+  const architecture = cluster?.kind === 'given' ? await architectureOf(cluster) : undefined;
+  const goquorumBinary = parts.quorum.kind === 'binary' ? parts.quorum.file : undefined;
+  return buildImages({ targets: [...targets], goquorumBinary, architecture, log });
+}
+
+/** Gets the built and the official images into the cluster: from files, or through a registry that the cluster pulls from. */
 export async function loadNetworkImages(
   cluster: Cluster,
+  built: readonly BuiltImage[],
   parts: Parts,
-  output: Output,
+  log: Log,
   registry?: string,
 ): Promise<Images> {
-  const targets: ImageTarget[] = ['operator', 'signer-sidecar', 'fixture-postgres', 'softhsm', 'fixture-client'];
-  if (parts.goquorumBinary !== undefined) targets.push('fixture-goquorum');
-  else if (parts.official.quorum === undefined) targets.push('fixture-quorum');
-  if (parts.official.tessera === undefined) targets.push('fixture-tessera');
-  // Without Docker, podman builds on base images made by mmdebstrap.
-  const engine = await findEngine().catch(() => undefined);
-  if (engine?.name !== 'docker') await ensureSystemPrograms(['podman', 'mmdebstrap'], output.line);
-  const architecture = cluster.kind === 'given' ? await architectureOf(cluster) : undefined;
-  const built = await buildImages({ targets, goquorumBinary: parts.goquorumBinary, architecture, log: output.line });
-  if (registry !== undefined) return byTarget(await pushImages(built, registry, output.line));
-  const files = [...built.map(({ image, file }) => ({ name: image, file })), ...(await saveOfficial(parts))];
+  if (registry !== undefined) return byTarget(await pushImages(built, registry, log));
+  const official = Object.values(parts).flatMap((part) => (part.kind === 'official' ? part.image : []));
+  const files = [...built.map(({ image, file }) => ({ name: image, file })), ...(await saveOfficial(official))];
   await cluster.loadImages(files);
-  output.line(`loaded ${files.length} images into the cluster`);
+  log(`loaded ${files.length} images into the cluster`);
   return byTarget(built);
 }
 
@@ -59,16 +89,27 @@ export function imageOf(images: Images, target: ImageTarget): string {
   return built.image;
 }
 
+export function imageOfPart(images: Images, parts: Parts, name: PartName): string {
+  const part = parts[name];
+  return 'image' in part ? part.image : imageOf(images, targetOf(name, part) as ImageTarget);
+}
+
+/** `images` of the installed chart; empty if the chart is not installed. */
+export async function installedImages(cluster: Cluster): Promise<Partial<Record<PartName, string>>> {
+  const args = ['get', 'values', RELEASE, '--namespace', OPERATOR_NAMESPACE, '--all', '--output=json'];
+  const { code, stdout, stderr } = await cluster.helm(args, { allowFailure: true });
+  if (code === 0) return (JSON.parse(stdout) as { images: Record<PartName, string> }).images;
+  if (stderr.includes('release: not found')) return {};
+  throw new Error(`cannot read the values of Helm release ${RELEASE}: ${stderr.trim()}`);
+}
+
 /** Installs or upgrades the chart and waits until the operator is ready. */
 export async function installOperator(cluster: Cluster, images: Images, parts: Parts): Promise<void> {
-  const quorum = parts.goquorumBinary === undefined ? 'fixture-quorum' : 'fixture-goquorum';
   const settings = {
     'images.operator': imageOf(images, 'operator'),
     'images.sidecar': imageOf(images, 'signer-sidecar'),
-    'images.quorum': parts.official.quorum ?? imageOf(images, quorum),
-    'images.tessera': parts.official.tessera ?? imageOf(images, 'fixture-tessera'),
     'images.softhsm': imageOf(images, 'softhsm'),
-    'images.postgres': imageOf(images, 'fixture-postgres'),
+    ...Object.fromEntries(PART_NAMES.map((name) => [`images.${name}`, imageOfPart(images, parts, name)])),
   };
   await installChart(
     cluster,
@@ -82,7 +123,7 @@ export async function installChart(cluster: Cluster, values: readonly string[]):
   await cluster.helm([
     'upgrade',
     '--install',
-    'quorum-operator',
+    RELEASE,
     chart,
     '--namespace',
     OPERATOR_NAMESPACE,

@@ -7,12 +7,12 @@ import { rm } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { findCluster } from '../cluster/find.ts';
-import { openCluster } from '../cluster/provider.ts';
+import { askedProvider, openCluster } from '../cluster/provider.ts';
 import { curlCommand, lookAround, proxyCommand, type Workstation } from './commands.ts';
-import { type Images, installOperator, loadNetworkImages } from './install.ts';
+import { buildNetworkImages, type Images, installedImages, installOperator, loadNetworkImages } from './install.ts';
 import { applyExample, waitReady } from './network.ts';
 import { consoleOutput, type Output } from './output.ts';
-import { findParts, partsNotice } from './parts.ts';
+import { findParts, keepInstalled, partsNotice, refuseStandIns } from './parts.ts';
 import { tryRefused } from './refusals.ts';
 import { checklistSummary, showContracts } from './tour.ts';
 import { sendTransactions } from './transact.ts';
@@ -24,6 +24,7 @@ const usage = `npm run demo [-- options]
   --context NAME       use this kubeconfig context instead of creating a cluster
   --kubeconfig FILE    use this kubeconfig
   --registry PREFIX    push the images to this registry; required for an existing cluster other than kind
+  --no-stand-ins       fail unless GoQuorum is real, and Tessera and Postgres are the official images
   --name NAME          name of the cluster to create (default: demo)
   --timeout SECONDS    how long to wait for the network to become Ready (default: 420)`;
 
@@ -33,6 +34,7 @@ const { values: options } = parseArgs({
     context: { type: 'string' },
     kubeconfig: { type: 'string' },
     registry: { type: 'string' },
+    'no-stand-ins': { type: 'boolean', default: false },
     name: { type: 'string', default: 'demo' },
     timeout: { type: 'string', default: '420' },
     help: { type: 'boolean', default: false },
@@ -104,15 +106,21 @@ async function up(): Promise<void> {
   if (!(Number(options.timeout) > 0))
     throw new Error(`--timeout ${options.timeout}: must be a positive number of seconds`);
   const directory = demoDirectory(options.name);
-  const parts = await findParts(output.line);
-  for (const notice of partsNotice(parts)) output.line(notice);
+  output.line('Expect up to 7 minutes on 2 cores, or 2 minutes once the programs and images are cached.');
+  const { name, context, kubeconfig, registry } = options;
+  const log = output.line;
+  const open = (): Promise<Cluster> => openCluster({ name, context, kubeconfig, prefer: askedProvider(), log });
+  const running = isGiven || (await findCluster(name)) ? await open() : undefined;
+  const found = await findParts(log);
+  const parts = running ? keepInstalled(found, await installedImages(running)) : found;
+  for (const notice of partsNotice(parts, found)) log(notice);
+  if (options['no-stand-ins']) refuseStandIns(parts);
 
-  output.step('1. A cluster');
-  const { name, context, kubeconfig } = options;
-  const cluster = await openCluster({ name, context, kubeconfig, log: output.line });
+  output.step('1. A cluster and the images');
+  const [cluster, built] = await Promise.all([running ?? open(), buildNetworkImages(parts, log, { cluster: running })]);
 
-  output.step('2. Images and the operator');
-  const images = await loadNetworkImages(cluster, parts, output, options.registry);
+  output.step('2. The operator');
+  const images = await loadNetworkImages(cluster, built, parts, log, registry);
   await installOperator(cluster, images, parts);
   output.line('the operator is installed with Helm and is ready');
 
@@ -124,10 +132,10 @@ async function up(): Promise<void> {
 
   output.step('5. Three users of alpha, one HSM account, two nodes');
   const alpha = issuers.get('alpha') as Issuer;
+  const workstation = await prepareWorkstation(cluster, images, alpha, directory, ['anton', 'agnes']);
   const account = await transact(cluster, images, alpha, output);
 
   output.step('6. A checked token transfer, through kubectl quorum proxy');
-  const workstation = await prepareWorkstation(cluster, images, alpha, directory);
   await showContracts(cluster, workstation, issuers, account, output);
 
   output.step('8. Unauthorized access attempts');
@@ -144,4 +152,10 @@ async function up(): Promise<void> {
 }
 
 if (options.help) console.log(usage);
-else await (options.down ? down() : up());
+else {
+  await (options.down ? down() : up()).catch((error: Error) => {
+    console.error(`demo: ${error.message}`);
+    // A build or a cluster start may still be running. The next run continues or repeats it.
+    process.exit(1);
+  });
+}

@@ -3,49 +3,133 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { CHART } from '../chart/helm.ts';
-import { findParts, type Puller, partsNotice } from './parts.ts';
+import { type EngineCommands, fullName, OFFICIAL } from '../images/official.ts';
+import { findParts, keepInstalled, type Parts, partsNotice, refuseStandIns } from './parts.ts';
 
-// The demo must try the images that the chart defaults to.
-const { images } = parse(readFileSync(join(CHART, 'values.yaml'), 'utf8'));
-const QUORUM: string = images.quorum.replace('docker.io/', '');
-const TESSERA: string = images.tessera.replace('docker.io/', '');
+const OFFLINE = 'dial tcp: lookup registry: no such host';
+const RATE_LIMIT = 'toomanyrequests: You have reached your pull rate limit';
 
-/** A machine with this engine, to which a registry gives images of these names. */
-function machine(engine: 'docker' | 'podman' | undefined, has: readonly string[]) {
-  const commands: string[] = [];
-  const puller: Puller = {
-    engine: async () => engine && { name: engine, architecture: async () => 'arm64' },
-    async run(command, args) {
-      commands.push([command, ...args].join(' '));
-      return { code: has.some((image) => args.at(-1) === `docker.io/${image}`) ? 0 : 1, stdout: '', stderr: '' };
-    },
-  };
-  return { puller, commands };
+/** A stand-in for a container engine. `published` and `local` map an image to its architectures. */
+function engine({ architecture = 'amd64', published = {}, local = {}, refusal = OFFLINE, emulates = false }) {
+  const registry: Record<string, string[]> = published;
+  const stored: Record<string, string> = { ...local };
+  const pulls: string[] = [];
+  const ok = (stdout = '') => ({ code: 0, stdout, stderr: '' });
+  const fail = (stderr: string) => ({ code: 1, stdout: '', stderr: `${stderr}\n` });
+  async function run(command: string, ...args: string[]) {
+    const image = Object.values(OFFICIAL).find((name) => fullName(name) === args.at(-1))!;
+    if (command === 'image') return stored[image] ? ok(`${stored[image]}\n`) : fail('No such image');
+    if (command === 'run') return emulates ? ok() : fail('exec format error');
+    pulls.push(image);
+    const wanted = /linux\/(\w+)/.exec(args.join(' '))![1]!;
+    if (!registry[image]) return fail(refusal);
+    if (!registry[image].includes(wanted)) return fail(`no matching manifest for linux/${wanted}`);
+    stored[image] = wanted;
+    return ok();
+  }
+  return { architecture, run, pulls };
 }
 
-const find = (puller: Puller, env = {}) => findParts(() => undefined, env, puller);
+const find = (given: EngineCommands, env = {}) => findParts(() => undefined, env, given);
+const published = {
+  [OFFICIAL.quorum]: ['amd64', 'arm64'],
+  [OFFICIAL.tessera]: ['amd64'],
+  [OFFICIAL.postgres]: ['amd64', 'arm64'],
+};
+const official: Parts = {
+  quorum: { kind: 'official', image: OFFICIAL.quorum },
+  tessera: { kind: 'official', image: OFFICIAL.tessera },
+  postgres: { kind: 'official', image: OFFICIAL.postgres },
+};
+const standIn = { kind: 'stand-in', cause: OFFLINE } as const;
+const standIns: Parts = { quorum: standIn, tessera: standIn, postgres: standIn };
 
 describe('official images', () => {
-  test.each(['docker', 'podman'] as const)('are pulled with %s where a registry answers', async (engine) => {
-    const { puller, commands } = machine(engine, [QUORUM, TESSERA]);
-    expect(await find(puller)).toEqual({ official: { quorum: QUORUM, tessera: TESSERA } });
-    expect(commands).toEqual(
-      [QUORUM, TESSERA].map((image) => `${engine} pull --quiet --platform=linux/arm64 docker.io/${image}`),
-    );
+  test('are the defaults of the chart', () => {
+    const { images } = parse(readFileSync(join(CHART, 'values.yaml'), 'utf8'));
+    expect(Object.values(OFFICIAL).map(fullName)).toEqual([images.quorum, images.tessera, images.postgres]);
   });
 
-  test('that no registry gives, or that nothing can pull, are stand-ins', async () => {
-    expect((await find(machine('podman', []).puller)).official).toEqual({});
-    const { puller, commands } = machine(undefined, [TESSERA]);
-    const parts = await find(puller);
-    expect([parts.official, commands]).toEqual([{}, []]);
-    expect(partsNotice(parts).join()).toContain('Tessera is a stand-in');
+  test('are used where a registry answers', async () => {
+    expect(await find(engine({ published }))).toEqual(official);
   });
 
-  test('of GoQuorum is not asked for where there is a binary', async () => {
-    const { puller, commands } = machine('docker', [QUORUM, TESSERA]);
-    const parts = await find(puller, { GOQUORUM_BIN: '/opt/geth' });
-    expect(parts).toEqual({ goquorumBinary: '/opt/geth', official: { tessera: TESSERA } });
-    expect(commands).toHaveLength(1);
+  test('are replaced by stand-ins when the pull fails, and its error is printed', async () => {
+    const parts = await find(engine({}));
+    const replaced = { kind: 'stand-in', cause: expect.stringContaining(OFFLINE) };
+    expect(parts).toEqual({ quorum: replaced, tessera: replaced, postgres: replaced });
+    expect(partsNotice(parts).filter((line) => line.includes(OFFLINE))).toHaveLength(3);
+  });
+
+  test.each([OFFLINE, RATE_LIMIT])('are taken from the engine when the pull fails with "%s"', async (refusal) => {
+    const parts = await find(engine({ local: { [OFFICIAL.quorum]: 'amd64' }, refusal }));
+    expect(parts.quorum).toEqual({ ...official.quorum, pullError: refusal });
+    expect(partsNotice(parts)[1]).toContain(refusal);
+  });
+
+  test('for amd64 only run under emulation on arm64', async () => {
+    const parts = await find(engine({ architecture: 'arm64', published, emulates: true }));
+    expect(parts).toEqual({ ...official, tessera: { ...official.tessera, emulated: 'amd64' } });
+    expect(partsNotice(parts).join()).toContain('amd64');
+  });
+
+  test('for amd64 only are replaced on arm64 without emulation, with the reason', async () => {
+    const { tessera } = await find(engine({ architecture: 'arm64', published }));
+    expect(tessera).toEqual({ kind: 'stand-in', cause: expect.stringMatching(/amd64.*arm64.*exec format error/) });
+  });
+
+  test('are pulled once on arm64 when the registry is unreachable', async () => {
+    const offline = engine({ architecture: 'arm64' });
+    await find(offline);
+    expect(offline.pulls).toEqual(Object.values(OFFICIAL));
+  });
+
+  test('do not include GoQuorum when GOQUORUM_BIN is set', async () => {
+    const online = engine({ published });
+    const parts = await find(online, { GOQUORUM_BIN: 'bin/geth', INIT_CWD: '/opt' });
+    expect(parts).toEqual({ ...official, quorum: { kind: 'binary', file: '/opt/bin/geth' } });
+    expect(online.pulls).not.toContain(OFFICIAL.quorum);
+  });
+});
+
+describe('a second run', () => {
+  const binary = { kind: 'binary', file: '/opt/geth' } as const;
+
+  test.each([
+    ['quorum', OFFICIAL.quorum, standIn],
+    ['quorum', OFFICIAL.quorum, binary],
+    ['quorum', 'quorum-operator.local/fixture-goquorum:1', standIn],
+    ['quorum', 'registry.example/demo/fixture-quorum:1', official.quorum],
+    ['quorum', 'quorum-operator.local/fixture-quorum:1', binary],
+    ['tessera', fullName(OFFICIAL.tessera), standIn],
+    ['tessera', 'quorum-operator.local/fixture-tessera:1', official.tessera],
+    ['postgres', 'quorum-operator.local/fixture-postgres:1', official.postgres],
+  ])('keeps %s at %s when it finds %o', (name, image, found) => {
+    const parts = keepInstalled({ ...standIns, [name]: found }, { [name]: image });
+    expect(parts).toEqual({ ...standIns, [name]: { kind: 'kept', image } });
+  });
+
+  test('upgrades a part of the same kind, and installs one that the chart lacks', () => {
+    const found = { ...standIns, quorum: binary };
+    const installed = { quorum: 'a/fixture-goquorum:1', tessera: 'a/fixture-tessera:1', postgres: '' };
+    expect(keepInstalled(found, installed)).toEqual(found);
+  });
+
+  test('prints the error of a failed pull beside the image that it keeps', () => {
+    const found = { ...official, quorum: standIn };
+    const [kept, cause] = partsNotice(keepInstalled(found, OFFICIAL), found);
+    expect([kept, cause]).toEqual([expect.stringContaining(OFFICIAL.quorum), expect.stringContaining(OFFLINE)]);
+  });
+});
+
+describe('--no-stand-ins', () => {
+  test('accepts real parts, also those of a running demo', () => {
+    expect(() => refuseStandIns(official)).not.toThrow();
+    expect(() => refuseStandIns(keepInstalled(standIns, OFFICIAL))).not.toThrow();
+  });
+
+  test('names each stand-in, also one of a running demo', () => {
+    const parts = keepInstalled({ ...official, tessera: standIn }, { quorum: 'a/fixture-quorum:1' });
+    expect(() => refuseStandIns(parts)).toThrow(/^--no-stand-ins: GoQuorum, Tessera /);
   });
 });

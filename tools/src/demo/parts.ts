@@ -1,126 +1,132 @@
-import { mkdir } from 'node:fs/promises';
-import { join } from 'node:path';
-import { clusterDirectory } from '@quorum-operator/common/test/programs/cache.ts';
-import type { Cluster, ImageFile } from '@quorum-operator/common/test/programs/cluster.ts';
-import { run } from '@quorum-operator/common/test/programs/process.ts';
+/** Chooses between the real program and its stand-in for GoQuorum, Tessera and Postgres. */
 import { ensureSystemPrograms } from '@quorum-operator/common/test/programs/system-programs.ts';
+import type { Log } from '@quorum-operator/common/test/programs/tools.ts';
 import { localObstacle } from '../cluster/local/cluster.ts';
-import { type Engine, findEngine } from '../images/engine.ts';
+import { goQuorumInPath, namedGoQuorum } from '../goquorum/binary.ts';
+import { findEngine } from '../images/engine.ts';
+import { unfitNative } from '../images/native.ts';
+import { type Availability, commandsOf, type EngineCommands, OFFICIAL, obtainImage } from '../images/official.ts';
 
-/** The chart's defaults, as Docker names them. */
-const OFFICIAL = { quorum: 'quorumengineering/quorum:24.4.1', tessera: 'quorumengineering/tessera:24.4.2' } as const;
+/** Also the key under `images` in the chart's values. */
+export type PartName = keyof typeof OFFICIAL;
 
-/** The variant of Tessera that reads keys out of HashiCorp's vault. */
-const OFFICIAL_FOR_VAULT = 'quorumengineering/tessera:hashicorp-24.4.2';
+export const PART_NAMES = Object.keys(OFFICIAL) as PartName[];
 
-/** Which parts are real in a run, decided by what is at hand. */
-export interface Parts {
-  /** A real GoQuorum binary, from GOQUORUM_BIN. */
-  readonly goquorumBinary?: string;
-  /** Official images that could be pulled; what is absent here is a stand-in. */
-  readonly official: { readonly quorum?: string; readonly tessera?: string };
-}
+export type Part =
+  | { readonly kind: 'official'; readonly image: string; readonly pullError?: string; readonly emulated?: string }
+  | { readonly kind: 'binary'; readonly file: string }
+  | { readonly kind: 'stand-in'; readonly cause: string }
+  /** The image that a running demo has. It is neither built nor loaded. */
+  | { readonly kind: 'kept'; readonly image: string };
 
-type Log = (line: string) => void;
+export type Parts = Readonly<Record<PartName, Part>>;
 
-type PullingEngine = Pick<Engine, 'name' | 'architecture'>;
+const TITLES: Record<PartName, string> = { quorum: 'GoQuorum', tessera: 'Tessera', postgres: 'Postgres' };
 
-/** What images are pulled with. */
-export interface Puller {
-  engine(log: Log): Promise<PullingEngine | undefined>;
-  readonly run: typeof run;
-}
+const STAND_INS: Record<PartName, string> = {
+  quorum: 'All nodes share one EVM, without QBFT. For real GoQuorum, put its geth in PATH or set GOQUORUM_BIN.',
+  tessera: 'The configuration check, TLS and REST are real, but no Tessera code runs.',
+  postgres: "It is Debian's PostgreSQL 15 in place of the official image.",
+};
 
-const ofThisMachine: Puller = { engine: findPullingEngine, run };
-
-async function findPullingEngine(log: Log): Promise<Engine | undefined> {
-  const found = await findEngine().catch(() => undefined);
-  if (found !== undefined || localObstacle() !== undefined) return found;
-  // A local cluster needs podman as well, and would install it too late for this.
-  const installed = ensureSystemPrograms(['podman'], log);
-  return installed.then(() => findEngine()).catch(() => undefined);
-}
-
-/** Looks for real parts: the binary that GOQUORUM_BIN names, else official images wherever a registry gives them. */
-export async function findParts(
-  log: Log,
-  env: NodeJS.ProcessEnv = process.env,
-  puller: Puller = ofThisMachine,
-): Promise<Parts> {
-  const goquorumBinary = env.GOQUORUM_BIN || undefined;
-  const engine = await puller.engine(log);
-  if (engine === undefined) return { goquorumBinary, official: {} };
-  const get = (image: string) => pull(image, engine, puller.run, log);
-  const [quorum, tessera] = await Promise.all([
-    goquorumBinary === undefined ? get(OFFICIAL.quorum) : undefined,
-    get(OFFICIAL.tessera),
-  ]);
-  return { goquorumBinary, official: { quorum, tessera } };
-}
-
-/** The variant's image in the cluster; undefined where the official images cannot be pulled. */
-export async function loadVaultVariant(
-  cluster: Pick<Cluster, 'loadImages'>,
-  { official }: Pick<Parts, 'official'>,
-  log: Log,
-): Promise<string | undefined> {
-  if (official.tessera === undefined) return undefined;
-  const tessera = await pull(OFFICIAL_FOR_VAULT, await findEngine(), run, log);
-  if (tessera !== undefined) await cluster.loadImages(await saveOfficial({ official: { tessera } }));
-  return tessera;
-}
-
-/** With the registry's name, or podman would ask whom it is to be had from. */
-const fullName = (image: string) => `docker.io/${image}`;
-
-async function pull(image: string, engine: PullingEngine, execute: typeof run, log: Log): Promise<string | undefined> {
-  log(`pulling ${image}`);
-  const options = { timeoutMs: 600_000, allowFailure: true };
-  // Also where the time is over: there is a stand-in.
-  // With the platform, so that an image for another architecture is not taken.
-  const args = ['pull', '--quiet', `--platform=linux/${await engine.architecture()}`, fullName(image)];
-  const { code } = await execute(engine.name, args, options).catch(() => ({ code: 1 }));
-  return code === 0 ? image : undefined;
-}
-
-/** What is real and what is not, one line a part. */
-export function partsNotice({ goquorumBinary, official }: Parts): string[] {
-  const quorum = goquorumBinary ?? official.quorum;
-  return [
-    quorum === undefined
-      ? 'GoQuorum is a stand-in: all nodes share one EVM, without QBFT. For real GoQuorum, set GOQUORUM_BIN to a geth binary.'
-      : `GoQuorum is real: ${quorum}.`,
-    official.tessera === undefined
-      ? 'Tessera is a stand-in, because its image cannot be pulled. The configuration check, TLS and REST are real, but no Tessera code runs.'
-      : `Tessera is real: ${official.tessera}.`,
-  ];
-}
-
-/** Official images as archives that a cluster can load. */
-export async function saveOfficial({ official }: Parts): Promise<ImageFile[]> {
-  const images = Object.values(official).filter((image) => image !== undefined);
-  if (images.length === 0) return [];
-  const folder = join(clusterDirectory('official-images'));
-  await mkdir(folder, { recursive: true });
-  const engine = await findEngine();
-  return Promise.all(
-    images.map(async (name) => {
-      const file = join(folder, `${name.replaceAll(/[/:]/g, '-')}.tar`);
-      await (engine.name === 'docker' ? saveByDocker(name, file) : engine.save(fullName(name), file));
-      return { name, file };
-    }),
-  );
+/** The host's container engine. A host that can run a local cluster gets podman, which that cluster needs anyway. */
+async function hostEngine(log: Log): Promise<EngineCommands> {
+  const engine = await findEngine().catch(async (error: unknown) => {
+    if (localObstacle() !== undefined) throw error;
+    await ensureSystemPrograms(['podman', 'mmdebstrap'], log);
+    return findEngine();
+  });
+  return commandsOf(engine);
 }
 
 /**
- * Of an image for several platforms Docker may keep one and still save the index of all, which kind cannot load. So only this one
- * is asked for, where Docker knows the option.
+ * Takes the official images where the engine can pull them or has them. For GoQuorum, GOQUORUM_BIN comes first, and then a `geth` in
+ * PATH that can run in a container.
  */
-async function saveByDocker(name: string, file: string): Promise<void> {
-  const options = { timeoutMs: 600_000 };
-  const inspect = ['image', 'inspect', '--format', '{{.Os}}/{{.Architecture}}', name];
-  const platform = (await run('docker', inspect)).stdout.trim();
-  const one = ['save', '--platform', platform, '--output', file, name];
-  const { code } = await run('docker', one, { ...options, allowFailure: true });
-  if (code !== 0) await run('docker', ['save', '--output', file, name], options);
+export async function findParts(
+  log: Log,
+  env: NodeJS.ProcessEnv = process.env,
+  given?: EngineCommands,
+): Promise<Parts> {
+  const engine = given ?? (await hostEngine(log));
+  const fromImage = async (name: PartName): Promise<Part> =>
+    partOf(OFFICIAL[name], await obtainImage(OFFICIAL[name], engine, log));
+  const file = namedGoQuorum(env) ?? (await fittingGoQuorum(env, engine.architecture, log));
+  const [quorum, tessera, postgres] = await Promise.all([
+    file === undefined ? fromImage('quorum') : ({ kind: 'binary', file } as const),
+    fromImage('tessera'),
+    fromImage('postgres'),
+  ]);
+  return { quorum, tessera, postgres };
+}
+
+function partOf(image: string, found: Availability): Part {
+  return found.kind === 'available' ? { ...found, kind: 'official', image } : { kind: 'stand-in', cause: found.cause };
+}
+
+async function fittingGoQuorum(env: NodeJS.ProcessEnv, architecture: string, log: Log): Promise<string | undefined> {
+  const file = await goQuorumInPath(env);
+  const problem = file && (await unfitNative(file, architecture));
+  if (!problem) return file;
+  log(`${file} cannot run in a container: ${problem}`);
+  return undefined;
+}
+
+function kindOfImage(image: string): Exclude<Part['kind'], 'kept'> {
+  if (/\/fixture-goquorum:/.test(image)) return 'binary';
+  return /\/fixture-(quorum|tessera|postgres):/.test(image) ? 'stand-in' : 'official';
+}
+
+/**
+ * Keeps each installed image whose kind differs from the one found now. A real program and its stand-in cannot read each other's
+ * volumes, and the two Postgres images sort text differently.
+ * @param installed `images` of the installed chart
+ */
+export function keepInstalled(found: Parts, installed: Partial<Record<PartName, string>>): Parts {
+  const choose = (name: PartName): Part => {
+    const image = installed[name];
+    return image && kindOfImage(image) !== found[name].kind ? { kind: 'kept', image } : found[name];
+  };
+  return { quorum: choose('quorum'), tessera: choose('tessera'), postgres: choose('postgres') };
+}
+
+export function isStandIn(part: Part): boolean {
+  return (part.kind === 'kept' ? kindOfImage(part.image) : part.kind) === 'stand-in';
+}
+
+function noticeOf(name: PartName, part: Part): string[] {
+  const title = TITLES[name];
+  switch (part.kind) {
+    case 'binary':
+      return [`${title} is real: ${part.file}.`];
+    case 'stand-in':
+      return [`${title} is a stand-in. ${STAND_INS[name]}`];
+    case 'kept':
+      return [
+        `${title} stays ${isStandIn(part) ? 'a stand-in' : 'real'}, as in the running demo: ${part.image}. To change it, remove the demo with --down.`,
+      ];
+    case 'official':
+      return [
+        `${title} is real: ${part.image}.`,
+        ...(part.emulated
+          ? [`  The image is built for ${part.emulated}. It runs under emulation, which is slower.`]
+          : []),
+        ...(part.pullError ? [`  Using the local image, because the pull failed: ${part.pullError}`] : []),
+      ];
+  }
+}
+
+/** Lines that say what is real, what is a stand-in, and why. @param found the parts before `keepInstalled` */
+export function partsNotice(parts: Parts, found: Parts = parts): string[] {
+  return PART_NAMES.flatMap((name) => {
+    const wanted = found[name];
+    return [...noticeOf(name, parts[name]), ...(wanted.kind === 'stand-in' ? [`  ${wanted.cause}`] : [])];
+  });
+}
+
+/** @throws if a part is a stand-in */
+export function refuseStandIns(parts: Parts): void {
+  const titles = PART_NAMES.filter((name) => isStandIn(parts[name])).map((name) => TITLES[name]);
+  if (titles.length === 0) return;
+  throw new Error(`--no-stand-ins: ${titles.join(', ')} would be a stand-in. Fix the cause above, or omit the flag.`);
 }

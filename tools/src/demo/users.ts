@@ -46,8 +46,11 @@ export const USER_SCOPE = 'rpc://eth_* rpc://net_version';
 /** What an administrator of the signer has besides. */
 export const ADMIN_SCOPE = 'signer:admin';
 
-/** Also what Ethereum tools and consoles ask when they connect. */
-export const TOOL_SCOPE = 'rpc://eth_* rpc://net_* rpc://web3_* rpc://rpc_modules';
+/** Scopes of `demo-token`: enough for every example of the manual. No wildcard covers message signing or tracing. */
+export const MANUAL_SCOPE = [
+  'rpc://*_* rpc://eth_sign rpc://personal_sign rpc://eth_signTypedData_v4 rpc://debug_traceTransaction',
+  `${ADMIN_SCOPE} ledger:read ledger:admin reports:sign`,
+].join(' ');
 
 /** What token-main.ts needs to issue tokens for one user. */
 export interface Login {

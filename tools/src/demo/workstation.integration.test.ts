@@ -1,9 +1,11 @@
-import { existsSync } from 'node:fs';
+import { existsSync, globSync, readFileSync } from 'node:fs';
 import { mkdir, mkdtemp, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
-import { createLocalJWKSet, jwtVerify } from 'jose';
+import { repository } from '@quorum-operator/common/test/programs/repository.ts';
+import { scopesOf } from '@quorum-operator/signer-sidecar/base/scopes.ts';
+import { createLocalJWKSet, decodeJwt, jwtVerify } from 'jose';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { filesOf, proxyCommand } from './commands.ts';
 import { createLoginKey, issuerOf } from './users.ts';
@@ -43,6 +45,21 @@ test('the plugin and the token command need no Node.js in PATH', async () => {
   const { jwks, issuer, audience } = await issuerOf('demo', 'alpha', login.key);
   const { payload } = await jwtVerify(token as string, createLocalJWKSet(jwks), { issuer, audience });
   expect(payload.sub).toBe('alice');
+});
+
+test('the demo token has every scope that the manual names', async () => {
+  const pages = globSync('docs/**/*.md', { cwd: repository }).map((page) =>
+    readFileSync(join(repository, page), 'utf8'),
+  );
+  const named = (pattern: RegExp) => [...new Set(pages.flatMap((page) => page.match(pattern) ?? []))];
+  const methods = named(/(?<=rpc:\/\/)[a-z]\w*_[a-z]\w+/g).filter((name) => name !== 'module_method');
+  const others = named(/\b(signer|ledger|reports|audit):[a-z]+\b/g);
+  expect(methods).toContain('debug_traceTransaction');
+  expect(others).toContain('ledger:read');
+  const scopes = scopesOf(decodeJwt((await shell('demo-token')).trim()));
+  expect([...methods.filter((name) => !scopes.allows(name)), ...others.filter((name) => !scopes.has(name))]).toEqual(
+    [],
+  );
 });
 
 test('--down removes the credentials when the cluster is gone already', async () => {

@@ -17,15 +17,19 @@ export function demoDirectory(name: string): string {
   return resolve(cacheDirectory(), 'demos', basename(clusterDirectory(name)));
 }
 
-/** Enrols the user if needed, and writes her credentials and the programs into `directory`. */
+/**
+ * Enrols the user as an administrator if needed, and writes the user's credentials and the programs into `directory`.
+ * @param others users to enrol in the same Job
+ */
 export async function prepareWorkstation(
   cluster: Cluster,
   images: Images,
   alpha: Issuer,
   directory: string,
+  others: readonly string[] = [],
 ): Promise<Workstation> {
   const { organization } = alpha;
-  const passwords = await enrolUsers(cluster, images, alpha, 'alpha-member', [USER]);
+  const passwords = await enrolUsers(cluster, images, alpha, 'alpha-member', [USER, ...others], undefined, [USER]);
   const login = { consortium: CONSORTIUM, organization, user: USER, key: await loginKey(cluster, organization) };
   const { kubectl } = await ensurePrograms(['kubectl'], () => undefined);
   await writeWorkstation(directory, { login, password: passwords.get(USER) as string, kubectl });
