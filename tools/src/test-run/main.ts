@@ -1,104 +1,120 @@
-/** `npm test [-- part… [file…]]`; see docs/testing.md. The last line is `N passed, N failed, N skipped`. */
-import { globSync } from 'node:fs';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+/** `npm test`, `npm run test:full` and `npm run test:release`; see docs/testing.md. The last line is `N passed, N failed, N skipped`. */
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
-import { REPOSITORY } from '../demo/install.ts';
+import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { consoleOutput } from '../demo/output.ts';
-import { execute, runChecks } from './check.ts';
+import { runChecks } from './check.ts';
+import { type FileResult, journalOfCommit, readResults } from './journal.ts';
+import { type Options, parseOptions, USAGE } from './options.ts';
+import { type Plan, planOf } from './plan.ts';
 import { absenceNotice, buildPrograms, findAbsentNeeds } from './prerequisites.ts';
-import { PROJECTS, type Project, WORKERS } from './projects.ts';
-import { blockerOf } from './skips.ts';
+import type { Project } from './projects.ts';
+import type { Need } from './skips.ts';
+import { counts, skipLines, slowestLines } from './summary.ts';
 import { sum, type Tally, tallyOf } from './tally.ts';
-
-type Part = 'check' | Project;
-const PARTS = ['check', ...Object.keys(PROJECTS)];
+import { filesOf } from './tiers.ts';
+import { runFiles } from './vitest.ts';
 
 const output = consoleOutput();
-const isFile = (argument: string): boolean => argument.endsWith('.test.ts');
-const files = process.argv.slice(2).filter(isFile);
-const wanted = process.argv.slice(2).filter((argument) => !isFile(argument));
-const unknown = wanted.filter((name) => !PARTS.includes(name));
-if (unknown.length > 0 || (wanted.length === 0 && files.length > 0)) {
-  const wrong = unknown.length > 0 ? `unknown part: ${unknown.join(', ')}` : 'specify a part before the file';
-  console.error(`${wrong}. Valid parts: ${PARTS.join(', ')}`);
-  process.exit(2);
-}
-const selected = (wanted.length === 0 ? PARTS : wanted) as Part[];
-const projects = selected.filter((part) => part !== 'check');
-const named = files.length > 0;
-
-if (projects.length > 0) output.step('prerequisites');
-const absent = projects.length > 0 ? await findAbsentNeeds({ projects, named }, output.line) : [];
-for (const need of absent) output.line(absenceNotice(need));
-
-/** The selected files of a project: those that can run, and those that an absent need blocks. */
-function plan(project: Project): { runnable: string[]; skipped: Tally['skipped'] } {
-  const { include, exclude } = PROJECTS[project];
-  const chosen = globSync(include, { cwd: REPOSITORY, exclude })
-    .filter((file) => !named || files.some((name) => file.includes(relative(REPOSITORY, name))))
-    .sort()
-    .map((file) => ({ file, need: blockerOf(project, file, absent) }));
-  return {
-    runnable: chosen.filter(({ need }) => need === undefined).map(({ file }) => file),
-    skipped: chosen.flatMap(({ file, need }) => (need ? { name: file, reason: `missing ${need.name}` } : [])),
-  };
-}
-
-async function vitest(project: Project, runnable: readonly string[]): Promise<Tally> {
-  if (runnable.length === 0) return sum([]);
-  const folder = await mkdtemp(join(tmpdir(), 'quorum-operator-test-'));
-  const file = join(folder, 'report.json');
-  const workers = `--maxWorkers=${Math.min(WORKERS[project], runnable.length)}`;
-  const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${file}`];
-  const env: Record<string, string> = named ? { QUORUM_SCENARIOS_NAMED: '1' } : {};
-  const code = await execute('vitest', ['run', ...runnable, '--project', project, workers, ...reporters], env);
-  const report = await readFile(file, 'utf8').catch(() => undefined);
-  await rm(folder, { recursive: true, force: true });
-  if (report === undefined)
-    return sum([{ failed: [`${project}: vitest exited with code ${code} and wrote no report`] }]);
-  const tally = tallyOf(JSON.parse(report), absent, REPOSITORY);
-  // An error outside of any test (a global set-up, an unhandled rejection) shows in the exit code alone.
-  if (code !== 0 && tally.failed.length === 0) tally.failed.push(`${project}: an error outside of any test, see above`);
-  return tally;
-}
-
-async function runPart(part: Part): Promise<Tally> {
-  if (part === 'check') {
-    const results = await runChecks(output.line);
-    return sum(results.map(({ name, passed }) => (passed ? { passed: 1 } : { failed: [name] })));
-  }
-  const { runnable, skipped } = plan(part);
-  return sum([{ skipped }, await vitest(part, runnable)]);
-}
-
-function counts({ passed, failed, skipped }: Tally): string {
-  return `${passed} passed, ${failed.length} failed, ${skipped.length} skipped`;
-}
 
 function section(title: string, lines: readonly string[]): void {
   if (lines.length > 0) output.step(title);
   for (const line of lines) output.line(line);
 }
 
-await buildPrograms({ projects: projects.filter((project) => plan(project).runnable.length > 0), named }, output.line);
-const tallies: Tally[] = [];
-const summaries: string[] = [];
-for (const part of selected) {
-  output.step(part);
-  const begun = output.elapsedSeconds();
-  const tally = await runPart(part);
-  const summary = `${part}: ${counts(tally)} in ${Math.round(output.elapsedSeconds() - begun)} s`;
-  output.line(summary);
-  tallies.push(tally);
-  summaries.push(summary);
+/** The files of each selected project that has any. @throws if a named file is in none of the projects */
+function selectFiles({ tier, parts, files }: Options): Map<Project, string[]> {
+  const matches = (file: string, name: string): boolean => file.includes(relative(repository, name));
+  const isSelected = (file: string): boolean => files.length === 0 || files.some((name) => matches(file, name));
+  const projects = parts.filter((part) => part !== 'check');
+  const selected = projects.map((project) => [project, filesOf(project, tier).filter(isSelected)] as const);
+  const unknown = files.filter((name) => !selected.some(([, found]) => found.some((file) => matches(file, name))));
+  if (unknown.length > 0) throw new Error(`not a test file of ${parts.join(', ')}: ${unknown.join(', ')}`);
+  return new Map(selected.filter(([, found]) => found.length > 0));
 }
-const total = sum(tallies);
-for (const reason of new Set(total.skipped.map((skip) => skip.reason))) {
-  const names = total.skipped.filter((skip) => skip.reason === reason).map(({ name }) => name);
-  section(`${names.length} skipped: ${reason}`, names);
+
+/** The release tier keeps its journal for the next run on the same commit. Other journals are removed at exit. */
+async function openJournal({ tier, restart }: Options): Promise<string> {
+  const kept = tier === 'release' ? await journalOfCommit(repository) : undefined;
+  if (kept !== undefined && restart) rmSync(kept, { force: true });
+  if (kept !== undefined) return kept;
+  if (tier === 'release') output.line('This run cannot be resumed: the files differ from the commit.');
+  const folder = mkdtempSync(join(tmpdir(), 'quorum-operator-test-'));
+  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+  return join(folder, 'journal.ndjson');
 }
-section('parts', summaries);
-section('failed', total.failed);
-console.log(`\n${counts(total)}`);
-if (total.failed.length > 0 || total.passed === 0) process.exitCode = 1;
+
+function planAll(files: Map<Project, string[]>, absent: readonly Need[], journal: string): Map<Project, Plan> {
+  const earlier = readResults(journal);
+  return new Map([...files].map(([project, names]) => [project, planOf(project, names, absent, earlier)]));
+}
+
+function printLeft(plans: Map<Project, Plan>, names: boolean): void {
+  const lines = [...plans].flatMap(([project, { left, kept }]) => [
+    `${project}: ${left.length} files left, ${kept.length} passed`,
+    ...(names ? left.map((file) => `  ${file}`) : []),
+  ]);
+  section('left on this commit', lines);
+}
+
+async function checks(): Promise<Tally> {
+  return sum((await runChecks(output.line)).map(({ name, passed }) => (passed ? { passed: 1 } : { failed: [name] })));
+}
+
+/** @returns whether the run passed */
+async function main(options: Options): Promise<boolean> {
+  const { tier } = options;
+  if (tier === 'release') process.env.QUORUM_NIGHTLY = '1';
+  const files = selectFiles(options);
+  const named = options.files.length > 0;
+  if (files.size > 0) output.step('prerequisites');
+  const absent = files.size > 0 ? await findAbsentNeeds({ projects: [...files.keys()], named }, tier, output.line) : [];
+  for (const need of absent) output.line(absenceNotice(need));
+  const journal = await openJournal(options);
+  const plans = planAll(files, absent, journal);
+  if (tier === 'release') printLeft(plans, options.status);
+  if (options.status) return [...plans.values()].every(({ left }) => left.length === 0);
+  const projects = [...plans].flatMap(([project, { left }]) => (left.length > 0 ? project : []));
+  await buildPrograms({ projects, named }, tier, output.line);
+
+  const results: FileResult[] = [];
+  async function tests(project: Project): Promise<Tally> {
+    const { left, kept, skipped } = plans.get(project) as Plan;
+    const all = [...kept, ...(await runFiles(project, left, journal, named))];
+    results.push(...all);
+    return sum([{ skipped }, ...all.map((result) => tallyOf(result, absent))]);
+  }
+  const tallies: Tally[] = [];
+  const summaries: string[] = [];
+  for (const part of options.parts.filter((part) => part === 'check' || plans.has(part))) {
+    output.step(part);
+    const begun = output.elapsedSeconds();
+    const tally = await (part === 'check' ? checks() : tests(part));
+    const summary = `${part}: ${counts(tally)} in ${Math.round(output.elapsedSeconds() - begun)} s`;
+    output.line(summary);
+    tallies.push(tally);
+    summaries.push(summary);
+  }
+
+  const total = sum(tallies);
+  section('slowest files', slowestLines(results));
+  section(`skipped, by cause${options.skips ? '' : ' (--skips prints the names)'}`, skipLines(total, options.skips));
+  section('parts', summaries);
+  section('failed', total.failed);
+  if (tier === 'release') printLeft(planAll(files, absent, journal), true);
+  if (tier === 'quick')
+    output.step('`npm run test:full` adds the other integration and API tests, and the cluster scenarios');
+  console.log(`\n${counts(total)}`);
+  return total.failed.length === 0 && total.passed > 0;
+}
+
+let options: Options;
+try {
+  options = parseOptions(process.argv.slice(2), process.env);
+} catch (error) {
+  console.error(`${(error as Error).message}\n\n${USAGE}`);
+  process.exit(2);
+}
+const passed = await main(options).catch((error: Error) => console.error(`test: ${error.message}`));
+process.exitCode = passed ? 0 : 1;

@@ -8,6 +8,7 @@ import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/pos
 import { SOFTHSM_MODULE } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import { findHelm } from '../chart/helm.ts';
 import { findLua } from '../chart/lua.ts';
+import { kindObstacle } from '../cluster/kind.ts';
 import { localObstacle } from '../cluster/local/cluster.ts';
 import { possibleProvider } from '../cluster/provider.ts';
 import type { Project } from './projects.ts';
@@ -34,12 +35,20 @@ async function hasCluster(): Promise<boolean> {
 /** Every accepted reason for a skip. A skip is reported under the first absent need that covers it. */
 export function needsOf({ projects, named }: Selection): Need[] {
   return [
-    { name: 'the nightly run (QUORUM_NIGHTLY=1)', present: isNightly, titles: /QUORUM_NIGHTLY|\(nightly\b/ },
-    { name: 'real GoQuorum (GOQUORUM_BIN)', present: () => Boolean(env.GOQUORUM_BIN), titles: /GOQUORUM_BIN/ },
+    {
+      name: 'the release tier (npm run test:release, or QUORUM_NIGHTLY=1)',
+      present: isNightly,
+      titles: /QUORUM_NIGHTLY|\(nightly\b/,
+    },
+    {
+      name: 'real GoQuorum (GOQUORUM_BIN, its geth in PATH, or the official image)',
+      present: () => Boolean(env.GOQUORUM_BIN),
+      titles: /GOQUORUM_BIN/,
+    },
     { name: 'real Tessera (TESSERA_BIN)', present: () => Boolean(env.TESSERA_BIN), titles: /TESSERA_BIN/ },
     { name: 'the H2 database (H2_JAR)', present: () => Boolean(env.H2_JAR), titles: /H2_JAR/ },
     {
-      name: 'HashiCorp Vault (the nightly run builds it)',
+      name: 'HashiCorp Vault (the release tier builds it)',
       present: () => isNightly() || existsSync(programPath('vault')),
       titles: /out of a vault|vault-isolated|a vault that refuses/,
     },
@@ -52,6 +61,11 @@ export function needsOf({ projects, named }: Selection): Need[] {
       name: 'a cluster (root on Linux, or Docker with kind, kubectl and helm)',
       present: () => !projects.includes('e2e') || hasCluster(),
       blocks: ['e2e'],
+    },
+    {
+      name: 'kind (Docker, with kind, kubectl and helm)',
+      present: async () => (await kindObstacle()) === undefined && canProvide('kind', 'kubectl', 'helm'),
+      titles: /the quick start on kind/,
     },
     {
       name: 'a local cluster (root on Linux, and not QUORUM_E2E_PROVIDER=kind)',

@@ -9,7 +9,7 @@ const files = (include: string, ...exclude: string[]): { include: string[]; excl
   exclude: ['**/node_modules/**', ...exclude],
 });
 
-/** The files of each vitest project, in the order in which `npm test` runs the projects. */
+/** The files of each vitest project, in the order in which the projects run. */
 export const PROJECTS = {
   unit: files(`${PACKAGES}/**/*.test.ts`, '**/*.{integration,api,e2e}.test.ts'),
   integration: files(`${PACKAGES}/**/*.integration.test.ts`),

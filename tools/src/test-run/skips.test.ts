@@ -12,13 +12,8 @@ const geth: Need = { name: 'geth', present, titles: /GOQUORUM_BIN/ };
 const root: Need = { name: 'root', present, files: ['a/mount.test.ts', 'b/'] };
 const etcd: Need = { name: 'etcd', present, blocks: ['api', 'a/store.test.ts'] };
 
-function skip(file: string, fullName: string, absent: Need[], status = 'passed'): Tally {
-  const assertionResults = [{ fullName, status: 'skipped', failureMessages: [] }];
-  return tallyOf(
-    { testResults: [{ name: `/r/${file}`, status, message: 'no token', assertionResults }] },
-    absent,
-    '/r',
-  );
+function skip(file: string, title: string, absent: Need[], error?: string): Tally {
+  return tallyOf({ file, seconds: 1, error, tests: [{ title, state: 'skipped' }] }, absent);
 }
 
 test.each([
@@ -39,7 +34,7 @@ test.each([
 });
 
 test('a failed hook is one failure, whatever it skips', () => {
-  expect(skip('a/chain.test.ts', 'signs', [], 'failed').failed).toEqual(['a/chain.test.ts: no token']);
+  expect(skip('a/chain.test.ts', 'signs', [], 'no token').failed).toEqual(['a/chain.test.ts: no token']);
 });
 
 test('an absent need blocks its projects and files, and no others', () => {
@@ -50,5 +45,6 @@ test('an absent need blocks its projects and files, and no others', () => {
 
 test('the declared needs name projects and paths that exist', () => {
   const paths = needsOf({ projects: [], named: false }).flatMap(({ files = [], blocks = [] }) => [...files, ...blocks]);
+  expect(paths).toContain('api');
   expect(paths.filter((path) => !(path in PROJECTS) && !existsSync(join(REPOSITORY, path)))).toEqual([]);
 });

@@ -1,4 +1,4 @@
-import { relative } from 'node:path';
+import type { FileResult } from './journal.ts';
 import { excuseFor, type Need } from './skips.ts';
 
 export interface Tally {
@@ -6,16 +6,6 @@ export interface Tally {
   /** One line each. They are repeated at the end, because a long log may be cut in the middle. */
   readonly failed: string[];
   readonly skipped: { readonly name: string; readonly reason: string }[];
-}
-
-/** The part of vitest's JSON report that is read. */
-export interface VitestReport {
-  testResults: {
-    name: string;
-    status: string;
-    message: string;
-    assertionResults: { fullName: string; status: string; failureMessages: string[] }[];
-  }[];
 }
 
 const LONGEST_REASON = 600;
@@ -34,27 +24,20 @@ export function sum(tallies: readonly Partial<Tally>[]): Tally {
   };
 }
 
-/** Counts a report. A skip that no absent need excuses is a failure, and so is a file that fails outside its tests. */
-export function tallyOf(report: VitestReport, absent: readonly Need[], root: string): Tally {
-  return sum(
-    report.testResults.flatMap(({ name, status: fileStatus, message, assertionResults }) => {
-      const file = relative(root, name);
-      const tests = assertionResults.map(({ fullName: title, status, failureMessages }): Partial<Tally> => {
-        const name = `${file}: ${title}`;
-        if (status === 'passed') return { passed: 1 };
-        if (status === 'failed') return { failed: [`${name}: ${beginning(failureMessages[0])}`] };
-        const need = excuseFor({ file, title }, absent);
-        if (need !== undefined) return { skipped: [{ name, reason: `missing ${need.name}` }] };
-        // vitest reports the tests behind a failed hook as skipped.
-        if (fileStatus === 'failed') return { skipped: [{ name, reason: 'its file failed' }] };
-        return {
-          failed: [`${name}: skipped, but no missing prerequisite in tools/src/test-run/needs.ts explains the skip`],
-        };
-      });
-      const isBroken = fileStatus === 'failed' && !tests.some(({ failed }) => failed !== undefined);
-      return isBroken
-        ? [...tests, { failed: [`${file}: ${beginning(message || 'a hook failed, see above')}`] }]
-        : tests;
-    }),
-  );
+/** Counts a file's tests. A skip that no absent need excuses is a failure, and so is an error outside the tests. */
+export function tallyOf({ file, error, tests }: FileResult, absent: readonly Need[]): Tally {
+  const isBroken = error !== undefined || tests.some(({ state }) => state === 'failed');
+  const tallies = tests.map(({ title, state, error }): Partial<Tally> => {
+    const name = `${file}: ${title}`;
+    if (state === 'passed') return { passed: 1 };
+    if (state === 'failed') return { failed: [`${name}: ${beginning(error)}`] };
+    const need = excuseFor({ file, title }, absent);
+    if (need !== undefined) return { skipped: [{ name, reason: `missing ${need.name}` }] };
+    // vitest reports the tests behind a failed hook as skipped.
+    if (isBroken) return { skipped: [{ name, reason: 'its file failed' }] };
+    return {
+      failed: [`${name}: skipped, but no missing prerequisite in tools/src/test-run/needs.ts explains the skip`],
+    };
+  });
+  return sum([...tallies, { failed: error === undefined ? [] : [`${file}: ${beginning(error)}`] }]);
 }

@@ -1,6 +1,6 @@
 /**
  * A real OpenTelemetry Collector, for the chart's configuration: built of its modules, as the official images are. That takes minutes, so
- * the nightly run builds it, and every run uses it where it is in the cache.
+ * the release tier builds it, and every run uses it where it is in the cache.
  */
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';

@@ -1,0 +1,41 @@
+/** The results of test files, one JSON line each. A line is written when its file ends, so an interrupted run loses none. */
+import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { cacheDirectory } from '@quorum-operator/common/test/programs/cache.ts';
+import { run } from '@quorum-operator/common/test/programs/process.ts';
+
+export interface FileResult {
+  /** Relative to the repository. */
+  readonly file: string;
+  readonly seconds: number;
+  /** A failure outside the tests: of an import or a hook, or an unhandled error. */
+  readonly error?: string | undefined;
+  readonly tests: readonly { readonly title: string; readonly state: string; readonly error?: string | undefined }[];
+}
+
+export function appendResult(journal: string, result: FileResult): void {
+  mkdirSync(dirname(journal), { recursive: true });
+  // The first line break ends a line that a killed run left incomplete.
+  appendFileSync(journal, `\n${JSON.stringify(result)}\n`);
+}
+
+/** The latest result of each file. Incomplete lines are ignored. */
+export function readResults(journal: string): Map<string, FileResult> {
+  const results = new Map<string, FileResult>();
+  for (const line of existsSync(journal) ? readFileSync(journal, 'utf8').split('\n') : []) {
+    try {
+      const result = JSON.parse(line) as FileResult;
+      results.set(result.file, result);
+    } catch {}
+  }
+  return results;
+}
+
+/** The release tier's journal for the checked-out commit; undefined if there are uncommitted changes, or no Git repository. */
+export async function journalOfCommit(checkout: string): Promise<string | undefined> {
+  const git = async (...args: string[]): Promise<string | undefined> =>
+    (await run('git', args, { cwd: checkout }).catch(() => undefined))?.stdout.trim();
+  const commit = await git('rev-parse', 'HEAD');
+  if (commit === undefined || (await git('status', '--porcelain')) !== '') return undefined;
+  return join(cacheDirectory(), 'test-release', `${commit}.ndjson`);
+}

@@ -1,0 +1,48 @@
+/** The command line of `npm test`, `npm run test:full` and `npm run test:release`. */
+import { parseArgs } from 'node:util';
+import { PROJECTS, type Project } from './projects.ts';
+import type { Tier } from './tiers.ts';
+
+export type Part = 'check' | Project;
+const PARTS = ['check', ...Object.keys(PROJECTS)] as Part[];
+
+export const USAGE = `npm test | npm run test:full | npm run test:release [-- [PART… [FILE…]] [options]]
+  PART        ${PARTS.join(', ')}. A named part runs all of its files.
+  --skips     print the name of each skipped test
+  --rest      with test:full: leave out what npm test runs
+  --status    with test:release: print what is left on this commit, and run no test
+  --restart   with test:release: forget what passed on this commit`;
+
+export interface Options {
+  readonly tier: Tier;
+  readonly parts: readonly Part[];
+  /** Paths, or ends of paths. Empty: all files of the tier. */
+  readonly files: readonly string[];
+  readonly skips: boolean;
+  readonly status: boolean;
+  readonly restart: boolean;
+}
+
+/** @throws Error that names the wrong argument */
+export function parseOptions(args: string[], env: NodeJS.ProcessEnv): Options {
+  const flag = { type: 'boolean', default: false } as const;
+  const { values, positionals } = parseArgs({
+    args,
+    allowPositionals: true,
+    options: { tier: { type: 'string' }, skips: flag, rest: flag, status: flag, restart: flag },
+  });
+  const { tier: given, skips, rest, status, restart } = values;
+  if (given !== undefined && given !== 'full' && given !== 'release') throw new Error(`unknown tier: ${given}`);
+  if (rest && given !== 'full') throw new Error('--rest needs test:full');
+  if ((status || restart) && given !== 'release') throw new Error('--status and --restart need test:release');
+  const files = positionals.filter((argument) => argument.endsWith('.test.ts'));
+  const named = positionals.filter((argument) => !files.includes(argument)) as Part[];
+  const unknown = named.filter((name) => !PARTS.includes(name));
+  if (unknown.length > 0) throw new Error(`unknown part: ${unknown.join(', ')}`);
+  if (named.length === 0 && files.length > 0) throw new Error('specify a part before the file');
+
+  const isWidened = named.length > 0 || env.QUORUM_NIGHTLY === '1';
+  const tier = rest ? 'rest' : (given ?? (isWidened ? 'full' : 'quick'));
+  const parts = (named.length > 0 ? named : PARTS).filter((part) => part !== 'check' || tier !== 'rest');
+  return { tier, parts, files, skips, status, restart };
+}

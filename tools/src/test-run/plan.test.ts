@@ -1,0 +1,51 @@
+import { expect, test } from 'vitest';
+import type { FileResult } from './journal.ts';
+import { AUDIT, planOf } from './plan.ts';
+import type { Need } from './skips.ts';
+import { skipLines, slowestLines } from './summary.ts';
+import { filesOf } from './tiers.ts';
+
+const tessera: Need = { name: 'Tessera', present: () => false, titles: /TESSERA_BIN/, blocks: ['blocked'] };
+const result = (file: string, state: string, error?: string): [string, FileResult] => [
+  file,
+  { file, seconds: 1, error, tests: [{ title: 'sends (TESSERA_BIN)', state }] },
+];
+const earlier = new Map([
+  result('passed', 'passed'),
+  result('failed', 'failed'),
+  result('broken', 'passed', 'unhandled rejection'),
+  result('skipped', 'skipped'),
+]);
+const files = [...earlier.keys(), 'new', 'blocked'];
+
+test('a resumed run repeats failed and unfinished files', () => {
+  expect(planOf('api', files, [tessera], earlier)).toEqual({
+    left: ['failed', 'broken', 'new'],
+    kept: [earlier.get('passed'), earlier.get('skipped')],
+    skipped: [{ name: 'blocked', reason: 'missing Tessera' }],
+  });
+});
+
+test('a resumed run repeats a file whose skipped tests can now run', () => {
+  expect(planOf('api', files, [], earlier).left).toEqual(['failed', 'broken', 'skipped', 'new', 'blocked']);
+});
+
+test('the audit scenario is repeated together with the scenarios whose requests it checks', () => {
+  const scenarios = filesOf('e2e', 'release');
+  const passedExcept = (left: string) =>
+    new Map(scenarios.filter((file) => file !== left).map((file) => result(file, 'passed')));
+  expect(planOf('e2e', scenarios, [], passedExcept(AUDIT.file)).left).toEqual([...AUDIT.after, AUDIT.file]);
+  expect(planOf('e2e', scenarios, [], passedExcept(scenarios[0]!)).left).toEqual([scenarios[0]]);
+});
+
+test('skips are counted by cause, and named on request', () => {
+  const skipped = ['root', 'geth', 'geth'].map((reason, index) => ({ name: `test-${index}`, reason }));
+  const lines = (names: boolean) => skipLines({ passed: 0, failed: [], skipped }, names).map((line) => line.trim());
+  expect(lines(false)).toEqual(['2  geth', '1  root']);
+  expect(lines(true)).toEqual(['2  geth', 'test-1', 'test-2', '1  root', 'test-0']);
+});
+
+test('the ten slowest files are listed, the slowest first', () => {
+  const lines = slowestLines(Array.from({ length: 12 }, (_, seconds) => ({ file: 'a', seconds, tests: [] })));
+  expect(lines.map((line) => Number.parseInt(line, 10))).toEqual([11, 10, 9, 8, 7, 6, 5, 4, 3, 2]);
+});

@@ -1,0 +1,43 @@
+import type { FileResult } from './journal.ts';
+import type { Project } from './projects.ts';
+import { blockerOf, type Need } from './skips.ts';
+import { type Tally, tallyOf } from './tally.ts';
+
+/** This scenario checks the API server's audit log for requests of the others, so they must run again in its cluster. */
+export const AUDIT = {
+  file: 'e2e/scenarios/zz-least-privilege.e2e.test.ts',
+  after: ['backup', 'checklist', 'healing', 'network', 'placement', 'tessera'].map(
+    (name) => `e2e/scenarios/${name}.e2e.test.ts`,
+  ),
+};
+
+export interface Plan {
+  /** The files to run. */
+  readonly left: readonly string[];
+  /** Results of an earlier run that still count. */
+  readonly kept: readonly FileResult[];
+  /** The files that an absent need blocks. */
+  readonly skipped: Tally['skipped'];
+}
+
+/** Splits a project's files. An earlier result is kept if it has no failure, and the needs behind its skips are still absent. */
+export function planOf(
+  project: Project,
+  files: readonly string[],
+  absent: readonly Need[],
+  earlier: ReadonlyMap<string, FileResult>,
+): Plan {
+  const skipped = files.flatMap((name) => {
+    const need = blockerOf(project, name, absent);
+    return need ? { name, reason: `missing ${need.name}` } : [];
+  });
+  const runnable = files.filter((file) => !skipped.some(({ name }) => name === file));
+  const hasPassed = (file: string): boolean => {
+    const result = earlier.get(file);
+    return result !== undefined && tallyOf(result, absent).failed.length === 0;
+  };
+  const repeated = runnable.includes(AUDIT.file) && !hasPassed(AUDIT.file) ? AUDIT.after : [];
+  const left = runnable.filter((file) => !hasPassed(file) || repeated.includes(file));
+  const kept = runnable.flatMap((file) => (left.includes(file) ? [] : (earlier.get(file) ?? [])));
+  return { left, kept, skipped };
+}

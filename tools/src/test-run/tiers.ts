@@ -1,0 +1,34 @@
+/** Decides which files each test command runs; see docs/testing.md. */
+import { globSync } from 'node:fs';
+import { matchesGlob } from 'node:path';
+import { repository } from '@quorum-operator/common/test/programs/repository.ts';
+import { PROJECTS, type Project } from './projects.ts';
+
+/** `rest` is `full` without `quick`. `release` has the files of `full`, and also enables their long tests. */
+export type Tier = 'quick' | 'rest' | 'full' | 'release';
+
+/** The files that `npm test` runs besides the unit tests. None may need a cluster or compile a Go program. */
+export const QUICK: readonly string[] = [
+  // Each controller against a real API server.
+  'operator/src/controllers/{consortium/consortium,quorum-node/quorum-node,tessera-node/tessera-node}.api.test.ts',
+  'operator/src/controllers/{hsm-signer/hsm-signer,backup/backup,checklist/checklist}.api.test.ts',
+  'e2e/src/identity/oidc-provider.api.test.ts',
+  'e2e/src/gitops/marks.api.test.ts',
+  'cli/src/signer-check.api.test.ts',
+  // The signer on SoftHSM and Postgres, up to a mined token transfer.
+  'signer-sidecar/src/domain/signing/transactions/end-to-end.integration.test.ts',
+  'signer-sidecar/src/domain/signing/transfers/transfers.integration.test.ts',
+  'e2e/src/signer/token-transfer.integration.test.ts',
+  // The chart, and the compatibility promises.
+  'e2e/src/chart/chart.integration.test.ts',
+  'e2e/compatibility/*.test.ts',
+];
+
+/** The sorted files of a project that belong to a tier, relative to the repository. */
+export function filesOf(project: Project, tier: Tier): string[] {
+  const { include, exclude } = PROJECTS[project];
+  const files = globSync(include, { cwd: repository, exclude }).sort();
+  if (tier === 'full' || tier === 'release') return files;
+  const isQuick = (file: string): boolean => project === 'unit' || QUICK.some((pattern) => matchesGlob(file, pattern));
+  return files.filter((file) => isQuick(file) === (tier === 'quick'));
+}
