@@ -40,9 +40,15 @@ test.each(kindDefinitions.map((definition) => [definition.resource.kind, definit
 
 test('the examples are accepted as they are, and a new resource is not current yet for kstatus', async () => {
   const files = ['consortium', 'backup', 'tessera-production', 'tessera-segment', 'tessera-cloudnativepg'];
-  for (const manifest of [...files, 'managed-postgres', 'cloudhsm/signer'].flatMap((file) =>
-    documents(join(examples, `${file}.yaml`)),
-  )) {
+  const manifests = [...files, 'managed-postgres', 'cloudhsm/signer'].flatMap((file) => {
+    const found = documents(join(examples, `${file}.yaml`));
+    expect(
+      found.filter(({ apiVersion }) => apiVersion.startsWith('quorum-operator.io/')),
+      file,
+    ).not.toEqual([]);
+    return found;
+  });
+  for (const manifest of manifests) {
     if (manifest.apiVersion.startsWith('postgresql.cnpg.io/')) continue;
     if (manifest.metadata.namespace !== undefined) manifest.metadata.namespace = namespace;
     const reply = await api.create(manifest, { query: { dryRun: 'All' } });
@@ -60,7 +66,7 @@ describe('examples/invalid', () => {
   test.concurrent.each(files)('%s', async (file) => {
     const path = join(examples, 'invalid', file);
     const expected = /^# expect: (.*)$/m.exec(readFileSync(path, 'utf8'))?.[1];
-    expect(expected).toBeDefined();
+    expect(expected).toBeTruthy();
     const steps = documents(path).map((manifest) => placed(manifest, file));
     const wrong = steps.at(-1)!;
     if (steps.length === 1) {

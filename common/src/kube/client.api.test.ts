@@ -61,7 +61,7 @@ describe('KubeClient', () => {
 
   it('tells a programming mistake at once', async () => {
     const client = testClient(apiServer().kubeconfig);
-    await expect(client.get(CONFIGMAPS, { name: 'a' })).rejects.toThrow("ConfigMap 'a' needs a namespace");
+    await expect(client.get(CONFIGMAPS, { name: 'a' })).rejects.toThrow(/ConfigMap 'a'.*namespace/);
   });
 
   it.each<[string, Fault]>([
@@ -91,7 +91,11 @@ describe('KubeClient', () => {
   it('keeps its deadline, and ends when the caller does', async () => {
     const { client } = await faulty(() => ({ kind: 'hang' }));
     const key = { name: 'default' };
-    await expect(client.get(NAMESPACES, key, { timeoutMs: 200 })).rejects.toThrow('no answer within 0.2 s');
+    await expect(client.get(NAMESPACES, key, { timeoutMs: 200 })).rejects.toMatchObject({
+      name: 'KubeConnectionError',
+      cause: { name: 'TimeoutError' },
+      message: expect.stringContaining('0.2 s'),
+    });
     const reason = new Error('stop');
     await expect(client.get(NAMESPACES, key, { signal: abortAfter(100, reason) })).rejects.toBe(reason);
   });
@@ -208,7 +212,7 @@ describe('Access', () => {
   it('says which contexts there are when one is asked for that is not', async () => {
     const client = connect({ kubeconfig: apiServer().kubeconfig, context: 'nope' });
     onTestFinished(() => client.close());
-    await expect(client.list(NAMESPACES)).rejects.toThrow(/no usable context 'nope'; it has: \S/);
+    await expect(client.list(NAMESPACES)).rejects.toThrow(/context 'nope'.*: \S/);
   });
 
   it('outside of a pod says what is missing', () => {

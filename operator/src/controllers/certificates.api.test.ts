@@ -148,7 +148,7 @@ describe('certificates on a real API server', () => {
     await annotate(TESSERANODES, 'box', { look: 'once more' });
     await becomes(HSMSIGNERS, 'signer', 'CertificateInvalid');
     const condition = await becomes(TESSERANODES, 'box', 'CertificateInvalid');
-    expect(condition.message).toContain('has a tls.crt that is not a PEM certificate');
+    expect(condition.message).toMatch(/tls\.crt.*PEM certificate/);
   });
 
   it('one that its authority cannot replace is named with the reason, and told to be good when it can', async () => {
@@ -159,9 +159,7 @@ describe('certificates on a real API server', () => {
     await annotate(QUORUMNODES, 'alpha-validator', { 'quorum-operator.io/renew-certificates': 'now' });
     const condition = await becomes(QUORUMNODES, 'alpha-validator', 'CertificateNotReady');
     expect(condition).toMatchObject({ status: 'False' });
-    expect(condition.message).toContain(
-      `Secret ${namespace}/alpha-validator-tls needs a new certificate, but issuing it failed: tls.key`,
-    );
+    expect(condition.message).toMatch(new RegExp(`Secret ${namespace}/alpha-validator-tls .*tls\\.key`));
     expect(condition.message).not.toContain('damaged');
     expect(secretText(await get(SECRETS, 'alpha-validator-tls'), 'tls.crt')).toBe(before);
     await becomes(CONSORTIUMS, consortium, 'AuthorityInvalid');

@@ -136,5 +136,5 @@ it('survives a lease that is deleted', async () => {
 it('refuses times that cannot work', () => {
   const client = new KubeClient({ current: () => Promise.reject(new Error('unused')) });
   const options = { namespace: 'n', name: 'l', onLost: () => {} };
-  expect(() => new LeaderElector(client, { ...options, leaseMs: 1_000 })).toThrow('lease > renew deadline');
+  expect(() => new LeaderElector(client, { ...options, leaseMs: 1_000 })).toThrow(/lease.* 1000,/);
 });

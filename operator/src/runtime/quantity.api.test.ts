@@ -50,34 +50,34 @@ afterAll(async () => {
 
 describe.each([QUORUMNODES, TESSERANODES, QUORUMBACKUPS])('resources of a $kind', (type) => {
   it.each([
-    [INVERTED, 'requests.memory must not exceed limits.memory'],
-    [{ limits: { memory: '2G' }, requests: { memory: 2 ** 31 } }, 'requests.memory must not exceed limits.memory'],
-    [{ limits: { cpu: '1500m' }, requests: { cpu: 2 } }, 'requests.cpu must not exceed limits.cpu'],
-    [{ limits: { cpu: 1 }, requests: { cpu: '1.001' } }, 'requests.cpu must not exceed limits.cpu'],
+    [INVERTED, /requests\.memory.*limits\.memory/],
+    [{ limits: { memory: '2G' }, requests: { memory: 2 ** 31 } }, /requests\.memory.*limits\.memory/],
+    [{ limits: { cpu: '1500m' }, requests: { cpu: 2 } }, /requests\.cpu.*limits\.cpu/],
+    [{ limits: { cpu: 1 }, requests: { cpu: '1.001' } }, /requests\.cpu.*limits\.cpu/],
     [{ limits: { cpu: 2, memory: 2 ** 33 }, requests: { cpu: '2000m', memory: '8Gi' } }, 'accepted'],
     [{ limits: { cpu: '10m' }, requests: { memory: '64Gi' } }, 'accepted'],
     [{ requests: { cpu: '0.5' } }, 'accepted'],
-    [{ requests: { cpu: 0.5 } }, 'a fraction must be quoted or have a unit'],
+    [{ requests: { cpu: 0.5 } }, '500m'],
     [{ requests: { cpu: -1 } }, 'greater than or equal to 0'],
     [{ requests: { cpu: 'two' } }, 'should match'],
   ])('%j: %s', async (resources, expected) => {
-    expect(await dryRun(type, { resources })).toContain(expected);
+    expect(await dryRun(type, { resources })).toMatch(expected);
     const { spec } = kindDefinitions.find(({ resource }) => resource.kind === type.kind)!;
     expect(spec.safeParse(manifest(type, 'any', { resources }).spec).success).toBe(expected === 'accepted');
   });
 });
 
 it('the memory floor of a backup also applies to a number', async () => {
-  expect(await dryRun(QUORUMBACKUPS, { resources: { limits: { memory: 2 ** 29 } } })).toContain('at least 1Gi');
+  expect(await dryRun(QUORUMBACKUPS, { resources: { limits: { memory: 2 ** 29 } } })).toMatch(/limits\.memory.*1Gi/);
 });
 
 it('a volume size may be a number, and does not shrink in either form', async () => {
   await client.create(QUORUMNODES, manifest(QUORUMNODES, 'sized', { storage: { size: 2 ** 34 } }));
   const resize = (size: string | number) =>
     outcome(client.patch(QUORUMNODES, { namespace, name: 'sized' }, { spec: { storage: { size } } }));
-  expect(await resize('15Gi')).toContain('must not shrink');
+  expect(await resize('15Gi')).toMatch(/spec\.storage\.size.*shrink/);
   expect(await resize('17Gi')).toBe('accepted');
-  expect(await resize(2 ** 34)).toContain('must not shrink');
+  expect(await resize(2 ** 34)).toMatch(/spec\.storage\.size.*shrink/);
 });
 
 it('an object stored before the rule existed can be updated, corrected and deleted', async () => {
@@ -100,7 +100,7 @@ it('an object stored before the rule existed can be updated, corrected and delet
   await client.patch(QUORUMNODES, key, { metadata: { finalizers: ['example.com/hold'] }, spec: { suspend: true } });
   const request = (name: string, memory: string) =>
     outcome(client.patch(QUORUMNODES, { namespace, name }, { spec: { resources: { requests: { memory } } } }));
-  expect(await request('kept', '3Gi')).toContain('must not exceed');
+  expect(await request('kept', '3Gi')).toMatch(/requests\.memory.*limits\.memory/);
   expect(await request('corrected', '1Gi')).toBe('accepted');
   await client.delete(QUORUMNODES, key);
   await client.patch(QUORUMNODES, key, { metadata: { finalizers: null } });

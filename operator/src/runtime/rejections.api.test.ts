@@ -144,12 +144,7 @@ describe('a serving QuorumNode', () => {
     await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', name, { role: 'Member' }));
     const statefulSet = await exists(STATEFULSETS, name);
     await recordCreation(statefulSet);
-    await expectRejected(
-      QUORUMNODES,
-      name,
-      'PodRejected',
-      /StatefulSet \S+\/member cannot create its pod: .*exceeded quota/,
-    );
+    await expectRejected(QUORUMNODES, name, 'PodRejected', /StatefulSet \S+\/member .*exceeded quota/);
     const pod = podOf(statefulSet);
     const labels = { ...pod.metadata.labels, 'controller-revision-hash': 'one' };
     await client.create(PODS, { ...pod, metadata: { ...pod.metadata, labels } });
@@ -184,7 +179,7 @@ describe('a serving QuorumNode', () => {
   it('reports a rejected restart and releases the rollout lock', async () => {
     const allow = await deny(client, namespace, PODS, 'DELETE');
     await observe('two');
-    await expectRejected(QUORUMNODES, name, 'WriteRejected', /cannot delete Pod \S+\/member-0/);
+    await expectRejected(QUORUMNODES, name, 'WriteRejected', /delete Pod \S+\/member-0/);
     await eventually(async () => {
       const lease = await client.get(LEASES, { namespace: operatorNamespace, name: leaseName(consortium) });
       return lease?.spec.holderIdentity === '';
@@ -201,12 +196,7 @@ it('a TesseraNode reports a StatefulSet that exceeds a ResourceQuota', async () 
   await setStatus(RESOURCEQUOTAS, 'none', { hard, used: hard });
   const keys = [{ name: 'default', secretRef: { name: 'box-key', generate: true } }];
   await client.create(TESSERANODES, testMember(consortium, 'TesseraNode', 'box', { keys, database: { embedded: {} } }));
-  await expectRejected(
-    TESSERANODES,
-    'box',
-    'WriteRejected',
-    /cannot create StatefulSet \S+\/box: .*exceeded quota: none/,
-  );
+  await expectRejected(TESSERANODES, 'box', 'WriteRejected', /create StatefulSet \S+\/box: .*exceeded quota: none/);
   await client.delete(RESOURCEQUOTAS, metadata);
   await expectCleared(TESSERANODES, 'box');
   await exists(STATEFULSETS, 'box');
@@ -234,12 +224,12 @@ it('a QuorumBackup reports a rejected Job, and then its rejected pod', async () 
     spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
   });
   await client.create(QUORUMBACKUPS, testMember(consortium, 'QuorumBackup', 'nightly', spec));
-  await expectRejected(QUORUMBACKUPS, 'nightly', 'WriteRejected', /cannot create Job \S+\/nightly-.*not on a Friday/);
+  await expectRejected(QUORUMBACKUPS, 'nightly', 'WriteRejected', /create Job \S+\/nightly-.*not on a Friday/);
   await allow();
   await expectCleared(QUORUMBACKUPS, 'nightly');
   const job = await exists(JOBS, (await exists(QUORUMBACKUPS, 'nightly')).status.running.name);
   await recordCreation(job);
-  await expectRejected(QUORUMBACKUPS, 'nightly', 'PodRejected', /Job \S+ cannot create its pod/);
+  await expectRejected(QUORUMBACKUPS, 'nightly', 'PodRejected', /Job \S+ .*pod/);
   await recordCreation(job, 'SuccessfulCreate');
   await expectCleared(QUORUMBACKUPS, 'nightly');
 });

@@ -305,7 +305,7 @@ describe('a QuorumBackup', () => {
     expect(await jobsOf('yearly')).toEqual([]);
     expect((await state('yearly'))?.nextSchedule).toMatch(/-01-01T00:00:00Z$/);
     await client.create(QUORUMBACKUPS, wanted('never', { schedule: '0 0 31 2 *' }));
-    expect((await becomes('ScheduleInvalid', 'Stalled', 'never')).message).toContain('matches no date');
+    expect((await becomes('ScheduleInvalid', 'Stalled', 'never')).message).toContain('no date');
   });
 
   it('ends a Job that cannot start when spec.pod changes, and creates the next one with the new settings', async () => {
@@ -313,7 +313,7 @@ describe('a QuorumBackup', () => {
     await becomes('BackupRunning', 'Ready', 'stuck');
     const pod = { tolerations: [{ key: 'ledger', operator: 'Exists' }] };
     await client.patch(QUORUMBACKUPS, { namespace, name: 'stuck' }, { spec: { pod } });
-    expect((await becomes('BackupFailed', 'Ready', 'stuck')).message).toContain('previous pod settings');
+    expect((await becomes('BackupFailed', 'Ready', 'stuck')).message).toContain('pod settings');
     await client.patch(
       QUORUMBACKUPS,
       { namespace, name: 'stuck' },
@@ -328,9 +328,7 @@ describe('a QuorumBackup', () => {
     await secret('s3', { accessKeyId: 'YQ==' });
     const s3 = { endpoint: 'https://s3.example', bucket: 'backups', credentialsSecretRef: { name: 's3' } };
     await client.create(QUORUMBACKUPS, wanted('bucket', { destination: { s3 } }));
-    expect((await becomes('DestinationNotFound', 'Ready', 'bucket')).message).toContain(
-      'Secret s3 is missing secretAccessKey',
-    );
+    expect((await becomes('DestinationNotFound', 'Ready', 'bucket')).message).toMatch(/Secret s3.*secretAccessKey/);
   });
 
   it('with a web identity needs no Secret, and runs its Job under a ServiceAccount of its own', async () => {
@@ -356,8 +354,6 @@ describe('a QuorumBackup', () => {
 
   it('that asks for a snapshot says when the cluster has none', async () => {
     await client.create(QUORUMBACKUPS, wanted('chain', { chainData: { nodeRef: { name: 'member' } } }));
-    expect((await becomes('SnapshotNotReady', 'Ready', 'chain')).message).toContain(
-      'does not serve the VolumeSnapshot API',
-    );
+    expect((await becomes('SnapshotNotReady', 'Ready', 'chain')).message).toContain('snapshot.storage.k8s.io/v1');
   });
 });

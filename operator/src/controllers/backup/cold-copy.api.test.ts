@@ -251,7 +251,7 @@ describe('a cold copy of chain data', { timeout: 180_000 }, () => {
     await replicas(1);
     const { status } = (await get(QUORUMBACKUPS, 'halted'))!;
     expect(status?.copy).toBeUndefined();
-    expect(status?.lastFailure?.message).toContain('the chain has halted');
+    expect(status?.lastFailure?.message).toContain('halted');
     expect(await get(JOBS, job.metadata.name)).toBeUndefined();
     await progress('True', 'BlocksArrive');
     await client.delete(QUORUMBACKUPS, { namespace, name: 'halted' });

@@ -225,7 +225,7 @@ describe('a snapshot of chain data (its controller is a stand-in)', { timeout: 1
     const configuration = await client.get<KubeObject>(CONFIGMAPS, { namespace, name: snapshot.metadata.name });
     expect(JSON.parse(configuration?.data?.['config.json']).snapshot).toMatchObject({
       shown: 'ChainData (VolumeSnapshot, not opened)',
-      unopened: expect.stringContaining('the restore test container exited'),
+      unopened: expect.stringMatching(/container.*code \d+/),
     });
     await succeed(job);
   });

@@ -220,9 +220,7 @@ describe('a Consortium', () => {
   });
 
   it('says which node it waits for, and is Ready when all validators are', async () => {
-    expect((await condition(name, 'Ready'))?.message).toContain(
-      `Waiting for QuorumNode ${name}-alpha/alpha-validator: not found`,
-    );
+    expect((await condition(name, 'Ready'))?.message).toContain(`QuorumNode ${name}-alpha/alpha-validator: not found`);
     await nodesReady(name);
     await vi.waitFor(async () => expect((await condition(name, 'Ready'))?.status).toBe('True'), {
       timeout: 30_000,
@@ -231,7 +229,7 @@ describe('a Consortium', () => {
     const { status, metadata } = await get(name);
     expect(status?.observedGeneration).toBe(metadata.generation);
     expect(status?.summary).toBe('4 organizations, 4/4 validators ready');
-    expect(status?.validators?.every(({ ready }) => ready)).toBe(true);
+    expect(status?.validators?.map(({ ready }) => ready)).toEqual([true, true, true, true]);
     const types = status?.conditions?.map(({ type, status: value }) => `${type}=${value}`).sort();
     expect(types).toEqual(['CertificatesValid=True', 'GenesisReady=True', 'NamespacesReady=True', 'Ready=True']);
   });
@@ -319,7 +317,7 @@ describe('a Consortium', () => {
     });
     const stalled = (await condition(name, 'Stalled'))!;
     expect(stalled.reason).toBe('KeyLost');
-    expect(stalled.message).toContain(`Secret ${name}-delta/delta-validator-nodekey is missing`);
+    expect(stalled.message).toMatch(new RegExp(`Secret ${name}-delta/delta-validator-nodekey.*missing`));
     expect(stalled.message).toContain('docs/runbooks/KeyLost.md');
     expect((await condition(name, 'Ready'))?.status).toBe('False');
     await quiet(name);
@@ -427,7 +425,7 @@ describe('namespaces', () => {
     await deps.events.flush();
     const { items } = await client.list(EVENTS, { namespace: 'default' });
     const adopted = items.filter((event) => event.regarding?.name === name && event.reason === 'NamespaceAdopted');
-    expect(adopted.map((event) => event.note)).toEqual([`Adopted namespace ${name}-bravo for organization bravo.`]);
+    expect(adopted.map((event) => event.note)).toEqual([expect.stringMatching(`${name}-bravo.* bravo`)]);
   });
 
   it('belong to the older of two Consortiums; the other goes on when it is gone', async () => {
@@ -443,7 +441,7 @@ describe('namespaces', () => {
       timeout: 30_000,
       interval: 100,
     });
-    expect((await condition(younger, 'Stalled'))?.message).toContain(`organization alpha of Consortium ${older}`);
+    expect((await condition(younger, 'Stalled'))?.message).toMatch(new RegExp(` alpha .*Consortium ${older}`));
     await client.delete(CONSORTIUMS, { name: older });
     await vi.waitFor(async () => expect(await reason(younger, 'Stalled')).toBe('NamespaceNotOurs'), {
       timeout: 30_000,

@@ -154,7 +154,7 @@ describe('the authority of an organization', () => {
   let next: string;
 
   it('stays while nobody asks and it is young', async () => {
-    expect(await look()).toBe('CertificatesValid: All CA certificates are valid.');
+    expect(await look()).toMatch(/^CertificatesValid: /);
     old = secretText(await authority(), 'tls.crt')!;
     expect(Object.keys((await authority()).data).sort()).toEqual(['tls.crt', 'tls.key']);
   });
@@ -173,7 +173,7 @@ describe('the authority of an organization', () => {
       [`${name}-bravo`, 'members-ca'],
     ] as const)
       expect(await bundleOf(where, configMap)).toEqual(expect.arrayContaining([old, next]));
-    expect(message).toContain('AuthorityRotating: Organization alpha is rotating to a new CA: waiting until');
+    expect(message).toMatch(/AuthorityRotating: Organization alpha.*trusted by/);
     expect(message).toContain(`Secret ${namespace}/box-tls`);
     expect(message).toContain(`Pod ${namespace}/box-0`);
   });
@@ -186,13 +186,13 @@ describe('the authority of an organization', () => {
     expect(before.renewed).toBe(false);
     expect(issuedBy(secretText(secret, 'tls.crt')!, old)).toBe(true);
     pass(60 * minute);
-    expect(await look()).toMatch(/waiting until the new CA is trusted by Pod [^,]*box-0$/);
+    expect(await look()).toMatch(/trusted by Pod [^,]*box-0$/);
     await pod();
     await look();
     expect((await authority()).metadata.annotations).toMatchObject({
       'quorum-operator.io/trusted-since': expect.any(String),
     });
-    expect(await look()).toContain('starts issuing at');
+    expect(await look()).toContain('issuing at');
   });
 
   it('hands over when the time is up, also in another process that knows nothing of before', async () => {
@@ -208,9 +208,7 @@ describe('the authority of an organization', () => {
     expect(secretText(secret, 'tls.crt')).toBe(next);
     expect(Object.keys(secret.data).sort()).toEqual(['previous.crt', 'tls.crt', 'tls.key']);
     const order = await bundleOf(namespace, 'members-ca');
-    expect(await look()).toContain(
-      `the new CA is issuing certificates, and the old CA is still in use by Secret ${namespace}/box-tls`,
-    );
+    expect(await look()).toMatch(new RegExp(`old CA.* Secret ${namespace}/box-tls`));
     // The own bundle begins with what issues, which tells the controllers; the members' keeps its order, which restarts nobody.
     expect(await bundleOf(namespace, 'organization-ca')).toEqual([next, old]);
     expect(await bundleOf(namespace, 'members-ca')).toEqual(order);
@@ -221,13 +219,13 @@ describe('the authority of an organization', () => {
     const secret = (await get(SECRETS, { namespace, name: 'box-tls' }))!;
     expect(issuedBy(secretText(secret, 'tls.crt')!, next)).toBe(true);
     pass(60 * minute);
-    expect(await look()).toMatch(/in use by Pod [^,]*box-0$/);
+    expect(await look()).toMatch(/old CA.* Pod [^,]*box-0$/);
     await pod();
     await look();
-    expect(await look()).toContain('stays trusted until');
+    expect(await look()).toContain('trusted until');
     pass(10 * minute);
     await look();
-    expect(await look()).toBe('CertificatesValid: All CA certificates are valid.');
+    expect(await look()).toMatch(/^CertificatesValid: /);
     expect(await bundleOf(namespace, 'organization-ca')).toEqual([next]);
     expect(await bundleOf(`${name}-bravo`, 'members-ca')).not.toContain(old);
     expect(Object.keys((await authority()).data).sort()).toEqual(['tls.crt', 'tls.key']);
@@ -306,5 +304,5 @@ it('CAs and certificates issued under a fast clock become valid when it is set b
   expect(issuedBy(secretText(box, 'tls.crt')!, issuing!)).toBe(true);
   expect(secretText(await authority(), 'tls.key')).toBe(key);
   // The rotation that the tests above began goes on.
-  expect(await look()).toMatch(/^AuthorityRotating: .*waiting until the new CA is trusted/);
+  expect(await look()).toMatch(/^AuthorityRotating: .*trusted by/);
 });

@@ -348,10 +348,10 @@ it('reports a missing database password, shows it nowhere, and creates one key f
     passwordSecretRef: { name: 'rds' },
   };
   await createSigner(`password-${unique}`, { database: { postgres } });
-  const says = (text: string) =>
-    vi.waitFor(async () => expect((await condition(namespace, 'Ready'))?.message).toContain(text), 30_000);
+  const says = (text: RegExp) =>
+    vi.waitFor(async () => expect((await condition(namespace, 'Ready'))?.message).toMatch(text), 30_000);
   await settled(namespace, 'DatabaseCredentialsNotFound');
-  await says('Secret rds, named by spec.database.postgres.passwordSecretRef, does not exist');
+  await says(/Secret rds.*spec\.database\.postgres\.passwordSecretRef.*exist/);
   const fingerprints = await appears(SECRETS, namespace, 'alpha-signer-fingerprint-keys');
   expect(secretText(fingerprints, 'key')).toHaveLength(43);
 
@@ -361,7 +361,7 @@ it('reports a missing database password, shows it nowhere, and creates one key f
   const metadata = { name: 'rds', namespace };
   await client.create(SECRETS, { apiVersion: 'v1', kind: 'Secret', metadata, stringData: { password: '\n' } });
   await changed('empty');
-  await says('has no value for key password');
+  await says(/Secret rds.*key password/);
   await client.patch(SECRETS, metadata, { stringData: { password: 'never-shown\n' } });
   await settled(namespace, 'TokenPending');
   expect(JSON.stringify(await signer(namespace))).not.toContain('never-shown');

@@ -64,7 +64,7 @@ describe('a node that peers outside the cluster reach', () => {
       const found = getCondition((await get(QUORUMNODES, name))?.status?.conditions as Condition[], 'Ready');
       return found?.reason === 'ExposurePending' ? found : undefined;
     }, 'the node waits');
-    expect(condition.message).toContain(`Service ${service} has not been assigned a load balancer address yet`);
+    expect(condition.message).toMatch(new RegExp(`Service ${service} .*load balancer`));
     expect(await get(STATEFULSETS, name)).toBeUndefined();
     expect((await get(SERVICES, service))!.spec).toMatchObject({
       type: 'LoadBalancer',

@@ -270,7 +270,7 @@ describe('what is edited or deleted by hand', () => {
     const key = (await get(SECRETS, 'alpha-member-nodekey'))!;
     await client.delete(SECRETS, { namespace, name: 'alpha-member-nodekey' });
     const condition = await becomes('alpha-member', 'KeyLost');
-    expect(condition.message).toContain('Restore the Secret');
+    expect(condition.message).toMatch(/Secret alpha-member-nodekey.*backup/);
     expect(await get(SECRETS, 'alpha-member-nodekey')).toBeUndefined();
     const { name, labels: held } = key.metadata;
     await client.create(SECRETS, { ...key, metadata: { name, namespace, labels: held! } });

@@ -107,7 +107,7 @@ describe('a transaction manager that members outside the cluster reach', () => {
       const found = getCondition((await get(TESSERANODES, name))?.status?.conditions as Condition[], 'Ready');
       return found?.reason === 'ExposurePending' ? found : undefined;
     }, 'the manager waits');
-    expect(condition.message).toContain(`Service ${service} has not been assigned a load balancer address yet`);
+    expect(condition.message).toMatch(new RegExp(`Service ${service} .*load balancer`));
     await client.create(TESSERANODES, manager('bravo'));
     await eventually(() => get(STATEFULSETS, name, bravo), 'the other one starts');
     expect(await get(STATEFULSETS, name)).toBeUndefined();

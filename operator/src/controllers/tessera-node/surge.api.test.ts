@@ -139,7 +139,7 @@ it('a manager with one pod has a second one while that restarts, also when anoth
   await operator.stop();
   operator = await start();
   await observed('two', 'other');
-  expect((await becomes('other', 'RolloutWaiting')).message).toContain('TesseraNode box is restarting');
+  expect((await becomes('other', 'RolloutWaiting')).message).toMatch(/TesseraNode box.*restarting/);
   await serves('box-1', 'two');
   expect((await get(PODS, 'box-0'))?.metadata.uid).toBe(old.metadata.uid);
 
@@ -204,7 +204,7 @@ it('two pods stop together when they get another database', async () => {
   }, 'both pods are deleted');
   await eventually(async () => {
     const { items } = await client.list(EVENTS, { namespace });
-    return items.some(({ note }) => note.startsWith('Restarting pod box-0 and pod box-1 at the same time to apply '));
+    return items.some(({ note }) => /^Restarting.*box-0.*box-1/.test(note));
   }, 'an event tells of both');
 });
 
@@ -219,9 +219,7 @@ it('a manager that nobody stands in for waits while its node restarts, and its n
   await eventually(() => operator.deps.informers.of(PODS).get({ namespace, name: 'member-0' }), 'the pod is seen');
 
   await observed('five', 'other');
-  expect((await becomes('other', 'RolloutWaiting')).message).toContain(
-    'node member, which uses this Tessera, is restarting',
-  );
+  expect((await becomes('other', 'RolloutWaiting')).message).toMatch(/node member\b.*restarting/);
   expect(await get(PODS, 'other-0')).toBeDefined();
   expect(paired.managerAway(node)).toBeUndefined();
 

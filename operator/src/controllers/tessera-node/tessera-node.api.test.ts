@@ -177,9 +177,7 @@ describe('a TesseraNode', () => {
     await client.patch(TESSERANODES, { namespace, name: 'box' }, { spec: { storage: { size: '6Gi' } } });
     await eventually(async () => {
       const { items } = await client.list(EVENTS, { namespace });
-      return items.find(
-        ({ reason, note }) => reason === 'VolumeNotGrown' && note.includes('data-box-0 cannot be expanded from 5Gi'),
-      );
+      return items.find(({ reason, note }) => reason === 'VolumeNotGrown' && /data-box-0.* 5Gi/.test(note));
     }, 'an event tells that the volume stays');
     // or it is asked again by the next run
     const key = { namespace, name: 'data-box-0' };

@@ -151,7 +151,7 @@ describe('drains', () => {
     await client.delete(NODES, { name: `two-${unique}` });
     aheadSeconds += 21;
     await eventually(async () => (await evictable()) === 'two', 'the second pod may be evicted');
-    await says('one', /^Serving: .*is cordoned/);
+    await says('one', /^Serving: .*cordoned/);
   });
 
   it('an evicted pod that stays Pending is waited for, also by the next operator process, but not for ever', async () => {

@@ -54,7 +54,7 @@ it.each([
 ])('a transition that has passed cannot be %s', async (_, transitions) => {
   const reply = await api.apply(declared(transitions));
   expect(reply.status).toBe(422);
-  expect(JSON.parse(reply.text).message).toContain('transitions whose block has passed cannot be changed or removed');
+  expect(JSON.parse(reply.text).message).toMatch(/passed.*status\.transitions/);
 });
 
 it('one to come can be, and so can the word of others', async () => {

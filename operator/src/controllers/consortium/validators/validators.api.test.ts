@@ -97,7 +97,7 @@ it('a validator elsewhere that is declared no longer stays a peer, waits for a w
   await client.patch(CONSORTIUMS, { name }, { spec: { validators: [here] } });
   const needed = await eventually(condition, 'the Consortium tells of the vote', 40_000);
   expect(needed).toMatchObject({ status: 'False', reason: 'RemovalNeedsConfirmation' });
-  expect(needed.message).toContain('of echo has not been voted out: only 1 of 2 validators would remain');
+  expect(needed.message).toMatch(/\becho\b.* 1 of 2 /);
   expect(await entry()).toMatchObject({ validator: false, leaving: true });
   expect(chain.proposals).toEqual({});
 

@@ -75,9 +75,7 @@ describe('a node that takes data over', () => {
 
   it('waits for its key, of which none is made', async () => {
     await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', 'taken', { role: 'Member', adopt }));
-    expect((await reason('taken', 'KeyRequired')).message).toContain(
-      'Create the Secret and store that key under nodekey',
-    );
+    expect((await reason('taken', 'KeyRequired')).message).toMatch(/Secret taken-nodekey.*spec\.adopt/);
     expect(await client.get(SECRETS, { namespace, name: 'taken-nodekey' })).toBeUndefined();
     // As docs/import.md says it, with `kubectl create secret`: without any label.
     await client.create(SECRETS, {

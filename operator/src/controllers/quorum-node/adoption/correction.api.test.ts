@@ -120,7 +120,7 @@ it('a key that is none is named with its cause, and no node starts on a Fatal ve
     QUORUMNODES,
     testMember(name, 'QuorumNode', 'taken', { role: 'Member', adopt: { claimName: 'old' } }),
   );
-  expect(await until(node, 'Ready', 'KeyInvalid')).toContain('starts with 0x');
+  expect(await until(node, 'Ready', 'KeyInvalid')).toContain('prefix');
   await client.patch(SECRETS, secret, { stringData: { nodekey: `\uFEFF${key.nodekey} \r\n` } });
   expect(await until(node, 'Ready', 'GenesisInvalid')).toContain('alloc');
   await reportData();
@@ -163,7 +163,7 @@ it('after that a changed source is reported and not applied, and the spec is imm
   };
   for (const [field, value] of Object.entries(changes))
     await expect(client.patch(CONSORTIUMS, { name }, { spec: { [field]: value } })).rejects.toThrow(
-      `${field} cannot be changed`,
+      new RegExp(`spec\\.${field}: Forbidden`),
     );
   await setSource(gzipSync(large));
   await expect

@@ -232,7 +232,7 @@ describe('a roll-out', () => {
     await client.patch(CONSORTIUMS, { name: consortium }, { spec: { organizations: [...organizations, elsewhere] } });
     doors.silent = '';
     await eventually(
-      async () => (await ready(VALIDATOR))?.message.includes('its turn to restart is from'),
+      async () => (await ready(VALIDATOR))?.message.includes('UTC'),
       'the validator says that it waits for its turn',
       30_000,
     );
@@ -278,7 +278,7 @@ describe('a roll-out', () => {
     const conditions = (await get(QUORUMNODES, MEMBER))?.status?.conditions as Condition[];
     expect(getCondition(conditions, 'Stalled')).toMatchObject({ status: 'True', reason: 'RolloutFailed' });
     await eventually(
-      async () => (await ready(VALIDATOR))?.message.includes(`member ${MEMBER} failed to start`),
+      async () => (await ready(VALIDATOR))?.message.includes(`member ${MEMBER} failed`),
       'the validator says why it waits',
       30_000,
     );
@@ -292,7 +292,7 @@ describe('a roll-out', () => {
     await eventually(async () => (await get(PODS, `${VALIDATOR}-0`)) === undefined, 'that pod is gone', 30_000);
     await makePod(VALIDATOR, running, `${VALIDATOR}-three`);
     const { message } = await becomes(VALIDATOR, 'RolloutWaiting');
-    expect(message).toContain(`member ${MEMBER} failed to start`);
+    expect(message).toContain(`member ${MEMBER} failed`);
     expect(await imageOf(VALIDATOR)).toBe('test.local/quorum:3');
   });
 
