@@ -239,7 +239,8 @@ async function runDatabase(namespace: string): Promise<void> {
 
 /** Each state of the signer from now on: how many accounts it has, and the reason of Ready. */
 function watchSigner({ metadata: { namespace, resourceVersion } }: HsmSigner): {
-  stop(): Promise<{ accounts: number; reason: string | undefined }[]>;
+  /** Stops once the watch has delivered two accounts with this reason. The watch can lag behind a read. */
+  stopAt(reason: string): Promise<{ accounts: number; reason: string | undefined }[]>;
 } {
   const stop = new AbortController();
   const seen: { accounts: number; reason: string | undefined }[] = [];
@@ -259,7 +260,8 @@ function watchSigner({ metadata: { namespace, resourceVersion } }: HsmSigner): {
     if (!stop.signal.aborted) throw error;
   });
   return {
-    stop: async () => {
+    stopAt: async (reason) => {
+      await expect.poll(() => seen).toContainEqual({ accounts: 2, reason });
       stop.abort();
       await watching;
       return seen;
@@ -737,7 +739,7 @@ it('with placement Deployment signs in pods of its own, which know the doors of 
   const settledStatus = { ...status, observedGeneration: next!.metadata.generation };
   await client.patch(DEPLOYMENTS, key, { status: settledStatus }, { subresource: 'status' });
   await settled(namespace, 'Usable');
-  const withBoth = (await told.stop()).filter(({ accounts }) => accounts === 2).map(({ reason }) => reason);
+  const withBoth = (await told.stopAt('Usable')).filter(({ accounts }) => accounts === 2).map(({ reason }) => reason);
   expect([...new Set(withBoth)]).toEqual(['SignersStarting', 'Usable']);
 
   await client.patch(HSMSIGNERS, key, { spec: { placement: 'Sidecar' } });
