@@ -110,6 +110,10 @@ describe.skipIf(!isLocal())('the rights of the operator, by the audit log of a l
   });
 
   test('are enough: nothing was refused while they stood', () => {
+    expect(
+      entries.some(({ user }) => user === USER),
+      `requests of ${USER}`,
+    ).toBe(true);
     expect(unexplainedRefusals(entries, USER, BINDING)).toEqual([]);
   });
 

@@ -6,8 +6,14 @@ import { expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 
 const read = (file: string): string => readFileSync(join(repository, file), 'utf8');
+
+/** Files other than tests. Each pattern must match one, so write no braces: they would hide a folder that has moved. */
 const find = (...patterns: string[]): string[] =>
-  globSync(patterns, { cwd: repository }).filter((file) => !file.endsWith('.test.ts'));
+  patterns.flatMap((pattern) => {
+    const files = globSync(pattern, { cwd: repository }).filter((file) => !file.endsWith('.test.ts'));
+    expect(files, pattern).not.toEqual([]);
+    return files;
+  });
 
 /** Whether a kubectl command changes, or waits for, objects of other networks. Listing them is harmless. */
 function reachesOtherNetworks(command: string): boolean {
@@ -34,9 +40,12 @@ test('no command in the docs, examples, chart or messages reaches other networks
   const files = find(
     '*.md',
     '*/README.md',
-    '{docs,examples,charts}/**/*.{md,yaml,txt,tpl}',
-    '{cli,operator,signer-sidecar}/src/**/*.ts',
-    'e2e/src/{demo,monitoring}/**/*.ts',
+    'docs/**/*.md',
+    ...['md', 'yaml', 'sh'].map((extension) => `examples/**/*.${extension}`),
+    ...['md', 'yaml', 'txt', 'tpl'].map((extension) => `charts/**/*.${extension}`),
+    ...['cli', 'operator', 'signer-sidecar'].map((name) => `${name}/src/**/*.ts`),
+    'tools/src/demo/**/*.ts',
+    'tools/src/monitoring/**/*.ts',
   );
   expect(files).toContain('docs/quick-start.md');
   const found = files.flatMap((file) => {
@@ -44,9 +53,10 @@ test('no command in the docs, examples, chart or messages reaches other networks
       read(file)
         .replaceAll('\\\n', ' ')
         .match(/kubectl}? [^`#|;\n]*/g) ?? [];
-    return commands.filter(reachesOtherNetworks).map((command) => `${file}: ${command}`);
+    return commands.map((command) => ({ file, command }));
   });
-  expect(found).toEqual([]);
+  expect(found.length).toBeGreaterThan(100);
+  expect(found.filter(({ command }) => reachesOtherNetworks(command))).toEqual([]);
 });
 
 test('every Namespace and claim of the examples has the no-prune marks', () => {
@@ -55,5 +65,6 @@ test('every Namespace and claim of the examples has the no-prune marks', () => {
   );
   const lasting = manifests.filter((one) => ['Namespace', 'PersistentVolumeClaim'].includes(one?.kind));
   expect(lasting.length).toBeGreaterThan(4);
+  expect(new Set(lasting.map(({ kind }) => kind))).toEqual(new Set(['Namespace', 'PersistentVolumeClaim']));
   for (const { metadata } of lasting) expect(metadata.annotations, metadata.name).toMatchObject(NO_PRUNE_MARKS);
 });

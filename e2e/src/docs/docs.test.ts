@@ -18,9 +18,17 @@ const anchorsOf = (page: string) =>
       .replaceAll(' ', '-'),
   );
 
+const linksOf = (page: string) => [...prose(page).matchAll(/\]\((?![a-z]+:)([^)\s]+)\)/g)].map(([, link]) => link!);
+
+test('the scan finds pages at the root and under docs, and their links', () => {
+  for (const page of ['README.md', 'docs/README.md', 'docs/runbooks/README.md']) {
+    expect(pages).toContain(page);
+    expect(linksOf(page), page).not.toEqual([]);
+  }
+});
+
 test.each(pages)('links of %s lead to files and headings', (page) => {
-  const links = [...prose(page).matchAll(/\]\((?![a-z]+:)([^)\s]+)\)/g)].map(([, link]) => link!);
-  const broken = links.filter((link) => {
+  const broken = linksOf(page).filter((link) => {
     const [file, anchor] = link.split('#');
     const target = file ? join(dirname(page), file) : page;
     return !existsSync(join(repository, target)) || (anchor !== undefined && !anchorsOf(target).includes(anchor));
@@ -31,6 +39,7 @@ test.each(pages)('links of %s lead to files and headings', (page) => {
 test('the index of the documentation lists every page of its folder', () => {
   const index = read('docs', 'README.md');
   const listed = readdirSync(docs).filter((file) => file.endsWith('.md') && file !== 'README.md');
+  expect(listed).not.toEqual([]);
   expect(listed.filter((file) => !index.includes(`(${file})`))).toEqual([]);
 });
 
@@ -45,6 +54,7 @@ describe('the security model', () => {
       .join('---\n');
     const policies = [...text.matchAll(/^kind: ValidatingAdmissionPolicy\nmetadata:\n {2}name: (\S+)$/gm)];
     const told = [...model.matchAll(/^\| `(quorum-operator-[a-z-]+)` \|/gm)];
+    expect(policies).not.toEqual([]);
     expect(told.map(([, name]) => name).sort()).toEqual(policies.map(([, name]) => name).sort());
   });
 });

@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { processesIn } from './evidence.ts';
@@ -42,6 +42,7 @@ export async function findKeys(
   namespaces: readonly string[],
   more: Readonly<Record<string, string>>,
 ): Promise<string[]> {
+  if (keys.length === 0) throw new Error('there is no key to search for');
   const forms = formsOf(keys);
   const raw = keys.map((key) => Buffer.from(key, 'base64'));
   const found: string[] = [];
@@ -49,15 +50,19 @@ export async function findKeys(
     const bytes = Buffer.isBuffer(content) ? content : Buffer.from(content);
     if ([...raw, ...forms].some((form) => bytes.includes(form))) found.push(where);
   };
-  for (const [where, text] of Object.entries(more)) look(where, text);
+  const lookInFilled = (where: string, content: string | Buffer) => {
+    if (content.length === 0) throw new Error(`nothing to search in: ${where}`);
+    look(where, content);
+  };
+  for (const [where, text] of Object.entries(more)) lookInFilled(where, text);
   for (const { kind, metadata, data, ...rest } of await objects(cluster)) {
     const where = `${kind} ${metadata.namespace ?? ''}/${metadata.name}`;
     look(where, JSON.stringify({ metadata, data, ...rest }));
     if (kind !== 'Secret') continue;
     for (const [key, value] of Object.entries(data ?? {})) look(`${where}, ${key}`, Buffer.from(value, 'base64'));
   }
-  for (const namespace of namespaces) look(`logs of ${namespace}`, await logs(cluster, namespace));
-  look('audit log of the API server', readFileSync(cluster.auditLog as string));
+  for (const namespace of namespaces) lookInFilled(`logs of ${namespace}`, await logs(cluster, namespace));
+  lookInFilled('audit log of the API server', readFileSync(cluster.auditLog as string));
   for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
     for (const file of ['cmdline', 'environ']) look(`/proc/${pid}/${file}`, readProcess(pid, file));
   }
@@ -88,7 +93,7 @@ async function logs(cluster: Cluster, namespace: string): Promise<string> {
         return (await cluster.kubectl(all, { allowFailure: true })).stdout;
       }),
   );
-  return texts.join('\n');
+  return texts.join('\n').trim();
 }
 
 function readProcess(pid: string, file: string): Buffer {
@@ -102,6 +107,7 @@ function readProcess(pid: string, file: string): Buffer {
 /** Persistent volumes of a local cluster are folders of its own. */
 function inVolumes(cluster: Cluster, forms: readonly string[]): string[] {
   const folder = join(dirname(cluster.kubeconfig), 'volumes');
+  if (!existsSync(folder) || readdirSync(folder).length === 0) throw new Error(`nothing to search in: ${folder}`);
   const patterns = forms.flatMap((form) => ['-e', form]);
   const { status, stdout, stderr } = spawnSync('grep', ['-rlaF', ...patterns, folder], { encoding: 'utf8' });
   const trouble = stderr.split('\n').filter((line) => line !== '' && !line.endsWith('No such file or directory')); // gone meanwhile

@@ -35,9 +35,9 @@ export async function followGuide({ cluster, images, organizations }: Platform, 
   }
   await step('3. Install the operator');
   await step('4. Create the Consortium');
-  for (const [database, organization] of sectionOf(PAGE, '5. Create the databases').matchAll(
-    /(?<=`)([a-z]+)_(?:signer|tessera)(?=`)/g,
-  )) {
+  const databases = [...sectionOf(PAGE, '5. Create the databases').matchAll(/(?<=`)([a-z]+)_(?:signer|tessera)(?=`)/g)];
+  if (databases.length === 0) throw new Error(`docs/${PAGE} names no database in step 5`);
+  for (const [database, organization] of databases) {
     await trustClients(cluster, await readFile(join(copy, organization!, 'organization-ca.crt'), 'utf8'));
     await addDatabase(cluster, database);
   }

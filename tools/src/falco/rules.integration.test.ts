@@ -39,6 +39,7 @@ test('names are there once, and everything that is named is defined and used', (
   expect(new Set(names).size).toBe(names.length);
   const conditions = entries.flatMap((entry) => ('condition' in entry ? [entry.condition] : []));
   const used = new Set(conditions.flatMap((condition) => condition.match(/\bquorum_\w+/g) ?? []));
+  expect(used.size).toBeGreaterThan(0);
   expect([...used].sort()).toEqual(names.filter((name) => name.startsWith('quorum_')).sort());
 });
 
@@ -59,6 +60,7 @@ describe.each(rules.map((rule) => [rule.rule, rule] as const))('%s', (_, rule) =
   test('has fields that the engine knows, a priority, and tags of controls', () => {
     const text = `${condition} ${rule.output}`.replace(/"[^"]*"/g, '');
     const fields = text.match(/\b(?:container|evt|fd|k8s|proc|user)\.[a-z0-9_.]+/g) ?? [];
+    expect(fields).not.toEqual([]);
     expect(fields.filter((field) => !FIELDS.has(field))).toEqual([]);
     expect(PRIORITIES).toContain(rule.priority);
     const ids = CONTROLS.map(({ id }) => id);

@@ -6,10 +6,15 @@ import { readRunbooks, reasonsByKind } from './runbooks.ts';
 
 const folder = join(repository, 'docs', 'runbooks');
 const runbooks = readRunbooks(folder);
+const linksOf = (text: string) => [...text.matchAll(/\]\(([^)#]+)(#[^)]*)?\)/g)].map(([, target]) => target!);
 const reasons = [...new Set(Object.values(reasonsByKind).flat())].sort();
 
 it('every reason has a page, and every page a reason', () => {
   expect(runbooks.map(({ reason }) => reason)).toEqual(reasons);
+});
+
+it('the scan finds pages, and links in them', () => {
+  expect(runbooks.flatMap(({ text }) => linksOf(text))).not.toEqual([]);
 });
 
 describe.each(runbooks.map((runbook) => [runbook.reason, runbook] as const))('%s', (reason, { seenOn, text }) => {
@@ -24,8 +29,7 @@ describe.each(runbooks.map((runbook) => [runbook.reason, runbook] as const))('%s
   });
 
   it('leads nowhere that is not there', () => {
-    const links = [...text.matchAll(/\]\(([^)#]+)(#[^)]*)?\)/g)].map(([, target]) => target!);
-    for (const link of links.filter((target) => !target.includes(':')))
+    for (const link of linksOf(text).filter((target) => !target.includes(':')))
       expect(existsSync(join(folder, link)), link).toBe(true);
   });
 });

@@ -1,8 +1,9 @@
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { globSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
+import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { expect, onTestFinished, test } from 'vitest';
-import { PACKAGES } from './rules.ts';
+import { forbidden, PACKAGES } from './rules.ts';
 import { importViolations } from './violations.ts';
 
 /** The rules broken by a repository of these imports, each written `file > file` or `file > package specifier`. */
@@ -53,4 +54,27 @@ test.each([
   [['no-folder-cycle'], ['cli/src/a/x.ts > cli/src/b/in/x.ts', 'cli/src/b/out/y.ts > cli/src/a/y.ts']],
 ])('reports %j for %j', async (rules, imports) => {
   expect(await brokenBy(imports)).toEqual(rules);
+});
+
+/** A pattern for each alternative of each group: `(a|b)/c` gives `a/c` and `b/c`. */
+function alternatives(pattern: string): string[] {
+  const group = /\(([^()]*)\)/.exec(pattern);
+  if (!group) return pattern.split('|');
+  return group[1]!.split('|').flatMap((one) => alternatives(pattern.replace(group[0], () => one)));
+}
+
+test('every path that a rule names matches a file of the repository', () => {
+  const files = globSync(
+    PACKAGES.map((name) => `${name}/*/**/*.ts`),
+    { cwd: repository, exclude: ['*/node_modules'] },
+  );
+  const paths = forbidden
+    .flatMap((rule) => ('to' in rule ? [rule.from, rule.to] : []))
+    .filter((side) => !('couldNotResolve' in side))
+    .flatMap(({ path = [], pathNot = [] }) => [path, pathNot].flat())
+    // Back references and the modules of Node.js are no files.
+    .filter((path) => !/\$1|child_process/.test(path))
+    .flatMap(alternatives);
+  expect(paths).not.toEqual([]);
+  expect(paths.filter((path) => !files.some((file) => new RegExp(path).test(file)))).toEqual([]);
 });

@@ -14,7 +14,9 @@ import { ruleFile, runbookOf } from './rules.ts';
 const promtool = spawnSync('promtool', ['--version']).status === 0;
 
 test('what is generated is what is there; node tools/src/monitoring/generate.ts writes it', () => {
-  for (const [path, content] of generatedFiles()) {
+  const files = [...generatedFiles()];
+  expect(files).not.toEqual([]);
+  for (const [path, content] of files) {
     expect(existsSync(join(repository, path)), path).toBe(true);
     expect(readFileSync(join(repository, path), 'utf8'), path).toBe(content);
   }
@@ -24,13 +26,16 @@ test('what is generated is what is there; node tools/src/monitoring/generate.ts 
 
 test('every alert has a case, a severity, words that name who it is about, and a page whose links lead somewhere', () => {
   expect(Object.keys(cases).sort()).toEqual(alerts.map(({ name }) => name).sort());
+  let links = 0;
   for (const { name, summary } of alerts) {
     expect(summary, name).toMatch(/\{\{ \$labels\.|%WHERE%/);
     const page = readFileSync(join(repository, runbookOf(name)), 'utf8');
     for (const [, target] of page.matchAll(/\]\(([^)]+\.md)\)/g)) {
       expect(existsSync(join(repository, 'docs/runbooks/alerts', target!)), `${name}: ${target}`).toBe(true);
+      links += 1;
     }
   }
+  expect(links).toBeGreaterThan(0);
 });
 
 /** One test file of promtool: the case fires with exactly these words, and is quiet under the other series. */

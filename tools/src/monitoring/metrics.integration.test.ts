@@ -81,7 +81,9 @@ beforeAll(async () => {
 
 /** What is wrong with an expression, in words. */
 function faults(expression: string): string[] {
-  return usesOf(expression).flatMap(({ metric, labels }) => {
+  const uses = usesOf(expression);
+  expect(uses, `metrics in ${expression}`).not.toEqual([]);
+  return uses.flatMap(({ metric, labels }) => {
     const pattern = /^~(.*)$/.exec(metric)?.[1];
     const name =
       pattern === undefined ? metric : [...known.keys()].find((one) => new RegExp(`^(?:${pattern})$`).test(one));
@@ -93,6 +95,7 @@ function faults(expression: string): string[] {
 }
 
 test('every query of every dashboard asks for metrics and labels that there are', () => {
+  const checked = { legends: 0, variables: 0 };
   for (const { title, panels, templating } of dashboards) {
     for (const panel of panels as { title: string; targets: { expr: string; legendFormat: string }[] }[]) {
       for (const { expr, legendFormat } of panel.targets) {
@@ -101,6 +104,7 @@ test('every query of every dashboard asks for metrics and labels that there are'
         for (const [, label] of legendFormat.matchAll(/\{\{(\w+)\}\}/g)) {
           const may = uses.flatMap(({ metric }) => [...(known.get(metric) ?? patternLabels), ...scrapeLabels]);
           expect(may, `${title} / ${panel.title}: legend ${label}`).toContain(label);
+          checked.legends += 1;
         }
       }
     }
@@ -109,15 +113,19 @@ test('every query of every dashboard asks for metrics and labels that there are'
     );
     for (const { query } of variables as { query: string }[]) {
       expect(faults(/^label_values\((.*), \w+\)$/.exec(query)![1]!), query).toEqual([]);
+      checked.variables += 1;
     }
   }
+  for (const [what, count] of Object.entries(checked)) expect(count, what).toBeGreaterThan(0);
 });
 
 test('every alert asks for metrics and labels that there are', () => {
+  const labelsIn = (summary: string) => [...summary.matchAll(/\$labels\.(\w+)/g)].map(([, label]) => label);
+  expect(alerts.flatMap(({ summary }) => labelsIn(summary))).not.toEqual([]);
   for (const { name, expr, summary } of alerts) {
     expect(faults(expr), `${name}: ${expr}`).toEqual([]);
     const may = usesOf(expr).flatMap(({ metric }) => [...known.get(metric)!, ...scrapeLabels]);
-    for (const [, label] of summary.matchAll(/\$labels\.(\w+)/g)) expect(may, `${name}: ${label}`).toContain(label);
+    for (const label of labelsIn(summary)) expect(may, `${name}: ${label}`).toContain(label);
   }
 });
 
@@ -144,6 +152,7 @@ test.skipIf(!promtool)('promtool: the queries of dashboards are PromQL', () => {
       targets.map(({ expr }) => ({ record: `a:${uid.replaceAll('-', '_')}`, expr })),
     ),
   );
+  expect(rules).not.toEqual([]);
   const file = JSON.stringify({ groups: rules.map((rule, index) => ({ name: `g${index}`, rules: [rule] })) });
   const path = join(mkdtempSync(join(tmpdir(), 'promtool-')), 'queries.yaml');
   writeFileSync(path, file);
