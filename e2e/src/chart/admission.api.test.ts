@@ -99,6 +99,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
   });
 
   describe('remote management', () => {
+    const REMOTE_MANAGEMENT = "'quorum-operator-remote-management'";
     const connects = [
       'exec?command=id&stdout=true',
       'attach?stdout=true',
@@ -111,27 +112,27 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
         const reply = await connect(organization, `pods/one/${verb}`, as);
         expect(reply.status).toBe(403);
         expect(message(reply)).toMatch(
-          /is refused in the namespace of an organization .* group quorum-operator:break-glass can get access by annotating/,
+          /'quorum-operator-remote-management'.*quorum-operator:break-glass.*break-glass-reason/,
         );
       }
     });
 
     test.each(connects)('%s gets past admission in a declared emergency, and in other namespaces', async (verb) => {
-      expect(message(await connect(organization, `pods/one/${verb}`, inEmergency))).toContain('is refused');
+      expect(message(await connect(organization, `pods/one/${verb}`, inEmergency))).toContain(REMOTE_MANAGEMENT);
       await duringEmergency(async () => {
         // the API server's copy of the namespace follows within a moment
         await expect
           .poll(async () => message(await connect(organization, `pods/one/${verb}`, inEmergency)))
-          .not.toContain('is refused');
-        expect(message(await connect(organization, `pods/one/${verb}`, alice))).toContain('is refused');
+          .not.toContain(REMOTE_MANAGEMENT);
+        expect(message(await connect(organization, `pods/one/${verb}`, alice))).toContain(REMOTE_MANAGEMENT);
       });
-      expect(message(await connect(elsewhere, `pods/one/${verb}`, alice))).not.toContain('is refused');
+      expect(message(await connect(elsewhere, `pods/one/${verb}`, alice))).not.toContain(REMOTE_MANAGEMENT);
     });
 
     test('a proxy to a Service is refused', async () => {
       const reply = await connect(organization, 'services/https:door:8443/proxy/', alice);
       expect(reply.status).toBe(403);
-      expect(message(reply)).toContain('services/proxy is refused');
+      expect(message(reply)).toMatch(/'quorum-operator-remote-management'.*services\/proxy/);
     });
 
     test('a debug container beside geth is refused, except in an emergency', async () => {
@@ -140,7 +141,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       const patch = { body: debug, contentType: 'application/strategic-merge-patch+json', query: { dryRun: 'All' } };
       const refused = await api.request('PATCH', path(organization), { ...patch, as: alice });
       expect(refused.status).toBe(403);
-      expect(message(refused)).toContain('pods/ephemeralcontainers is refused');
+      expect(message(refused)).toMatch(/'quorum-operator-remote-management'.*pods\/ephemeralcontainers/);
       await duringEmergency(() =>
         expect
           .poll(async () => (await api.request('PATCH', path(organization), { ...patch, as: inEmergency })).status)
@@ -161,7 +162,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
         for (const as of [alice, inEmergency]) {
           const reply = await change(as);
           expect(reply.status).toBe(403);
-          expect(message(reply)).toContain('label quorum-operator.io/organization cannot be changed or removed');
+          expect(message(reply)).toMatch(/'quorum-operator-organization-label'.*quorum-operator\.io\/organization/);
         }
         await duringEmergency(async () => expect((await change(inEmergency)).status).toBe(200));
       }
@@ -170,28 +171,27 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
 
     test('an emergency is declared by the group, in its own name, with a reason and an end', async () => {
       const dryRun = { query: { dryRun: 'All' } };
-      const wrong: [Record<string, string | null>, string][] = [
-        [{ ...emergency, 'quorum-operator.io/break-glass-until': 'tomorrow' }, 'must be a UTC time'],
-        [{ ...emergency, 'quorum-operator.io/break-glass-until': null }, 'must be a UTC time'],
-        [{ ...emergency, 'quorum-operator.io/break-glass-reason': 'test' }, 'must have at least ten characters'],
-        [
-          { ...emergency, 'quorum-operator.io/break-glass-reason': ' '.repeat(20) },
-          'must have at least ten characters',
-        ],
-        [{ ...emergency, 'quorum-operator.io/break-glass-by': 'bob' }, 'must be your own user name, alice'],
+      const wrong: [Record<string, string | null>, RegExp][] = [
+        [{ ...emergency, 'quorum-operator.io/break-glass-until': 'tomorrow' }, /break-glass-until/],
+        [{ ...emergency, 'quorum-operator.io/break-glass-until': null }, /break-glass-until/],
+        [{ ...emergency, 'quorum-operator.io/break-glass-reason': 'test' }, /break-glass-reason/],
+        [{ ...emergency, 'quorum-operator.io/break-glass-reason': ' '.repeat(20) }, /break-glass-reason/],
+        [{ ...emergency, 'quorum-operator.io/break-glass-by': 'bob' }, /break-glass-by.*alice/],
       ];
       for (const [annotations, words] of wrong) {
         const reply = await declare(annotations, { as: inEmergency, ...dryRun });
         expect(reply.status, reply.text).toBe(422);
-        expect(message(reply)).toContain(words);
+        expect(message(reply)).toMatch(words);
       }
       for (const as of [alice, undefined, operator]) {
         const reply = await declare(emergency, { as, ...dryRun });
         expect(reply.status, reply.text).toBe(403);
-        expect(message(reply)).toContain('only members of group quorum-operator:break-glass can declare');
+        expect(message(reply)).toMatch(/'quorum-operator-organization-label'.*quorum-operator:break-glass.*declare/);
       }
       await duringEmergency(async () => {
-        expect(message(await declare(ended, { as: alice, ...dryRun }))).toContain('can end an emergency');
+        expect(message(await declare(ended, { as: alice, ...dryRun }))).toMatch(
+          /'quorum-operator-organization-label'.*\bend\b/,
+        );
         expect((await declare(ended, { as: operator, ...dryRun })).status).toBe(200);
         const longer = { 'quorum-operator.io/break-glass-until': '2031-01-31T12:00:00Z' };
         expect((await declare(longer, { as: operator, ...dryRun })).status).toBe(403);
@@ -203,7 +203,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       for (const as of [alice, undefined, inEmergency]) {
         const reply = await api.request('GET', path, { as });
         expect(reply.status).toBe(403);
-        expect(message(reply)).toContain('nodes/proxy is refused');
+        expect(message(reply)).toContain("'quorum-operator-nodes-proxy'");
       }
     });
 
@@ -241,7 +241,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       '?path=/metrics',
     ])('nodes/proxy/%s stays refused', async (path) => {
       const reply = await api.request('GET', `/api/v1/nodes/absent:10250/proxy/${path}`, { as: alice });
-      expect(message(reply)).toContain('nodes/proxy is refused');
+      expect(message(reply)).toContain("'quorum-operator-nodes-proxy'");
     });
   });
 
@@ -285,7 +285,9 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
     test.each(['kube-system', elsewhere, system])('it cannot bind its role elsewhere (%#)', async (place) => {
       const reply = await api.create(binding(place, role, self), asOperator);
       expect(reply.status).toBe(403);
-      expect(message(reply)).toMatch(/only in namespaces of organizations; .* does not carry the label/);
+      expect(message(reply)).toMatch(
+        new RegExp(`'quorum-operator-role-bindings'.*${place} .*quorum-operator.io/organization`),
+      );
     });
 
     test('it cannot give its role to anybody else', async () => {
@@ -294,7 +296,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
         asOperator,
       );
       expect(reply.status).toBe(403);
-      expect(message(reply)).toContain('to its own ServiceAccount');
+      expect(message(reply)).toMatch(/'quorum-operator-role-bindings'.*quorum-operator-organization.*ServiceAccount/);
     });
 
     test('it cannot bind another role', async () => {
@@ -332,7 +334,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       expect((await api.create(namespace(`new-${unique}`, labels), asOperator)).status).toBe(201);
       const plain = await api.create(namespace(`new-${unique}`), asOperator);
       expect(plain.status).toBe(403);
-      expect(message(plain)).toContain('must carry the labels');
+      expect(message(plain)).toMatch(/'quorum-operator-namespaces'(?!.*adopt).*quorum-operator\.io\/consortium/);
     });
 
     test('it relabels an organization namespace and adopts no other', async () => {
@@ -343,7 +345,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       for (const name of ['kube-system', 'default', elsewhere]) {
         const reply = await api.apply(relabel(name), asOperator);
         expect(reply.status).toBe(403);
-        expect(message(reply)).toContain(`may not adopt namespace ${name}`);
+        expect(message(reply)).toMatch(new RegExp(`'quorum-operator-namespaces'.*adopt.* ${name}\\b`));
       }
     });
 
@@ -393,14 +395,17 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       const guarded = await patch({ metadata: { finalizers: ['example.com/backup', finalizer] } });
       expect(guarded.status, guarded.text).toBe(200);
       for (const [change, words] of [
-        [{ spec: { suspend: true } }, 'may not change spec'],
-        [{ metadata: { annotations: { 'quorum-operator.io/confirm-removal': 'force' } } }, 'labels or annotations'],
-        [{ metadata: { labels: { team: 'x' } } }, 'labels or annotations'],
-        [{ metadata: { finalizers: [finalizer] } }, 'only its own finalizer'],
+        [{ spec: { suspend: true } }, /'quorum-operator-own-resources'.*\bspec\b/],
+        [
+          { metadata: { annotations: { 'quorum-operator.io/confirm-removal': 'force' } } },
+          /'quorum-operator-own-resources'.*annotations/,
+        ],
+        [{ metadata: { labels: { team: 'x' } } }, /'quorum-operator-own-resources'.*labels/],
+        [{ metadata: { finalizers: [finalizer] } }, /'quorum-operator-own-resources'.*quorum-operator\.io\/vote-out/],
       ] as const) {
         const reply = await patch(change);
         expect(reply.status, reply.text).toBe(403);
-        expect(message(reply)).toContain(words);
+        expect(message(reply)).toMatch(words);
       }
       expect((await patch({ metadata: { finalizers: ['example.com/backup'] } })).status).toBe(200);
       const consortiums = `/apis/quorum-operator.io/v1alpha1/consortiums/c${unique}`;

@@ -73,7 +73,7 @@ describe.skipIf(findHelm() === undefined)('chart, with helm', () => {
     const { [`images.${image}` as keyof typeof REQUIRED]: _, ...others } = REQUIRED;
     const result = await helm(['template', 'quorum-operator', CHART, ...set(others as Record<string, string>)]);
     expect(result.code).not.toBe(0);
-    expect(result.stderr).toContain(`images.${image} must be set`);
+    expect(result.stderr).toMatch(new RegExp(`execution error.*images\\.${image}\\b`));
   });
 
   test('no right to Secrets outside of the namespaces that bind the role of organizations', async () => {
@@ -97,6 +97,7 @@ describe.skipIf(findHelm() === undefined)('chart, with helm', () => {
     ['in organization namespaces', 'quorum-operator-organization', PER_NAMESPACE],
   ])('what the operator follows %s it may read', async (_, role, types) => {
     const { rules } = named(await render(), 'ClusterRole', role);
+    expect(types).not.toEqual([]);
     for (const { group, plural } of types) {
       const verbs = rules
         .filter((rule: Manifest) => rule.apiGroups.includes(group) && rule.resources.includes(plural))
@@ -134,6 +135,7 @@ describe.skipIf(findHelm() === undefined)('chart, with helm', () => {
           ].join(' | '),
         ),
       );
+    expect(told).not.toEqual([]);
     expect(told.sort()).toEqual(granted.sort());
     expect(readFileSync(join(CHART, '..', '..', 'docs', 'rights.md'), 'utf8')).toContain(
       rightsPage(templates.flatMap((name) => rightsOf(readFileSync(join(CHART, 'templates', name), 'utf8')))),

@@ -116,6 +116,9 @@ async function tryDelete(manifest: Manifest, call: Call = {}): Promise<string> {
   return reply.status < 300 ? 'admitted' : JSON.parse(reply.text).message;
 }
 
+/** The API server names the policy that refuses. */
+const REFUSED = /'quorum-operator-\w+-keys'/;
+
 /** The policies hold for every namespace and the last test deletes the CRDs, so this file has its own API server. No operator runs. */
 describe.skipIf(findHelm() === undefined)('deletion of keys, with helm', () => {
   beforeAll(async () => {
@@ -138,7 +141,7 @@ describe.skipIf(findHelm() === undefined)('deletion of keys, with helm', () => {
     // As in an upgrade, the policies come last, and the objects carry no label or annotation.
     await create(...chart.filter(({ metadata }) => metadata.name.endsWith('-keys')));
     for (const name of ['organization-ca', 'reader-nodekey', 'hsm-token', 'dropped']) {
-      await vi.waitFor(async () => expect(await tryDelete(secret(name))).toContain('is in use'), { timeout: 60_000 });
+      await vi.waitFor(async () => expect(await tryDelete(secret(name))).toMatch(REFUSED), { timeout: 60_000 });
     }
   }, 300_000);
 
@@ -151,11 +154,11 @@ describe.skipIf(findHelm() === undefined)('deletion of keys, with helm', () => {
     '%s is refused to an administrator until the command in the message is run',
     async (_, manifest, user) => {
       const message = await tryDelete(manifest);
-      expect(message).toContain(`${manifest.kind} ${manifest.metadata.name} is in use by ${user} `);
+      expect(message).toMatch(new RegExp(`${REFUSED.source}.* ${manifest.kind} ${manifest.metadata.name} .*${user} `));
       await run(kubectl, ['--kubeconfig', server.kubeconfig, ...message.split('run: kubectl ')[1]!.split(' ')]);
       expect(await tryDelete(manifest)).toBe('admitted');
       await patch(manifest, { metadata: { annotations: { [CONFIRM_DELETION]: 'true' } } });
-      expect(await tryDelete(manifest)).toContain('is in use');
+      expect(await tryDelete(manifest)).toMatch(REFUSED);
     },
   );
 
@@ -169,17 +172,17 @@ describe.skipIf(findHelm() === undefined)('deletion of keys, with helm', () => {
     }
     const all = ['--kubeconfig', server.kubeconfig, 'delete', 'secret,pvc', '--all', '-n', HOME, '--wait=false'];
     expect((await run(kubectl, all, { allowFailure: true })).code).toBe(1);
-    for (const [what, manifest] of used) expect(await tryDelete(manifest), what).toContain('is in use');
+    for (const [what, manifest] of used) expect(await tryDelete(manifest), what).toMatch(REFUSED);
   });
 
   test.each([
-    ['system:serviceaccount:quorum-system:quorum-operator', 'admitted'],
-    ['system:serviceaccount:kube-system:generic-garbage-collector', 'admitted'],
-    ['system:serviceaccount:kube-system:namespace-controller', 'admitted'],
-    ['system:kube-controller-manager', 'admitted'],
-    ['system:serviceaccount:kube-system:argocd', 'is in use'],
-  ])('for %s a token %s', async (user, outcome) => {
-    expect(await tryDelete(secret('hsm-token'), { as: { user, groups: ['system:masters'] } })).toContain(outcome);
+    ['system:serviceaccount:quorum-system:quorum-operator', 'admitted', /^admitted$/],
+    ['system:serviceaccount:kube-system:generic-garbage-collector', 'admitted', /^admitted$/],
+    ['system:serviceaccount:kube-system:namespace-controller', 'admitted', /^admitted$/],
+    ['system:kube-controller-manager', 'admitted', /^admitted$/],
+    ['system:serviceaccount:kube-system:argocd', 'is in use', /'quorum-operator-signer-keys'/],
+  ])('for %s a token %s', async (user, _, outcome) => {
+    expect(await tryDelete(secret('hsm-token'), { as: { user, groups: ['system:masters'] } })).toMatch(outcome);
   });
 
   test('a namespace and a key stay protected until their last user is gone', async () => {
@@ -188,7 +191,7 @@ describe.skipIf(findHelm() === undefined)('deletion of keys, with helm', () => {
     await create(place, key, network, validator);
     await patch(validator, { metadata: { finalizers: ['quorum-operator.io/vote-out'] } });
     for (const user of [network, validator]) await api.request('DELETE', objectPath(user));
-    for (const one of [place, key]) await expect.poll(() => tryDelete(one)).toContain('in use by QuorumNode');
+    for (const one of [place, key]) await expect.poll(() => tryDelete(one)).toContain("'quorum-operator-node-keys'");
     await patch(validator, { metadata: { finalizers: null } });
     for (const one of [place, key]) await expect.poll(() => tryDelete(one)).toBe('admitted');
   });
@@ -197,7 +200,7 @@ describe.skipIf(findHelm() === undefined)('deletion of keys, with helm', () => {
     const [place, key] = [namespace('lost-alpha', 'lost'), secret('reader-nodekey', 'lost-alpha')];
     await create(place, key, testConsortium('lost'), node('lost', 'reader'));
     await patch(place, { metadata: { annotations: { [CONFIRM_DELETION]: 'lost-alpha' } } });
-    await expect.poll(() => tryDelete(key)).toContain('is in use');
+    await expect.poll(() => tryDelete(key)).toMatch(REFUSED);
     expect((await api.request('DELETE', objectPath(place))).status).toBe(200);
     await expect.poll(async () => (await api.request('DELETE', collectionPath(key))).status).toBe(200);
   });

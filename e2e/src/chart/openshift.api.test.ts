@@ -147,10 +147,25 @@ describe.skipIf(findHelm() === undefined)('openshift.enabled, with helm', () => 
   });
 
   test.each([
-    [HOME, 'quorum-operator-scc', 'system:authenticated', 'only to the ServiceAccounts'],
-    [HOME, 'quorum-operator-scc', 'system:serviceaccounts:net-bravo', 'only to the ServiceAccounts'],
-    [HOME, 'quorum-operator-organization', `system:serviceaccounts:${HOME}`, 'to its own ServiceAccount'],
-    ['default', 'quorum-operator-scc', 'system:serviceaccounts:default', 'only in namespaces of organizations'],
+    [HOME, 'quorum-operator-scc', 'system:authenticated', /'quorum-operator-role-bindings'.*quorum-operator-scc/],
+    [
+      HOME,
+      'quorum-operator-scc',
+      'system:serviceaccounts:net-bravo',
+      /'quorum-operator-role-bindings'.*quorum-operator-scc/,
+    ],
+    [
+      HOME,
+      'quorum-operator-organization',
+      `system:serviceaccounts:${HOME}`,
+      /'quorum-operator-role-bindings'.*quorum-operator-organization.*ServiceAccount/,
+    ],
+    [
+      'default',
+      'quorum-operator-scc',
+      'system:serviceaccounts:default',
+      /'quorum-operator-role-bindings'.*default .*quorum-operator\.io\/organization/,
+    ],
   ])('in %s, the operator cannot bind %s to %s', async (namespace, role, group, refusal) => {
     const binding = {
       apiVersion: `${RBAC}/v1`,
@@ -159,9 +174,7 @@ describe.skipIf(findHelm() === undefined)('openshift.enabled, with helm', () => 
       roleRef: { apiGroup: RBAC, kind: 'ClusterRole', name: role },
       subjects: [{ apiGroup: RBAC, kind: 'Group', name: group }],
     };
-    await expect
-      .poll(async () => message(await api.create(binding, asOperator)), { timeout: 30_000 })
-      .toContain(refusal);
+    await expect.poll(async () => message(await api.create(binding, asOperator)), { timeout: 30_000 }).toMatch(refusal);
   });
 
   test.each([

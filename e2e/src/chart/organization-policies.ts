@@ -112,7 +112,7 @@ function workloads(world: () => PolicyWorld): void {
       for (const manifest of [loosePod(organization), deployment(organization, {})]) {
         const reply = await create(manifest, as);
         expect(reply.status, reply.text).toBe(403);
-        expect(message(reply)).toContain('only the operator creates workloads');
+        expect(message(reply)).toMatch(/'quorum-operator-workloads'.*quorum-operator\.io\/client: "true"/);
       }
     }
     expect((await create(loosePod(elsewhere), alice)).status).toBe(201);
@@ -171,7 +171,7 @@ function workloads(world: () => PolicyWorld): void {
   ])('a client does not get %s', async (_, spec) => {
     const reply = await create(loosePod(world().organization, CLIENT, spec), world().alice);
     expect(reply.status, reply.text).toBe(403);
-    expect(message(reply)).toContain("must not use the ledger's Secrets");
+    expect(message(reply)).toMatch(/'quorum-operator-workloads'.*Secrets/);
   });
 
   test('a client gets Secrets of its own', async () => {
@@ -191,12 +191,12 @@ function workloads(world: () => PolicyWorld): void {
     const { api, organization, alice } = world();
     for (const label of [{ 'quorum-operator.io/component': 'node' }, OURS]) {
       const reply = await create(loosePod(organization, { ...CLIENT, ...label }), alice);
-      expect(message(reply)).toContain('must not have labels that select ledger pods');
+      expect(message(reply)).toMatch(/'quorum-operator-workloads'.*app\.kubernetes\.io\/managed-by/);
     }
     for (const name of ['alpha-signer-token', 'nightly.backup-token']) {
       await api.create({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name, namespace: organization } });
       const reply = await create(loosePod(organization, CLIENT, { serviceAccountName: name }), alice);
-      expect(message(reply)).toContain('ServiceAccount of a token');
+      expect(message(reply)).toMatch(/'quorum-operator-workloads'.*ServiceAccount/);
     }
   });
 
@@ -238,7 +238,7 @@ function guarded(world: () => PolicyWorld): void {
       for (const as of [alice, undefined]) {
         for (const reply of [await patch(manifest, edits[manifest.kind]!, as), await remove(manifest, as)]) {
           expect(reply.status, `${manifest.kind}: ${reply.text}`).toBe(403);
-          expect(message(reply)).toContain('is managed by the operator and cannot be edited or deleted');
+          expect(message(reply)).toMatch(new RegExp(`'quorum-operator-guarded-objects'.* ${manifest.metadata.name} `));
         }
       }
       const rotate = { metadata: { annotations: { 'quorum-operator.io/rotate': '1', mine: 'x' } } };
@@ -262,9 +262,9 @@ function guarded(world: () => PolicyWorld): void {
     const create = (manifest: Manifest) => api.create(manifest, { as: alice, ...dryRun });
     const refused = await create(openPolicy(organization));
     expect(refused.status, refused.text).toBe(403);
-    expect(message(refused)).toContain('a new one could allow traffic that the operator denies');
-    expect(message(await create(openPolicy(organization, OURS)))).toContain(
-      'only the operator can create a NetworkPolicy',
+    expect(message(refused)).toMatch(/'quorum-operator-guarded-objects'.*podSelector/);
+    expect(message(await create(openPolicy(organization, OURS)))).toMatch(
+      /'quorum-operator-guarded-objects'.*app\.kubernetes\.io\/managed-by/,
     );
     const forClients = openPolicy(organization);
     for (const labels of [{ ...CLIENT, app: 'shop' }, { 'cnpg.io/cluster': 'payloads' }]) {
@@ -329,7 +329,7 @@ function guarded(world: () => PolicyWorld): void {
       for (const change of changes) {
         const reply = await patch(change, as);
         expect(reply.status, reply.text).toBe(403);
-        expect(message(reply)).toContain('cannot be changed or removed');
+        expect(message(reply)).toMatch(/'quorum-operator-organization-label'.*quorum-operator\.io\/\*/);
       }
     }
     await duringEmergency(async () => {
@@ -360,7 +360,7 @@ function images(world: () => PolicyWorld): void {
       expect((await environment(other)).status).toBe(200);
       await expect.poll(async () => (await create(tagged)).status).toBe(403);
     }
-    expect(message(await create(tagged))).toContain('Not pinned: registry.example/app:1');
+    expect(message(await create(tagged))).toMatch(/'quorum-operator-image-digests'.*registry\.example\/app:1/);
     expect((await create({})).status).toBe(201);
     const update = (body: object) =>
       api.request('PATCH', objectPath(before), {
@@ -372,7 +372,7 @@ function images(world: () => PolicyWorld): void {
     const setImage = (image: string) => update({ spec: { containers: [{ name: 'app', image }] } });
     const latest = await setImage('registry.example/app:latest');
     expect(latest.status, latest.text).toBe(403);
-    expect(message(latest)).toMatch(/Not pinned: registry\.example\/app:latest$/);
+    expect(message(latest)).toMatch(/'quorum-operator-image-digests'.*: registry\.example\/app:latest$/);
     expect((await setImage(DIGEST.replaceAll('a'.repeat(64), 'b'.repeat(64)))).status).toBe(200);
     expect((await update({ metadata: { annotations: { mine: 'x' } } })).status).toBe(200);
     expect((await environment('Development')).status).toBe(200);
@@ -404,7 +404,7 @@ function validatorDeletion(world: () => PolicyWorld): void {
       for (const as of [alice, inEmergency]) {
         const reply = await remove(path, foreground, as);
         expect(reply.status, reply.text).toBe(403);
-        expect(message(reply)).toMatch(/validator voted-in .* before it is voted out.*--cascade=foreground/);
+        expect(message(reply)).toMatch(/'quorum-operator-validator-deletion'.* voted-in .*--cascade=foreground/);
       }
       expect((await remove(path, { dryRun: ['All'] })).status).toBe(200);
     }

@@ -107,7 +107,7 @@ describe.skipIf(findHelm() === undefined)('pod settings of the chart, with helm'
       `"labels" "${reservedPattern(RESERVED_LABELS)}" "annotations" "${reservedPattern(RESERVED_ANNOTATIONS)}"`,
     );
     await expect(templates({ podDefaults: { labels: { 'job-name': 'x' } } })).rejects.toThrow(
-      'podDefaults.labels must not set the reserved key job-name',
+      /podDefaults\.labels .*job-name/,
     );
   });
 });

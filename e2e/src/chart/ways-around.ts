@@ -53,7 +53,7 @@ function guardedMetadata(world: () => PolicyWorld): void {
       for (const change of changes) {
         const reply = await patch(change, alice);
         expect(reply.status, `${manifest.kind} ${JSON.stringify(change)}: ${reply.text}`).toBe(403);
-        expect(message(reply)).toContain('is managed by the operator and cannot be edited or deleted');
+        expect(message(reply)).toMatch(new RegExp(`'quorum-operator-guarded-objects'.* ${manifest.metadata.name} `));
         expect((await patch(change, operator)).status).toBe(200);
       }
       const tracked = { metadata: { annotations: { 'argocd.argoproj.io/tracking-id': 'ledger:v1/Secret:a/b' } } };
@@ -78,7 +78,7 @@ function namespaceSubresources(world: () => PolicyWorld): void {
     const { [ORGANIZATION_LABEL]: _, ...labels } = live.metadata.labels;
     const reply = await put({ ...live, metadata: { ...live.metadata, labels } });
     expect(reply.status, reply.text).toBe(403);
-    expect(message(reply)).toContain('label quorum-operator.io/organization cannot be changed or removed');
+    expect(message(reply)).toMatch(new RegExp(`'quorum-operator-organization-label'.*${ORGANIZATION_LABEL}`));
     expect((await put(live)).status).toBe(200);
   });
 
@@ -88,7 +88,7 @@ function namespaceSubresources(world: () => PolicyWorld): void {
     const owned = { metadata: { ownerReferences: [owner] } };
     const reply = await patchAs(world, path(organization), owned, alice);
     expect(reply.status, reply.text).toBe(403);
-    expect(message(reply)).toContain(`namespace ${organization} cannot have an owner reference`);
+    expect(message(reply)).toMatch(new RegExp(`'quorum-operator-organization-label'.*${organization} .*owner`));
     expect((await patchAs(world, path(elsewhere), owned, alice)).status).toBe(200);
   });
 
@@ -136,7 +136,7 @@ function podSubresources(world: () => PolicyWorld): void {
     const status = `${objectPath(pod)}/status`;
     const reply = await patchAs(world, status, { metadata: { labels: LEDGER } }, alice);
     expect(reply.status, reply.text).toBe(403);
-    expect(message(reply)).toContain('must not have labels that select ledger pods');
+    expect(message(reply)).toMatch(/'quorum-operator-workloads'.*app\.kubernetes\.io\/managed-by/);
     const running = { status: { phase: 'Running', podIPs: [{ ip: '10.0.0.1' }], podIP: '10.0.0.1' } };
     const told = await patchAs(world, `/api/v1/namespaces/${organization}/pods/one/status`, running, kubelet);
     expect(told.status, told.text).toBe(200);
@@ -157,7 +157,7 @@ function podSubresources(world: () => PolicyWorld): void {
       });
     const reply = await resize(alice);
     expect(reply.status, reply.text).toBe(403);
-    expect(message(reply)).toContain('only the operator creates workloads');
+    expect(message(reply)).toMatch(/'quorum-operator-workloads'.*quorum-operator\.io\/client: "true"/);
     const own = await resize(operator);
     expect(own.status, own.text).toBe(200);
     expect((await api.request('DELETE', objectPath(pod))).status).toBe(200);
@@ -196,7 +196,7 @@ function scaling(world: () => PolicyWorld): void {
       const reply = await scale(node, as);
       expect(reply.status, reply.text).toBe(403);
       expect(message(reply)).toMatch(
-        /statefulsets alpha-member in .* is managed by the operator and cannot be scaled: .* same key.* Change the custom resource/,
+        /'quorum-operator-workloads'.*statefulsets alpha-member .*HorizontalPodAutoscaler/,
       );
       expect((await scale(node, as, 1)).status).toBe(200);
       expect((await scale(shop, as)).status).toBe(200);
@@ -217,7 +217,7 @@ function volumes(world: () => PolicyWorld): void {
     for (const claim of ['data-alpha-member-0', 'data-alpha-signer-postgres-0', 'alpha-member-signer-database']) {
       const reply = await create(mounting(claim), alice);
       expect(reply.status, reply.text).toBe(403);
-      expect(message(reply)).toContain("must not mount the ledger's volumes");
+      expect(message(reply)).toMatch(/'quorum-operator-workloads'.*-signer-database/);
       expect((await create(mounting(claim), operator)).status).toBe(201);
     }
     for (const claim of ['backups', 'data', 'shop-data-0'])
@@ -233,7 +233,7 @@ function volumes(world: () => PolicyWorld): void {
     ] as const) {
       const reply = await create(statefulSet(organization, name, labels, template), alice);
       expect(reply.status, reply.text).toBe(403);
-      expect(message(reply)).toContain('Rename the template');
+      expect(message(reply)).toMatch(/'quorum-operator-workloads'.*volumeClaimTemplate/);
     }
     expect((await create(statefulSet(organization, 'shop', labels, 'files'), alice)).status).toBe(201);
   });
@@ -253,7 +253,7 @@ function volumes(world: () => PolicyWorld): void {
     for (const as of [alice, controller('ephemeral-volume-controller')]) {
       const reply = await create(copy('data-alpha-member-0'), as);
       expect(reply.status, reply.text).toBe(403);
-      expect(message(reply)).toContain('cannot be cloned');
+      expect(message(reply)).toMatch(/'quorum-operator-guarded-objects'.*data-alpha-member-0 .*QuorumBackup/);
       expect((await create(copy('shop'), as)).status).toBe(201);
     }
     expect((await create(copy('data-alpha-member-0'), operator)).status).toBe(201);
@@ -306,7 +306,7 @@ function pluginPolicies(world: () => PolicyWorld): void {
       { as: alice },
     );
     expect(refused.status, refused.text).toBe(403);
-    expect(message(refused)).toMatch(/could allow traffic that the operator denies\. Use a networking/);
+    expect(message(refused)).toMatch(/'quorum-operator-plugin-policies'.*networking\.k8s\.io/);
     const patch = (body: object) => patchAs(world, objectPath(open(organization)), body, alice);
     expect((await patch({ spec: { egress: [{}] } })).status).toBe(403);
     expect((await patch({ metadata: { annotations: { mine: 'x' } } })).status).toBe(200);
