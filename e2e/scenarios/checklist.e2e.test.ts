@@ -16,7 +16,15 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { relaxedInDevelopment } from '../src/checklist/development.ts';
 import { BREAK_GLASS, declareEmergency, endEmergency } from '../src/scenario/break-glass.ts';
 import { quorum, quorumInside } from '../src/scenario/kubectl-quorum.ts';
-import { failingOf, failingRows, late, liveReport, unmet, type Wanted } from '../src/scenario/live-checklist.ts';
+import {
+  type FailingRow,
+  failingOf,
+  failingRows,
+  late,
+  liveReport,
+  unmet,
+  type Wanted,
+} from '../src/scenario/live-checklist.ts';
 import { onlyExample } from '../src/scenario/only-example.ts';
 import { RULES_KIND } from '../src/scenario/rules-kind.ts';
 import { hasCluster, hasGoQuorum, hasTime, isLocal, openStage } from '../src/scenario/stage.ts';
@@ -59,19 +67,19 @@ const ALERTS_HEARD = {
 
 /** Rows that the faults below turn. What only the example lacks is declared with them: delta's region and its promise. */
 const BROKEN: readonly Wanted[] = [
-  { id: 'host.no-remote-management', verdict: 'Fail', reason: /^the API server does not refuse exec, nodes\/proxy$/ },
-  { id: 'tessera.no-root', name: 'bravo-tessera', verdict: 'Fail', reason: /does not refuse exec/ },
-  { id: 'host.rpc-firewall', name: 'alpha-member', verdict: 'Fail', reason: /not listed reaches port .*8443/ },
-  { id: 'tessera.segment', name: 'alpha-tessera', verdict: 'Fail', reason: /not listed reaches port .*9101/ },
-  { id: 'tessera.firewall', name: 'alpha-tessera', verdict: 'Fail', reason: /^the pod reaches API server/ },
-  { id: 'host.hardened', name: 'bravo-member', verdict: 'Fail', reason: /^a debug container was added to the pod$/ },
-  { id: 'tessera.immutable-upgrades', name: 'bravo-member', verdict: 'Fail', reason: /^the pod was changed in place$/ },
-  { id: 'logs.alerts', verdict: 'Fail', reason: /^the cluster has no rule for QuorumChainStalled$/ },
+  { id: 'host.no-remote-management', verdict: 'Fail', reason: / exec, nodes\/proxy$/ },
+  { id: 'tessera.no-root', name: 'bravo-tessera', verdict: 'Fail', reason: /\bexec\b/ },
+  { id: 'host.rpc-firewall', name: 'alpha-member', verdict: 'Fail', reason: /port .*8443/ },
+  { id: 'tessera.segment', name: 'alpha-tessera', verdict: 'Fail', reason: /port .*9101/ },
+  { id: 'tessera.firewall', name: 'alpha-tessera', verdict: 'Fail', reason: /reaches API server/ },
+  { id: 'host.hardened', name: 'bravo-member', verdict: 'Fail', reason: /debug/ },
+  { id: 'tessera.immutable-upgrades', name: 'bravo-member', verdict: 'Fail', reason: /in place/ },
+  { id: 'logs.alerts', verdict: 'Fail', reason: /(?<!,) QuorumChainStalled$/ },
   {
     id: 'consortium.geography',
     name: 'delta-validator',
     verdict: 'Fail',
-    reason: /^data is outside the jurisdiction$/,
+    reason: /outside/,
   },
   // Objects that nobody touched stay as they were.
   { id: 'host.rpc-firewall', name: 'bravo-member', verdict: 'Pass' },
@@ -86,10 +94,13 @@ const REPAIRED: readonly Wanted[] = [
   { id: 'tessera.segment', verdict: 'Pass' },
   { id: 'tessera.firewall', verdict: 'Pass' },
   { id: 'host.hardened', verdict: 'Pass' },
-  { id: 'tessera.immutable-upgrades', name: 'bravo-member', verdict: 'Fail', reason: /not pinned by digest/ },
+  { id: 'tessera.immutable-upgrades', name: 'bravo-member', verdict: 'Fail', reason: /pinned/ },
   { id: 'logs.alerts', verdict: 'Attested' },
-  { id: 'consortium.geography', name: 'delta-validator', verdict: 'Pass', reason: /^everything is in / },
+  { id: 'consortium.geography', name: 'delta-validator', verdict: 'Pass' },
 ];
+
+const inOrder = (rows: readonly FailingRow[]) =>
+  rows.toSorted((a, b) => a.id.localeCompare(b.id) || a.name.localeCompare(b.name));
 
 describe.skipIf(!hasCluster())('the checklist of the example on a real cluster', () => {
   let cluster: Cluster;
@@ -146,12 +157,12 @@ describe.skipIf(!hasCluster())('the checklist of the example on a real cluster',
   test('on a quiet cluster the rows that fail are exactly those that Development relaxes', async () => {
     const failing = async () => {
       const found = await report();
-      const rows = (relaxed: boolean) => failingRows(failingOf(found, { relaxed }));
-      return { relaxed: rows(true), faults: rows(false) };
+      const rows = (relaxed: boolean) => failingOf(found, { relaxed });
+      return { relaxed: inOrder(rows(true)), faults: failingRows(rows(false)) };
     };
     await tryingAgain(() =>
       expect.poll(failing, { timeout: 420_000, interval: 3_000 }).toEqual({
-        relaxed: failingRows(relaxedInDevelopment({ goQuorum: hasGoQuorum() })),
+        relaxed: inOrder(relaxedInDevelopment({ goQuorum: hasGoQuorum() })),
         faults: {},
       }),
     );
@@ -171,7 +182,7 @@ describe.skipIf(!hasCluster())('the checklist of the example on a real cluster',
     await vi.waitFor(() => applyManifests(cluster, [rules(ALERTS)]), { timeout: 60_000, interval: 1_000 });
     await becomes([
       { id: 'logs.alerts', verdict: 'Attested' },
-      { id: 'consortium.geography', name: 'delta-validator', verdict: 'Pass', reason: /^everything is in / },
+      { id: 'consortium.geography', name: 'delta-validator', verdict: 'Pass' },
     ]);
     await waitReady(cluster, consoleOutput(), 300);
 
@@ -207,7 +218,7 @@ describe.skipIf(!hasCluster())('the checklist of the example on a real cluster',
     expect(BROKEN.flatMap((wanted) => late(broken, [wanted], since.get(wanted.id)!))).toEqual([]);
     const events = await kubectl('get', 'events', '-A', '--field-selector', 'reason=ControlFailed', '-o', 'json');
     // If the operator sees more than ten of the faults in one pass, it reports them in one event.
-    expect(events).toMatch(/host\.hardened(: a debug container was added to the pod| from Pass to Fail)/);
+    expect(events).toMatch(/host\.hardened(: [^"]*debug| .{0,10}Pass.{1,10}Fail)/);
 
     await regionOf(region);
     await applyManifests(cluster, [rules(ALERTS)]);

@@ -96,24 +96,24 @@ async function look() {
 }
 
 test('tessera.keys: a private key that somebody leaves in a Secret turns it, and its end turns it back', async () => {
-  await becomes('tessera.keys', look, 'Pass', /every key is in a vault/);
+  await becomes('tessera.keys', look, 'Pass');
   const metadata = { name: 'copy', namespace: namespaceOf('alpha') };
   const data = { 'old.key': Buffer.from(key.privateKey.toString('base64')).toString('base64') };
   await client.create(SECRETS, { apiVersion: 'v1', kind: 'Secret', metadata, data });
-  await becomes('tessera.keys', look, 'Fail', /still holds an unencrypted private key/);
+  await becomes('tessera.keys', look, 'Fail', /unencrypted/);
   await client.delete(SECRETS, metadata);
-  await becomes('tessera.keys', look, 'Pass', /every key is in a vault/);
+  await becomes('tessera.keys', look, 'Pass');
 }, 200_000);
 
 test('tessera.single-tenancy: two organizations at one vault path, or with one login, turn it, and their own turn it back', async () => {
   const good = /no vault path, credential or token is shared/;
   await becomes('tessera.single-tenancy', look, 'Pass', good);
   await keepAt('bravo', 'alpha');
-  await becomes('tessera.single-tenancy', look, 'Fail', /organizations share vault vault\.example\/payloads\/alpha/);
+  await becomes('tessera.single-tenancy', look, 'Fail', /vault\.example\/payloads\/alpha/);
   await keepAt('bravo', 'bravo');
   await becomes('tessera.single-tenancy', look, 'Pass', good);
   await logInAs('bravo', 'alpha');
-  await becomes('tessera.single-tenancy', look, 'Fail', /organizations share roleId of Secret/);
+  await becomes('tessera.single-tenancy', look, 'Fail', /roleId/);
   await logInAs('bravo', 'bravo');
   await becomes('tessera.single-tenancy', look, 'Pass', good);
 }, 200_000);

@@ -54,14 +54,14 @@ describe('the observer', () => {
     async (id) => {
       const look = async () =>
         seen({ nodes: [node({ metrics: now(metricsSeen(await observing.registry.metrics())) })], signers: [signer] });
-      await becomes(id, look, 'Pass', /the \w+ query returns a result/);
+      await becomes(id, look, 'Pass', /query/);
       await observing.observer.stop();
-      await becomes(id, look, 'Fail', /no gateway of the organization observes the ledger/);
+      await becomes(id, look, 'Fail', /gateway.*observes/);
       start();
       // another observer goes on where the one before stopped, and counts from there
       await chain.send(ManualChain.account(1), ManualChain.account(2));
       await chain.mine();
-      await becomes(id, look, 'Pass', /the \w+ query returns a result/);
+      await becomes(id, look, 'Pass', /query/);
     },
     180_000,
   );

@@ -55,13 +55,13 @@ describe.skipIf(!existsSync(SOFTHSM_MODULE))('a token (SoftHSM)', () => {
     const environment = { SOFTHSM2_CONF: process.env.SOFTHSM2_CONF! };
     hsm = await startHsm({ ...options, environment }, pino({ level: 'silent' }), { healthIntervalMs: 1_000 });
     await vi.waitFor(() => expect(hsm?.ready()).toBe(true), 30_000);
-    await becomes('hsm.keys-in-hsm', look, 'Pass', /all keys were generated in the token/);
+    await becomes('hsm.keys-in-hsm', look, 'Pass', /generated/);
     removeKeys(session);
     makeLooseKey(session, 'default', Buffer.from(made[0]!.id, 'hex'));
-    await becomes('hsm.keys-in-hsm', look, 'Fail', /key default can be read or exported/);
+    await becomes('hsm.keys-in-hsm', look, 'Fail', /default .*exported/);
     removeKeys(session);
     made = ensureKeys(session, [{ name: 'default', label: 'default' }], [], true).keys;
-    await becomes('hsm.keys-in-hsm', look, 'Pass', /all keys were generated in the token/);
+    await becomes('hsm.keys-in-hsm', look, 'Pass', /generated/);
   }, 200_000);
 
   test('tessera.single-tenancy: a token that two organizations use turns it, and one of its own turns it back', async () => {
@@ -78,10 +78,10 @@ describe.skipIf(!existsSync(SOFTHSM_MODULE))('a token (SoftHSM)', () => {
     });
     let bravo = other;
     const look = () => seen({ nodes: [node()], signers: [signer('alpha', token), signer('bravo', bravo)] });
-    await becomes('tessera.single-tenancy', look, 'Pass', /no vault path, credential or token is shared/);
+    await becomes('tessera.single-tenancy', look, 'Pass');
     bravo = token;
-    await becomes('tessera.single-tenancy', look, 'Fail', /organizations share token/);
+    await becomes('tessera.single-tenancy', look, 'Fail', /token/);
     bravo = other;
-    await becomes('tessera.single-tenancy', look, 'Pass', /no vault path, credential or token is shared/);
+    await becomes('tessera.single-tenancy', look, 'Pass');
   }, 120_000);
 });

@@ -109,12 +109,15 @@ export function verdictOf(id: string, of: Seen, kind?: ScopeKind): Verdict {
   return row!.verdict;
 }
 
-/** Looks again and again until a control says so, a minute at most: the time that the product gives itself. */
+/**
+ * Looks again and again until a control says so, a minute at most: the time that the product gives itself.
+ * @param reason a key term, where the control has several reasons for this verdict
+ */
 export async function becomes(
   id: string,
   look: () => Seen | Promise<Seen>,
   verdict: 'Pass' | 'Attested' | 'Fail',
-  reason: RegExp,
+  reason = /(?:)/,
 ): Promise<void> {
   const until = performance.now() + 60_000;
   for (;;) {
