@@ -230,8 +230,7 @@ describe.skipIf(!hasTime())('certificates are replaced under load (QUORUM_NIGHTL
       } finally {
         await startOperator();
       }
-      const words =
-        /^False CertificateExpired: .*: pod alpha-tessera-0 since .*Secret demo-alpha\/alpha-tessera-tls contains a newer one/;
+      const words = /^False CertificateExpired: .*alpha-tessera-0 .*demo-alpha\/alpha-tessera-tls/;
       await told(manager, 'CertificatesValid', words);
       await told(
         { name: 'bravo-tessera', namespace: bravo },

@@ -70,9 +70,10 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
         cluster.kubectl(['patch', 'consortium', CONSORTIUM, '--type=merge', '-p', patch]),
       ]);
       expect(mostDown).toBe(1);
-      await expect
-        .poll(async () => (await transitionReady())?.message, { timeout: 60_000, interval: 1_000 })
-        .toBe(`Every node is ready for the transition at block ${at}.`);
+      await expect.poll(transitionReady, { timeout: 60_000, interval: 1_000 }).toMatchObject({
+        reason: 'TransitionConfirmed',
+        message: expect.stringMatching(new RegExp(`ready.* ${at}\\b`)),
+      });
       const nodes = await quorumNodes(cluster);
       expect(nodes).toHaveLength(5);
       for (const { metadata } of nodes) {
@@ -115,7 +116,7 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
 
       const restored = join(place.folder, 'restored');
       const text = await place.restore(await place.bringOut('alpha-cold'), '--to', restored);
-      expect(text).toContain(`Chain data of ${MEMBER} at block`);
+      expect(text).toMatch(new RegExp(`${MEMBER} .*block \\d+`));
       expect(await hashInData(join(restored, 'chain'), reached)).toBe((await block(reached)).hash);
     }, 700_000);
 

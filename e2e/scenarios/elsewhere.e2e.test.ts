@@ -178,7 +178,7 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
         async () => {
           const pods = await Promise.all([west, east].map((of) => podOf(cluster, of, 'one')));
           mostDown = Math.max(mostDown, pods.filter(({ ready }) => !ready).length);
-          waited ||= pods.some(({ says }) => says.includes('its turn to restart is from'));
+          waited ||= pods.some(({ says }) => /turn.* UTC/.test(says));
           return pods.every(
             ({ uid, ready, phase }, index) => ready && phase === 'Complete' && uid !== first[index]!.uid,
           );

@@ -23,13 +23,13 @@ import { hasTime, isLocal, openStage } from '../src/scenario/stage.ts';
 const NETWORK = 'networks/demo/network.yaml';
 const SOON = { timeout: 180_000, interval: 1_000 };
 const STARTUP = { timeout: 480_000, interval: 2_000 };
-const JWKS_INVALID = 'named by spec.rpc.issuers[0], is not a valid JWK Set';
+const JWKS_INVALID = /spec\.rpc\.issuers\[0\].*JWK Set/;
 
 const TOOLS = [
   {
     name: 'Argo CD',
     start: startArgoCd,
-    stalled: /QuorumNode\/charlie-validator Degraded: JwksInvalid: .* is not a valid JWK Set/,
+    stalled: /QuorumNode\/charlie-validator Degraded: JwksInvalid: .*JWK Set/,
     // Argo CD sees what a finalizer holds, and lists what it may not prune.
     whileVoting: 'Progressing',
     listsKept: true,
@@ -161,7 +161,7 @@ describe.skipIf(!hasTime() || !isLocal()).each(TOOLS)('a network delivered by $n
     await repository.write(NETWORK, [...broken, jwks]);
     await push('Use an invalid JWK Set');
     await reported('quorum-networks', { health: 'Degraded', messages: expect.stringMatching(tool.stalled) });
-    expect((await readyOf('charlie-validator'))?.message).toContain(JWKS_INVALID);
+    expect((await readyOf('charlie-validator'))?.message).toMatch(JWKS_INVALID);
 
     await repository.write(NETWORK, network);
     await push('Revert the JWK Set');

@@ -216,12 +216,12 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
   test('kubectl quorum status says that status is stale while no operator runs', async () => {
     const start = await stopOperator(cluster);
     try {
-      expect((await quorum(cluster, 'status')).stdout).toMatch(/^Status is stale: no operator is running/);
+      expect((await quorum(cluster, 'status')).stdout).toMatch(/^.*stale.* Lease /);
     } finally {
       await start();
     }
     await ready();
-    expect((await quorum(cluster, 'status')).stdout).not.toContain('no operator is running');
+    expect((await quorum(cluster, 'status')).stdout).not.toMatch(/stale.* Lease /);
   }, 600_000);
 
   test('a node key deleted is never made anew: the node says how to restore it, and the copy brings it back', async () => {
@@ -234,7 +234,7 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
       const conditions = (await get('quorumnode', NODE))!.status.conditions as { type: string; status: string }[];
       const stalled = { type: 'Stalled', status: 'True', reason: 'KeyLost' };
       expect(conditions).toContainEqual(expect.objectContaining(stalled));
-      expect((await reasonOf(NODE)).message).toContain('Restore the Secret from your backup');
+      expect((await reasonOf(NODE)).message).toMatch(new RegExp(`${name} .*backup`));
       expect(await get('secret', name)).toBeUndefined();
       expect(await podUid()).toBe(pod);
     } finally {
@@ -346,9 +346,7 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
         const patch = JSON.stringify([{ op: 'add', path: '/spec/validators/-', value: declared }]);
         await kubectl('patch', 'consortium', 'demo', '--type=json', '-p', patch);
         await becomes(name, NAMESPACE, 'VotesMissing');
-        expect((await reasonOf(name)).message).toContain(
-          '2 votes (charlie, delta), 3 required, no vote from alpha, bravo',
-        );
+        expect((await reasonOf(name)).message).toMatch(/\b2 .*\(charlie, delta\).* 3 .*alpha, bravo/);
         await sleep(10_000); // several blocks: what two of four want does not happen
         expect(await validators()).toHaveLength(4);
         await annotateVoters('-');

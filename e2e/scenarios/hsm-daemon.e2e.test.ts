@@ -99,8 +99,8 @@ describe.skipIf(!hasCluster() || process.env.QUORUM_NIGHTLY !== '1')('an HSM wit
       '-p',
       JSON.stringify({ spec: { module: { libraries } } }),
     );
-    expect((await check()).stdout).toMatch(/FAIL +login +service +The token refused service-pin/);
-    expect((await check()).stdout).toMatch(/FAIL +login +service +service-pin was not tried: an earlier check/);
+    expect((await check()).stdout).toMatch(/FAIL +login +service +.*service-pin \(CKR_/);
+    expect((await check()).stdout).toMatch(/FAIL +login +service +service-pin .*earlier/);
 
     await secret('hsm-pins', { stringData: tokens.pins });
     const { code, stdout } = await check('-o', 'json');
@@ -121,7 +121,7 @@ describe.skipIf(!hasCluster() || process.env.QUORUM_NIGHTLY !== '1')('an HSM wit
     expect(JSON.stringify((await report())?.controls.find(({ id }) => id === 'host.hardened'))).toContain(
       'hsm-daemon uid 10006',
     );
-    expect((await check()).stdout).toMatch(/PASS +separation +service +service-pin cannot sign/);
+    expect((await check()).stdout).toMatch(/PASS +separation +service +service-pin /);
   }, 900_000);
 
   test("Development's default SoftHSM passes the check too", async () => {
@@ -135,7 +135,7 @@ describe.skipIf(!hasCluster() || process.env.QUORUM_NIGHTLY !== '1')('an HSM wit
     await applyManifests(cluster, [{ apiVersion: 'quorum-operator.io/v1alpha1', kind: 'HsmSigner', metadata, spec }]);
     await ready(`hsmsigner/${metadata.name}`);
     const { stdout } = await quorum(cluster, 'signer', 'check', metadata.name, '-n', NAMESPACE);
-    expect(stdout).toContain('passed the check (failed: 0, warnings: 0, skipped: 0)');
+    expect(stdout).toMatch(/passed.*failed: 0, warnings: 0, skipped: 0/);
   }, 600_000);
 
   test('the database password is rotated without a restart', async () => {

@@ -67,8 +67,8 @@ describe.skipIf(!possible)('a whole cluster is lost (QUORUM_NIGHTLY=1, GOQUORUM_
       stored.set(name, await place.bringOut(name === 'alpha' ? 'alpha-nightly' : `${name}-weekly`));
     }
     const weekly = join(alpha.folder, 'copied');
-    expect(await alpha.restore(await alpha.bringOut('alpha-weekly'), '--to', weekly)).toContain(
-      `Chain data of ${MEMBER} at block`,
+    expect(await alpha.restore(await alpha.bringOut('alpha-weekly'), '--to', weekly)).toMatch(
+      new RegExp(`${MEMBER} .*block \\d+`),
     );
     await removeNetworks(cluster);
     another = await openAnother(cluster, `${cluster.name}-another`, images, parts);

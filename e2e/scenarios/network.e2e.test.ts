@@ -112,7 +112,7 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
           quorum(cluster, 'signer', 'sessions', ...organization),
           expect.poll(chainId, { timeout: 180_000 }).toMatchObject({ result: '0x1450a' }),
         ]);
-        expect(sessions).toEqual({ code: 0, stdout: 'No open sessions.\n', stderr: '' });
+        expect(sessions).toEqual({ code: 0, stdout: expect.stringMatching(/^No .*sessions.*\n$/), stderr: '' });
       } finally {
         await proxy.stop();
       }
@@ -254,7 +254,7 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
     const refused = await cluster.kubectl(['delete', 'networkpolicy', 'charlie-validator', ...ns], {
       allowFailure: true,
     });
-    expect(refused.stderr).toContain('is managed by the operator and cannot be edited or deleted');
+    expect(refused.stderr).toMatch(/'quorum-operator-guarded-objects'.* charlie-validator /);
     const emergency = await declareEmergency(cluster, 'a policy is deleted, to see it come back');
     await cluster.kubectl(['delete', 'networkpolicy', 'charlie-validator', ...ns, ...BREAK_GLASS]);
     await endEmergency(cluster, emergency);

@@ -186,7 +186,7 @@ describe.skipIf(!hasTime())('what restarts nodes (QUORUM_NIGHTLY=1, or its file 
     await patchNode('alpha-validator', 'demo-alpha', { image: bad.image });
     await expect
       .poll(async () => (await conditionOf('alpha-validator', 'Ready'))?.message, { timeout: 60_000, interval: 1_000 })
-      .toContain('member bravo-member failed to start');
+      .toMatch(/bravo-member failed/);
     expect(await validatorPods(cluster)).toEqual(before);
     // once the pod is back with the template of before
     await expect

@@ -45,7 +45,7 @@ describe.skipIf(!possible)(
       const made = await place!.make('alpha-snapshot', 500, { chainData });
       expect(made).toMatchObject({ verified: true });
       expect(made).not.toHaveProperty('untried');
-      const opened = Number(/VolumeSnapshot, opened at block (\d+)/.exec(made.contents.join())?.[1]);
+      const opened = Number(/VolumeSnapshot[^)]*block (\d+)/.exec(made.contents.join())?.[1]);
       expect(opened).toBeGreaterThanOrEqual(reached);
       const { hash } = await block('alpha-validator', opened);
       const restored = join(place!.folder, 'restored');

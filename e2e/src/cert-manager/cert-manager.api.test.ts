@@ -111,7 +111,7 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
     consortium.spec.issuerRef = { name: 'organization' };
     await client.create(CONSORTIUMS, consortium);
     await eventually(async () => (await certificatesValid())?.reason === 'IssuerNotReady', 'the reason is told');
-    expect((await certificatesValid())?.message).toContain('cert-manager is not installed');
+    expect((await certificatesValid())?.message).toMatch(/cert-manager.*installed/);
     for (const organization of organizations)
       expect(await get(SECRETS, namespaceOf(organization), 'organization-ca')).toBeUndefined();
   });

@@ -156,7 +156,7 @@ describe('the example, with the operator', () => {
     await expectJudged(await get(HSMSIGNERS, 'alpha-signer'), 'Failed', 'Degraded');
     await operator?.deps.events.flush();
     const { stdout } = await kubectl('describe', '-n', namespace, 'hsmsigner/alpha-signer');
-    expect(stdout).toMatch(/Warning\s+ImageMissing\s.*spec\.database\.provision\.image is not set/);
+    expect(stdout).toMatch(/Warning\s+ImageMissing\s.*spec\.database\.provision\.image/);
   });
 
   test('kubectl get says whether and why', async () => {
@@ -179,7 +179,9 @@ describe('the example, with the operator', () => {
 
   test('the operator owns no field of a spec; besides status it writes finalizers alone', async () => {
     for (const type of KINDS) {
-      for (const object of (await client.list<KubeObject>(type)).items) {
+      const { items } = await client.list<KubeObject>(type);
+      expect(items, type.kind).not.toEqual([]);
+      for (const object of items) {
         const managed = (object.metadata as unknown as { managedFields: ManagedFields[] }).managedFields;
         const ours = managed.filter(({ manager }) => !manager.startsWith('kubectl'));
         const status = ours.filter(({ subresource }) => subresource === 'status');
@@ -196,6 +198,7 @@ describe('the example, with the operator', () => {
       .filter(({ group, userAgent }) => group === 'quorum-operator.io' && !userAgent.startsWith('kubectl'))
       .map(({ verb, resource }) => `${verb} ${resource}`);
     const allowed = [...KINDS.map(({ plural }) => `patch ${plural}/status`), 'patch quorumnodes'];
+    expect(touched).not.toEqual([]);
     expect([...new Set(touched)].filter((write) => !allowed.includes(write))).toEqual([]);
   });
 

@@ -135,6 +135,6 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): private sta
     const payload = toBeHex(0x50, 32);
     writeFileSync(file, readFileSync(file, 'utf8').replace(payload, toBeHex(0x52, 32)));
     const again = ['replay', out, '--geth', binary as string, '--datadir', join(folder, 'other')];
-    await expect(exportCommand(again)).rejects.toThrow(/has root 0x\w+, but the exported node had 0x/);
+    await expect(exportCommand(again)).rejects.toThrow(/root 0x\w{64}.* 0x\w{64}/);
   });
 });

@@ -122,8 +122,8 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): import plan
 
     test('loopback addresses and ephemeral inbound ports block the move', async () => {
       for (const [node, problem] of [
-        [nodes[4]!, '127.0.0.1 is not reachable'],
-        [nodes[0]!, 'ephemeral port'],
+        [nodes[4]!, 'address 127.0.0.1'],
+        [nodes[0]!, 'ephemeral'],
       ] as const) {
         const { code, blockers } = await plan(node);
         expect(code).toBe(1);

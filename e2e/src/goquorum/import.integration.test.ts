@@ -45,6 +45,7 @@ describe.skipIf(binary === undefined)(
     function digest(data: string): string {
       const hash = createHash('sha256');
       const entries = readdirSync(data, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
+      expect(entries, data).not.toEqual([]);
       for (const path of entries.map((entry) => join(entry.parentPath, entry.name)).sort()) {
         hash.update(path).update(readFileSync(path));
       }
@@ -109,7 +110,7 @@ describe.skipIf(binary === undefined)(
       expect(other).not.toBe(genesis);
       expect(look(data, other)).toMatchObject({
         kind: 'refused',
-        message: expect.stringMatching(/another network: its block 0 has hash 0x/),
+        message: expect.stringMatching(/block 0 .*0x\w{64}.*0x\w{64}/),
       });
       const slower = genesis.replace('"blockperiodseconds":2', '"blockperiodseconds":5');
       expect(look(data, slower)).toMatchObject({
@@ -117,13 +118,15 @@ describe.skipIf(binary === undefined)(
       });
       const nothing = join(folder, 'nothing');
       mkdirSync(nothing);
-      expect(look(nothing, genesis)).toMatchObject({ message: expect.stringMatching(/no geth\/chaindata directory/) });
+      expect(look(nothing, genesis)).toMatchObject({
+        message: expect.stringMatching(/geth\/chaindata.*spec\.adopt\.path/),
+      });
       const broken = join(folder, 'broken');
       mkdirSync(join(broken, 'geth', 'chaindata'), { recursive: true });
       writeFileSync(join(broken, 'geth', 'chaindata', 'CURRENT'), 'MANIFEST-000009\n');
       expect(look(broken, genesis)).toMatchObject({
         kind: 'refused',
-        message: expect.stringMatching(/cannot be opened/),
+        message: expect.stringMatching(/readable.*10001/),
       });
       expect(digest(data)).toBe(before);
     });

@@ -163,11 +163,14 @@ describe.skipIf(binary === undefined)('private payloads at a real GoQuorum (GOQU
       expect(input).toHaveLength(2 + 128);
       expect(v).toMatch(/^0x2[56]$/);
       expect((await ask('eth_getQuorumPayload', [input])).result).toBe(`0x${hex(secret)}`);
-      expect(await chainText()).not.toContain(hex(secret));
-      const rows =
-        JSON.stringify(await store.query('SELECT * FROM transactions')) +
-        JSON.stringify(await store.query('SELECT * FROM audit'));
-      expect(rows).not.toContain(hex(secret));
+      const chain = await chainText();
+      expect(chain).toContain(input);
+      expect(chain).not.toContain(hex(secret));
+      for (const table of ['transactions', 'audit']) {
+        const rows = await store.query(`SELECT * FROM ${table}`);
+        expect(rows, table).not.toEqual([]);
+        expect(JSON.stringify(rows)).not.toContain(hex(secret));
+      }
     },
     60_000,
   );
@@ -220,7 +223,7 @@ describe.skipIf(binary === undefined)('private payloads at a real GoQuorum (GOQU
     });
     plain.signature = wallet.signingKey.sign(plain.unsignedHash);
     const { error } = await ask('eth_sendRawPrivateTransaction', [plain.serialized, { privateFor: [] }]);
-    expect(error.message).toContain('has no payload');
+    expect(error.data).toMatchObject({ reason: 'private_refused', action: expect.stringContaining('/storeraw') });
     expect(await chainText()).not.toContain(hex('a secret that must not pass'));
     expect(JSON.stringify(await network.call(node, 'txpool_content'))).not.toContain(hex('p'.repeat(64)));
   });

@@ -64,7 +64,9 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): two cluster
     });
     expect(west.condition).toMatchObject({
       reason: 'VotesMissing',
-      message: `${fifth().address} of echo has not been voted in yet: 2 votes (alpha, bravo), 3 required, no vote from charlie, delta`,
+      message: expect.stringMatching(
+        new RegExp(`${fifth().address} .*echo .*voted in.* 2 .*\\(alpha, bravo\\).* 3 .*charlie, delta$`),
+      ),
     });
     expect(east.condition).toBeUndefined();
     expect(await seated()).toHaveLength(4);

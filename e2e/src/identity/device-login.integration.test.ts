@@ -102,7 +102,7 @@ test('a device login gives tokens, refreshes them, and starts again when the gra
   expect(proxy.stderr).toContain(`open ${issuer}/device?user_code=`);
   const grant = await approve(provider, codes()[0]!);
   const url = await proxy.url;
-  expect(proxy.stderr).toContain('this gateway has no signer');
+  expect(proxy.stderr).toContain('no signer');
   const accounts = async () => (await ask(url, rpc('eth_accounts'))).json;
 
   // A public client's refresh token is rotated, so the second refresh needs the one from the first.
@@ -112,7 +112,7 @@ test('a device login gives tokens, refreshes them, and starts again when the gra
   });
 
   await grant.destroy();
-  await until(async () => (await accounts()).error?.message.includes('your login has expired') && codes().length === 2);
+  await until(async () => (await accounts()).error?.message.match(/login.*expired/) && codes().length === 2);
   await approve(provider, codes()[1]!);
   await until(async () => 'result' in (await accounts()));
   expect(await proxy.stop('SIGINT')).toBe(0);

@@ -80,7 +80,7 @@ test('a node waits until the administrator allows the host, and then accepts tok
     .poll(() => rig.condition('Stalled'), SOON)
     .toMatchObject({
       reason: 'JwksHostNotAllowed',
-      message: expect.stringContaining(`host ${host} is not allowed`),
+      message: expect.stringMatching(new RegExp(`${host} .*issuerKeys.allowedHosts`)),
     });
   await rig.startOperator([host]);
   await expect.poll(keysCondition, SOON).toMatchObject({ status: 'True', reason: 'JwksFetched' });
@@ -101,7 +101,7 @@ test('the last good keys outlast an outage of the issuer and a restart of the op
   await expect.poll(keysCondition, SOON).toMatchObject({
     status: 'False',
     reason: 'JwksFetchFailed',
-    message: expect.stringMatching(/HTTP status 503\. The last fetched keys remain in use/),
+    message: expect.stringMatching(/\b503\b.*remain/),
   });
   expect(await rig.call(unused)).toBe('ok');
   const events = async () => (await rig.client.list(EVENTS, { namespace: rig.namespace })).items;
@@ -128,7 +128,7 @@ test("the cluster's service account issuer needs no allowed host, and a wrong na
   const issuer = 'https://kubernetes.default.svc.cluster.local';
   const grants = [{ subjects: [`system:serviceaccount:${rig.namespace}:default`], scopes: ['rpc://eth_chainId'] }];
   await rig.declare({ issuer, kubernetes: {}, grants }, { issuer: 'https://kubernetes.example', kubernetes: {} });
-  await expect.poll(async () => (await keysCondition())?.message, SOON).toContain(`is for issuer "${issuer}"`);
+  await expect.poll(async () => (await keysCondition())?.message, SOON).toContain(`issuer "${issuer}"`);
   const { status } = await rig.client.send<{ status: { token: string } }>({
     method: 'POST',
     path: `/api/v1/namespaces/${rig.namespace}/serviceaccounts/default/token`,

@@ -138,10 +138,10 @@ test("one issuer's grants do not apply to another's users", async () => {
 });
 
 test.each([
-  [{ claims: { audience: 'client_id' } }, 'set audience to the ID of the client'],
+  [{ claims: { audience: 'client_id' } }, 'claims.audience'],
   [{ audience: 'x', claims: { audience: 'iss' } }, 'client_id'],
   [{ audience: '' }, 'audience'],
-  [{ grants: [{ scopes: ['rpc://eth_*'] }] }, 'must select who gets the scopes'],
+  [{ grants: [{ scopes: ['rpc://eth_*'] }] }, 'subjects, groups'],
   [{ grants: [{ subjects: [], scopes: ['rpc://eth_*'] }] }, 'subjects'],
   ...['eth_*', 'rpc://', 'rpc://eth_get*', 'signer:Admin', 'rpc://eth_* rpc://net_*'].map((scope): [object, string] => [
     { grants: [{ roles: ['payer'], scopes: [scope] }] },

@@ -22,8 +22,11 @@ describe.skipIf((await findProgram('envsubst')) === undefined)('examples/product
   let copy: string;
 
   const fill = async (...args: string[]) => (await run('./fill.sh', args, { cwd: copy })).stdout;
-  const manifests = async (...args: string[]): Promise<Manifest[]> =>
-    parseAllDocuments(await fill(...args)).map((document) => document.toJS());
+  const manifests = async (...args: string[]): Promise<Manifest[]> => {
+    const documents = parseAllDocuments(await fill(...args));
+    expect(documents.length, args[0]).toBeGreaterThan(0);
+    return documents.map((document) => document.toJS());
+  };
   const expectAccepted = async (manifest: Manifest) => {
     const place = manifest.metadata.namespace === undefined ? { name: `${namespace}-new` } : { namespace };
     const placed = { ...manifest, metadata: { ...manifest.metadata, ...place } };
@@ -92,6 +95,6 @@ describe.skipIf((await findProgram('envsubst')) === undefined)('examples/product
     const args = ['6-attestations.yaml', 'attestations.env'];
     const { code, stdout, stderr } = await run('./fill.sh', args, { cwd: EXAMPLE, allowFailure: true });
     expect({ code, stdout }).toEqual({ code: 1, stdout: '' });
-    expect(stderr).toMatch(/needs a value in settings\.env or attestations\.env for: .*ATTESTED_BY .*STATEMENT_MFA/);
+    expect(stderr).toMatch(/settings\.env .*attestations\.env .*ATTESTED_BY .*STATEMENT_MFA/);
   });
 });

@@ -287,7 +287,7 @@ describe.each(Object.entries(networks))('%s: what the ledger says of a known loa
   test('a token without the scope, a range that is none, a question that is none', async () => {
     await expect(cli('accounts', [], 'other-token')).rejects.toThrow('ledger:read');
     await expect(cli('accounts', ['--limit', '0'])).rejects.toThrow('limit');
-    await expect(cli('prices')).rejects.toThrow('unknown query prices');
+    await expect(cli('prices')).rejects.toThrow(/unknown.* prices/);
   });
 
   test('a rescan asked for by name leaves the answers as they are', async () => {

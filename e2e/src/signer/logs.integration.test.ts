@@ -100,15 +100,15 @@ describe('lines in a chain', () => {
     [
       'a changed last line, which a checkpoint covers',
       (all) => all.with(5, all[5]!.replace('{', '{"x":1,')),
-      /changed|differs from the signed line/,
+      /changed|checkpoint: line/,
     ],
-    ['a line left out', (all) => all.toSpliced(2, 1), /missing before it: line 3/],
-    ['the first line left out', (all) => all.slice(1), /missing before it: line 1/],
+    ['a line left out', (all) => all.toSpliced(2, 1), /missing[^;]*line 3/],
+    ['the first line left out', (all) => all.slice(1), /missing[^;]*line 1/],
     ['two lines in another order', (all) => [all[1]!, all[0]!, ...all.slice(2)], /missing before|moved/],
     [
       'a line of its own put in',
       (all) => all.toSpliced(1, 0, all[0]!.replace('door open', 'nothing')),
-      /an earlier line has the same number and different content/,
+      /changed: [^;]*same number/,
     ],
     [
       'a checkpoint of another key',
@@ -209,7 +209,7 @@ describe('sealed files', () => {
     const second = join(backup, 'segments/0000000002.log');
     rmSync(second);
     writeFileSync(second, 'twO\n');
-    expect((await check()).faults.map(({ what }) => what).join()).toContain('the file differs from the sealed file');
+    expect((await check()).faults.map(({ what }) => what).join()).toMatch(/changed: [^,]*sealed/);
     rmSync(second);
     expect((await check()).faults.map(({ what }) => what).join()).toContain('missing: segments/0000000002.log');
     writeFileSync(second, 'two\n');
@@ -217,7 +217,7 @@ describe('sealed files', () => {
     expect((await verifyLogs([backup], { publicKeys: [publicKey] })).faultsTotal).toBe(3);
     const entries = readFileSync(join(backup, MANIFEST), 'utf8').split('\n');
     writeFileSync(join(backup, MANIFEST), entries.toSpliced(1, 1).join('\n'));
-    expect((await check()).faults.map(({ what }) => what).join()).toContain('missing or moved: entry 2');
+    expect((await check()).faults.map(({ what }) => what).join()).toMatch(/missing[^,]*entry 2/);
   });
 
   test('pieces older than is kept go, and what is left still verifies', async () => {
@@ -227,7 +227,7 @@ describe('sealed files', () => {
     expect(seal()).toBe(1);
     expect(await check()).toMatchObject({ ok: true, segments: 2, removed: 1, lines: 1 });
     rmSync(join(paths().backup, 'segments/0000000002.log'));
-    expect((await check()).faults.map(({ what }) => what).join()).toContain('no line could be verified');
+    expect((await check()).faults.map(({ what }) => what).join()).toContain('no checkpoint');
   });
 
   test('kubectl quorum logs verify: exit code 0, and 1 when anything is wrong', async () => {

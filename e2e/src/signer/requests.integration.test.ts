@@ -98,7 +98,9 @@ for (const [name, program] of [
           (await http(gateway, text, { path: '/geth' })).text,
           await overWebSocket(gateway, text),
         ];
-        for (const answer of answers) expect(answer.match(/"id":[^,}]*/g)).toEqual(text.match(/"id":[^,}]*/g));
+        const ids = text.match(/"id":[^,}]*/g);
+        expect(ids).not.toBeNull();
+        for (const answer of answers) expect(answer.match(/"id":[^,}]*/g)).toEqual(ids);
       }
     });
 
@@ -140,6 +142,7 @@ for (const [name, program] of [
       expect(toNodes).not.toContain(secret);
       const { store } = organization;
       const rows = [await store.query('SELECT * FROM transactions'), await store.query('SELECT * FROM audit')];
+      for (const table of rows) expect(table).not.toEqual([]);
       expect(JSON.stringify(rows)).not.toContain(secret);
       expect((await ask('validator', 'eth_call', { to: contractAddress, input: '0x77' }, 'latest')).result).toBe(
         '0x77',
@@ -182,7 +185,7 @@ for (const [name, program] of [
       ];
       for (const { error } of answers) expect(error.data.action).toContain('gasPrice 0');
       expect(answers[0].error.message).toBe('Gas price not 0');
-      expect((await send({ to, value: '0x1', gas: '0x5208' })).error.data.action).toContain('Fund it');
+      expect((await send({ to, value: '0x1', gas: '0x5208' })).error.data.action).toMatch(/\b0 wei.* 1\b/);
     });
 
     // The stand-in has no pool without its validator. send.integration.test.ts covers public transactions on anvil.

@@ -9,7 +9,13 @@ import { z } from 'zod';
 import { generatedFiles } from './main.ts';
 
 describe('generated files', () => {
-  test.each([...generatedFiles()])('%s is what `npm run generate` writes', (path, content) => {
+  const files = [...generatedFiles()];
+
+  test('are found', () => {
+    expect(files).not.toEqual([]);
+  });
+
+  test.each(files)('%s is what `npm run generate` writes', (path, content) => {
     expect(readFileSync(join(repository, path), 'utf8')).toBe(content);
   });
 });
@@ -63,19 +69,19 @@ test('reserved words of CEL are escaped, or the cost estimate takes them for unb
   expect(rules.filter((rule) => /\.(namespace|import|package|function)\b/.test(rule))).toEqual([]);
 });
 
+test('the scan for immutable fields knows their rule', () => {
+  expect(JSON.stringify(kindDefinitions.map(customResourceDefinition))).toContain('"rule":"self == oldSelf"');
+});
+
 describe('what a CRD cannot hold is refused with its path', () => {
   test.each([
-    ['a string without a bound', z.object({ a: z.string() }), 'X.a: a string must have maxLength'],
-    ['a list without a bound', z.object({ a: z.array(z.boolean()) }), 'X.a: a array must have maxItems'],
-    ['a union', z.object({ a: z.union([z.boolean(), z.string().max(3)]) }), 'X.a: keyword anyOf does not exist'],
-    ['a fraction', z.object({ a: z.number().min(0).max(1) }), 'X.a: numbers with fractions'],
-    ['an integer without a format', z.object({ a: z.int() }), 'X.a: a integer must have a format'],
-    ['an unknown format', z.object({ a: z.email().max(9) }), 'X.a: format email is unknown'],
-    [
-      'a map without a bound',
-      z.object({ a: z.record(z.string(), z.boolean()) }),
-      'X.a: a object must have maxProperties',
-    ],
+    ['a string without a bound', z.object({ a: z.string() }), /X\.a: .*maxLength/],
+    ['a list without a bound', z.object({ a: z.array(z.boolean()) }), /X\.a: .*maxItems/],
+    ['a union', z.object({ a: z.union([z.boolean(), z.string().max(3)]) }), /X\.a: .*anyOf/],
+    ['a fraction', z.object({ a: z.number().min(0).max(1) }), /X\.a: .*fractions/],
+    ['an integer without a format', z.object({ a: z.int() }), /X\.a: .*integer.*format/],
+    ['an unknown format', z.object({ a: z.email().max(9) }), /X\.a: .*email/],
+    ['a map without a bound', z.object({ a: z.record(z.string(), z.boolean()) }), /X\.a: .*maxProperties/],
   ])('%s', (_, schema, message) => {
     expect(() => structuralSchema(schema, 'X')).toThrow(message);
   });

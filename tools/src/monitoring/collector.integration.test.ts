@@ -56,7 +56,7 @@ describe.skipIf(findHelm() === undefined)('collector configuration in the chart,
       ['s3', 'bucket'],
     ] as const) {
       const result = await helm(['template', 'quorum-operator', CHART, ...set(REQUIRED), ...collector('Vector', sink)]);
-      expect(result.stderr).toContain(`logging.collector.${what} must be set`);
+      expect(result.stderr).toMatch(new RegExp(`execution error.*logging.collector.${what}\\b`));
     }
   });
 
@@ -150,7 +150,7 @@ describe.skipIf(findHelm() === undefined)('collector configuration in the chart,
       '--set',
       'logging.export.enabled=true',
     ]);
-    expect(result.stderr).toContain('logging.export.logsClaim must be set');
+    expect(result.stderr).toMatch(/execution error.*logging\.export\.logsClaim/);
   });
 });
 

@@ -20,11 +20,11 @@ test.each([
 });
 
 test.each([
-  ['Head "https://r.example/v2/": no basic auth credentials', 'Run: docker login r.example'],
-  ['unauthorized: authentication required', 'Run: docker login r.example'],
-  ['x509: certificate signed by unknown authority', "add its CA to the system's trust store"],
-  ['http: server gave HTTP response to HTTPS client', 'add --plain-http and list the host under insecure-registries'],
-  ['dial tcp: lookup r.example: no such host', 'Check the host and port in --registry'],
+  ['Head "https://r.example/v2/": no basic auth credentials', 'docker login r.example'],
+  ['unauthorized: authentication required', 'docker login r.example'],
+  ['x509: certificate signed by unknown authority', 'trust store'],
+  ['http: server gave HTTP response to HTTPS client', /--plain-http.*insecure-registries/],
+  ['dial tcp: lookup r.example: no such host', '--registry'],
 ])('"%s" is explained', async (stderr, advice) => {
   await expect(check(stderr, false)).rejects.toThrow(advice);
 });

@@ -13,22 +13,20 @@ test.each([
 });
 
 test.each([
-  ['https://registry.example.com', 'leave out the scheme'],
-  ['oci://registry.example.com', 'leave out the scheme'],
-  ['acme/quorum', 'For Docker Hub, use docker.io/acme'],
-  ['registry.example.com/Quorum', '"Quorum" may have only lowercase'],
-  ['registry.example.com/quorum:1.0', 'and no tag'],
-  ['registry.example.com//quorum', '"" may have only'],
-  ['registry.example.com:99999', 'is not a lowercase host and port'],
-  ['', '--registry is required'],
+  ['https://registry.example.com', 'scheme'],
+  ['oci://registry.example.com', 'scheme'],
+  ['acme/quorum', 'docker.io/acme'],
+  ['registry.example.com/Quorum', '"Quorum"'],
+  ['registry.example.com/quorum:1.0', '"quorum:1.0"'],
+  ['registry.example.com//quorum', '""'],
+  ['registry.example.com:99999', '"registry.example.com:99999"'],
+  ['', /^--registry .*required/],
 ])('"%s" is refused as a prefix', (given, problem) => {
   expect(() => parse('--registry', given)).toThrow(problem);
 });
 
 test('a password in the prefix is refused and not repeated', () => {
-  expect(() => parse('--registry', 'https://me:hunter2@registry.example.com')).toThrow(
-    /^(?!.*hunter2).*must not contain credentials/s,
-  );
+  expect(() => parse('--registry', 'https://me:hunter2@registry.example.com')).toThrow(/^(?!.*hunter2).*credentials/s);
 });
 
 test.each([

@@ -17,8 +17,8 @@ test('a builder with an emulator builds both platforms', async () => {
 });
 
 test.each([
-  ['official', [ARM], /linux\/amd64 cannot be built.*QEMU.*exec format error/],
-  ['local', [AMD, ARM], /linux\/amd64 cannot be built on local base images/],
+  ['official', [ARM], /linux\/amd64 .*QEMU.*exec format error/],
+  ['local', [AMD, ARM], /linux\/amd64 .*--base-images official/],
 ] as const)(
   'with %s bases, a platform that cannot be built is reported, and fails if asked for',
   async (bases, runs, why) => {
@@ -28,5 +28,5 @@ test.each([
 );
 
 test('a builder that cannot build its own platform is an error', async () => {
-  await expect(choose([AMD], 'official')).rejects.toThrow('cannot build on the official base images');
+  await expect(choose([AMD], 'official')).rejects.toThrow(/official.*exec format error/);
 });

@@ -28,6 +28,6 @@ test('Docker pushes each platform, then an index, whose digest is the reference'
 
 test('a refused push names the image and the likely causes', async () => {
   await expect(publish(() => Promise.reject(new Error('denied')))).rejects.toThrow(
-    /cannot push .*cli.*may push.*denied/s,
+    /r\.example\/q\/cli:1\.0\.0.*may push.*denied/s,
   );
 });

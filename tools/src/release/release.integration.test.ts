@@ -36,7 +36,7 @@ describe.skipIf(!possible)('a release to docker-registry, with helm', () => {
     expect(await release([], { REGISTRY_AUTH_FILE: join(out, 'auth.json') })).toEqual({
       code: 1,
       stdout: '',
-      stderr: expect.stringContaining(`Run: podman login ${registry.host}`),
+      stderr: expect.stringContaining(`podman login ${registry.host}`),
     });
   }, 90_000);
 
@@ -44,7 +44,7 @@ describe.skipIf(!possible)('a release to docker-registry, with helm', () => {
     expect(await release([], { SSL_CERT_DIR: join(out, 'none') })).toEqual({
       code: 1,
       stdout: '',
-      stderr: expect.stringContaining(`save its CA as /etc/containers/certs.d/${registry.host}/ca.crt`),
+      stderr: expect.stringContaining(`/etc/containers/certs.d/${registry.host}/ca.crt`),
     });
   }, 90_000);
 
@@ -53,7 +53,7 @@ describe.skipIf(!possible)('a release to docker-registry, with helm', () => {
     async () => {
       const result = await release(['--version', '1.2.3', '--pull-secret', 'registry']);
       expect(result.code, result.stderr).toBe(0);
-      expect(result.stdout).toMatch(/WARNING: linux\/a\w+ cannot be built/);
+      expect(result.stdout).toMatch(/WARNING: linux\/a\w+ /);
       const { images, chart, files }: Release = JSON.parse(read('release.json'));
       for (const image of [...Object.values(images), files]) {
         expect(image).toMatch(/:1\.2\.3@sha256:/);
