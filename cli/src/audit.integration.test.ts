@@ -59,10 +59,10 @@ test('a changed byte, a carriage return, an empty line: found', async () => {
 
 test('what cannot be used is said', async () => {
   await expect(verifyAuditFile({ file: whole, publicKeys: [] })).rejects.toThrow('needs --public-key');
-  await expect(verifyAuditFile({ file: whole, publicKeys: ['0x04'] })).rejects.toThrow('not a public key');
+  await expect(verifyAuditFile({ file: whole, publicKeys: ['0x04'] })).rejects.toThrow(/key.*0x04…/);
   const none = file('none.log', '{"msg":"door open"}\n');
   await expect(verifyAuditFile({ file: whole, publicKeys, checkpoint: none })).rejects.toThrow(
-    'contains no checkpoint',
+    new RegExp(`${none} .*checkpoint`),
   );
   await expect(verifyAuditFile({ file: join(folder, 'gone'), publicKeys })).rejects.toThrow('ENOENT');
 });
@@ -90,9 +90,11 @@ test('anchors are read as a node answers them; those of others do not count', as
   const input = anchorData({ number: last.checkpoint.number + 5, hash: 'cd'.repeat(32) });
   const anchors = file('anchors.json', JSON.stringify({ result: { transactions: [{ from: account, input }] } }));
   const report = await verifyAuditFile({ file: whole, publicKeys, anchors, anchorAccounts: [account.toUpperCase()] });
-  expect(renderAudit(report)).toContain('cut off: it is anchored on the chain');
+  expect(report.faults).toMatchObject([
+    { checkpoint: last.checkpoint.number + 5, what: expect.stringContaining('anchored') },
+  ]);
   const others = { file: whole, publicKeys, anchors, anchorAccounts: [`0x${'01'.repeat(20)}`] };
-  await expect(verifyAuditFile(others)).rejects.toThrow('contains no anchor transaction from 0x0101');
+  await expect(verifyAuditFile(others)).rejects.toThrow(/anchors\.json .*0x0101/);
   await expect(verifyAuditFile({ file: whole, publicKeys, anchors })).rejects.toThrow('--anchor-account');
 });
 
@@ -104,6 +106,6 @@ test('keys come from the status of a signer, the service token first, and never 
   const get = async (_: unknown, key: { name: string }) => (key.name === 'alpha-signer' ? { status } : undefined);
   const client = { get } as never;
   expect(await keysOfSigner(client, 'demo-alpha/alpha-signer')).toEqual(['0x04aa', '0x04bb']);
-  await expect(keysOfSigner(client, 'demo-alpha/other')).rejects.toThrow('does not exist');
+  await expect(keysOfSigner(client, 'demo-alpha/other')).rejects.toThrow('HsmSigner demo-alpha/other');
   await expect(keysOfSigner(client, 'alpha-signer')).rejects.toThrow('expected NAMESPACE/NAME');
 });

@@ -95,13 +95,13 @@ test('-n and -A select namespaces as in kubectl', async () => {
   ]);
   expect(all.stdout).toContain(`${namespace}/one`);
   expect(one.stdout).toContain(`${namespace}/one`);
-  expect(none).toMatchObject({ code: 1, stdout: `No resources found in namespace ${other}.\n` });
-  expect(rollout.stdout).toBe(`No QuorumNode found in namespace ${other}.\n`);
+  expect(none).toMatchObject({ code: 1, stdout: expect.stringMatching(`^No resources .* ${other}\\.\n$`) });
+  expect(rollout.stdout).toMatch(new RegExp(`^No QuorumNode .* ${other}\\.\n$`));
 });
 
 test('a user who may not read the Lease gets the status and a warning', async () => {
   const { code, stdout } = await run(`status -n ${namespace}`, member);
-  expect(stdout).toMatch(/^Status may be stale: .*You lack permission to get Lease .*\/one +Member +yes/s);
+  expect(stdout).toMatch(/^Status may be stale: .*get Lease .*statusReaders\.groups.*\/one +Member +yes/s);
   expect(code).toBeUndefined();
 });
 
@@ -116,7 +116,7 @@ test('after the operator has stopped, every command says so, also to an organiza
     run(`status ${consortium} -o json`),
   ]);
   for (const { stdout } of [status, rollout, validators, organization]) {
-    expect(stdout).toMatch(/^Status is stale: no operator is running.*scaled to 0/);
+    expect(stdout).toMatch(new RegExp(`^Status is stale: .*Lease ${operatorNamespace}/${LEASE_NAME} .*released`));
     expect(stdout).not.toMatch(/No problems found|nodes are up to date/);
   }
   expect([status.code, rollout.code]).toEqual([1, 1]);

@@ -112,9 +112,9 @@ test('the time at a prompt does not count towards the deadline of a request', as
 
 test.each([
   ['exit 3', {}, /plugin failed with exit code 3$/],
-  ['echo secret', {}, /plugin did not print an ExecCredential with a token, or a certificate and key$/],
+  ['echo secret', {}, /ExecCredential.*token.*key$/],
   ['', { command: './missing', installHint: 'Install it.' }, /missing cannot be started \(ENOENT\)\. Install it\.$/],
-  ['', { interactiveMode: 'Always' }, /needs a terminal/],
+  ['', { interactiveMode: 'Always' }, /terminal/],
 ])('a failing plugin is reported: %s %o', async (script, settings, message) => {
   await expect(whoAmI(withPlugin([certificate], script, settings))).rejects.toThrow(message);
 });

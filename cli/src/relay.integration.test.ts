@@ -41,16 +41,14 @@ const through = (serverName: string, port = (relay.address() as AddressInfo).por
 
 test('a door is reached through it, and its certificate is checked as ever', async () => {
   expect(await through('localhost')).toEqual({ users: 0 });
-  await expect(through('somebody.else.svc')).rejects.toThrow(
-    /issued for a different name\. Pass that name as --tls-server-name/,
-  );
+  await expect(through('somebody.else.svc')).rejects.toThrow(/--ca-file.*--tls-server-name/);
 });
 
 test('a door that is not reached is said, with the way to it', async () => {
   const closed = await startRelay({ host: '127.0.0.1', port: 9 }, 0);
   const { port } = closed.address() as AddressInfo;
   // the relay is there, the door behind it is not
-  await expect(through('localhost', port)).rejects.toThrow(/cannot be reached: .*kubectl quorum relay --help/);
+  await expect(through('localhost', port)).rejects.toThrow(/spec\.rpc\.clients.*kubectl quorum relay --help/);
   closed.close();
   await once(closed, 'close');
   await expect(through('localhost', port)).rejects.toThrow(/ECONNREFUSED.*spec\.rpc\.clients/);

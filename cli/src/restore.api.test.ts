@@ -132,12 +132,10 @@ describe('kubectl quorum restore', () => {
         'partly  2025-12-30T00:00:00Z  archive passed a restore test; VolumeSnapshot not tested',
       ].join('\n'),
     );
-    expect((await run('partly', '--identity', identity)).text).toContain(
-      'VolumeSnapshot partly in the cluster (not covered by a restore test)',
+    expect((await run('partly', '--identity', identity)).text).toMatch(
+      /VolumeSnapshot partly .*\(not .*restore test\)/,
     );
-    expect((await run('last', '--identity', identity)).text).toContain(
-      'Backup b1 from 2026-01-01T00:00:00Z is intact: 5 files',
-    );
+    expect((await run('last', '--identity', identity)).text).toMatch(/Backup b1 .*2026-01-01T00:00:00Z.* 5 files/);
   });
 
   it('makes what is named, and shows no key', async () => {
@@ -152,9 +150,7 @@ describe('kubectl quorum restore', () => {
   });
 
   it('makes nothing when something exists, and says what', async () => {
-    await expect(run('b2', '--identity', identity, '--apply')).rejects.toThrow(
-      'Secret/member-nodekey already exists. Nothing was created or overwritten',
-    );
+    await expect(run('b2', '--identity', identity, '--apply')).rejects.toThrow(/^Secret\/member-nodekey .*exists/);
     expect(await get('Secret', 'organization-ca')).toBeUndefined();
   });
 
@@ -177,7 +173,7 @@ describe('kubectl quorum restore', () => {
       await client.delete(SECRETS, { namespace, name }, {});
     }
     await client.patch(CONFIGMAPS, { namespace, name: 'demo-genesis' }, { data: { 'genesis.json': '{"other":1}' } });
-    await expect(run('b2', '--identity', identity, '--apply')).rejects.toThrow('ConfigMap/demo-genesis already exists');
+    await expect(run('b2', '--identity', identity, '--apply')).rejects.toThrow(/^ConfigMap\/demo-genesis .*exists/);
     expect(await get('Secret', 'organization-ca')).toBeUndefined();
   });
 
@@ -187,29 +183,27 @@ describe('kubectl quorum restore', () => {
     expect(readFileSync(join(to, 'databases/signer-s.ndjson'), 'utf8')).toBe('one\ntwo\n');
     expect(readdirSync(join(to, 'objects'))).toHaveLength(3);
     expect(statSync(to).mode & 0o077).toBe(0);
-    await expect(run('b2', '--identity', identity, '--to', to)).rejects.toThrow('already exists. Pass a new directory');
+    await expect(run('b2', '--identity', identity, '--to', to)).rejects.toThrow(new RegExp(`^${to} .*--to`));
   });
 
   it('writes chain data as a data directory of geth, and nothing when a byte of it was changed', async () => {
     const to = join(folder, 'with-chain');
-    expect((await run('cold', '--identity', identity, '--to', to)).text).toContain('Chain data of member at block 12');
+    expect((await run('cold', '--identity', identity, '--to', to)).text).toMatch(/\bmember .*block 12\b/);
     expect(readFileSync(join(to, 'chain/geth/chaindata/000001.ldb'), 'utf8')).toBe('blocks');
     const archive = join(place, 'cold', 'chain.tar.gz.age');
     const content = readFileSync(archive);
     content[content.length - 9]! ^= 1;
     writeFileSync(archive, content);
     const half = join(folder, 'half-chain');
-    await expect(run('cold', '--identity', identity, '--to', half)).rejects.toThrow(
-      'cannot be restored: the archive is damaged',
-    );
+    await expect(run('cold', '--identity', identity, '--to', half)).rejects.toThrow(/chain data.*damaged/);
     expect(existsSync(half)).toBe(false);
-    await expect(run('cold', '--identity', identity)).rejects.toThrow('cannot be restored');
+    await expect(run('cold', '--identity', identity)).rejects.toThrow(/chain data.*damaged/);
   });
 
   it.each([
-    ['an object that is not in it', ['b2', '--apply', 'Secret/other'], 'the backup does not contain Secret/other'],
-    ['a backup that is not there', ['b3'], 'contains no backup named b3'],
-    ['both ways at once', ['b2', '--apply', '--to', '/x'], 'cannot be combined'],
+    ['an object that is not in it', ['b2', '--apply', 'Secret/other'], /Secret\/other\b.*Secret\/member-nodekey/],
+    ['a backup that is not there', ['b3'], /backup .*\bb3$/],
+    ['both ways at once', ['b2', '--apply', '--to', '/x'], /--to .*--apply/],
   ])('%s is refused by name', async (_, args, words) => {
     await expect(run(...args, '--identity', identity)).rejects.toThrow(words);
   });
@@ -221,29 +215,27 @@ describe('kubectl quorum restore', () => {
     writeFileSync(archive, content);
     await client.delete(SECRETS, { namespace, name: 'organization-ca' }, {});
     await expect(run('b1', '--identity', identity, '--apply', 'Secret/organization-ca')).rejects.toThrow(
-      'cannot be used',
+      /^backup b1 .*damaged/,
     );
     const to = join(folder, 'half');
-    await expect(run('b1', '--identity', identity, '--to', to)).rejects.toThrow(
-      'cannot be used: the archive is damaged',
-    );
+    await expect(run('b1', '--identity', identity, '--to', to)).rejects.toThrow(/^backup b1 .*damaged/);
     expect(existsSync(to)).toBe(false);
     expect(await get('Secret', 'organization-ca')).toBeUndefined();
   });
 
   it('a missing archive and an unreadable manifest are reported as damage', async () => {
     rmSync(join(place, 'b1', ARCHIVE_FILE));
-    await expect(run('b1', '--identity', identity)).rejects.toThrow(`damaged: ${ARCHIVE_FILE} is missing`);
+    await expect(run('b1', '--identity', identity)).rejects.toThrow(new RegExp(`damaged: ${ARCHIVE_FILE} .*missing`));
     writeFileSync(join(place, 'b1', 'manifest.json'), '{"format":');
     const warned = vi.spyOn(console, 'error').mockReturnValue();
     await run('--list');
-    expect(warned.mock.calls).toEqual([['Skipped backup b1: its manifest.json is damaged.']]);
+    expect(warned.mock.calls).toEqual([[expect.stringMatching(/\bb1\b.*manifest\.json.*damaged/)]]);
     warned.mockRestore();
   });
 
   it('a file without an identity is refused without its content', async () => {
     const wrong = join(folder, 'wrong');
     writeFileSync(wrong, 'age1publichalf');
-    await expect(run('b2', '--identity', wrong)).rejects.toThrow('contains no age identity');
+    await expect(run('b2', '--identity', wrong)).rejects.toThrow(new RegExp(`^${wrong} .*AGE-SECRET-KEY-`));
   });
 });

@@ -30,7 +30,7 @@ it('reads a bucket with the credentials of the Secret, those for a time included
     const place = `https://localhost:${(server.address() as AddressInfo).port}/backups/demo/alpha/nightly`;
     const way = ['--credentials', credentials, '--ca', join(folder, 'ca.crt')];
     expect(await restore(['--from', place, '--list', ...way])).toBe(1);
-    expect(said.mock.calls.join()).toContain('bucket backups at localhost');
+    expect(said.mock.calls.join()).toMatch(/bucket backups .*localhost/);
     expect(asked).toEqual([expect.objectContaining({ 'x-amz-security-token': 'sessionToken-of-test' })]);
   } finally {
     said.mockRestore();

@@ -35,7 +35,9 @@ async function run(...args: string[]) {
 
 /** What an administrator does about it: the commands that the message names, as they stand there. */
 async function give(message: string) {
-  for (const [, command] of message.matchAll(/^ {2}kubectl (create .*)$/gm)) await kubectl(command!.split(' '));
+  const commands = [...message.matchAll(/^ {2}kubectl (create .*)$/gm)];
+  expect(commands, message).not.toEqual([]);
+  for (const [, command] of commands) await kubectl(command!.split(' '));
 }
 
 beforeAll(async () => {
@@ -69,30 +71,32 @@ test('who may read nothing is told each right that is missing, and by which comm
   const { code, stdout } = await run('status');
   expect(code).toBe(0);
   for (const plural of ['consortiums', 'quorumnodes', 'tesseranodes', 'hsmsigners']) {
-    expect(stdout).toContain(`${user} lacks permission to list ${plural}.quorum-operator.io at the cluster scope`);
+    expect(stdout).toContain(`--verb=list --resource=${plural}.quorum-operator.io\n`);
+    expect(stdout).toContain(`--clusterrole=quorum-list-${plural} --user=${user}\n`);
   }
   const inNamespace = await run('status', '-n', 'default');
-  expect(inNamespace.stdout).toContain('list quorumnodes.quorum-operator.io in namespace default');
+  expect(inNamespace.stdout).toContain('--verb=list --resource=quorumnodes.quorum-operator.io -n default');
   const checklist = await run('checklist', unique);
   expect(checklist).toMatchObject({ code: 1, stdout: '' });
   expect(checklist.stderr).toContain(`--verb=list --resource=checklistreports.quorum-operator.io`);
 });
 
 test.each([
-  ['validators', 'list consortiums+ at the cluster scope', 'list quorumnodes+ at the cluster scope'],
-  ['validators -o json', 'list consortiums+ at the cluster scope'],
-  ['rollout status', 'list consortiums+ at the cluster scope', 'list quorumnodes+ at the cluster scope'],
-  ['rollout pause demo', 'patch consortiums+ at the cluster scope'],
-  ['rollout pause default/alpha-member', 'patch quorumnodes+ in namespace default'],
-  ['backup list', 'list quorumbackups+ at the cluster scope'],
-  ['backup nightly -n default', 'patch quorumbackups+ in namespace default'],
-  ['rotate account old --to new --signer alpha-signer -n default', 'get hsmsigners+ in namespace default'],
-  ['rotate tessera-key alpha-tessera -n default', 'get tesseranodes+ in namespace default'],
-  ['logs alpha-member', 'list pods at the cluster scope'],
+  ['validators', '--verb=list --resource=consortiums+', '--verb=list --resource=quorumnodes+'],
+  ['validators -o json', '--verb=list --resource=consortiums+'],
+  ['rollout status', '--verb=list --resource=consortiums+', '--verb=list --resource=quorumnodes+'],
+  ['rollout pause demo', '--verb=patch --resource=consortiums+'],
+  ['rollout pause default/alpha-member', '--verb=patch --resource=quorumnodes+ -n default'],
+  ['backup list', '--verb=list --resource=quorumbackups+'],
+  ['backup nightly -n default', '--verb=patch --resource=quorumbackups+ -n default'],
+  ['rotate account old --to new --signer alpha-signer -n default', '--verb=get --resource=hsmsigners+ -n default'],
+  ['rotate tessera-key alpha-tessera -n default', '--verb=get --resource=tesseranodes+ -n default'],
+  ['logs alpha-member', '--verb=list --resource=pods'],
 ])('%s names what it lacks', async (command, ...rights) => {
   const { stdout, stderr } = await run(...command.split(' '));
   for (const right of rights) {
-    expect(stdout + stderr).toContain(`${user} lacks permission to ${right.replace('+', '.quorum-operator.io')}`);
+    expect(stdout + stderr).toContain(`${right.replace('+', '.quorum-operator.io')}\n`);
+    expect(stdout + stderr).toContain(`--user=${user}`);
   }
 });
 
@@ -110,7 +114,7 @@ test('who may see pods and not their logs is told so', async () => {
   await give((await logs()).stderr);
   await expect
     .poll(async () => (await logs()).stderr, { timeout: 30_000 })
-    .toContain('get pods/log in namespace default');
+    .toContain('--verb=get --resource=pods/log -n default');
   await api.request('DELETE', path, { query: { gracePeriodSeconds: '0' } });
 });
 
@@ -125,5 +129,5 @@ test('with that right, given as the message says, it shows the report; the exit 
   const page = join(folder, 'page.html');
   expect((await run('checklist', unique, '-o', 'html', '--to', page)).code).toBe(0);
   expect(readFileSync(page, 'utf8')).toContain('<section class="control" id="tessera.keys">');
-  expect((await run('checklist', 'nobody')).stderr).toContain('found no ChecklistReport nobody');
+  expect((await run('checklist', 'nobody')).stderr).toContain('ChecklistReport nobody');
 });

@@ -91,9 +91,9 @@ test('asks by annotation, leaves spec alone, and waits until the new key is in u
 });
 
 test('that no new key comes is an error with what the conditions say', async () => {
-  await expect(run(name, '--wait', '1')).rejects.toThrow(/no new key is in use after 1 s/);
+  await expect(run(name, '--wait', '1')).rejects.toThrow(/\b1 s\b.*Ready: .*KeysAvailable: /);
 });
 
 test('a TesseraNode that is not there is named', async () => {
-  await expect(run('nobody')).rejects.toThrow(/nobody does not exist/);
+  await expect(run('nobody')).rejects.toThrow(/TesseraNode .*nobody/);
 });

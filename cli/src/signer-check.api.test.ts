@@ -168,7 +168,7 @@ nightly('a deleted Job is not created again, and its PINs count as tried (QUORUM
     return { pins: mountedPins(job), ...(await running) };
   };
   const remove = (job: KubeObject) => client.delete(JOBS, keyOf(job), { propagationPolicy: 'Background' });
-  expect((await run(remove)).stdout).toMatch(/FAIL +pod +The Job was deleted.*FAIL +separation +service-pin equals/s);
+  expect((await run(remove)).stdout).toMatch(/FAIL +pod +.*?Job .*?deleted.*FAIL +separation +service-pin equals/s);
   expect((await run(remove)).pins).toEqual([]);
   await client.delete(SECRETS, { namespace, name: 'alpha-signer.check-pin' }, {});
   expect((await run(remove)).pins).toHaveLength(2);

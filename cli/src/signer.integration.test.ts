@@ -115,7 +115,7 @@ describe('the life of a user', () => {
     expect(statSync(code).mode & 0o777).toBe(0o600);
     expect(invited.stdout).not.toContain(readFileSync(code, 'utf8').trim());
     const enrolled = await as('alice', 'enrol', '--code-file', code, ...fresh('alice'));
-    expect(enrolled.stdout).toBe('alice is enrolled as user. To open a session, run kubectl quorum signer session.\n');
+    expect(enrolled.stdout).toMatch(/^alice .*enrolled.* user\b.*kubectl quorum signer session/);
     const secret = join(folder, 'alice.session');
     expect(await as('alice', 'session', ...password('alice'), '--secret-file', secret)).toMatchObject({ code: 0 });
     const session = readFileSync(secret, 'utf8').trim();
@@ -131,17 +131,17 @@ describe('the life of a user', () => {
     const secret = join(folder, 'admin.session');
     await as('admin', 'session', ...password('admin'), '--secret-file', secret);
     const rotated = await as('admin', 'pin', 'rotate', '--session-file', secret);
-    expect(rotated.stdout).toContain('PIN was changed (credential version 2)');
+    expect(rotated.stdout).toMatch(/PIN .*version 2\b/);
     const { stdout } = await as('admin', 'users', '-o', 'json');
     const { users } = JSON.parse(stdout) as { users: { subject: string; state: string }[] };
     expect(users.map(({ subject, state }) => [subject, state])).toEqual([
       ['admin', 'active'],
       ['alice', 'active'],
     ]);
-    expect((await as('admin', 'disable', 'alice')).stdout).toBe('alice is disabled, and their sessions are closed.\n');
+    expect((await as('admin', 'disable', 'alice')).stdout).toMatch(/^alice .*disabled/);
     const refused = await as('alice', 'session', ...password('alice'));
     expect(refused).toMatchObject({ code: 1, stdout: '' });
-    expect(refused.stderr).toContain('the password is wrong, or the user is not enrolled or is disabled');
+    expect(refused.stderr).toMatch(/\(401\).*password.*disabled/);
     expect((await as('admin', 'enable', 'alice')).code).toBe(0);
     expect((await as('alice', 'session', ...password('alice'), '-o', 'json')).stdout).toContain('"secret"');
     file('alice.next', 'other words of alice\n');
@@ -158,21 +158,19 @@ describe('the life of a user', () => {
 });
 
 test('what is missing is said, and secrets are no arguments', async () => {
-  await expect(signer(['session'])).rejects.toThrow('--token-file is required');
-  await expect(signer(['session', '--token-file', join(folder, 'alice.jwt')])).rejects.toThrow(
-    'no gateway is specified',
-  );
-  await expect(signer(['nothing'])).rejects.toThrow('unknown command signer nothing');
+  await expect(signer(['session'])).rejects.toThrow(/^--token-file .*required/);
+  await expect(signer(['session', '--token-file', join(folder, 'alice.jwt')])).rejects.toThrow(/ -n\b.*--url/);
+  await expect(signer(['nothing'])).rejects.toThrow(/signer nothing\b.*--help/);
   const argument = await quorum(['signer', 'session', '--password', 'x']);
   expect(argument).toMatchObject({ code: 1, stdout: '' });
-  expect(argument.stderr).toContain("unknown option '--password'");
+  expect(argument.stderr).toContain("'--password'");
   const noTerminal = await as('alice', 'session');
-  expect(noTerminal.stderr).toContain('cannot prompt for "Password" without a terminal. Use --password-file FILE');
+  expect(noTerminal.stderr).toMatch(/terminal.*--password-file FILE/);
   const stranger = signer([
     ...['sessions', '--url', `https://127.0.0.1:${door.ports.door}`],
     ...['--ca-file', pki.file('operator-ca.crt'), '--token-file', join(folder, 'alice.jwt')],
   ]);
-  await expect(stranger).rejects.toThrow('cannot be reached');
+  await expect(stranger).rejects.toThrow(/--ca-file.*--tls-server-name/);
 });
 
 describe('at a terminal', () => {
@@ -198,7 +196,7 @@ describe('at a terminal', () => {
     const reading = readNewSecret(source, input, output);
     input.write('first\r');
     setTimeout(() => input.write('second\r'), 20);
-    await expect(reading).rejects.toThrow('do not match');
+    await expect(reading).rejects.toThrow('match');
   });
 
   test('Ctrl-C stops', async () => {

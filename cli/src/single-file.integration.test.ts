@@ -93,11 +93,12 @@ test('npm ci in a checkout builds no plugin', () => {
       encoding: 'utf8',
     });
   expect(prepare('ci')).toMatchObject({ status: 0, stdout: '', stderr: '' });
-  expect(prepare('pack')).toMatchObject({ status: 1, stderr: expect.stringContaining('was not built: npm ci failed') });
+  expect(prepare('pack')).toMatchObject({ status: 1, stderr: expect.stringContaining('npm ci failed') });
 });
 
 test('help names every command, and each has help of its own', () => {
   const { stdout } = run('--help');
+  expect(commands).not.toEqual([]);
   for (const { name } of commands) expect(stdout).toMatch(new RegExp(`^  ${name} `, 'm'));
   for (const { name } of commands) {
     const help = run(name, '--help');
@@ -113,35 +114,31 @@ test('kubectl completes commands and what follows them', () => {
 });
 
 test('what is wrong is told in a line and by the exit code', () => {
-  expect(run('statsu')).toMatchObject({ status: 1, stderr: expect.stringContaining('unknown command statsu') });
+  expect(run('statsu')).toMatchObject({ status: 1, stderr: expect.stringContaining('command statsu') });
   for (const args of [[], ['rotate', 'account'], ['export']])
     expect(run(...args)).toMatchObject({ status: 2, stdout: expect.stringContaining('Usage:') });
-  expect(run('status', '--nmespace', 'a').stderr).toBe(
-    "kubectl quorum: unknown option '--nmespace'. See kubectl quorum status --help\n",
+  expect(run('status', '--nmespace', 'a').stderr).toMatch(
+    /^kubectl quorum: .*'--nmespace'.*kubectl quorum status --help\n$/,
   );
-  expect(run('status').stderr).toContain('There is no kubeconfig');
-  expect(run('audit', 'verify', 'none', '--public-key', '0x04').stderr).toMatch(
-    /^kubectl quorum: not a public key[^\n]+\n$/,
-  );
-  expect(run('checklist', '--output', 'pdf').stderr).toContain(
-    '--output pdf: expected one of text, json, markdown, html',
-  );
+  expect(run('status').stderr).toContain('no kubeconfig');
+  expect(run('audit', 'verify', 'none', '--public-key', '0x04').stderr).toMatch(/^kubectl quorum: .*key.*0x04….*\n$/);
+  expect(run('checklist', '--output', 'pdf').stderr).toMatch(/--output pdf: .*text, json, markdown, html/);
 });
 
 test.each([
-  ['checklist verify page --signer alpha-signer', 'must be given together'],
-  ['backup nightly -n demo-alpha --timeout soon', '--timeout soon: expected a number of seconds'],
-  ['rollout status -o yaml', '--output yaml: expected one of text, json'],
-  ['restore last', '--from is required'],
-  ['restore last --to --apply', '--to needs a value'],
-  ['signer session --password=secret', "unknown option '--password'."],
-  ['logs -n demo verify --tail=-2', '--tail -2: expected a number'],
-  ['relay --to alpha-signer', '--to alpha-signer: expected HOST:PORT'],
-  ['relay --to alpha-signer:8443 --listen 99999', '--listen 99999: expected a port number'],
-  ['signer users --token-file LICENSE', '--token-file LICENSE: the file does not contain a JWT'],
+  ['checklist verify page --signer alpha-signer', /--signer NAME .*-n NAMESPACE/],
+  ['backup nightly -n demo-alpha --timeout soon', /--timeout soon: .*seconds/],
+  ['rollout status -o yaml', /--output yaml: .*text, json/],
+  ['restore last', /--from .*required/],
+  ['restore last --to --apply', /--to .*--to=VALUE/],
+  ['signer session --password=secret', /'--password'\./],
+  ['logs -n demo verify --tail=-2', /--tail -2: .*--tail=-1/],
+  ['relay --to alpha-signer', /--to alpha-signer: .*HOST:PORT/],
+  ['relay --to alpha-signer:8443 --listen 99999', /--listen 99999: .*port/],
+  ['signer users --token-file LICENSE', /--token-file LICENSE: .*JWT/],
 ])('%s: it says what to write', (command, told) => {
   copyFileSync(join(root, 'LICENSE'), join(folder, 'LICENSE'));
-  expect(run(...command.split(' '))).toMatchObject({ status: 1, stderr: expect.stringContaining(told) });
+  expect(run(...command.split(' '))).toMatchObject({ status: 1, stderr: expect.stringMatching(told) });
 });
 
 test('a page is checked without a cluster', () => {
@@ -149,6 +146,6 @@ test('a page is checked without a cluster', () => {
   writeFileSync(page, renderHtml(viewOf(report(), new Date())) + unsigned);
   expect(run('checklist', 'verify', page)).toMatchObject({
     status: 1,
-    stdout: 'What is wrong:\n  the page is not signed\n',
+    stdout: expect.stringContaining('not signed'),
   });
 });

@@ -109,18 +109,22 @@ describe('export from anvil', () => {
     rmSync(join(folder, 'blocks-0000000001-0000000004.rlp'));
     const { code, words } = await run('verify', folder);
     expect(code).toBe(1);
-    expect(words).toMatch(/accounts\.jsonl is damaged: it has \d+ bytes/);
-    expect(words).toMatch(/blocks-0000000001-0000000004\.rlp is missing/);
+    expect(words).toMatch(/accounts\.jsonl .*damaged.* \d+ bytes/);
+    expect(words).toMatch(/blocks-0000000001-0000000004\.rlp .*missing/);
   });
 
   it('does not mix two chains, nor go past the head, nor without TLS over the network', async () => {
     const other = await TestChain.start('london', ['--timestamp', '1']);
     try {
-      await expect(run(folder, '--url', other.url)).rejects.toThrow(/contains an export of chain/);
+      await expect(run(folder, '--url', other.url)).rejects.toThrow(
+        /chain \d+ \(genesis 0x\w+\).*chain \d+ \(genesis 0x\w+\)/,
+      );
     } finally {
       await other.stop();
     }
-    await expect(write('--to', '9999')).rejects.toThrow(/the node's latest block is 7/);
-    await expect(run(folder, '--url', 'http://192.0.2.1:8545')).rejects.toThrow(/allowed only for loopback addresses/);
+    await expect(write('--to', '9999')).rejects.toThrow(/--to 9999\b.* 7$/);
+    await expect(run(folder, '--url', 'http://192.0.2.1:8545')).rejects.toThrow(
+      /--url http:\/\/192\.0\.2\.1:8545.*https:/,
+    );
   });
 });

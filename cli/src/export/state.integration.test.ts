@@ -47,9 +47,9 @@ const write = (dumped: readonly DumpedAccount[]) =>
   folder.write(PRIVATE_STATE, stateLines({ block: 5, root }, each(dumped)));
 
 it('is written when it has the root of the exported node, and is not when a contract is missing or has other storage', async () => {
-  await expect(write(accounts.slice(1))).rejects.toThrow(`but the exported node had ${root}`);
+  await expect(write(accounts.slice(1))).rejects.toThrow(new RegExp(`root 0x\\w{64}.* ${root}`));
   const [parent, ...others] = accounts;
-  await expect(write([{ ...parent!, storage: {} }, ...others])).rejects.toThrow('has root');
+  await expect(write([{ ...parent!, storage: {} }, ...others])).rejects.toThrow(/root 0x\w{64}.* 0x\w{64}/);
   expect(folder.files).toEqual([]);
   await write(accounts);
   expect((await verifyFolder(path)).problems).toEqual([]);
@@ -124,7 +124,7 @@ function standIn(dumped: readonly DumpedAccount[]): string {
 it('is that of every account and contract, also where no payloads were exported', async () => {
   const options = { geth: standIn(accounts), datadir: join(path, 'data'), tell: () => undefined };
   await folder.reached({ number: 0, hash: '0x00' });
-  await expect(replay(path, options)).rejects.toThrow('contains no blocks');
+  await expect(replay(path, options)).rejects.toThrow('no blocks');
   const line = JSON.stringify({ block: { number: '0x5', stateRoot: root, transactions: [] }, receipts: [] });
   await folder.write('blocks-0000000001-0000000004.jsonl', ['not read: a chain is long'], () => ({ from: 1, to: 4 }));
   await folder.write('blocks-0000000005-0000000005.jsonl', [line], () => ({ from: 5, to: 5 }));
@@ -134,7 +134,9 @@ it('is that of every account and contract, also where no payloads were exported'
   expect(JSON.parse(head!)).toEqual({ block: 5, root });
   expect(written.map((one) => JSON.parse(one).address)).toEqual(accounts.map(({ address }) => address));
   expect((await verifyFolder(path)).problems).toEqual([]);
-  await expect(replay(path, { ...options, geth: standIn(accounts.slice(1)) })).rejects.toThrow('has root');
+  await expect(replay(path, { ...options, geth: standIn(accounts.slice(1)) })).rejects.toThrow(
+    /root 0x\w{64}.* 0x\w{64}/,
+  );
 });
 
 it('says what a replay lacks', async () => {
@@ -143,7 +145,7 @@ it('says what a replay lacks', async () => {
   await folder.write('private.jsonl', []);
   const tell = (block: number) => folder.write('private-root.json', [JSON.stringify({ block, root })]);
   await tell(4);
-  await expect(replay(path, options)).rejects.toThrow('blocks up to 5, but private payloads up to block 4');
+  await expect(replay(path, options)).rejects.toThrow(/\b5\b.*\b4\b.*--private/);
   await tell(5);
   await expect(replay(path, options)).rejects.toThrow('ENOENT');
 });

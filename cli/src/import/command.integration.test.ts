@@ -68,6 +68,7 @@ describe('manifests', () => {
       'quorum-operator.io/consortium': 'no',
       'quorum-operator.io/organization': 'on',
     });
+    expect(report.files).not.toEqual([]);
     for (const [moved, name] of report.files.entries()) {
       const { consortium, node } = readManifests(out, name);
       expect(consortium).toMatchObject({ environment: 'Production', chainId: 1337, networkId: 10 });
@@ -145,7 +146,7 @@ describe('manifests', () => {
     const { files } = await plan({}, '--move', fourth);
     expect(readdirSync(out)).toEqual([...files, 'notes.txt']);
     appendFileSync(join(out, files[1]!), '# edited\n');
-    await expect(plan({})).rejects.toThrow('was edited or not written by this command');
+    await expect(plan({})).rejects.toThrow(/\.yaml .*edited.*--out/);
     expect(readdirSync(out)).toEqual([...files, 'notes.txt']);
   });
 });
@@ -289,41 +290,44 @@ describe('output', () => {
       path: '/s3cret?key=s3cret',
       headers: { authorization: 'Bearer s3cret', 'x-key': 's3cret' },
     });
-    expect(stdout + readdirSync(out).map((name) => readFileSync(join(out, name)))).not.toContain('s3cret');
+    const written = readdirSync(out).map((name) => readFileSync(join(out, name), 'utf8'));
+    expect(written).not.toEqual([]);
+    expect(stdout).toContain('00-network.yaml');
+    expect(stdout + written).not.toContain('s3cret');
     const reads = /_(get\w+|chainId|version|clientVersion|nodeInfo|peers|nodeAddress|status)$/;
     expect(requests.filter(({ method }) => !reads.test(method))).toEqual([]);
   });
 
   test.each([
-    [401, 'give --token-file or --header-file'],
+    [401, /HTTP 401.*--token-file.*--header-file/],
     [302, 'HTTP 302'],
-    [503, 'Try again'],
-    [200, 'the response is not JSON-RPC'],
+    [503, /HTTP 503.*again/],
+    [200, 'not JSON-RPC'],
   ])('HTTP %i is explained without the credentials', async (status, explanation) => {
     const { url } = await standInNode({ status });
     const failure = await runPlan('--rpc', url.replace('//', '//user:s3cret@'), '--out', out).catch(String);
-    expect(failure).toContain(explanation);
+    expect(failure).toMatch(explanation);
     expect(failure).not.toMatch(/s3cret|Basic/);
   });
 });
 
-test.each<[() => string[], string]>([
-  [() => ['--rpc', 'localhost:8545/s3cret'], '--rpc must be an http'],
-  [() => ['--environment', 'Production'], 'Production requires --image'],
-  [() => ['--name', 'My Net'], '--name needs a name'],
-  [() => ['--name', 'kube'], 'Kubernetes reserves'],
-  [() => ['--stay', 'bank'], '--stay must start with a node address'],
-  [() => ['--peer', `${first}=127.0.0.1:30303`], 'a host that the cluster can reach'],
-  [() => ['--peer-host', 'a.example:30303'], 'without a port'],
-  [() => ['--cidr', '192.0.2.0/33'], 'is not an address range'],
-  [() => ['--token-file', 's3cret'], 'cannot read the file given as --token-file (ENOENT)'],
-  [() => file('header-file', 'A: b\ns3cret'), 'line 2 of --header-file'],
-  [() => file('command-line', 's3cret'), 'contains no geth command'],
-  [() => file('static-nodes', '["enode://s3cret@a:1"]'), 'must list URLs'],
+test.each<[() => string[], RegExp]>([
+  [() => ['--rpc', 'localhost:8545/s3cret'], /--rpc .*https:\/\//],
+  [() => ['--environment', 'Production'], /Production.*--image/],
+  [() => ['--name', 'My Net'], /--name .*\d+ lower-case/],
+  [() => ['--name', 'kube'], /--name .*kube-\*/],
+  [() => ['--stay', 'bank'], /--stay .*0x/],
+  [() => ['--peer', `${first}=127.0.0.1:30303`], /--peer .*ADDRESS=HOST:PORT/],
+  [() => ['--peer-host', 'a.example:30303'], /--peer-host .*port/],
+  [() => ['--cidr', '192.0.2.0/33'], /--cidr 192\.0\.2\.0\/33/],
+  [() => ['--token-file', 's3cret'], /--token-file.*ENOENT/],
+  [() => file('header-file', 'A: b\ns3cret'), /line 2 .*--header-file/],
+  [() => file('command-line', 's3cret'), /--command-line .*geth/],
+  [() => file('static-nodes', '["enode://s3cret@a:1"]'), /--static-nodes .*enode:\/\/PUBLIC_KEY/],
 ])('wrong option %# is refused before any request', async (args, message) => {
   const { url, requests } = await standInNode();
   const failure = await runPlan('--rpc', url, '--out', out, ...args()).catch(String);
-  expect(failure).toContain(message);
+  expect(failure).toMatch(message);
   expect(failure).not.toContain('s3cret');
   expect(requests).toEqual([]);
 });

@@ -136,8 +136,7 @@ test('a password that was changed is tried once', async () => {
   const { gateway, url } = await started();
   const ended = (response: Parameters<typeof reply>[0]) => reply(response, 200, { id: 1, error: ENDED });
   gateway.next.push(ended, (response) => reply(response, 401, { reason: 'wrong_password', action: 'Check.' }), ended);
-  for (const _ of [1, 2])
-    expect((await ask(url, SEND)).json.error.message).toContain('password is wrong or was changed');
+  for (const _ of [1, 2]) expect((await ask(url, SEND)).json.error.message).toMatch(/password.*changed/);
   expect(gateway.seen.filter(({ target }) => target === 'POST /v1/sessions')).toHaveLength(1);
 });
 
@@ -200,7 +199,7 @@ test('a port that is taken is an error, unless any other will do', async () => {
 
 test('a token file is read as it was saved, and may be empty while it is rewritten', async () => {
   const token = fileTokens(file('token', ''));
-  await expect(token()).rejects.toThrow('contains no JWT');
+  await expect(token()).rejects.toThrow('no JWT');
   file('token', Buffer.from(`\uFEFF${LASTING}\r\n`, 'utf16le'));
   expect(await token()).toBe(LASTING);
   file('token', '');
@@ -210,9 +209,9 @@ test('a token file is read as it was saved, and may be empty while it is rewritt
 test('a token command gets its arguments as they are, and its output stays out of errors', async () => {
   const run = (...words: [string, ...string[]]) => runTokenCommand(words, new AbortController().signal);
   expect(await run('printf', '{"status":{"token":"%s"},"x":"$(false); `false`"}\\r\\n', LASTING)).toBe(LASTING);
-  await expect(run('echo', 'hunter2')).rejects.toThrow(/^--token-command: echo printed neither (?!.*hunter2)/);
-  await expect(run('false')).rejects.toThrow('exited with 1');
-  await expect(run('yes')).rejects.toThrow('more than 1 MiB');
+  await expect(run('echo', 'hunter2')).rejects.toThrow(/^--token-command: echo (?!.*hunter2).*JWT/);
+  await expect(run('false')).rejects.toThrow(/--token-command: false .*\b1\./);
+  await expect(run('yes')).rejects.toThrow(/--token-command: yes .*1 MiB/);
   await expect(run(join(folder, 'absent'))).rejects.toThrow('ENOENT');
 });
 
@@ -223,15 +222,15 @@ test('a secret file gives the same secret at each start', async () => {
 });
 
 test.each([
-  [[], 'specify one of --token-file'],
-  [['--token-file', 'a', '--token-command', 'b'], 'specify one of --token-file'],
-  [['--oidc-client-id', 'a'], 'needs both'],
+  [[], /--token-file.*--token-command.*--oidc-issuer/],
+  [['--token-file', 'a', '--token-command', 'b'], /--token-file.*--token-command.*--oidc-issuer/],
+  [['--oidc-client-id', 'a'], /--oidc-issuer .*--oidc-client-id/],
   [['--oidc-client-id', 'a', '--oidc-issuer', 'login'], 'https:// URL'],
   [['--port', '65536'], '--port 65536'],
-  [['--read-only', '--password-file', 'a'], 'only one of'],
+  [['--read-only', '--password-file', 'a'], /--password-file.*--session-file.*--read-only/],
   [['--secret-file', file('short', 'short')], '32 to 200'],
-  [['--url-file', file('notes', 'my notes')], 'Specify a new file'],
-  [['--token-file', 'eyJhbGc.eyJzdWI.c2ln'], 'expects a file, not the token'],
+  [['--url-file', file('notes', 'my notes')], /--url-file \S+notes/],
+  [['--token-file', 'eyJhbGc.eyJzdWI.c2ln'], /--token-file (?!.*eyJ).*not the token/],
 ])('wrong options are refused before any request (case %#)', async (args, problem) => {
   const gateway = await startStandInGateway(pki);
   onTestFinished(gateway.close);

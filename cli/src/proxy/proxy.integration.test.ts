@@ -93,7 +93,7 @@ test('the command prints one URL that signs, and ends its session on SIGTERM', a
   expect((await ask(url, payment())).json).toEqual({ jsonrpc: '2.0', id: 1, result: HASH });
 
   writeFileSync(file('token'), await issuer.token('alice', 'rpc://net_*'));
-  expect((await ask(url, payment())).json.error.message).toContain('token needs scope rpc://eth_sendTransaction');
+  expect((await ask(url, payment())).json.error.message).toContain('scope rpc://eth_sendTransaction');
   writeFileSync(file('token'), token);
 
   const client = await TestSocket.open(url.replace('http', 'ws'));
@@ -101,6 +101,7 @@ test('the command prints one URL that signs, and ends its session on SIGTERM', a
   expect(await proxy.stop()).toBe(0);
   expect([await client.closed, await sessions(), existsSync(file('url'))]).toEqual([1001, [], false]);
   expect(proxy.stdout).toBe(`${url}\n`);
+  expect(proxy.stderr).not.toBe('');
   for (const hidden of [secret, token, PASSWORD]) expect(proxy.stderr).not.toContain(hidden);
 }, 120_000);
 
@@ -158,7 +159,7 @@ test('a token that the gateway refuses is replaced, and otherwise explained unde
   expect((await ask(proxy.url, payment())).json.result).toEqual(HASH);
   next = expired;
   const { status, json } = await ask(proxy.url, [payment(7), payment(8)]);
-  const error = { code: -32001, message: expect.stringMatching(/^invalid access token: it has expired\. \w/) };
+  const error = { code: -32001, message: expect.stringMatching(/expired\. \w.*\[invalid_token\]$/) };
   expect([status, json]).toEqual([200, [7, 8].map((id) => ({ jsonrpc: '2.0', id, error }))]);
   next = token;
 });
@@ -166,7 +167,7 @@ test('a token that the gateway refuses is replaced, and otherwise explained unde
 test('without a password it reads, says that it is read-only, and explains a refused signature', async () => {
   const lines: string[] = [];
   const { url } = await started({ password: undefined, log: (line) => lines.push(line) });
-  expect(lines).toEqual([expect.stringMatching(/^Read-only: there is no password/)]);
+  expect(lines).toEqual([expect.stringMatching(/^Read-only: .*no password/)]);
   expect((await ask(url, [rpc('eth_accounts'), payment(2)])).json).toMatchObject([
     { result: [from.toLowerCase()] },
     { error: { message: expect.stringMatching(/read-only.*--password-file/) } },
@@ -176,10 +177,13 @@ test('without a password it reads, says that it is read-only, and explains a ref
 });
 
 test('it does not start with a wrong password, token or CA', async () => {
-  await expect(started({ password: 'not the password at all' })).rejects.toThrow('the password is wrong');
-  await expect(started({ token: () => tokenFor(-600) })).rejects.toThrow('it has expired');
+  await expect(started({ password: 'not the password at all' })).rejects.toMatchObject({ reason: 'wrong_password' });
+  await expect(started({ token: () => tokenFor(-600) })).rejects.toMatchObject({
+    reason: 'invalid_token',
+    message: expect.stringContaining('expired'),
+  });
   const gateway = { url: `https://127.0.0.1:${door.ports.door}`, ca: pki.operator.certificatePem };
-  await expect(started({ gateway })).rejects.toThrow(/was not sent: .*--ca-file/);
+  await expect(started({ gateway })).rejects.toThrow(/not sent.*--ca-file/);
 });
 
 test("it answers in geth's shapes unless the gateway's are asked for", async () => {

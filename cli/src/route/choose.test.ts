@@ -68,7 +68,7 @@ test.each<Case<string[]>>([
   expect(routes(resources, wanted)).toEqual(expected);
 });
 
-test.each<Case<string>>([
+test.each<Case<RegExp>>([
   ['an empty namespace', [], {}, /namespace org .*QuorumNode.*HsmSigner/],
   ['no signer', [member('x')], {}, /namespace org .*no HsmSigner/],
   ['two signers', [signer, resource('HsmSigner', 'other', [])], {}, /HsmSigners signer, other\b.*--signer/],

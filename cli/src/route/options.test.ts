@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { checkRouteValues, type RouteValues } from './options.ts';
 
-test.each<[RouteValues, string]>([
+test.each<[RouteValues, string | RegExp]>([
   [{ signer: 'a' }, / -n\b.*--url/],
   [{ namespace: 'a', node: 'org/a' }, '--node org/a:'],
   [{ namespace: '' }, '--namespace :'],

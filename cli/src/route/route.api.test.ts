@@ -123,7 +123,7 @@ test('a namespace is enough to reach the signer; the deadline is renewed, and cl
   expect(await jobs()).toMatchObject([{ spec: { ttlSecondsAfterFinished: 0 } }]);
   await route.close();
   expect(await jobs()).toEqual([]);
-  await expect(echo(route)).rejects.toThrow('the route to the gateway is closed');
+  await expect(echo(route)).rejects.toMatchObject({ code: 'ECANCELED' });
 });
 
 test('a route survives a broken forward, a new CA and a deleted relay', async () => {
@@ -141,7 +141,7 @@ test('a route survives a broken forward, a new CA and a deleted relay', async ()
   await node.deletePods();
   await idle(route);
   expect(await Promise.all(['a', 'b', 'c'].map((body) => echo(route, body)))).toEqual(['a', 'b', 'c']);
-  expect(report.mock.calls).toEqual([[expect.stringContaining(`${first!.metadata.name} is gone`)]]);
+  expect(report.mock.calls).toEqual([[expect.stringContaining(`${clients}/${first!.metadata.name}`)]]);
   expect((await jobs()).map(({ metadata }) => metadata.name === first!.metadata.name)).toEqual([false]);
   expect(held).toHaveLength(1);
 });
@@ -155,7 +155,7 @@ test('a failed route says why and leaves no Job', async () => {
     /cannot reach signer\..*ECONNREFUSED.*NetworkPolicies/,
   );
   node.state = { waiting: { reason: 'ImagePullBackOff', message: 'not found' } };
-  await expect(open()).rejects.toThrow('image registry.example/sidecar:1 cannot be pulled (not found)');
+  await expect(open()).rejects.toThrow(/registry\.example\/sidecar:1 .*\(not found\).*--relay-image/);
   expect(await jobs()).toEqual([]);
 });
 
@@ -174,16 +174,19 @@ test('the commands in the error messages grant exactly enough', async () => {
       (error: Error) => error.message,
     );
   const follow = async (message: string) => {
-    for (const [, command] of message.matchAll(/^ {2}kubectl (.*)$/gm))
-      await kubectl(command!.replaceAll("'", '').split(' '));
+    const commands = [...message.matchAll(/^ {2}kubectl (.*)$/gm)];
+    expect(commands, message).not.toEqual([]);
+    for (const [, command] of commands) await kubectl(command!.replaceAll("'", '').split(' '));
   };
   const first = await refusal();
   expect(first).toMatch(
     /: get configmaps\..*: list hsmsigners.quorum-operator.io, list quorumnodes.quorum-operator.io, list pods\./s,
   );
   await follow(first);
-  const relay = `lacks permissions in namespace ${clients} to run a relay: create jobs.batch, patch jobs.batch, delete jobs.batch, list pods, get pods/portforward, create pods/portforward.`;
-  await eventually(async () => (await refusal()).includes(relay), "the relay's permissions to be missing");
+  const relay = new RegExp(
+    `namespace ${clients} .*: create jobs.batch, patch jobs.batch, delete jobs.batch, list pods, get pods/portforward, create pods/portforward\\.`,
+  );
+  await eventually(async () => relay.test(await refusal()), "the relay's permissions to be missing");
   await follow(await refusal());
   await eventually(async () => (await refusal()) === 'opened', 'the permissions to suffice');
 
@@ -223,9 +226,7 @@ test('a pod that does not reach the Service uses a relay', async () => {
   const asked = redirectServices(1);
   expect(await echo(await open({ signer: 'signer' }))).toBe('hello');
   expect(asked).toEqual([`signer.${namespace}.svc`]);
-  await expect(open({ signer: 'other' })).rejects.toThrow(
-    /from this pod .*ECONNREFUSED.*HsmSigner \S+\/other does not exist/,
-  );
+  await expect(open({ signer: 'other' })).rejects.toThrow(/ECONNREFUSED.*spec\.rpc\.clients.*HsmSigner \S+\/other\b/);
 });
 
 test('--url and --ca-file need no cluster, and a burst shares a limited number of connections', async () => {
