@@ -57,7 +57,7 @@ describe("a backup's dump is loaded back", () => {
     const database = { kind: 'embedded', directory: join(folder, 'second') } as const;
     expect(await runLoadDatabase(config(database))).toMatchObject({ nonces: 1 });
     expect(await dumpOf(database)).toBe(made);
-    await expect(runLoadDatabase(config(database))).rejects.toThrow('the database is not empty');
+    await expect(runLoadDatabase(config(database))).rejects.toThrow(/not empty: table \w+/);
     expect(await dumpOf(database)).toBe(made);
   });
 
@@ -84,7 +84,7 @@ describe("a backup's dump is loaded back", () => {
       closing.push(() => postgres.stop());
       expect(await runLoadDatabase(config(postgres.config))).toMatchObject({ nonces: 1 });
       expect(await dumpOf(postgres.config)).toBe(made);
-      await expect(runLoadDatabase(config(postgres.config))).rejects.toThrow('the database is not empty');
+      await expect(runLoadDatabase(config(postgres.config))).rejects.toThrow(/not empty: table \w+/);
     },
     120_000,
   );

@@ -112,7 +112,7 @@ describe('what is wrong is said', () => {
     await vi.waitFor(() => expect(hsm.lastError()?.code).toBe('TOKEN_NOT_FOUND'), 30_000);
     expect(hsm.lastError()?.message).toContain(token.record.serial);
     expect(hsm.ready()).toBe(false);
-    await expect(hsm.sign('00', randomBytes(32))).rejects.toThrow(/No token has label accounts and serial 0123/);
+    await expect(hsm.sign('00', randomBytes(32))).rejects.toThrow(/label accounts .*serial 0123456789abcdef/);
   });
 
   it('says when the module is not there', async () => {
@@ -171,7 +171,9 @@ describe('a process that dies or hangs', () => {
     };
     const users = Promise.all(Array.from({ length: 8 }, user));
     await vi.waitFor(() => expect(good).toBeGreaterThan(20), 30_000);
-    for (const pid of children()) process.kill(pid, 'SIGKILL');
+    const pids = children();
+    expect(pids).not.toEqual([]);
+    for (const pid of pids) process.kill(pid, 'SIGKILL');
     await users;
     expect(failed.length).toBeGreaterThan(0);
     for (const error of failed) expect(error).toMatchObject({ code: 'HSM_UNAVAILABLE', retryable: true });

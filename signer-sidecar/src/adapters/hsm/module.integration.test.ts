@@ -27,7 +27,9 @@ afterEach(() => {
 it('the module is initialised with locking: without, SoftHSM corrupts its memory under asynchronous signatures', async () => {
   const initialize = vi.spyOn(pkcs11.PKCS11.prototype, 'C_Initialize');
   module = openModule(SOFTHSM_MODULE);
-  await expect(findSlot(module, { label: 'accounts', serial: 'none' }, 2, 1)).rejects.toThrow(/No token/);
+  await expect(findSlot(module, { label: 'accounts', serial: 'none' }, 2, 1)).rejects.toMatchObject({
+    code: 'TOKEN_NOT_FOUND',
+  });
   // As it asks for locking itself, nobody can forget to.
   module.finalize();
   module.initialize();
@@ -44,7 +46,7 @@ it('a module that somebody initialised before is refused, as that may have been 
     other.close();
   }
   module = openModule(SOFTHSM_MODULE);
-  expect(() => openModule(SOFTHSM_MODULE)).toThrow(/possibly without locking/);
+  expect(() => openModule(SOFTHSM_MODULE)).toThrow(/CKR_CRYPTOKI_ALREADY_INITIALIZED/);
 });
 
 it('signatures are made by the very library that the set-up used', () => {

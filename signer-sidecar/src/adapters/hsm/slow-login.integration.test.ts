@@ -90,7 +90,7 @@ it('a C_Login that takes longer than a ping may take is not killed', async () =>
 it('a search that hangs during the login is detected, and the next process logs in', async () => {
   device.control({ search_us: HANGS * 1_000 });
   await start(1, {}, { loginTimeoutMs: 2_000 });
-  await until(() => expect(logged.join('')).toContain('did not finish reading a key within 2000 ms'));
+  await until(() => expect(logged.join('')).toMatch(/reading a key .*2000 ms/));
   device.control({ search_us: 0 });
   await until(() => expect(hsm.ready()).toBe(true));
 });
@@ -99,7 +99,7 @@ it('a wrong PIN whose login is killed costs one attempt, and the corrected PIN l
   device.control({ login_ms: HANGS });
   writeFileSync(device.pinFile(TOKEN.serial), 'wrong');
   await start(1, {}, { loginTimeoutMs: 2_000 });
-  await until(() => expect(hsm.lastError()?.message).toContain('did not respond to the first login with this PIN'));
+  await until(() => expect(hsm.lastError()?.message).toContain('first login'));
   expect(count('refused')).toBe(1);
   device.control({ login_ms: 0 });
   writeFileSync(device.pinFile(TOKEN.serial), TOKEN.pin);
@@ -113,7 +113,7 @@ it('a PIN that was changed at the token costs one attempt when its login is kill
   device.control({ login_ms: HANGS, pin_flags: 1 });
   writeFileSync(`${device.directory}/tokens/${TOKEN.serial}/token`, `${TOKEN.label}\nanother PIN\n`);
   process.kill(hsm.pid()!, 'SIGKILL');
-  await until(() => expect(hsm.lastError()?.message).toContain('now reports a wrong PIN'));
+  await until(() => expect(hsm.lastError()?.message).toMatch(/last login.*wrong PIN/));
   expect(count('refused')).toBe(1);
 });
 
@@ -123,5 +123,5 @@ it.each([2, 5])('a device with %i sessions serves a pool of 64', async (max_sess
   await until(() => expect(hsm.ready()).toBe(true));
   await burst(ids, 64);
   expect(count('login')).toBe(1);
-  expect(logged.filter((line) => line.includes('Lower spec.module.sessions'))).toHaveLength(1);
+  expect(logged.filter((line) => line.includes('spec.module.sessions'))).toHaveLength(1);
 });

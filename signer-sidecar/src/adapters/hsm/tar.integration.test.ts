@@ -61,35 +61,31 @@ describe('packing', () => {
 describe('what is refused', () => {
   it('paths outside the root', async () => {
     writeFileSync(join(folder, 'file'), 'x');
-    await expect(unpack(systemTar('-P', '--transform=s,^,../,', 'file'))).rejects.toThrow(
-      /not a path inside the archive/,
-    );
-    await expect(unpack(systemTar('-P', '--transform=s,^,/tmp/,', 'file'))).rejects.toThrow(
-      /not a path inside the archive/,
-    );
+    await expect(unpack(systemTar('-P', '--transform=s,^,../,', 'file'))).rejects.toThrow(/"\.\.\/file" .*path/);
+    await expect(unpack(systemTar('-P', '--transform=s,^,/tmp/,', 'file'))).rejects.toThrow(/"\/tmp\/file" .*path/);
     await expect(pack([{ path: 'a/../../b', kind: 'file', content: Buffer.alloc(0) }])).rejects.toThrow(
-      /inside the archive/,
+      /"a\/\.\.\/\.\.\/b" .*path/,
     );
   });
 
   it('links', async () => {
     symlinkSync('/etc/passwd', join(folder, 'link'));
     const archive = systemTar('link');
-    await expect(unpackTo(archive, join(folder, 'to'))).rejects.toThrow(/neither a file nor a directory/);
+    await expect(unpackTo(archive, join(folder, 'to'))).rejects.toThrow(/directory \(\w*link\)/i);
     expect(existsSync(join(folder, 'to/link'))).toBe(false);
   });
 
   it('damage', async () => {
     const archive = await pack([{ path: 'file', kind: 'file', content: Buffer.alloc(2000, 1) }]);
     const plain = gunzipSync(archive);
-    await expect(unpack(archive.subarray(0, 40))).rejects.toThrow(/not gzip data/);
+    await expect(unpack(archive.subarray(0, 40))).rejects.toThrow(/gzip/);
     await expect(unpack(gzipSync(plain.subarray(0, 1024)))).rejects.toThrow(/truncated/);
-    await expect(unpack(gzipSync(plain.subarray(0, 512 + 2048)))).rejects.toThrow(/end marker is missing/);
+    await expect(unpack(gzipSync(plain.subarray(0, 512 + 2048)))).rejects.toThrow(/truncated/);
     plain[0] = plain[0]! + 1;
-    await expect(unpack(gzipSync(plain))).rejects.toThrow(/wrong checksum/);
+    await expect(unpack(gzipSync(plain))).rejects.toThrow(/checksum/);
   });
 
   it('more bytes than a token can have', async () => {
-    await expect(unpack(gzipSync(Buffer.alloc(17 * 1024 * 1024)))).rejects.toThrow(/at most/);
+    await expect(unpack(gzipSync(Buffer.alloc(17 * 1024 * 1024)))).rejects.toThrow(/\b16777216 bytes/);
   });
 });

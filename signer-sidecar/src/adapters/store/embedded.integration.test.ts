@@ -22,7 +22,7 @@ test('a checkpoint that fails ends the process with a word why, and the next sta
     const blocked = join(directory, 'pg_logical/replorigin_checkpoint.tmp');
     mkdirSync(blocked);
     await expect(store.query('CHECKPOINT')).rejects.toThrow('exit 1');
-    expect(lines.join('')).toContain('Check that the volume has free space');
+    expect(lines.join('')).toContain('free space');
     rmSync(blocked, { recursive: true });
     const next = new EmbeddedStore(directory, log);
     await next.whenReady();

@@ -64,14 +64,14 @@ describe('a password', () => {
   });
 
   test.each([
-    ['missing', () => rmSync(login.config.passwordFile), 'cannot be read (ENOENT). Check the Secret'],
-    ['empty', () => inSecret('\n'), 'is empty. Check the Secret'],
-    ['wrong', () => inSecret('rotated-wrong'), '28P01: password authentication failed'],
+    ['missing', () => rmSync(login.config.passwordFile), /ENOENT.*passwordSecretRef/],
+    ['empty', () => inSecret('\n'), /empty.*passwordSecretRef/],
+    ['wrong', () => inSecret('rotated-wrong'), /28P01/],
   ])('that is %s is reported, and the store connects once it is corrected', async (_, spoil, message) => {
     spoil();
     const store = open(login.config);
     await until(() => store.lastError() !== undefined);
-    expect(store.lastError()).toContain(message);
+    expect(store.lastError()).toMatch(message);
     inSecret(login.password);
     await store.whenReady();
   });
@@ -89,7 +89,7 @@ describe('a password', () => {
     const store = await ready(login.config);
     await onServer('rotated-2');
     await burst(store);
-    expect(logged.join()).toContain('new database connections are refused');
+    expect(logged.join()).toMatch(/"reason":"28P01[^}]*connections/);
     inSecret('rotated-2');
     await reconnect(store);
   });

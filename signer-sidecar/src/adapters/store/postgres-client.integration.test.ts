@@ -54,7 +54,7 @@ test.each([
 test('an empty CA file does not fall back to the public CAs', async () => {
   const caFile = join(server.directory, 'empty.crt');
   writeFileSync(caFile, '');
-  await expect(connect({ caFile })).rejects.toThrow('empty.crt is empty');
+  await expect(connect({ caFile })).rejects.toThrow(/empty\.crt .*empty/);
 });
 
 test('one without TLS is not', async () => {

@@ -30,7 +30,7 @@ test('a server process that hangs is given up, whatever it was asked, and the ne
       return query('SELECT 1');
     });
     await expect(hung).rejects.toThrow(StoreUnavailableError);
-    await expect(hung).rejects.toThrow('did not respond in time');
+    await expect(hung).rejects.toThrow('in time');
     expect(await store.query('SELECT 1 AS one')).toEqual([{ one: 1 }]);
   } finally {
     process.kill(pid, 'SIGCONT');

@@ -416,7 +416,10 @@ function behaviour(open: () => Promise<{ store: Store; former: string }>): void 
     }
     expect(pages).toEqual(whole);
     expect(JSON.parse(whole.at(-1)!).checkpoint).toBeDefined();
-    await expect(lines(store, { after: 1e6 })).rejects.toThrow('checkpoint 1000000 does not exist');
+    await expect(lines(store, { after: 1e6 })).rejects.toMatchObject({
+      name: 'UnknownCheckpointError',
+      message: expect.stringContaining('1000000'),
+    });
   });
 
   test.each([
@@ -452,7 +455,7 @@ function behaviour(open: () => Promise<{ store: Store; former: string }>): void 
       [row!.sequence],
     );
     expect((await verifyAudit(await lines(store), { publicKey })).faults).toMatchObject([
-      { writer: 'n1', sequence: Number(row!.sequence), what: 'changed: its hash does not match its content' },
+      { writer: 'n1', sequence: Number(row!.sequence), what: expect.stringMatching(/^changed: .*hash/) },
     ]);
     await store.query("UPDATE audit SET entry = $2 WHERE writer = 'n1' AND sequence = $1", [row!.sequence, row!.entry]);
     await store.query('ALTER TABLE audit ENABLE ALWAYS TRIGGER audit_only_added');

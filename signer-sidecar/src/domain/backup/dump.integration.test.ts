@@ -108,7 +108,7 @@ describe("a signer's database", () => {
       await exec(SIGNER_ROWS);
       await loadDatabase(queries, stream(lines), { exec, migrate: () => migrate(queries, exec) });
     });
-    await expect(over).rejects.toThrow('Load the dump into an empty database');
+    await expect(over).rejects.toThrow(/not empty: table \w+/);
   });
 });
 

@@ -104,7 +104,12 @@ it.each<[string, string, StoredData | undefined, RegExp]>([
   ],
   ['half a key', 'Secret-plain', secret({ privateKey: 'AAAA' }), /Secret plain .*Tessera key/],
   ['a sealed key that is damaged', 'Secret-sealed', secret({ 'main.json': '{"v":1}' }), /Secret sealed .*Tessera key/],
-  ['another genesis', 'ConfigMap-genesis', { 'genesis.json': '{}' }, /ConfigMap genesis .*SHA-256 \w{64}\b.* [0-9a-f]{12,}$/],
+  [
+    'another genesis',
+    'ConfigMap-genesis',
+    { 'genesis.json': '{}' },
+    /ConfigMap genesis .*SHA-256 \w{64}\b.* [0-9a-f]{12,}$/,
+  ],
   [
     'a token without the account',
     'Secret-token',

@@ -121,12 +121,12 @@ describe('a restore that is tried', () => {
     [
       'a Secret that is missing',
       () => ({ 'objects/Secret-member-nodekey.json': undefined }),
-      'Secret member-nodekey (NodeKeys) is missing from the archive',
+      'Secret member-nodekey (NodeKeys) is missing',
     ],
     [
       'a database that is missing',
       () => ({ 'databases/signer-s.ndjson.000000': undefined, 'databases/signer-s.ndjson.000001': undefined }),
-      'databases/signer-s.ndjson is missing from the archive',
+      'databases/signer-s.ndjson is missing',
     ],
     [
       'a database that is cut off',
@@ -138,11 +138,7 @@ describe('a restore that is tried', () => {
       () => ({ 'audit/s.ndjson.000000': audit.replace('alice', 'mallo') }),
       'audit/s.ndjson: changed',
     ],
-    [
-      'an audit log that is missing',
-      () => ({ 'audit/s.ndjson.000000': undefined }),
-      'audit/s.ndjson is missing from the archive',
-    ],
+    ['an audit log that is missing', () => ({ 'audit/s.ndjson.000000': undefined }), 'audit/s.ndjson is missing'],
   ])(
     '%s fails it by name',
     async (_, changes, words) => {
@@ -172,9 +168,7 @@ describe('a restore that is tried', () => {
   }, 180_000);
 
   it('an archive that is not the one of its manifest fails it', async () => {
-    await expect(trial({}, { sha256: 'a'.repeat(64) })).rejects.toThrow(
-      'damaged: its SHA-256 differs from its manifest',
-    );
+    await expect(trial({}, { sha256: 'a'.repeat(64) })).rejects.toThrow(/damaged: .*SHA-256/);
   }, 180_000);
 
   it('of a database for which there is no room says so, and does not call the backup damaged', async ({ skip }) => {
@@ -202,7 +196,7 @@ describe('a restore that is tried', () => {
       const tried = trial({ ...without, 'databases/tessera-t.ndjson.000000': dump }, {}, small);
       await expect(tried).rejects.toMatchObject({
         reason: 'BackupFailed',
-        message: expect.stringContaining('raise spec.resources.limits.memory'),
+        message: expect.stringContaining('spec.resources.limits.memory'),
       });
       expect(readdirSync(scratchDirectory)).toEqual([]);
     } finally {

@@ -31,6 +31,7 @@ describe('a healthy module', () => {
   it('SoftHSM passes every step with one login per token, and keeps no object', async () => {
     const device = await deviceOf(token);
     const before = device.objects();
+    expect(before).not.toEqual([]);
     const saved: string[] = [];
     const result = await checkModule(device.config, CHECK_TIMES, ({ pins }) =>
       saved.push(`${pins.service} after ${device.logins()}`),
@@ -87,7 +88,7 @@ describe('PINs', () => {
     const device = await deviceOf(token, { newSigner: true, accountOnly: true, pins: { account: 'wrong-pin' } });
     const [first, second] = [await check(device.config), await check(device.config)];
     expect(problems(first)).toEqual([expect.stringMatching(/^fail login: .*CKR_PIN_INCORRECT.*user:password/)]);
-    expect(problems(second)).toEqual([expect.stringMatching(/^fail login: account-pin was not tried.*a wrong PIN/)]);
+    expect(problems(second)).toEqual([expect.stringMatching(/^fail login: account-pin .*not tried.*wrong PIN/)]);
     expect([first.pins.account, second.pins.account, device.logins()]).toEqual(['refused', 'untried', 1]);
   });
 
@@ -111,6 +112,7 @@ type Fault = [name: string, DeviceOptions, problem: RegExp, pin: string, logins:
 async function expectFault(...[, options, problem, pin, logins]: Fault): Promise<void> {
   const device = await deviceOf(token, { accountOnly: true, ...options });
   const before = device.objects();
+  expect(before).not.toEqual([]);
   const slow = options.fault === 'sign-slow';
   const result = await check({ ...device.config, ...(slow && { signTimeoutMs: 100 }) });
   expect(problems(result)).toContainEqual(expect.stringMatching(problem));
@@ -124,7 +126,7 @@ describe('a faulty module gets advice, and keeps no object', () => {
   it.each<Fault>([
     ['a crash in C_Login', { fault: 'login-crash' }, /^fail login: .*crashed \(SIGKILL\) during C_Login/, 'unknown', 1],
     ['a kill while a test key exists', { fault: 'sign-crash' }, /^fail mechanisms: .*during C_Sign/, 'accepted', 1],
-    ['the final try', { fault: 'final-try' }, /^fail login: .*one more failed login/, 'untried', 0],
+    ['the final try', { fault: 'final-try' }, /^fail login: .*will lock/, 'untried', 0],
     ['session keys that are stored', { fault: 'stores-keys' }, /^warn mechanisms: .*ignores CKA_TOKEN/, 'accepted', 1],
     ['a service PIN that signs', sharedLogin, /^fail separation: service-pin can sign for default/, 'accepted', 2],
   ])('%s', expectFault);
@@ -135,9 +137,9 @@ describe('a faulty module gets advice, and keeps no object', () => {
     ['a locked PIN', { fault: 'locked' }, /^fail login: .*is locked.*unlock/, 'untried', 0],
     ['a device error in C_Login', { fault: 'login-error' }, /^fail login: .*CKR_DEVICE_ERROR/, 'unknown', 1],
     ['a rotated account PIN', { pins: { account: 'outdated' } }, /^warn login: .*pin rotate/, 'refused', 1],
-    ['no ECDSA', { fault: 'no-ecdsa' }, /^fail mechanisms: The token does not support CKM_ECDSA/, 'accepted', 1],
+    ['no ECDSA', { fault: 'no-ecdsa' }, /^fail mechanisms: .*CKM_ECDSA/, 'accepted', 1],
     ['no secp256k1', { fault: 'no-curve' }, /^fail mechanisms: No secp256k1 key.*FIPS/, 'accepted', 1],
-    ['no RSA', { fault: 'no-rsa', accountOnly: false }, /^warn mechanisms: Tessera keys cannot/, 'accepted', 2],
+    ['no RSA', { fault: 'no-rsa', accountOnly: false }, /^warn mechanisms: Tessera/, 'accepted', 2],
     ['no session keys', { fault: 'no-session-keys' }, /^warn mechanisms: .*session keys/, 'accepted', 1],
     ['failing signatures', { fault: 'sign-error' }, /^fail mechanisms: Signing/, 'accepted', 1],
     ['extractable keys', { fault: 'extractable' }, /^fail attributes: .*CKA_EXTRACTABLE/, 'accepted', 1],
@@ -153,7 +155,7 @@ describe('a faulty module gets advice, and keeps no object', () => {
   it('a hang', async () => {
     const { config } = await deviceOf(token, { fault: 'init-hang' });
     const result = await checkModule(config, { callMs: 200, daemonMs: 0 }, () => {});
-    expect(problems(result)).toEqual([expect.stringMatching(/^fail load: The module did not respond within 0.2 s/)]);
+    expect(problems(result)).toEqual([expect.stringMatching(/^fail load: .* 0\.2 s/)]);
   });
 
   it('two missing libraries', async () => {

@@ -5,7 +5,7 @@
 
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync, unlinkSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, unlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -156,7 +156,8 @@ describe.skipIf(postgresBinaries() === undefined)('canaries', () => {
     const clean = await searchEverywhere(all, folders, dump, () => output);
     expect(clean.found).toEqual([]);
     // it has looked at something
-    expect(clean.files).toBeGreaterThan(100);
+    expect(clean.files.reduce((sum, count) => sum + count)).toBeGreaterThan(100);
+    expect(folders.filter((folder, index) => folder !== home && clean.files[index] === 0)).toEqual([]);
     expect(clean.processes).toBeGreaterThan(2);
     expect(dump().includes('wrapped_keys') && dump().includes('alice')).toBe(true);
     expect(output.length).toBeGreaterThan(1_000);
@@ -190,7 +191,7 @@ async function searchEverywhere(
   dump: () => Buffer,
   log: () => string,
 ) {
-  const files = folders.filter((folder) => existsSync(folder)).map((folder) => searchFiles(folder, secrets));
+  const files = folders.map((folder) => searchFiles(folder, secrets));
   const processes = searchProcesses(secrets);
   return {
     found: [
@@ -199,7 +200,7 @@ async function searchEverywhere(
       ...files.flatMap(({ found }) => found),
       ...processes.found,
     ],
-    files: files.reduce((sum, each) => sum + each.files, 0),
+    files: files.map((each) => each.files),
     processes: processes.processes,
   };
 }

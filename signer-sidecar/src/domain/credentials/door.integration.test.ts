@@ -184,7 +184,7 @@ describe('REST', () => {
       ['/v1/enrolments', { code: 'canary-canary', password: 'canary-canary' }, 'code'],
       ['/v1/enrolments', { code: 'x'.repeat(43), password: 'canary' }, 'at least 12'],
       ['/v1/password', { password: 'canary-canary', newPassword: 'short' }, 'at least 12'],
-      ['/v1/pin', { changedAtToken: true }, 'pin must be set'],
+      ['/v1/pin', { changedAtToken: true }, 'changedAtToken'],
     ];
     for (const [path, body, said] of cases) {
       const reply = await ask(admin, 'POST', path, body);

@@ -141,6 +141,7 @@ describe.each(['embedded', ...(postgresBinaries() === undefined ? [] : ['postgre
       `SELECT unnest(fingerprints) AS stored FROM credential_failures WHERE key ~ '"(fay|gus)"'`,
     );
     expect(new Set(rows.map(({ stored }) => stored)).size).toBe(2);
+    expect(one.logged.join('')).toContain('"fay"');
     for (const secret of [OLD, 'fingerprint']) expect(one.logged.join('')).not.toContain(secret);
   });
 });

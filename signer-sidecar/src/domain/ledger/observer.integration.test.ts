@@ -3,7 +3,7 @@ import { CREATE, ManualChain, observe, REVERT, silent } from '../../../test/ledg
 import type { ChainClient } from '../../adapters/geth/upstream.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { CommitUnknownError } from '../../adapters/store/store.ts';
-import { LedgerStore } from './store.ts';
+import { LedgerStore, OtherChainError } from './store.ts';
 
 const [ALICE, BOB] = [ManualChain.account(1), ManualChain.account(2)];
 
@@ -57,7 +57,7 @@ describe('an observer of a chain', () => {
       },
     };
     const one = observe(liar, store);
-    await expect(one.settle()).rejects.toThrow('is not believed');
+    await expect(one.settle()).rejects.toMatchObject({ reason: 'extra-data' });
     expect(await one.metric('quorum_ledger_lag_blocks')).toBe((await chain.head()) + 1);
     expect(await one.metric('quorum_ledger_block')).toBeUndefined();
   });
@@ -245,7 +245,7 @@ describe('an observer of a chain', () => {
   test('a database of another chain is left alone', async () => {
     await observe(chain.client, store, { chainKey: 'one' }).settle();
     const other = observe(chain.client, store, { chainKey: 'other' });
-    await expect(other.observer.turn()).rejects.toThrow('another chain');
+    await expect(other.observer.turn()).rejects.toThrow(OtherChainError);
   });
 
   test('clocks that differ change no event: times are the chain’s', async () => {

@@ -20,6 +20,7 @@ import {
   until,
 } from '../../../test/gateway/door-fixture.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
+import { GROUPS_OMITTED } from '../../base/errors.ts';
 import { type RunningDoor, startDoor } from '../../programs/door.ts';
 
 const STAFF = 'https://staff.alpha.example';
@@ -106,7 +107,7 @@ test('a file that is not valid changes nothing, and shows in status and metrics'
   put('{"version":1,"policies":[{"name":"all"}]}');
   await until(async () => (await ops('/status')).body.signer.policies.error !== undefined);
   const { policies } = (await ops('/status')).body.signer;
-  expect(policies).toMatchObject({ hash, count: 1, error: expect.stringContaining('must select who it applies to') });
+  expect(policies).toMatchObject({ hash, count: 1, error: expect.stringMatching(/users.*roles.*everyone/) });
   const { text } = await ops('/metrics');
   expect(text).toMatch(/^quorum_signer_policies_stale 1$/m);
   expect(text).toMatch(/^quorum_signer_policy_load_failures_total [12]$/m);
@@ -130,6 +131,6 @@ test("an issuer's groups, the 200th too, give scopes by grant and roles for poli
   // Entra ID's group overage, as a missing scope and as a refusal by policy.
   for (const scope of ['', 'rpc://personal_sign']) {
     const { error } = await signAs(STAFF, { scope, _claim_names: { groups: 'src1' } });
-    expect(error.data.action).toContain('omitted your groups');
+    expect(error.data.action).toContain(GROUPS_OMITTED);
   }
 });

@@ -139,7 +139,7 @@ describe('one sidecar', () => {
     expect(error).toMatchObject({
       code: -32001,
       httpStatus: 403,
-      message: `refused by policy: policy payments, receivers: ${CONTRACT} is not an allowed receiver`,
+      message: expect.stringContaining(`policy payments, receivers: ${CONTRACT}`),
       data: { reason: 'policy_refused', policy: 'payments', rule: 'receivers', retryable: false },
     });
     expect(error.data.action).toContain('policy payments');
@@ -214,8 +214,7 @@ describe('one sidecar', () => {
     await sidecar.ask('eth_signTransaction', [sidecar.transaction(5n, { nonce: '0x99' })], 'bob');
     expect((await entries(store)).at(-1)?.verdict.rules).toEqual(['scope rpc://eth_*', 'policy daily']);
     expect(await failed(sidecar.send(2n))).toMatchObject({
-      message:
-        'refused by policy: policy daily, maxValuePerDay: 2 wei plus the 9 already spent on 2026-01-07 exceeds the limit of 10',
+      message: expect.stringMatching(/policy daily, maxValuePerDay: 2 wei .* 9 .*2026-01-07.* 10$/),
       data: { reason: 'policy_refused', policy: 'daily', rule: 'maxValuePerDay' },
     });
     expect((await entries(store)).at(-1)?.verdict.result).toBe('refused');

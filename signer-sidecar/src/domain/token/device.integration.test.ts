@@ -110,16 +110,16 @@ it('takes a key that is there under its label, and never makes a known one anew'
   rmSync(join(device.directory, 'tokens', ACCOUNT.serial, 'keys', again.record!.keys[0]!.id));
   const lost = await init(['default', 'fees']);
   expect(lost.code).toBe(1);
-  expect(lost.output).toContain(`(${again.record!.keys[0]!.address}) is missing from the token`);
+  expect(lost.output).toMatch(new RegExp(`default .${again.record!.keys[0]!.address}.*missing`));
 });
 
 it('names the tokens it sees when the label alone is not enough, or there is none', async () => {
   const ambiguous = await init(['default'], { label: 'alpha' });
   expect(ambiguous.code).toBe(1);
-  expect(ambiguous.output).toContain(
-    '2 tokens have label alpha. Set the serial to select one. The module reports alpha (serial 0001)',
+  expect(ambiguous.output).toMatch(/2 tokens .*label alpha.*alpha \(serial 0001\)/);
+  expect((await init(['default'], { label: 'alpha', serial: '7' })).output).toMatch(
+    /No token .*label alpha .*serial 7\b/,
   );
-  expect((await init(['default'], { label: 'alpha', serial: '7' })).output).toContain('No token has label alpha and');
   expect(device.log()).toEqual([]);
 });
 
@@ -138,12 +138,15 @@ it('refuses a new signer whose service PIN can sign for accounts, and leaves no 
   const run = (keys: string[], service = second) => init(keys, { label: ACCOUNT.label }, ACCOUNT.pin, service);
 
   const samePin = await run(['default'], ACCOUNT);
-  expect(samePin).toMatchObject({ code: EXIT_LOGINS_NOT_SEPARATED, output: expect.stringContaining('are the same') });
+  expect(samePin).toMatchObject({
+    code: EXIT_LOGINS_NOT_SEPARATED,
+    output: expect.stringMatching(/service-pin .*account-pin .*same/),
+  });
   expect(device.log()).toEqual([]);
 
   const shared = await run(['default']);
   expect(shared).toMatchObject({ code: EXIT_LOGINS_NOT_SEPARATED, record: undefined });
-  expect(shared.output).toContain('the service login signed with key default');
+  expect(shared.output).toMatch(/service login .*key default/);
   expect(readdirSync(join(device.directory, 'tokens', ACCOUNT.serial, 'keys'))).toEqual([]);
 
   device.control({ shared_keys: 0 });

@@ -68,7 +68,7 @@ describe('in an existing token', () => {
     await expectRefusal(plain, new RegExp(`${ADDRESS}.*set spec.keys\\[1\\].imported.address`));
   });
 
-  it('a missing key is not generated', () => expectRefusal(optedIn, 'the token has no key with this address'));
+  it('a missing key is not generated', () => expectRefusal(optedIn, /imported\.address .*no key/));
 
   it('the refusal is the termination message of the Job', async () => {
     const pki = await TestPki.create();
@@ -87,7 +87,7 @@ describe('in an existing token', () => {
 
   it('another key under the same label is not used', async () => {
     bench.softhsmImport(OTHER_PEM, 'owner', '01');
-    await expectRefusal(optedIn, /no key with this address.*\(label owner\)/);
+    await expectRefusal(optedIn, /imported\.address .*no key.*\(label owner\)/);
   });
 
   it.each([
@@ -95,28 +95,28 @@ describe('in an existing token', () => {
     ['with explicit curve parameters', () => bench.softhsmImport(converted('-param_enc', 'explicit'), 'owner', '01')],
   ])('a key %s is refused, and none is generated under its label', async (_, importKey) => {
     importKey();
-    for (const entry of [plain, optedIn]) await expectRefusal(entry, 'a public key object on the named curve');
+    for (const entry of [plain, optedIn]) await expectRefusal(entry, /imported\.address .*secp256k1.*CKA_ID/);
   });
 
   it('a key that was imported twice is refused', async () => {
     for (const id of ['01', '02']) bench.softhsmImport(PEM, 'owner', id);
-    await expectRefusal(optedIn, 'is in the token 2 times');
+    await expectRefusal(optedIn, /imported.* 2 times/);
   });
 
   it('the opt-in covers no other account', async () => {
     bench.softhsmImport(PEM, 'owner', '01');
     bench.softhsmImport(OTHER_PEM, 'second', '02');
     const second = { name: 'second', label: 'second' };
-    await expect(bench.init([optedIn, second])).rejects.toThrow('set spec.keys[1].imported.address');
+    await expect(bench.init([optedIn, second])).rejects.toThrow(
+      /spec\.keys\[1\]\.imported\.address.*spec\.keys\[1\]\.label/,
+    );
   });
 
   it('the opt-in covers no service key', async () => {
     bench.softhsmImport(PEM, 'owner', '01');
     bench.softhsmImport(PEM, 'owner', '01', [], bench.record.service.serial);
     const service = (key: object) => ({ service: { label: 'service', keys: [key] } });
-    await expect(bench.init([optedIn], service(plain))).rejects.toThrow(
-      'Key owner does not have the required attributes',
-    );
+    await expect(bench.init([optedIn], service(plain))).rejects.toThrow(/Key owner .*attributes/);
     expect(() => bench.config([optedIn], service(optedIn))).toThrow('imported');
   });
 
@@ -140,12 +140,12 @@ describe('in an existing token', () => {
 
     it('an extractable key is refused despite the opt-in', async () => {
       bench.pkcs11Import(PEM, 'owner', '01', ['--extractable']);
-      await expectRefusal(optedIn, /spec.keys\[1\].imported: .* can be exported/);
+      await expectRefusal(optedIn, /spec\.keys\[1\]\.imported: .*CKA_SENSITIVE/);
     });
 
     it('the right public key with a wrong private key is refused', async () => {
       bench.pkcs11Import(OTHER_PEM, 'owner', '01', [], PEM);
-      await expectRefusal(optedIn, 'has a private key object that belongs to another address');
+      await expectRefusal(optedIn, /spec\.keys\[1\]\.imported: .*another address/);
     });
   });
 });

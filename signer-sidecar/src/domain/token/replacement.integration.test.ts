@@ -109,36 +109,31 @@ describe('the token Job', () => {
     await expect(plain.backUp('accounts')).rejects.toThrow('CKR_KEY_UNEXTRACTABLE');
     await expect(
       original.as('accounts', (session) => ensureKeys(session, [{ ...DEFAULT[0]!, field: 'spec.keys[0]' }], [], false)),
-    ).rejects.toThrow('was exportable in the past');
+    ).rejects.toThrow(/spec\.keys\[0\]: .*exportable.*spec\.keys\[0\]\.imported\.address/);
   });
 
   const withoutPin = '';
   test.each<[string, (device: SoftDevice) => Promise<unknown>, RegExp, string?, object?]>([
     ['an empty account token', async () => {}, /lacks key default/],
     ['another key under the same label', otherKey, /lacks key default .* Found: 0x/],
-    [
-      'another public key, without the account PIN',
-      otherKey,
-      /lists public keys, but not that of key default/,
-      withoutPin,
-    ],
+    ['another public key, without the account PIN', otherKey, /key default \(0x\w+\).*account-pin/, withoutPin],
     [
       'the right public key beside another private key',
       (device) => {
         const other = backup.service.find(({ publicHalf }) => publicHalf.pointEC)!;
         return device.restore('accounts', [{ ...backup.accounts[0]!, wrapped: other.wrapped }]);
       },
-      /key default .* has a private key object that belongs to another address/,
+      /key default .*another address/,
     ],
     [
       'a key that is no longer sensitive',
       (device) => device.restore('accounts', backup.accounts, { private: { sensitive: false } }),
-      /key default .* can be exported/,
+      /key default .*CKA_SENSITIVE/,
     ],
     [
       'exportable keys after the opt-in was removed',
       async () => {},
-      /key service .* can be exported/,
+      /key service .*CKA_SENSITIVE/,
       DEVICE_PINS.accounts,
       { exportable: false },
     ],
@@ -157,12 +152,13 @@ describe('the token Job', () => {
       'service',
       backup.service.filter(({ publicHalf }) => publicHalf.pointEC),
     );
-    await expect(job(device, move(device))).rejects.toThrow('lacks the sealing key');
+    await expect(job(device, move(device))).rejects.toThrow(/service token .*sealing key/);
   });
 
   test('generates no key on a device that was not declared', async () => {
     const device = await SoftDevice.create(bench.folder);
     const before = device.fingerprint();
+    expect(original.fingerprint()).not.toBe(before);
     const more = [...DEFAULT, { name: 'fees', label: 'fees' }];
     await expect(job(device, {}, DEVICE_PINS.accounts, more)).rejects.toThrow('spec.token.replacements');
     expect(device.fingerprint()).toBe(before);

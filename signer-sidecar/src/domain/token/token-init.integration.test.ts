@@ -100,6 +100,7 @@ it('makes two tokens with their keys, and lists what the module says about them'
     });
   }
   expect((await unpack(secret.data['token.tar.gz']!)).filter((entry) => entry.kind === 'directory')).toHaveLength(2);
+  expect(logged).not.toEqual([]);
   for (const pin of Object.values(PINS)) {
     expect(logged.join('')).not.toContain(pin);
     expect(JSON.stringify(record)).not.toContain(pin);
@@ -158,10 +159,10 @@ it('refuses to begin anew where half of a token is left', async () => {
   const secret = memorySecret();
   await initToken(config(), log, secret);
   delete secret.data['token.tar.gz'];
-  await expect(initToken(config(), log, secret)).rejects.toThrow(/is missing token.tar.gz. Restore the Secret/);
+  await expect(initToken(config(), log, secret)).rejects.toThrow(/missing token\.tar\.gz/);
   delete secret.data['token.json'];
   secret.data['token.tar.gz'] = Buffer.from('packed');
-  await expect(initToken(config(), log, secret)).rejects.toThrow(/is missing token.json. Restore the Secret/);
+  await expect(initToken(config(), log, secret)).rejects.toThrow(/missing token\.json/);
 });
 
 it('loses against another Job that was quicker, rather than overwrite its token', async () => {

@@ -155,7 +155,7 @@ test('a trace ends at its deadline, and keeps its place while the node works on 
   timers.mockRestore();
   await until(() => debugCalls.length === 1);
   for (const expire of deadlines) expire();
-  expect(new Set(await Promise.all(late))).toEqual(new Set(['execution timeout', 'too many traces are waiting']));
+  expect(new Set(await Promise.all(late))).toEqual(new Set(['execution timeout', expect.stringContaining('waiting')]));
   const next = start();
   held.resolve('done');
   expect(await next).toBe('done');

@@ -166,7 +166,7 @@ describe('a changed envelope does not open', () => {
       { key: authority, padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: 'sha1' },
       Buffer.from(lying.wrappedKey, 'base64'),
     );
-    expect(() => openKey(lying, key)).toThrow(/does not match its public key/);
+    expect(() => openKey(lying, key)).toThrow(/private key .*public key/);
   });
 });
 
@@ -236,6 +236,7 @@ describe('POST /v1/tessera-keys/open', () => {
       verdict: { result: 'allowed' },
       purpose: { kind: 'tessera-key', tesseraNode: 'alpha-tessera', name: 'first', publicKey },
     });
+    expect(lines).not.toEqual([]);
     const written = lines.join('') + JSON.stringify(await store.query('SELECT * FROM audit'));
     for (const form of ['base64', 'hex'] as const) expect(written).not.toContain(privateKey.toString(form));
   });

@@ -112,6 +112,7 @@ test('a door opens the key: the files are what Tessera reads, for owner and grou
   });
   expect(readFileSync(join(folder, 'run/first.pub'), 'utf8')).toBe(publicKey);
   expect(written().map((name) => statSync(join(folder, 'run', name)).mode & 0o777)).toEqual([0o440, 0o440]);
+  expect(lines).not.toEqual([]);
   expect(lines.join('')).not.toContain(raw.toString('base64'));
   await provideKeys(config([url]), log); // another start in the same pod
 });
@@ -139,7 +140,7 @@ describe('no key is written, and the error begins with its reason', () => {
       'the door answers with another key',
       async () =>
         config([(await doorOf([{ status: 200, body: { privateKey: Buffer.alloc(32, 9).toString('base64') } }])).url]),
-      /^DoorsAway: .*returned a different key/,
+      /^DoorsAway: .*different key/,
     ],
     [
       'a door of another authority',
@@ -152,7 +153,7 @@ describe('no key is written, and the error begins with its reason', () => {
     [
       'something of the organization that is no door',
       async () => config([(await doorOf([opens], 'tessera')).url]),
-      /^DoorsAway: .*does not belong to a gateway of this organization/,
+      /^DoorsAway: .*certificate .*organization/,
     ],
     [
       'the sealed file is gone',
@@ -170,7 +171,7 @@ describe('no key is written, and the error begins with its reason', () => {
         writeFileSync(join(folder, 'first.json'), JSON.stringify(sealed));
         return config(['https://127.0.0.1:1']);
       },
-      /^KeyInvalid: .*does not contain the key of/,
+      /^KeyInvalid: \S+first\.json .* \S{43}=$/,
     ],
     [
       'the sealed file is none',
@@ -202,7 +203,7 @@ test('a key of a plain Secret, in Development', async () => {
   await provideKeys(config([], { keys: [key] }), log);
   expect(written()).toEqual(['first.key', 'first.pub']);
   writeFileSync(file, Buffer.alloc(32, 1).toString('base64'));
-  await expect(provideKeys(config([], { keys: [key] }), log)).rejects.toThrow(/^KeyInvalid: .*not the private key/);
+  await expect(provideKeys(config([], { keys: [key] }), log)).rejects.toThrow(/^KeyInvalid: .*private key .*\S{43}=$/);
 });
 
 test.each(Object.entries(savedAs))("Tessera's key file saved as %s reaches Tessera as plain JSON", async (_, save) => {

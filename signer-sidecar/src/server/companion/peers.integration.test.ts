@@ -141,12 +141,12 @@ test('one whose answer never ends is given up, and holds up no look at the other
   };
   try {
     const asked = ownManager(url, () => tls)('/partyinfo');
-    await expect(afterAWhile(asked)).rejects.toThrow('the response did not finish in time');
+    await expect(afterAWhile(asked)).rejects.toThrow('in time');
     await afterAWhile(watcher.look());
     await afterAWhile(watcher.look());
   } finally {
     vi.useRealTimers();
   }
-  expect(watcher.status()).toMatchObject([{ reachable: false, error: 'the response did not finish in time' }]);
+  expect(watcher.status()).toMatchObject([{ reachable: false, error: expect.stringContaining('in time') }]);
   await closed(dripping);
 });

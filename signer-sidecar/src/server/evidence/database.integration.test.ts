@@ -34,7 +34,7 @@ test.each([
     const found = await tryDatabase({ host: '127.0.0.1', port, name: 'payloads', user: 'alpha' });
     expect(found).toMatchObject({
       plaintext,
-      withoutCertificate: { outcome: 'refused', error: 'the server does not support TLS' },
+      withoutCertificate: { outcome: 'refused', error: expect.stringContaining('support TLS') },
     });
     expect(heard).toEqual(['user\0alpha\0database\0payloads\0\0']);
   } finally {

@@ -111,6 +111,7 @@ describe('a door about itself', () => {
     expect(seen?.withoutToken.status).toBe(401);
     expect(seen?.foreignToken?.status).toBe(401);
     expect(seen?.wrongScope).toMatchObject({ code: -32001 });
+    expect(seen?.neverExposed.length).toBeGreaterThan(0);
     for (const call of seen!.neverExposed) expect(call.code, call.what).toBeLessThan(0);
     expect(seen?.listedOrigin).toMatchObject({ status: 204, allowedOrigin: 'https://app.example' });
     expect(seen?.unlistedOrigin).toMatchObject({ status: 403 });

@@ -141,7 +141,7 @@ describe('who may come in', () => {
     const reply = await send(rpc('eth_blockNumber'));
     expect(reply.status).toBe(401);
     expect(reply.headers['www-authenticate']).toBe('Bearer');
-    expect(reply.body).toMatchObject({ id: null, error: { code: -32001, message: 'missing access token' } });
+    expect(reply.body).toMatchObject({ id: null, error: { code: -32001, data: { reason: 'missing_token' } } });
     expect(reply.body.error.data.action).toContain('Authorization');
   });
 
@@ -167,7 +167,11 @@ describe('who may come in', () => {
     expect(reply.status).toBe(403);
     expect(reply.body).toMatchObject({
       id: 9,
-      error: { code: -32001, message: 'access denied: token needs scope rpc://eth_blockNumber' },
+      error: {
+        code: -32001,
+        message: expect.stringContaining('rpc://eth_blockNumber'),
+        data: { reason: 'missing_scope' },
+      },
     });
   });
 
@@ -203,13 +207,14 @@ describe('who may come in', () => {
   test('certificates that are not accepted', async () => {
     const stranger = await TestPki.create();
     for (const [authority, uri, why] of [
-      [pki.organization, OPERATOR_URI, "requires a certificate from the operator's CA"],
+      [pki.organization, OPERATOR_URI, 'role operator'],
       [pki.organization, nodeUri('node', 'bravo'), 'another organization'],
-      [pki.operator, nodeUri('node'), 'can issue only the roles'],
-      [stranger.organization, nodeUri('node'), 'not issued by a trusted CA'],
+      [pki.operator, nodeUri('node'), 'roles operator'],
+      [stranger.organization, nodeUri('node'), 'trusted CA'],
     ] as const) {
       const reply = await send(rpc('eth_blockNumber'), { client: await pki.issue(authority, uri) });
       expect(reply.status).toBe(401);
+      expect(reply.body.error.data.reason).toBe('invalid_certificate');
       expect(reply.body.error.message).toContain(why);
     }
     stranger.remove();
@@ -237,7 +242,7 @@ describe('what passes', () => {
   test('a duplicate key is refused: it cannot smuggle another method in', async () => {
     const body = '{"jsonrpc":"2.0","id":1,"method":"admin_addPeer","method":"eth_blockNumber","params":[]}';
     const reply = await send(body, { token: good });
-    expect(reply.body.error).toMatchObject({ code: -32700, message: 'parse error: an object has a duplicate key' });
+    expect(reply.body.error).toMatchObject({ code: -32700, message: expect.stringContaining('duplicate key') });
     expect(node.calls).toEqual([]);
   });
 

@@ -142,6 +142,7 @@ describe.skipIf(postgresBinaries() === undefined)('the door as a process', () =>
     const seen = [`/proc/${child!.pid}/cmdline`, `/proc/${child!.pid}/environ`].map((file) =>
       readFileSync(file, 'utf8'),
     );
+    for (const text of seen) expect(text).not.toBe('');
     child!.kill('SIGTERM');
     const [code] = (await once(child!, 'close')) as [number]; // after its output was read to the end
     expect(code).toBe(0);
@@ -155,16 +156,16 @@ describe.skipIf(postgresBinaries() === undefined)('the door as a process', () =>
 
   test('a configuration that cannot be used ends it with 1 and says why', async () => {
     for (const [args, why] of [
-      [['door', '--config', '/nowhere/door.json'], 'cannot read the gateway configuration /nowhere/door.json: ENOENT'],
-      [['door'], '--config FILE is missing'],
-      [['window', '--config', 'x'], 'unknown subcommand window'],
+      [['door', '--config', '/nowhere/door.json'], '/nowhere/door.json: ENOENT'],
+      [['door'], /--config FILE .*missing/],
+      [['window', '--config', 'x'], 'subcommand window'],
     ] as const) {
       const bad = spawn(process.execPath, [main, ...args], { stdio: ['ignore', 'ignore', 'pipe'] });
       let said = '';
       bad.stderr.on('data', (chunk) => (said += chunk));
       const [code] = (await once(bad, 'close')) as [number];
       expect(code).toBe(1);
-      expect(said).toContain(why);
+      expect(said).toMatch(why);
     }
   });
 });

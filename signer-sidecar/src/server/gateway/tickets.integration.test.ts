@@ -184,7 +184,7 @@ describe('an unmodified viem', () => {
     client.watchBlocks({ onBlock: () => undefined, onError: (error) => lost.push(error) });
     const socket = await open(url);
     const [code, reason] = await once(socket, 'close');
-    expect([code, String(reason)]).toEqual([1008, 'the ticket has expired or was revoked: get a new one']);
+    expect([code, String(reason)]).toEqual([1008, expect.stringMatching(/ticket .*revoked/)]);
     expect(Date.now()).toBeGreaterThanOrEqual(expiresAt);
     await until(() => lost.length > 0 && errors.mock.calls.length > 0);
     expect((await refusal(url)).status).toBe(401);
@@ -314,6 +314,8 @@ test('it is nowhere but in its answer: not in logs, metrics, refusals, or the da
   const rows = await store.query('SELECT t::text FROM websocket_tickets AS t');
   expect(rows.length).toBeGreaterThan(0);
   const metrics = await Promise.all(doors.map((door) => door.metrics.registry.metrics()));
+  expect(logged).not.toEqual([]);
+  expect(metrics).not.toContain('');
   const seen = JSON.stringify([logged, refusals.map(({ text }) => text), rows, metrics]);
   expect(seen).toContain('invalid_ticket');
   expect(seen).not.toContain(ticket);
@@ -327,7 +329,10 @@ test('bad ones are refused in words', async () => {
     data: { reason: 'invalid_ticket', action: expect.stringContaining('POST /v1/websocket-tickets') },
   });
   const elsewhere = JSON.parse((await refusal(at(url, port(2)))).text).error;
-  expect(elsewhere.message).toContain('does not accept tickets');
+  expect(elsewhere).toMatchObject({
+    data: { reason: 'invalid_ticket' },
+    message: expect.stringContaining('this gateway'),
+  });
 });
 
 test('from an address with too many bad ones no further one is looked for in the database', async () => {

@@ -12,11 +12,11 @@ import type { ChainClient, UpstreamAnswer } from '../../../adapters/geth/upstrea
 import { EmbeddedStore } from '../../../adapters/store/embedded.ts';
 import { PostgresStore } from '../../../adapters/store/postgres.ts';
 import { CommitUnknownError, type Store } from '../../../adapters/store/store.ts';
-import { Accounts, bindAccounts } from '../../accounts/accounts.ts';
+import { AccountBoundElsewhereError, Accounts, bindAccounts } from '../../accounts/accounts.ts';
 import { signUnsigned, unsignedTransaction } from '../../accounts/sign.ts';
 import { auditEntry, transactionPurpose } from '../../audit/entry.ts';
 import { AuditLog } from '../../audit/log.ts';
-import { LedgerStore } from '../../ledger/store.ts';
+import { LedgerStore, OtherChainError } from '../../ledger/store.ts';
 import { Allocation } from '../transactions/allocation.ts';
 import { NonceAllocator, type NonceRequest } from './nonces.ts';
 
@@ -160,7 +160,7 @@ function behaviour(open: () => Store): void {
     );
     const failed = results.filter((result) => result.status === 'rejected');
     expect(failed.length).toBeGreaterThan(0);
-    expect(String((failed[0] as PromiseRejectedResult).reason)).toContain('no nonce was used');
+    expect((failed[0] as PromiseRejectedResult).reason).toMatchObject({ data: { reason: 'hsm_unavailable' } });
     expect(await nonces(store, hsm)).toEqual(upTo(40 - failed.length));
   });
 
@@ -242,9 +242,9 @@ function behaviour(open: () => Store): void {
     same.push(await ask({ idempotencyKey: 'k' }));
     expect(new Set(same.map(({ hash }) => hash)).size).toBe(1);
     expect(same.filter(({ fresh }) => fresh)).toHaveLength(1);
-    await expect(ask({ idempotencyKey: 'k', requestHash: 'other' })).rejects.toThrow(
-      'already used for a different request',
-    );
+    await expect(ask({ idempotencyKey: 'k', requestHash: 'other' })).rejects.toMatchObject({
+      data: { reason: 'idempotency_conflict' },
+    });
     expect((await ask({ idempotencyKey: 'k', subject: 'bob' })).fresh).toBe(true);
     expect(await nonces(store, hsm)).toEqual([0, 1]);
   });
@@ -290,7 +290,7 @@ function behaviour(open: () => Store): void {
     await bound(store, hsm);
     const accounts = new Accounts([{ name: 'default', address: hsm.account.address, keyId: '01' }]);
     await expect(bindAccounts(store, accounts, { ...chainConfig, configHash: 'c' })).rejects.toThrow(
-      'Add a new key for the new chain',
+      AccountBoundElsewhereError,
     );
   });
 
@@ -302,12 +302,12 @@ function behaviour(open: () => Store): void {
     const forked = { ...chainConfig, genesisSha256: 'forked', configHash: 'forked' };
     await expect(bindAccounts(store, accounts, { ...forked, earlier })).resolves.toBeUndefined();
     await expect(bindAccounts(store, accounts, { ...forked, earlier: ['other/other'] })).rejects.toThrow(
-      'belongs to chain',
+      AccountBoundElsewhereError,
     );
     const ledger = new LedgerStore(store);
     const term = await ledger.lease('one', earlier[0]!, 600);
     expect(await ledger.lease('one', 'forked/forked', 600, earlier)).toBe(term);
-    await expect(ledger.lease('one', 'forked/forked', 600, ['other/other'])).rejects.toThrow('another chain');
+    await expect(ledger.lease('one', 'forked/forked', 600, ['other/other'])).rejects.toThrow(OtherChainError);
   });
 }
 

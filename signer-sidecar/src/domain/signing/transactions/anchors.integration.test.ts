@@ -120,12 +120,12 @@ test('an anchor finds an end that was cut off, and a checkpoint that was made an
   const cut = kept.lines.slice(0, 4);
   expect(await verifyAudit(cut, { publicKey })).toMatchObject({ ok: true });
   const found = await verifyAudit(cut, { publicKey, anchors });
-  expect(found.faults).toEqual([{ line: 4, checkpoint: 3, what: expect.stringMatching(/^cut off: it is anchored/) }]);
+  expect(found.faults).toEqual([{ line: 4, checkpoint: 3, what: expect.stringMatching(/^cut off: .*anchored/) }]);
   const anew = await verifyAudit(other.lines, { publicKey, anchors });
   expect(anew.faults).toEqual([
     expect.objectContaining({
       checkpoint: 3,
-      what: expect.stringMatching(/differs from the checkpoint that is anchored/),
+      what: expect.stringMatching(/differs.*anchored/),
     }),
   ]);
   const since = kept.checkpoints[0]!;

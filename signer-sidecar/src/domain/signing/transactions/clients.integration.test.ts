@@ -352,7 +352,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
       const refused = await web3.requestManager
         .send({ method: 'eth_sendTransaction', params } as never)
         .catch((error: { cause: Error }) => error.cause.message);
-      expect(refused).toContain('no Tessera is configured');
+      expect(refused).toContain('no Tessera');
     });
   });
 

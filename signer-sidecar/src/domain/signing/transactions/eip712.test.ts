@@ -162,7 +162,11 @@ test.each([
   ['the domain as message', { ...mail, primaryType: 'EIP712Domain' }, 'type "EIP712Domain"'],
   ['a width that there is not', one('uint7', 1), 'type "uint7"'],
   ['an odd array', one('uint8[-1]', []), 'type "uint8[-1]"'],
-  ['one name twice', { ...mail, types: { Mail: [0, 0].map(() => ({ name: 'a', type: 'bool' })) } }, /"Mail" .*duplicate/],
+  [
+    'one name twice',
+    { ...mail, types: { Mail: [0, 0].map(() => ({ name: 'a', type: 'bool' })) } },
+    /"Mail" .*duplicate/,
+  ],
   ['too many types', one('T0', {}, many), '64 types'],
   ['long types', one('B', {}, { B: [{ name: 'b'.repeat(17_000), type: 'bool' }] }), '16384 characters'],
   ['too many values', one('bool[]', Array(10_000).fill(true)), '10000 values'],

@@ -145,7 +145,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
       type: 0,
     });
     const { nonce: _, ...without } = fields;
-    await expect(user.send('eth_signTransaction', [without])).rejects.toThrow('nonce: is required');
+    await expect(user.send('eth_signTransaction', [without])).rejects.toThrow(/nonce: .*required/);
     user.destroy();
   });
 
@@ -161,7 +161,9 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
     const signature = await signer.signTypedData(domain, types, { to: receiver });
     expect(verifyTypedData(domain, types, { to: receiver }, signature)).toBe(getAddress(address));
     const other = TypedDataEncoder.getPayload({ ...domain, chainId: 1 }, types, { to: receiver });
-    await expect(user.send('eth_signTypedData_v4', [address, JSON.stringify(other)])).rejects.toThrow('this chain is');
+    await expect(user.send('eth_signTypedData_v4', [address, JSON.stringify(other)])).rejects.toThrow(
+      /chainId .*83210/,
+    );
     user.destroy();
     const plain = await connect('bob');
     await expect((await plain.getSigner()).signMessage('hello')).rejects.toThrow('403');
@@ -169,17 +171,17 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
   });
 
   test.each([
-    [{ from: receiver, to: receiver }, -32602, 'is not an account of this signer'],
-    [{ to: receiver, data: '0x01', privateFor: [] }, -32602, 'no Tessera is configured'],
-    [{ to: receiver, input: '0x01', PrivateFor: ['x'] }, -32602, 'unknown transaction field'],
-    [{ to: receiver, value: '0x01' }, -32602, 'leading zeros'],
-    [{ to: receiver, chainId: '0x1' }, -32602, 'this chain is 83210'],
+    [{ from: receiver, to: receiver }, -32602, /^from\b.*account/],
+    [{ to: receiver, data: '0x01', privateFor: [] }, -32602, 'no Tessera'],
+    [{ to: receiver, input: '0x01', PrivateFor: ['x'] }, -32602, /unknown.*PrivateFor/],
+    [{ to: receiver, value: '0x01' }, -32602, /^value: .*zeros/],
+    [{ to: receiver, chainId: '0x1' }, -32602, /chainId .*\b1\b.*83210/],
     [{ to: receiver, gas: '0x5207' }, -32000, 'intrinsic gas too low'],
     [{ to: receiver, gas: '0xffffffffff' }, -32000, 'exceeds block gas limit'],
     [{ to: receiver, gas: '0x5208', value: '0xde0b6b3a7640000' }, -32000, 'insufficient funds'],
     [{ data: '0xfe' }, -32603, 'InvalidFEOpcode'], // the node's own words, to the estimate of gas
     [{ to: receiver, nonce: '0xffff' }, -32000, 'nonce too high'],
-    [{ to: receiver, gasPrice: '0x0', maxFeePerGas: '0x0' }, -32602, 'both set'],
+    [{ to: receiver, gasPrice: '0x0', maxFeePerGas: '0x0' }, -32602, /gasPrice .*maxFeePerGas/],
   ])('%j is refused with %i, and no nonce is used', async (fields, code, message) => {
     const user = await connect('alice');
     const before = await user.getTransactionCount(address, 'pending');
@@ -189,7 +191,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
       headers: opened(),
     });
     expect(body.error.code).toBe(code);
-    expect(body.error.message).toContain(message);
+    expect(body.error.message).toMatch(message);
     expect(body.error.data.action).toBeTypeOf('string');
     expect(await user.getTransactionCount(address, 'pending')).toBe(before);
     user.destroy();
@@ -234,7 +236,8 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
     expect(body[1].result).not.toBe(body[4].result);
     expect(body[2].error).toMatchObject({
       code: -32001,
-      message: 'access denied: token needs scope rpc://net_version',
+      message: expect.stringContaining('rpc://net_version'),
+      data: { reason: 'missing_scope' },
     });
     expect(body[3].error.code).toBe(-32601);
     expect(body[5].result).toMatch(/^0x/);

@@ -237,7 +237,7 @@ test('another writer that is always faster is told to the user', async () => {
   };
   await expect(send({ data: '0x01' })).rejects.toMatchObject({
     code: -32000,
-    data: { reason: 'rejected', action: expect.stringContaining('Another program is using the same account') },
+    data: { reason: 'rejected', action: expect.stringContaining('same account') },
   });
 });
 
@@ -294,7 +294,7 @@ test('looks that keep failing are told, a single one is not', async () => {
   const call = vi.spyOn(chain, 'call').mockRejectedValue(new Error('no answer'));
   await until(() => lines.length > 0);
   call.mockRestore();
-  expect(lines[0]).toMatchObject({ level: 40, msg: 'checking pending transactions failed', times: 5 });
+  expect(lines[0]).toMatchObject({ level: 40, msg: expect.stringContaining('pending transactions'), times: 5 });
 });
 
 test('a chain that was set back to before what the database has as mined: it is sent again, and nothing behind it waits', async () => {

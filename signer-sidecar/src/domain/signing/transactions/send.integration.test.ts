@@ -199,7 +199,10 @@ test("given up while a node that hangs has it: its nonce is nobody else's, and i
   const hash = await send(signer, {}, 'order-5');
   await until(async () => (await rows())[0]?.status === 'failed');
   const other = await send(signer, { data: '0x01' });
-  await expect(send(signer, {}, 'order-5')).rejects.toThrow('a node may still have it');
+  await expect(send(signer, {}, 'order-5')).rejects.toMatchObject({
+    data: { reason: 'outcome_unknown' },
+    message: expect.stringContaining('Idempotency-Key'),
+  });
   await mined(await evm.rpc('eth_sendRawTransaction', [kept]));
   others = 'mined';
   await mined(other);

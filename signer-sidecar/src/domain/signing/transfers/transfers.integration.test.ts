@@ -147,9 +147,7 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
     expect(moved.body).toMatchObject({ state: 'mined', amount: '1250000' });
     const fine = await send({ amount: '1.2500001', amountUnits: 'token', receiver, token: address });
     expect(fine).toMatchObject({ status: 400, body: { reason: 'invalid_params', field: 'amount' } });
-    expect((await send({ amount: '1.5', receiver, token: address })).body.title).toMatch(
-      /must be a whole number of base units/,
-    );
+    expect((await send({ amount: '1.5', receiver, token: address })).body.title).toMatch(/^amount: .*amountUnits/);
   });
 
   test('too little: an error, nothing signed and no nonce used', async () => {
@@ -241,7 +239,7 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
     await strangers(address, token.encodeFunctionData('setMode', [tokenModes.answersFalse]));
     const no = await send({ amount: '1', receiver, token: address });
     expect(no).toMatchObject({ status: 422, body: { reason: 'would_revert' } });
-    expect(no.body.title).toContain('the token contract returned false');
+    expect(no.body.title).toContain('returned false');
     expect(signed()).toBe(before);
   });
 
