@@ -19,7 +19,9 @@ export const QUICK: readonly string[] = [
   'signer-sidecar/src/domain/signing/transactions/end-to-end.integration.test.ts',
   'signer-sidecar/src/domain/signing/transfers/transfers.integration.test.ts',
   'e2e/src/signer/token-transfer.integration.test.ts',
-  // The chart, and the compatibility promises.
+  // The gateway's access control, the chart with its admission policies, and the compatibility promises.
+  'signer-sidecar/src/server/gateway/door.integration.test.ts',
+  'e2e/src/chart/admission.api.test.ts',
   'e2e/src/chart/chart.integration.test.ts',
   'e2e/compatibility/*.test.ts',
 ];
