@@ -14,7 +14,7 @@ import { applyExample, waitReady } from './network.ts';
 import { consoleOutput, type Output } from './output.ts';
 import { findParts, keepInstalled, partsNotice, refuseStandIns } from './parts.ts';
 import { tryRefused } from './refusals.ts';
-import { checklistSummary, showContracts } from './tour.ts';
+import { checklistSummary, showContracts, withProxies } from './tour.ts';
 import { sendTransactions } from './transact.ts';
 import type { Issuer } from './users.ts';
 import { demoDirectory, prepareWorkstation } from './workstation.ts';
@@ -101,6 +101,12 @@ async function down(): Promise<void> {
   output.line(`removed cluster ${options.name}`);
 }
 
+/** Lets work continue before it is awaited. Its error is thrown there, not as an unhandled rejection. */
+function inBackground<T>(work: Promise<T>): Promise<T> {
+  work.catch(() => undefined);
+  return work;
+}
+
 async function up(): Promise<void> {
   const output = consoleOutput();
   if (!(Number(options.timeout) > 0))
@@ -111,13 +117,15 @@ async function up(): Promise<void> {
   const log = output.line;
   const open = (): Promise<Cluster> => openCluster({ name, context, kubeconfig, prefer: askedProvider(), log });
   const running = isGiven || (await findCluster(name)) ? await open() : undefined;
+  // The first start of a cluster takes longest, so it begins now, unless the parts may still be refused.
+  const opening = running ?? (options['no-stand-ins'] ? undefined : inBackground(open()));
   const found = await findParts(log);
   const parts = running ? keepInstalled(found, await installedImages(running)) : found;
   for (const notice of partsNotice(parts, found)) log(notice);
   if (options['no-stand-ins']) refuseStandIns(parts);
 
   output.step('1. A cluster and the images');
-  const [cluster, built] = await Promise.all([running ?? open(), buildNetworkImages(parts, log, { cluster: running })]);
+  const [cluster, built] = await Promise.all([opening ?? open(), buildNetworkImages(parts, log, { cluster: running })]);
 
   output.step('2. The operator');
   const images = await loadNetworkImages(cluster, built, parts, log, registry);
@@ -130,16 +138,22 @@ async function up(): Promise<void> {
   output.step('4. Waiting for all resources to be Ready');
   await waitReady(cluster, output, Number(options.timeout));
 
+  // One attempt waits for a connection to time out, so all of them run beside the next steps.
+  const attempts = inBackground(tryRefused(cluster, images, 'alpha', 'alpha-member'));
+
   output.step('5. Three users of alpha, one HSM account, two nodes');
   const alpha = issuers.get('alpha') as Issuer;
   const workstation = await prepareWorkstation(cluster, images, alpha, directory, ['anton', 'agnes']);
-  const account = await transact(cluster, images, alpha, output);
+  const account = await withProxies(workstation, issuers, async (urls) => {
+    const from = await transact(cluster, images, alpha, output);
 
-  output.step('6. A checked token transfer, through kubectl quorum proxy');
-  await showContracts(cluster, workstation, issuers, account, output);
+    output.step('6. A checked token transfer, through kubectl quorum proxy');
+    await showContracts(cluster, workstation, await urls(), from, output);
+    return from;
+  });
 
   output.step('8. Unauthorized access attempts');
-  const refusals = await tryRefused(cluster, images, 'alpha', 'alpha-member');
+  const refusals = await attempts;
   for (const { attempt, refused, answer } of refusals) {
     output.line(refused ? `refused: ${attempt}` : `NOT REFUSED: ${attempt}: ${answer}`);
   }

@@ -27,16 +27,12 @@ export async function applyExample(cluster: Cluster, manifests?: readonly object
 
 /** A login service an organization, and the namespace of applications. */
 export async function applyLogins(cluster: Cluster): Promise<Map<string, Issuer>> {
-  const issuers = new Map<string, Issuer>();
   await applyManifests(cluster, [namespace(CLIENT_NAMESPACE)]);
-  const users: object[] = [];
-  for (const organization of ORGANIZATIONS) {
-    const issuer = await issuerOf(CONSORTIUM, organization, await loginKey(cluster, organization));
-    issuers.set(organization, issuer);
-    users.push(usersOf(issuer));
-  }
-  await applyManifests(cluster, users);
-  return issuers;
+  const issuers = await Promise.all(
+    ORGANIZATIONS.map(async (name) => issuerOf(CONSORTIUM, name, await loginKey(cluster, name))),
+  );
+  await applyManifests(cluster, issuers.map(usersOf));
+  return new Map(issuers.map((issuer) => [issuer.organization, issuer]));
 }
 
 /** ConfigMap with the public keys of an organization's login service. */

@@ -7,20 +7,24 @@ import { clusterFlags, filesOf, userFlags, type Workstation } from './commands.t
 import { showPrivate, showTransfers } from './contracts.ts';
 import { CONSORTIUM, organizationNamespace } from './network.ts';
 import type { Output } from './output.ts';
-import { type RunningProxy, startProxy } from './proxy.ts';
+import { startProxy } from './proxy.ts';
 import { type Issuer, USER_SCOPE } from './users.ts';
 import { environmentOf } from './workstation.ts';
 
 const kubectlOf = ({ directory }: Workstation): string => join(filesOf(directory).bin, 'kubectl');
 
-/** Shows the transfers and the private transaction, through one proxy per organization. */
-export async function showContracts(
-  cluster: Cluster,
+export interface ProxyUrls {
+  readonly alpha: string;
+  readonly bravo: string;
+  readonly charlie: string;
+}
+
+/** Runs one proxy per organization during `use`, which can do other work while they start. */
+export async function withProxies<T>(
   workstation: Workstation,
   issuers: ReadonlyMap<string, Issuer>,
-  from: string,
-  output: Output,
-): Promise<void> {
+  use: (urls: () => Promise<ProxyUrls>) => Promise<T>,
+): Promise<T> {
   const start = (flags: readonly string[], env: NodeJS.ProcessEnv = {}) =>
     startProxy(kubectlOf(workstation), ['quorum', 'proxy', ...flags, '--port', '0', ...clusterFlags(workstation)], {
       ...environmentOf(workstation),
@@ -32,17 +36,30 @@ export async function showContracts(
     return start(flags, { DEMO_TOKEN: token });
   };
   const starting = [start(userFlags(workstation)), reader('bravo'), reader('charlie')] as const;
+  const settled = Promise.allSettled(starting);
   try {
-    const [alpha, bravo, charlie] = await Promise.all(starting);
-    const token = await showTransfers(alpha.url, from, output.line);
-    await writeFile(filesOf(workstation.directory).erc20, `${token}\n`, { mode: 0o600 });
-
-    output.step('7. A private transaction');
-    const urls = { alpha: alpha.url, bravo: bravo.url, charlie: charlie.url };
-    await showPrivate(urls, from, await tesseraKey(cluster, 'bravo'), output.line);
+    return await use(async () => {
+      const [alpha, bravo, charlie] = await Promise.all(starting);
+      return { alpha: alpha.url, bravo: bravo.url, charlie: charlie.url };
+    });
   } finally {
-    await Promise.allSettled(starting.map(async (proxy: Promise<RunningProxy>) => (await proxy).stop()));
+    await Promise.all((await settled).map((proxy) => proxy.status === 'fulfilled' && proxy.value.stop()));
   }
+}
+
+/** Shows the transfers and the private transaction. */
+export async function showContracts(
+  cluster: Cluster,
+  workstation: Workstation,
+  urls: ProxyUrls,
+  from: string,
+  output: Output,
+): Promise<void> {
+  const token = await showTransfers(urls.alpha, from, output.line);
+  await writeFile(filesOf(workstation.directory).erc20, `${token}\n`, { mode: 0o600 });
+
+  output.step('7. A private transaction');
+  await showPrivate(urls, from, await tesseraKey(cluster, 'bravo'), output.line);
 }
 
 async function tesseraKey(cluster: Cluster, organization: string): Promise<string> {

@@ -93,21 +93,18 @@ export async function buildImages(options: BuildImagesOptions = {}): Promise<Bui
   return withBuilder(
     { engine, bases, targets, binaries: options, architecture: options.architecture, log },
     async (builder) => {
-      const built: BuiltImage[] = [];
-      for (const target of targets) {
-        const tag = await builder.contentTag(target);
-        const image = `${REPOSITORY}/${target}:${tag}`;
-        const file = path.join(imageCache(), `${target}-${tag}.tar`);
-        if (await isFile(file)) {
-          // The time tells which are the latest when old ones are pruned.
-          await utimes(file, new Date(), new Date());
-        } else {
-          await buildArchive(engine, builder, { name: target, image, file }, log);
-          await prune(engine, imageCache(), target);
+      const built = new Map<ImageTarget, BuiltImage>();
+      const buildInOrder = async (program: boolean): Promise<void> => {
+        for (const target of targets.filter((one) => TARGETS[one].program === program)) {
+          built.set(target, await ensureArchive(engine, builder, target, log));
         }
-        built.push({ name: target, image, file });
+      };
+      // Images with a program share layers, so they are built in order. The others are built beside them.
+      // Both must end before the build context is removed.
+      for (const lane of await Promise.allSettled([buildInOrder(true), buildInOrder(false)])) {
+        if (lane.status === 'rejected') throw lane.reason;
       }
-      return built;
+      return targets.map((target) => built.get(target) as BuiltImage);
     },
   );
 }
@@ -168,6 +165,25 @@ export async function withBuilder<T>(options: BuilderOptions, use: (builder: Bui
       await rm(context, { recursive: true, force: true });
     }
   });
+}
+
+async function ensureArchive(
+  engine: Engine,
+  builder: Builder,
+  target: ImageTarget,
+  log: (line: string) => void,
+): Promise<BuiltImage> {
+  const tag = await builder.contentTag(target);
+  const file = path.join(imageCache(), `${target}-${tag}.tar`);
+  const built = { name: target, image: `${REPOSITORY}/${target}:${tag}`, file };
+  if (await isFile(file)) {
+    // Pruning keeps the archives with the latest times.
+    await utimes(file, new Date(), new Date());
+  } else {
+    await buildArchive(engine, builder, built, log);
+    await prune(engine, imageCache(), target);
+  }
+  return built;
 }
 
 async function buildArchive(

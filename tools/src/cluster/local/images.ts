@@ -1,10 +1,11 @@
-import { createHash } from 'node:crypto';
-import { access, readFile } from 'node:fs/promises';
+import { createHash, randomUUID } from 'node:crypto';
+import { access, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { cacheDirectory } from '@quorum-operator/common/test/programs/cache.ts';
 import type { ImageFile } from '@quorum-operator/common/test/programs/cluster.ts';
 import { type ProcessIdentity, run } from '@quorum-operator/common/test/programs/process.ts';
 import { writeImageArchive } from '../image-archive.ts';
+import { mergeImageArchives } from '../merge-archives.ts';
 import { CONTAINERD_SOCKET, type NodeLayout, PAUSE_IMAGE } from './layout.ts';
 import { ENVIRONMENT, inside } from './namespaces.ts';
 
@@ -46,8 +47,15 @@ export function imagesOf(anchor: ProcessIdentity, first?: number): Images {
 /** Imports docker-archive tarballs, except those whose name is there. */
 export async function loadImages(images: Images, archives: readonly ImageFile[]): Promise<void> {
   const present = new Set((await images('list', '--quiet')).split('\n'));
-  for (const { name, file } of archives) {
-    if (!present.has(name)) await images('import', file);
+  const missing = archives.filter(({ name }) => !present.has(name)).map(({ file }) => file);
+  if (missing.length === 0) return;
+  // containerd reads every layer of an archive, even one that it has, and most layers here are shared.
+  const merged = join(cacheDirectory(), 'images', `merged-${randomUUID()}.tar`);
+  try {
+    await mergeImageArchives(missing, merged);
+    await images('import', merged);
+  } finally {
+    await rm(merged, { force: true });
   }
 }
 
