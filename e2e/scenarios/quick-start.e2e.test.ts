@@ -48,7 +48,7 @@ function quickStart(provider: 'local' | 'kind'): void {
     expect((await findCluster(NAME))?.kind).toBe(provider);
     expect(printed).toContain('transfer of 12.5: mined');
     expect(printed).toContain("bravo reads alpha's balance: 1000.0");
-    expect(printed).toMatch(/\d+ controls pass, \d+ fail/);
+    expect(printed).toMatch(/\d+ controls pass, 0 fail/);
     expect(printed.match(/Ready: .*/g)).toEqual([expect.stringMatching(/ 11\/11$/)]);
   });
 

@@ -146,7 +146,7 @@ export function namespace(name: string, labels: Record<string, string> = {}): ob
 /** Server-side apply of manifests made here; JSON is YAML. */
 export async function applyManifests(cluster: Cluster, manifests: object[], as: readonly string[] = []): Promise<void> {
   const list = { apiVersion: 'v1', kind: 'List', items: manifests };
-  await cluster.kubectl(['apply', '--server-side', '--force-conflicts', '--field-manager=demo', ...as, '-f', '-'], {
-    input: JSON.stringify(list),
-  });
+  // Server-side apply refuses unknown fields itself. kubectl would download the whole OpenAPI document to check a List.
+  const flags = ['--server-side', '--validate=false', '--force-conflicts', '--field-manager=demo'];
+  await cluster.kubectl(['apply', ...flags, ...as, '-f', '-'], { input: JSON.stringify(list) });
 }

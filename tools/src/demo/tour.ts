@@ -1,6 +1,7 @@
 /** The part of the demo that uses the plugin as a user does. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { clusterFlags, filesOf, userFlags, type Workstation } from './commands.ts';
@@ -67,9 +68,17 @@ async function tesseraKey(cluster: Cluster, organization: string): Promise<strin
   return (await cluster.kubectl(['get', ...tessera, '-o', 'jsonpath={.status.publicKeys[0]}'])).stdout;
 }
 
-/** The first line of `kubectl quorum checklist`. */
+/** The operator checks every 20 s, and a check can take as long again. */
+const REPORT_DELAY_MS = 45_000;
+
+/** The first line of `kubectl quorum checklist`. After a failure it waits for a later check: the report may predate the first blocks. */
 export async function checklistSummary(workstation: Workstation): Promise<string> {
   const args = ['quorum', 'checklist', CONSORTIUM, ...clusterFlags(workstation)];
-  const { stdout } = await run(kubectlOf(workstation), args, { env: environmentOf(workstation) });
-  return stdout.split('\n')[0] ?? '';
+  const deadline = performance.now() + REPORT_DELAY_MS;
+  for (;;) {
+    const { stdout } = await run(kubectlOf(workstation), args, { env: environmentOf(workstation) });
+    const [summary = ''] = stdout.split('\n');
+    if (/\b0 fail\b/.test(summary) || performance.now() > deadline) return summary;
+    await sleep(2_000);
+  }
 }
