@@ -137,10 +137,11 @@ if (major < 20) fail(`Node ${process.versions.node} is too old to begin with; No
 const [program, ...args] = process.argv.slice(2);
 if (program === undefined) fail('usage: node scripts/run.mjs <program.ts> [arguments]');
 if (process.platform === 'win32') fail('Windows is not supported; run this in WSL 2.');
-const missing = [
-  ...(isInstalled() ? [] : missingForInstall()),
-  ...(program === 'tools/src/demo/main.ts' ? missingForDemo(args) : []),
-];
+const isDemo = program === 'tools/src/demo/main.ts';
+const missing = [...(isInstalled() ? [] : missingForInstall()), ...(isDemo ? missingForDemo(args) : [])];
 if (missing.length > 0) fail(['missing:', ...missing].join('\n  - '));
+if (isDemo && !args.includes('--down') && !args.includes('--help')) {
+  say('On 2 cores, the demo takes up to 7 minutes the first time, and about 2 minutes after that.');
+}
 if (!isInstalled()) await withLock(install);
 execute(join(root, program), args);

@@ -1,4 +1,4 @@
-/** What was recorded from each release; see the README.md in its directory. */
+/** The recordings of each release; see the README.md in its directory. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -112,7 +112,6 @@ async function up(): Promise<void> {
   if (!(Number(options.timeout) > 0))
     throw new Error(`--timeout ${options.timeout}: must be a positive number of seconds`);
   const directory = demoDirectory(options.name);
-  output.line('Expect up to 7 minutes on 2 cores, or 2 minutes once the programs and images are cached.');
   const { name, context, kubeconfig, registry } = options;
   const log = output.line;
   const open = (): Promise<Cluster> => openCluster({ name, context, kubeconfig, prefer: askedProvider(), log });

@@ -67,6 +67,7 @@ test.each([
     undefined,
     'npm was started',
   ],
+  ['the demo starts by printing its expected time', {}, [], undefined, '7 minutes'],
   ['--down needs no Docker', { docker: 'exit 1' }, ['--down'], undefined, 'npm was started'],
   ['GOQUORUM_BIN is for amd64', {}, [], elf('3e'), 'a Linux arm64 program at GOQUORUM_BIN'],
   ['Docker is too small', { docker: docker('aarch64 2 2147483648') }, [], undefined, 'has 2 CPUs and 2.0 GiB'],
