@@ -50,7 +50,9 @@ test('the examples are accepted as they are, and a new resource is not current y
   });
   for (const manifest of manifests) {
     if (manifest.apiVersion.startsWith('postgresql.cnpg.io/')) continue;
-    if (manifest.metadata.namespace !== undefined) manifest.metadata.namespace = namespace;
+    // Other files share this API server, and may have created a Namespace or Consortium with an example's name.
+    if (manifest.metadata.namespace === undefined) manifest.metadata.name += `-${unique}`;
+    else manifest.metadata.namespace = namespace;
     const reply = await api.create(manifest, { query: { dryRun: 'All' } });
     expect(reply.status, reply.text).toBe(201);
     if (!manifest.apiVersion.startsWith('quorum-operator.io/')) continue;
