@@ -54,10 +54,30 @@ describe('methods', () => {
     },
   );
 
-  test('a refusal says what to do', () => {
-    const kind = methodKind('admin_addPeer');
-    if (kind.kind !== 'refused') throw new Error('passed');
-    expect(kind.error.code).toBe(-32601);
-    expect(kind.error.data.action).toContain('QuorumNode');
+  test.each([
+    ['personal_unlockAccount', 'eth_accounts'],
+    ['personal_listAccounts', 'eth_accounts'],
+    ['personal_newAccount', 'HsmSigner'],
+    ['personal_ecRecover', 'verifyMessage'],
+    ['personal_signTransaction', 'eth_signTransaction'],
+    ['personal_signAndSendTransaction', 'eth_sendTransaction'],
+    ['eth_signTypedData', 'eth_signTypedData_v4'],
+    ['eth_pendingTransactions', 'txpool_content'],
+    ['quorumExtension_extendContract', 'privateFor'],
+    ['quorumExtension_activeExtensionContracts', 'privateFor'],
+    ['quorumPermission_addOrg', 'PermissionsInterface'],
+    ['istanbul_propose', 'docs/validators.md'],
+    ['raft_cluster', 'istanbul_getValidators'],
+    ['clique_getSigners', 'istanbul_getValidators'],
+    ['qbft_getValidatorsByBlockNumber', 'istanbul_getValidators'],
+    ['admin_peers', 'net_peerCount'],
+    ['admin_exportChain', 'kubectl quorum export'],
+    ['admin_addPeer', 'QuorumNode'],
+    ['miner_setGasPrice', 'spec.geth'],
+    ['eth_nothing', 'docs/reference/methods.md'],
+  ])('the refusal of %s points to %s', (method, remedy) => {
+    expect(methodKind(method)).toMatchObject({
+      error: { code: -32601, data: { reason: 'method_not_exposed', method, action: expect.stringContaining(remedy) } },
+    });
   });
 });

@@ -3,6 +3,7 @@
  * token says; scopes then choose from the list.
  */
 import { methodNotExposed, type RpcError } from './errors.ts';
+import { REFUSALS } from './method-refusals.ts';
 
 const reads: Record<string, readonly string[]> = {
   eth: [
@@ -140,22 +141,6 @@ export function refuseOverHttp(method: string): RpcError {
 
 /** All that is passed to a node. */
 export const PASSED_METHODS: readonly string[] = [...passed];
-const namespaces = new Set([...Object.keys(reads), 'personal', 'admin', 'miner', 'clique', 'raft', 'quorumExtension']);
-
-/**
- * Ways around the door's own signing: they would use accounts in geth, of which there are none, and give it private
- * payloads in plain text.
- */
-const bypasses = new Set([
-  'eth_distributePrivateTransaction',
-  'eth_fillTransaction',
-  'eth_resend',
-  'eth_sendTransactionAsync',
-  'eth_signTypedData',
-  'eth_submitTransaction',
-  'personal_sendTransaction',
-  'personal_signTransaction',
-]);
 
 export type MethodKind =
   | { kind: 'local'; method: LocalMethod }
@@ -179,17 +164,9 @@ export function methodKind(method: string): MethodKind {
 }
 
 function refusal(method: string): RpcError {
-  if (bypasses.has(method)) {
-    return methodNotExposed(method, 'accounts are managed by the gateway, not by the node', 'Use eth_sendTransaction.');
-  }
+  const known = REFUSALS.find(({ methods }) => methods.test(method));
+  if (known !== undefined) return methodNotExposed(method, known.why, known.action);
   const module = method.slice(0, Math.max(method.indexOf('_'), 0));
-  if (['priv', 'privx', 'eea'].includes(module)) {
-    return methodNotExposed(
-      method,
-      'privacy groups are a Besu feature that GoQuorum does not have',
-      'Use eth_sendTransaction with privateFor.',
-    );
-  }
   if (module === 'debug' || module === 'trace') {
     return methodNotExposed(
       method,
@@ -197,15 +174,8 @@ function refusal(method: string): RpcError {
       `Trace one transaction at a time, on a member with spec.rpc.tracing.enabled. See ${METHODS_PAGE}.`,
     );
   }
-  if (!namespaces.has(module)) {
+  if (!Object.hasOwn(reads, module)) {
     return methodNotExposed(method, 'unknown namespace', `Use one of ${Object.keys(reads).join(', ')}.`);
-  }
-  if (reads[module] === undefined) {
-    return methodNotExposed(
-      method,
-      `${module}_* methods change the node`,
-      'Change the QuorumNode or Consortium resource instead.',
-    );
   }
   return methodNotExposed(
     method,
