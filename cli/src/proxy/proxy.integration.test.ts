@@ -105,6 +105,12 @@ test('the command prints one URL that signs, and ends its session on SIGTERM', a
   for (const hidden of [secret, token, PASSWORD]) expect(proxy.stderr).not.toContain(hidden);
 }, 120_000);
 
+test('a client that offers h2c is answered in HTTP/1.1', async () => {
+  const { url } = await started();
+  const headers = { connection: 'Upgrade, HTTP2-Settings', upgrade: 'h2c', 'http2-settings': '' };
+  expect((await ask(url, rpc('eth_chainId'), { headers })).json.result).toBe('0x1450a');
+});
+
 test('after its session has ended, concurrent HTTP, WebSocket and REST requests share one new session and run once', async () => {
   const proxy = await started();
   const client = await TestSocket.open(proxy.wsUrl);

@@ -8,6 +8,7 @@ import {
   STATUS_CODES,
 } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { WebSocketOnlyRequest } from '@quorum-operator/common/base/http-upgrade.ts';
 import { WebSocketServer } from 'ws';
 import { MAX_REQUEST_BYTES, readBody } from './body.ts';
 import { forwardCalls, forwardRest, type Upstream } from './forward.ts';
@@ -32,7 +33,7 @@ export interface Listener {
 
 /** @throws Error with the code EADDRINUSE if the port is taken */
 export async function listen(upstream: Upstream, wanted: Access, log: Log): Promise<Listener> {
-  const server = createServer({ keepAliveTimeout: 120_000 });
+  const server = createServer({ IncomingMessage: WebSocketOnlyRequest, keepAliveTimeout: 120_000 });
   await once(server.listen(wanted.port, '127.0.0.1'), 'listening');
   const access = { ...wanted, port: (server.address() as AddressInfo).port };
   const sockets = new WebSocketServer({ noServer: true, maxPayload: MAX_REQUEST_BYTES });

@@ -1,5 +1,6 @@
 /** Who asks for something to be signed, and what opens the organization's credential for it. */
 import type { IncomingMessage } from 'node:http';
+import { isWebSocketHandshake } from '@quorum-operator/common/base/http-upgrade.ts';
 import { invalidRequest } from './errors.ts';
 import type { Identity } from './identity.ts';
 import type { Turn } from './turns.ts';
@@ -60,7 +61,7 @@ function decoded(value: string): string {
 }
 
 function sessionOfProtocol(request: IncomingMessage): string | undefined {
-  if (request.headers.upgrade === undefined) return undefined;
+  if (!isWebSocketHandshake(request)) return undefined;
   const offered = request.headers['sec-websocket-protocol']?.split(',').map((name) => name.trim()) ?? [];
   return offered.find((name) => name.startsWith('session.'))?.slice('session.'.length);
 }

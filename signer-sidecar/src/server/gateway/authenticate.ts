@@ -1,6 +1,7 @@
 /** Who is asking: a token, else a ticket, else a client certificate, else nobody. Failures are counted per address. */
 import type { IncomingMessage } from 'node:http';
 import type { TLSSocket } from 'node:tls';
+import { isWebSocketHandshake } from '@quorum-operator/common/base/http-upgrade.ts';
 import type { DoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
 import { type CertificateRole, identifyCertificate, type TrustedAuthorities } from '../../base/certificates.ts';
 import { clientAddress } from '../../base/client-address.ts';
@@ -160,12 +161,12 @@ function showsCertificate(request: IncomingMessage): boolean {
 
 /** Browsers cannot set headers on a WebSocket: they offer the sub-protocol `bearer.<JWT>` beside `quorum-rpc`. */
 function bearerOfProtocol(request: IncomingMessage): string | undefined {
-  if (request.headers.upgrade === undefined) return undefined;
+  if (!isWebSocketHandshake(request)) return undefined;
   const offered = request.headers['sec-websocket-protocol']?.split(',').map((name) => name.trim()) ?? [];
   return offered.find((name) => name.startsWith('bearer.'))?.slice('bearer.'.length);
 }
 
 /** Of a WebSocket alone: its client may be able to say nothing but the address. */
 function ticketOf(request: IncomingMessage): string | undefined {
-  return request.headers.upgrade === undefined ? undefined : (query(request).get('ticket') ?? undefined);
+  return isWebSocketHandshake(request) ? (query(request).get('ticket') ?? undefined) : undefined;
 }
