@@ -9,7 +9,9 @@ import type { Metrics } from '../../base/metrics.ts';
 import type { RestRoute } from '../../base/rest-route.ts';
 import type { AuditLog } from '../audit/log.ts';
 import { Access } from './access.ts';
+import { DisabledUsers } from './disabled-users.ts';
 import { Organization } from './organization.ts';
+import { guardRoute } from './route-guard.ts';
 import { credentialRoutes } from './routes.ts';
 import { Sessions } from './sessions.ts';
 import { pinMemoryKey } from './shared-pin-memory.ts';
@@ -18,7 +20,10 @@ import { Users } from './users.ts';
 
 export interface Credentials {
   readonly access: Access;
+  readonly disabled: DisabledUsers;
   readonly routes: RestRoute[];
+  /** Applies `guardRoute` to a route of the gateway. */
+  guard(route: RestRoute): RestRoute;
   stop(): void;
 }
 
@@ -55,16 +60,23 @@ export function openCredentials({ node, signer, store, hsm, audit, metrics, log 
   });
   const access = new Access(organization);
   const sessions = new Sessions(organization, access, signer.sessions);
-  const users = new Users(organization, access);
+  const disabled = new DisabledUsers(store, node.organization);
+  const users = new Users(organization, access, () => disabled.refresh());
   metrics.gauge(
     'quorum_signer_open_grants',
     'Sessions and passwords that are currently unlocked on this gateway.',
     () => access.size,
   );
   access.start();
+  disabled.start();
   return {
     access,
+    disabled,
+    guard: (route) => guardRoute(route, organization, disabled),
     routes: credentialRoutes({ organization, users, sessions }),
-    stop: () => access.stop(),
+    stop() {
+      access.stop();
+      disabled.stop();
+    },
   };
 }

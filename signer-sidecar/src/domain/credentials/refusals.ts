@@ -71,6 +71,18 @@ export const administratorRequired = () =>
     { httpStatus: 403 },
   );
 
+export const notAdministrator = () =>
+  new RpcError(
+    codes.access,
+    "this request requires an active administrator, and the token's user is not one",
+    {
+      reason: 'administrator_required',
+      action:
+        'Use the token of an enrolled administrator, or ask one to invite you with --role administrator. If the signer has no administrator, run kubectl quorum signer init.',
+    },
+    { httpStatus: 403 },
+  );
+
 export const userDisabled = () =>
   new RpcError(
     codes.access,

@@ -124,7 +124,7 @@ function sessionRoutes({ sessions }: CredentialServices): RestRoute[] {
       method: 'GET',
       path: '/v1/sessions',
       scope: USER_SCOPE,
-      summary: "Lists the caller's open sessions. With ?all=true and scope signer:admin, lists those of all users.",
+      summary: "Lists the caller's open sessions. With ?all=true, an administrator gets those of all users.",
       async handle(request) {
         const all = flag(request, 'all') && isAdministrator(request);
         const open = await sessions.list(asker('GET /v1/sessions', request), all);
@@ -147,7 +147,7 @@ function sessionRoutes({ sessions }: CredentialServices): RestRoute[] {
       method: 'DELETE',
       path: '/v1/sessions/{id}',
       scope: USER_SCOPE,
-      summary: "Revokes one of the caller's sessions. With scope signer:admin, revokes any user's session.",
+      summary: "Revokes one of the caller's sessions. An administrator can revoke any user's session.",
       async handle(request) {
         const id = uuid(request.params.id);
         await sessions.revoke(asker('DELETE /v1/sessions/{id}', request), id, isAdministrator(request));
@@ -230,7 +230,9 @@ function userRoutes({ organization, users }: CredentialServices): RestRoute[] {
       scope: ADMIN_SCOPE,
       summary: "Lists the organization's users.",
       async handle() {
-        return { status: 200, body: { users: (await users.list()).map(userJson) } };
+        const [active] = await organization.guarded(() => organization.credentials());
+        const credentialVersion = active?.version ?? 0;
+        return { status: 200, body: { users: (await users.list()).map(userJson), credentialVersion } };
       },
     }),
     stateRoute('disable'),

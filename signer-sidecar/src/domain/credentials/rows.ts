@@ -72,6 +72,12 @@ export async function listUsers(queries: Queries, organization: string): Promise
   return rows.map(userRecord);
 }
 
+export function disabledUsers(queries: Queries, organization: string): Promise<{ issuer: string; subject: string }[]> {
+  return queries.query("SELECT issuer, subject FROM users WHERE organization = $1 AND state = 'disabled'", [
+    organization,
+  ]);
+}
+
 export async function insertUser(queries: Queries, user: UserRef, state: UserState): Promise<void> {
   await queries.query(
     'INSERT INTO users (id, organization, issuer, subject, role, state) VALUES ($1, $2, $3, $4, $5, $6)',

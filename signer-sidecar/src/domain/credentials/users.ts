@@ -6,7 +6,7 @@ import type { Queries } from '../../adapters/store/store.ts';
 import type { Caller } from '../../base/caller.ts';
 import type { Access } from './access.ts';
 import type { Asker, Organization } from './organization.ts';
-import { conflict, invitationInvalid, noSuchUser, sessionInvalid, userDisabled } from './refusals.ts';
+import { conflict, invitationInvalid, noSuchUser, notAdministrator, sessionInvalid, userDisabled } from './refusals.ts';
 import {
   activeAdministrators,
   deleteUser,
@@ -31,8 +31,11 @@ import { deleteSessions } from './session-rows.ts';
 export class Users {
   readonly #organization: Organization;
   readonly #access: Access;
+  readonly #onStateChange: (() => Promise<void>) | undefined;
 
-  constructor(organization: Organization, access: Access) {
+  /** @param onStateChange awaited after a user may have become disabled or ceased to be */
+  constructor(organization: Organization, access: Access, onStateChange?: () => Promise<void>) {
+    this.#onStateChange = onStateChange;
     this.#organization = organization;
     this.#access = access;
   }
@@ -87,6 +90,7 @@ export class Users {
         const { identity: who, method, rules } = asker;
         await record(organization.entry({ who, method, rules }, 'bootstrap', { version }));
       });
+      await this.#onStateChange?.();
       return this.#user(id);
     });
   }
@@ -235,7 +239,11 @@ export class Users {
       const changed = await organization.transaction(async (queries, record) => {
         await lockOrganization(queries, organization.name);
         // who was shut out has a token with the scope until it ends: he must not let himself in again, nor shut out the others
-        if ((await findUser(queries, organization.name, who))?.state === 'disabled') throw userDisabled();
+        const actor = await findUser(queries, organization.name, who);
+        if (actor?.state === 'disabled') throw userDisabled();
+        // Checked under the lock, so that two administrators cannot remove each other at the same time.
+        const administrators = await activeAdministrators(queries, organization.name);
+        if (actor === undefined || !administrators.includes(actor.user.id)) throw notAdministrator();
         const found = await userById(queries, organization.name, id);
         if (found === undefined) throw noSuchUser();
         const { issuer, subject } = found.user;
@@ -243,6 +251,7 @@ export class Users {
         return work(queries, () => record(entry), found);
       });
       if (action !== 'enable') this.#access.revoke({ user: id });
+      await this.#onStateChange?.();
       return changed;
     });
   }

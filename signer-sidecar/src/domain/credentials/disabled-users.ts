@@ -1,0 +1,94 @@
+/** Denies disabled users what their JWT alone would allow: sending signed transactions, and reading private state. */
+import type { Store } from '../../adapters/store/store.ts';
+import { databaseUnavailable } from '../../base/errors.ts';
+import { type Identity, identityKey } from '../../base/identity.ts';
+import { isFilterMethod } from '../../base/methods.ts';
+import { type Call, dependenceOf } from '../forward/private-reads.ts';
+import { userDisabled } from './refusals.ts';
+import { disabledUsers } from './rows.ts';
+
+/** How soon a change at another gateway is noticed. */
+const REFRESH_MS = 2_000;
+
+const PAYLOAD_METHODS: ReadonlySet<string> = new Set([
+  'eth_getPrivateTransactionByHash',
+  'eth_getPrivateTransactionReceipt',
+  'eth_getQuorumPayload',
+  'eth_sendRawPrivateTransaction',
+]);
+
+/** Signing methods are not listed: they need a password or session, and a disabled user has neither. */
+function isDenied(call: Call): boolean {
+  const { method } = call;
+  if (method === 'eth_sendRawTransaction' || PAYLOAD_METHODS.has(method) || isFilterMethod(method)) return true;
+  return dependenceOf(call).kind !== 'none';
+}
+
+/** The organization's disabled users, kept in memory so that reads cost no query and survive a database outage. */
+export class DisabledUsers {
+  readonly #store: Pick<Store, 'query' | 'whenReady'>;
+  readonly #organization: string;
+  readonly #followers = new Set<{ user: string; end(): void }>();
+  /** By `identityKey`. Undefined until the database has answered once. */
+  #disabled: ReadonlySet<string> | undefined;
+  #started = 0;
+  #applied = 0;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(store: Pick<Store, 'query' | 'whenReady'>, organization: string) {
+    this.#store = store;
+    this.#organization = organization;
+  }
+
+  start(): void {
+    this.#store.whenReady().then(
+      () => this.refresh(),
+      () => undefined,
+    );
+    this.#timer = setInterval(() => void this.refresh(), REFRESH_MS).unref();
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+
+  /** Reads the list again, and keeps the last one if the database does not answer. Never rejects. */
+  async refresh(): Promise<void> {
+    this.#started += 1;
+    const turn = this.#started;
+    const users = await disabledUsers(this.#store, this.#organization).catch(() => undefined);
+    // A slow query must not overwrite the result of a later one.
+    if (users === undefined || turn < this.#applied) return;
+    const [before, now] = [this.#disabled, new Set(users.map(identityKey))];
+    this.#applied = turn;
+    this.#disabled = now;
+    for (const { user, end } of this.#followers) if (now.has(user) && !before?.has(user)) end();
+  }
+
+  /** @throws RpcError user_disabled */
+  refuse(identity: Identity): void {
+    if (this.#includes(identity)) throw userDisabled();
+  }
+
+  /** @throws RpcError user_disabled; database_unavailable for private payloads while the list has never been read */
+  admit(identity: Identity, call: Call): void {
+    if (this.#includes(identity) && isDenied(call)) throw userDisabled();
+    if (this.#disabled === undefined && identity.kind !== 'certificate' && PAYLOAD_METHODS.has(call.method)) {
+      throw databaseUnavailable(new Error('the list of disabled users has not been read yet'));
+    }
+  }
+
+  /**
+   * Calls `end` when the user becomes disabled, so that their subscriptions stop.
+   * @returns a function to call when the WebSocket closes
+   */
+  follow(identity: Identity, end: () => void): () => void {
+    const follower = { user: identityKey(identity), end };
+    this.#followers.add(follower);
+    return () => this.#followers.delete(follower);
+  }
+
+  #includes(identity: Identity): boolean {
+    return this.#disabled !== undefined && this.#disabled.size > 0 && this.#disabled.has(identityKey(identity));
+  }
+}

@@ -1,0 +1,68 @@
+/** Checks the caller of a REST route against the organization's users, because a JWT outlives its user's removal. */
+import type { Identity } from '../../base/identity.ts';
+import type { RestRequest, RestRoute } from '../../base/rest-route.ts';
+import { Scopes } from '../../base/scopes.ts';
+import type { DisabledUsers } from './disabled-users.ts';
+import type { Organization } from './organization.ts';
+import { notAdministrator, userDisabled } from './refusals.ts';
+import { ADMIN_SCOPE } from './routes.ts';
+import { activeAdministrators, findUser } from './rows.ts';
+
+/** Routes that verify a password, session, invitation code or PIN, and have their own answer for a disabled user. */
+const SELF_CHECKING: ReadonlySet<string> = new Set([
+  'DELETE /v1/sessions/current',
+  'POST /v1/bootstrap',
+  'POST /v1/enrolments',
+  'POST /v1/password',
+  'POST /v1/pin',
+  'POST /v1/sessions',
+  'POST /v1/transfers',
+  'POST /v1/users',
+]);
+
+type Directory = Pick<Organization, 'store' | 'name' | 'guarded'>;
+
+/** The route, refusing disabled users and honouring the scope `signer:admin` only for an active administrator. */
+export function guardRoute(route: RestRoute, organization: Directory, disabled: DisabledUsers): RestRoute {
+  const name = `${route.method} ${route.path}`;
+  if (SELF_CHECKING.has(name)) return route;
+  const handle = async (request: RestRequest) => {
+    const { caller, query } = request;
+    disabled.refuse(caller.identity);
+    if (!caller.identity.scopes.has(ADMIN_SCOPE)) return route.handle(request);
+    // Ignoring all=true would pass the caller's own records off as those of all users.
+    const isAdministrative = route.scope === ADMIN_SCOPE || query.get('all') === 'true';
+    const standing = await standingOf(organization, caller.identity).catch((error: unknown) => {
+      if (isAdministrative) throw error;
+      return 'unknown';
+    });
+    if (standing === 'disabled') throw userDisabled();
+    // Whoever is about to run init may see that there is no administrator.
+    if (standing === 'administrator' || (standing === 'no administrator' && name === 'GET /v1/users')) {
+      return route.handle(request);
+    }
+    if (isAdministrative) throw notAdministrator();
+    return route.handle({ ...request, caller: { ...caller, identity: withoutAdminScope(caller.identity) } });
+  };
+  return { ...route, handle };
+}
+
+function standingOf(
+  organization: Directory,
+  identity: Identity,
+): Promise<'administrator' | 'disabled' | 'other' | 'no administrator'> {
+  const { store, name } = organization;
+  return organization.guarded(async () => {
+    const [found, administrators] = await Promise.all([
+      findUser(store, name, identity),
+      activeAdministrators(store, name),
+    ]);
+    if (found?.state === 'disabled') return 'disabled';
+    if (found !== undefined && administrators.includes(found.user.id)) return 'administrator';
+    return administrators.length === 0 ? 'no administrator' : 'other';
+  });
+}
+
+function withoutAdminScope(identity: Identity): Identity {
+  return { ...identity, scopes: new Scopes(identity.scopes.granted.filter((scope) => scope !== ADMIN_SCOPE)) };
+}
