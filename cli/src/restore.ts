@@ -12,6 +12,7 @@ import { type Destination, readManifest, survey } from '@quorum-operator/common/
 import { BackupError } from '@quorum-operator/common/formats/backup/failure.ts';
 import type { Manifest, Stored } from '@quorum-operator/common/formats/backup/manifest.ts';
 import type { TarFile } from '@quorum-operator/common/formats/backup/tar.ts';
+import { decodeSecret } from '@quorum-operator/common/formats/secret-file.ts';
 import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { command, INCOMPLETE, type Runnable } from './command-line.ts';
@@ -20,7 +21,7 @@ import { bucketOptions, openPlace } from './restore-place.ts';
 
 /** Identities of a file: other lines are comments. @throws Error that does not show what is in the file */
 export function readIdentities(file: string): string[] {
-  const lines = readFileSync(file, 'utf8')
+  const lines = decodeSecret(readFileSync(file))
     .split('\n')
     .map((line) => line.trim());
   const found = lines.filter((line) => /^AGE-SECRET-KEY-/.test(line));

@@ -1,5 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import type { Readable, Writable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { decodeSecret, isText, rawSecret } from '@quorum-operator/common/formats/secret-file.ts';
 
 /** A terminal, as much of it as is needed to read without echo. */
 export type Terminal = Readable & { isTTY?: boolean; setRawMode?(raw: boolean): unknown };
@@ -13,34 +15,50 @@ export interface SecretSource {
   option: string;
 }
 
+/** @param file `-` is standard input @throws Error that names the option */
+export function readSecretFile(option: string, file: string, input?: Readable): Promise<Buffer> {
+  return (file === '-' ? buffer(input ?? process.stdin) : readFile(file)).catch(({ code }: NodeJS.ErrnoException) => {
+    throw new Error(`${option} ${file}: ${code}. Check the path and its permissions.`);
+  });
+}
+
+/** The password in a file, and then as earlier versions read the file, if that differs: a user may have enrolled with either. */
+export function passwordSpellings(bytes: Buffer): string[] {
+  return [...new Set([decodeSecret(bytes), rawSecret(bytes)])];
+}
+
 /**
- * Reads a password, PIN or code from a file or, without echo, from the terminal; never from arguments, which others see.
- * One line feed at a file's end does not count.
+ * Reads a password or code from a file or, without echo, from the terminal; never from arguments, which others see.
+ * @returns the secret, followed by its other spelling if the file has one
  * @throws Error when there is neither, or it is empty
  */
-export async function readSecret(
+export async function readSpellings(
   { file, prompt, option }: SecretSource,
   input: Terminal = process.stdin,
   output: Writable = process.stderr,
-): Promise<string> {
-  const secret = file === undefined ? await askHidden(prompt, option, input, output) : await fromFile(file, input);
-  if (secret === '') throw new Error(`${prompt}: ${file ?? 'the input'} is empty`);
-  return secret;
+): Promise<string[]> {
+  const spellings =
+    file === undefined
+      ? [await askHidden(prompt, option, input, output)]
+      : passwordSpellings(await readSecretFile(option, file, input));
+  if (spellings[0] === '') throw new Error(`${prompt}: ${file ?? 'the input'} is empty`);
+  return spellings;
 }
 
-async function fromFile(file: string, input: Readable): Promise<string> {
-  if (file !== '-') return (await readFile(file, 'utf8')).replace(/\r?\n$/, '');
-  const chunks: Buffer[] = [];
-  for await (const chunk of input) chunks.push(Buffer.from(chunk as Buffer));
-  return Buffer.concat(chunks)
-    .toString('utf8')
-    .replace(/\r?\n$/, '');
+/** The first of `readSpellings`. */
+export async function readSecret(source: SecretSource, input?: Terminal, output?: Writable): Promise<string> {
+  return (await readSpellings(source, input, output))[0]!;
 }
 
 /** Twice, so that a slip of the finger shows. */
 export async function readNewSecret(source: SecretSource, input?: Terminal, output?: Writable): Promise<string> {
   const first = await readSecret(source, input, output);
-  if (source.file !== undefined) return first;
+  if (source.file !== undefined) {
+    if (isText(first)) return first;
+    throw new Error(
+      `${source.option} ${source.file} is not UTF-8 or UTF-16 text. Save it as UTF-8. Nothing was changed`,
+    );
+  }
   const second = await readSecret({ ...source, prompt: `${source.prompt}, again` }, input, output);
   if (first !== second) throw new Error('the two entries do not match. Nothing was changed');
   return first;

@@ -1,13 +1,8 @@
-import { readFile } from 'node:fs/promises';
-import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
-import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
-import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { ValuesOf } from './command-line.ts';
-import { cluster, outputOption } from './options.ts';
+import { outputOption } from './options.ts';
+import { readTokenFile } from './proxy/token-file.ts';
 import { routeOptions } from './route/options.ts';
 import { withRoute } from './route/route.ts';
-import { readSecret } from './secrets.ts';
 import { SignerDoor } from './signer-door.ts';
 
 /** How to reach a gateway, and the caller's identity. */
@@ -21,6 +16,8 @@ export const signerOptions = {
   '--new-password-file <FILE>': 'For enrol, init and password: file that contains the new password',
   '--pin-file <FILE>':
     'For init: file with the current PIN, instead of the PIN in the Secret. For pin rotate: file with the new PIN, instead of a random one',
+  '--pin-encoding <ENCODING>':
+    'For init and --changed-at-token: text, or raw if an earlier version set the PIN from a file with a byte order mark',
   '--changed-at-token': 'For pin rotate: the HSM token already has the PIN in --pin-file',
   '--code-file <FILE>': 'For enrol: file that contains the invitation code. For invite: file to write the code to',
   '--secret-file <FILE>': 'For session: file to write the session secret to, with mode 0600',
@@ -43,10 +40,7 @@ export async function tokenOf(values: DoorValues): Promise<string> {
   const file = values['token-file'];
   if (file === undefined)
     throw new Error('--token-file is required. Pass a file that contains your JWT for this organization');
-  const token = (await readFile(file, 'utf8')).trim();
-  if (!/^[\x21-\x7e]+$/.test(token))
-    throw new Error(`--token-file ${file}: the file does not contain a JWT. Expected one line without spaces`);
-  return token;
+  return readTokenFile(file);
 }
 
 /** Calls `use` with the signer's gateway and the caller's JWT, and then removes the route. */
@@ -56,25 +50,6 @@ export async function withGateway<T>(
 ): Promise<T> {
   const token = await tokenOf(values);
   return withRoute(values, ({ url, agent, signer }) => use(new SignerDoor({ url, agent, token }), token, signer));
-}
-
-type Data = KubeObject & { data?: Record<string, string> };
-
-/** The PIN of init: of a file, or out of the signer's Secret with the caller's own rights. */
-export async function initialPin(values: Values): Promise<string> {
-  const { namespace, signer: name } = values;
-  if (values['pin-file'] !== undefined) return readSecret(sourceOf(values, 'pin-file', 'Account token PIN'));
-  if (!name || !namespace)
-    throw new Error('init needs --pin-file FILE, or --signer NAME and -n NAMESPACE to read the PIN from its Secret');
-  const client = cluster(values);
-  const found = await client.get<HsmSigner & KubeObject>(HSMSIGNERS, { namespace, name });
-  if (found === undefined) throw new Error(`HsmSigner ${namespace}/${name} does not exist`);
-  const secretName = found.spec.token.pinSecretRef?.name ?? `${name}-pin`;
-  const secret = await client.get<Data>(SECRETS, { namespace, name: secretName });
-  const encoded = secret?.data?.['account-pin'];
-  if (encoded === undefined)
-    throw new Error(`Secret ${namespace}/${secretName} has no key account-pin. Pass the PIN with --pin-file FILE`);
-  return Buffer.from(encoded, 'base64').toString('utf8').trim();
 }
 
 type SecretOption = 'password-file' | 'new-password-file' | 'pin-file' | 'code-file';

@@ -15,8 +15,10 @@ import {
   testConfig,
   tokenSigner,
 } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import { NetworkHsm } from '@quorum-operator/signer-sidecar/test/network-hsm/network-hsm.ts';
+import { makeNetworkKeys } from '@quorum-operator/signer-sidecar/test/token/network-fixture.ts';
 import { makeTestToken, type TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { readNewSecret, readSecret } from './secrets.ts';
 import { signer } from './signer.ts';
 
@@ -28,7 +30,7 @@ let door: RunningDoor;
 let issuer: Awaited<ReturnType<typeof makeIssuer>>;
 let bearer: string;
 
-function file(name: string, text: string): string {
+function file(name: string, text: string | Buffer): string {
   writeFileSync(join(folder, name), text);
   return join(folder, name);
 }
@@ -76,9 +78,10 @@ beforeAll(async () => {
     signer: tokenSigner(token),
   });
   door = await startDoor(config, createLogger('silent', 'door'));
-  file('admin.jwt', await issuer.token('admin', 'rpc://eth_* signer:admin'));
+  const response = JSON.stringify({ access_token: await issuer.token('admin', 'rpc://eth_* signer:admin') });
+  file('admin.jwt', Buffer.from(`\uFEFF${response}\r\n`, 'utf16le'));
   bearer = await issuer.token('alice', 'rpc://eth_*');
-  file('alice.jwt', bearer);
+  file('alice.jwt', `Bearer ${bearer}\n`);
   file('admin.password', 'the administrator’s words\n');
   file('alice.password', 'the words of alice\n');
 });
@@ -104,7 +107,7 @@ describe('the life of a user', () => {
   test('init, invite, enrol, session: and the session signs', async () => {
     await vi.waitFor(
       async () => {
-        const begun = await as('admin', 'init', ...fresh('admin'), '--pin-file', token.pinFile);
+        const begun = await as('admin', 'init', ...fresh('admin'), '--pin-file', file('pin', '\uFEFF48151623\r\n'));
         expect(begun).toMatchObject({ code: 0, stderr: '' });
       },
       { timeout: 120_000, interval: 500 },
@@ -154,6 +157,59 @@ describe('the life of a user', () => {
 
   test('without the scope, administration is refused with the scope to ask for', async () => {
     expect((await as('alice', 'users')).stderr).toContain('signer:admin');
+  });
+});
+
+describe('files with a byte order mark', () => {
+  const rest = async (user: string, path: string, body: object, headers = {}) => {
+    const token = await issuer.token(user, 'rpc://eth_* signer:admin');
+    return (await post(door.ports.door, pki, body, { path, token, headers })).status;
+  };
+  const admin = ['--password-file', join(folder, 'admin.password')];
+
+  test('a password that was set with the mark still works, and a new one is set without it', async () => {
+    const marked = '\uFEFFthe marked words';
+    expect(await rest('alice', '/v1/password', { password: 'other words of alice', newPassword: marked })).toBe(204);
+    const path = file('marked', `${marked}\r\n`);
+    expect((await as('alice', 'session', '--password-file', path)).code).toBe(0);
+    expect((await as('alice', 'password', '--password-file', path, '--new-password-file', path)).code).toBe(0);
+    expect(await rest('alice', '/v1/sessions', { password: 'the marked words' })).toBe(201);
+  });
+
+  test('a new password in Windows-1252 is refused', async () => {
+    const path = file('latin', Buffer.from('the wörds of alice', 'latin1'));
+    expect((await as('admin', 'password', ...admin, '--new-password-file', path)).stderr).toContain('UTF-8');
+  });
+
+  test('a PIN that was set with the mark recovers the signer without a failed login, and is replaced without the mark', async () => {
+    const partition = { label: 'partition', serial: '0042', pin: '31415926' };
+    const device = await NetworkHsm.create([partition]);
+    const keys = await makeNetworkKeys(device, partition, ['default']);
+    const options = { ...device.options(partition), pinFile: device.pinFile(partition.serial) };
+    const config = testConfig(pki, { issuers: issuer.config, signer: tokenSigner({ options, record: { keys } }) });
+    const withSoftHsm = door;
+    door = await startDoor(config, createLogger('silent', 'door'), { hsmTuning: { passwordIterations: 1_000 } });
+    onTestFinished(async () => {
+      await door.stop();
+      door = withSoftHsm;
+      device.remove();
+    });
+    const init = ['init', '--new-password-file', join(folder, 'admin.password')];
+    const first = ['--pin-file', file('first.pin', Buffer.from('\uFEFF31415926\r\n', 'utf16le'))];
+    await expect.poll(async () => (await as('admin', ...init, ...first)).stderr, { timeout: 120_000 }).toBe('');
+
+    const proof = { 'quorum-password': encodeURIComponent('the administrator’s words') };
+    expect(await rest('admin', '/v1/pin', { pin: '\uFEFF27182818' }, proof)).toBe(200);
+    const pin = ['--pin-file', file('marked.pin', '\uFEFF27182818\r\n')];
+    const question = /^--pin-file .*--pin-encoding raw.*--pin-encoding text/;
+    expect((await as('admin', 'pin', 'rotate', '--changed-at-token', ...admin, ...pin)).stderr).toMatch(question);
+    expect((await as('admin', 'delete', 'admin', '--force')).stderr).toBe('');
+    expect((await as('admin', ...init, ...pin)).stderr).toMatch(question);
+    expect((await as('admin', ...init, ...pin, '--pin-encoding', 'raw')).stderr).toBe('');
+
+    expect((await as('admin', 'pin', 'rotate', ...admin, ...pin)).stderr).toBe('');
+    expect(readFileSync(join(device.directory, 'tokens', '0042', 'token'), 'utf8').split('\n')[1]).toBe('27182818');
+    expect(device.log()).not.toContain('refused 0042');
   });
 });
 

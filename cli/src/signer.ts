@@ -1,9 +1,11 @@
-import { chmod, readFile, writeFile } from 'node:fs/promises';
+import { chmod, writeFile } from 'node:fs/promises';
 import { command, type Runnable } from './command-line.ts';
-import { readNewSecret, readSecret } from './secrets.ts';
+import { readSession } from './proxy/files.ts';
+import { readNewSecret, readSecret, readSpellings } from './secrets.ts';
 import { check } from './signer-check.ts';
-import type { SignerDoor } from './signer-door.ts';
-import { initialPin, signerOptions, sourceOf, type Values, withGateway } from './signer-options.ts';
+import { DoorError, type SignerDoor } from './signer-door.ts';
+import { signerOptions, sourceOf, type Values, withGateway } from './signer-options.ts';
+import { currentPin } from './signer-pin.ts';
 
 interface User {
   id: string;
@@ -49,7 +51,7 @@ export const signer: Runnable = command({
   name: 'signer',
   description: `Check a signer's PKCS#11 module, and manage its users, their sessions and the account token's PIN.
 
-Administrative actions need the scope signer:admin in the JWT. Passwords, PINs and codes are read from files or the terminal, because other processes can read command-line arguments.
+Administrative actions need the JWT of an active administrator, with the scope signer:admin. Passwords, PINs and codes are read from files or the terminal, because other processes can read command-line arguments.
 
 Permissions: access to the gateway (docs/route.md). init also needs get on hsmsigners and secrets, unless you pass --pin-file. check needs no JWT, but needs get on hsmsigners, get on ConfigMap NAME.check, and get, create and patch on ConfigMap NAME.check-request.`,
   examples: {
@@ -69,9 +71,9 @@ Permissions: access to the gateway (docs/route.md). init also needs get on hsmsi
     password: 'Change your password.',
     'pin rotate': "Change the account token's PIN. Passwords and sessions remain valid.",
     users: "List the organization's users.",
-    'disable SUBJECT|ID': 'Disable a user and close their sessions.',
+    'disable SUBJECT|ID': 'Disable a user. They can no longer sign, send or read private data.',
     'enable SUBJECT|ID': 'Enable a user.',
-    'delete SUBJECT|ID': 'Delete a user.',
+    'delete SUBJECT|ID': 'Delete a user. Their JWT can still read, as can that of anyone who never enrolled.',
   },
   options: signerOptions,
   async run(values, [name = '', ...rest]) {
@@ -88,12 +90,25 @@ Permissions: access to the gateway (docs/route.md). init also needs get on hsmsi
   },
 });
 
-/** The header that opens the organization key: a session's secret, else the password. */
-async function proof({ values }: Run): Promise<Record<string, string>> {
+const passwordOf = (values: Values): Promise<string[]> => readSpellings(sourceOf(values, 'password-file', 'Password'));
+
+/** Tries the spellings of a password in order. A wrong password costs no login attempt at the HSM. */
+async function withPassword<T>([first, ...others]: string[], call: (password: string) => Promise<T>): Promise<T> {
+  try {
+    return await call(first!);
+  } catch (error) {
+    if (others.length === 0 || !(error instanceof DoorError) || error.reason !== 'wrong_password') throw error;
+    return withPassword(others, call);
+  }
+}
+
+/** Calls with the header that opens the organization key: a session's secret, else the password. */
+async function withProof<T>({ values }: Run, call: (headers: Record<string, string>) => Promise<T>): Promise<T> {
   const file = values['session-file'];
-  if (file !== undefined) return { 'quorum-session': (await readFile(file, 'utf8')).trim() };
-  const given = await readSecret(sourceOf(values, 'password-file', 'Password'));
-  return { 'quorum-password': encodeURIComponent(given) };
+  if (file !== undefined) return call({ 'quorum-session': await readSession(file) });
+  return withPassword(await passwordOf(values), (password) =>
+    call({ 'quorum-password': encodeURIComponent(password) }),
+  );
 }
 
 function seconds({ seconds: text }: Values): { seconds?: number } {
@@ -103,9 +118,11 @@ function seconds({ seconds: text }: Values): { seconds?: number } {
 }
 
 async function init({ values, door, print }: Run): Promise<void> {
-  const given = await initialPin(values);
+  const current = await currentPin(values, door);
   const chosen = await readNewSecret(sourceOf(values, 'new-password-file', 'New password (at least 12 characters)'));
-  const user = await door.call<User>('POST', '/v1/bootstrap', { pin: given, password: chosen });
+  const user = await door
+    .call<User>('POST', '/v1/bootstrap', { pin: current.pin, password: chosen })
+    .catch(current.rethrow);
   print(
     user,
     `${user.subject} is the first administrator. Next, run kubectl quorum signer pin rotate to invalidate the PIN in the Secret. Then invite users with kubectl quorum signer invite.`,
@@ -118,11 +135,8 @@ async function invite(run: Run): Promise<void> {
   if (subject === undefined)
     throw new Error('usage: kubectl quorum signer invite SUBJECT, where SUBJECT is the "sub" claim of the user’s JWTs');
   const body = { issuer: values.issuer ?? issuerOf(token), subject, role: values.role, ...seconds(values) };
-  const made = await door.call<{ code: string; expiresAt: string; user: User }>(
-    'POST',
-    '/v1/users',
-    body,
-    await proof(run),
+  const made = await withProof(run, (proof) =>
+    door.call<{ code: string; expiresAt: string; user: User }>('POST', '/v1/users', body, proof),
   );
   const file = values['code-file'];
   if (file === undefined)
@@ -164,14 +178,15 @@ async function session(run: Run): Promise<void> {
   const { values, rest, door, print } = run;
   if (rest[0] === 'close') {
     if (values['session-file'] === undefined) throw new Error('session close needs --session-file FILE');
-    await door.call('DELETE', '/v1/sessions/current', undefined, await proof(run));
+    await withProof(run, (proof) => door.call('DELETE', '/v1/sessions/current', undefined, proof));
     return print({ closed: true }, 'The session is closed.');
   }
-  const given = await readSecret(sourceOf(values, 'password-file', 'Password'));
-  const opened = await door.call<{ id: string; secret: string; expiresAt: string }>('POST', '/v1/sessions', {
-    password: given,
-    ...seconds(values),
-  });
+  const opened = await withPassword(await passwordOf(values), (password) =>
+    door.call<{ id: string; secret: string; expiresAt: string }>('POST', '/v1/sessions', {
+      password,
+      ...seconds(values),
+    }),
+  );
   const file = values['secret-file'];
   if (file === undefined) return print(opened, opened.secret);
   await writePrivate(file, opened.secret);
@@ -190,19 +205,26 @@ async function sessions({ values, door, print }: Run): Promise<void> {
 }
 
 async function password({ values, door, print }: Run): Promise<void> {
-  const given = await readSecret(sourceOf(values, 'password-file', 'Password'));
+  const given = await passwordOf(values);
   const chosen = await readNewSecret(sourceOf(values, 'new-password-file', 'New password (at least 12 characters)'));
-  await door.call('POST', '/v1/password', { password: given, newPassword: chosen });
+  await withPassword(given, (password) => door.call('POST', '/v1/password', { password, newPassword: chosen }));
   print({ changed: true }, 'The password was changed, and your sessions were closed.');
 }
 
 async function pin(run: Run): Promise<void> {
   const { values, rest, door, print } = run;
   if (rest[0] !== 'rotate') throw new Error('usage: kubectl quorum signer pin rotate');
+  const { 'pin-file': file, 'changed-at-token': changedAtToken } = values;
+  if (changedAtToken && file === undefined)
+    throw new Error("--changed-at-token needs --pin-file FILE with the token's PIN");
+  if (!changedAtToken && values['pin-encoding'] === 'raw')
+    throw new Error('--pin-encoding raw is only for a PIN that the token already has. Remove the option');
+  const current = changedAtToken ? await currentPin(values, door) : undefined;
   const given =
-    values['pin-file'] === undefined ? {} : { pin: await readSecret(sourceOf(values, 'pin-file', 'New PIN')) };
-  const body = { ...given, changedAtToken: values['changed-at-token'] };
-  const { version } = await door.call<{ version: number }>('POST', '/v1/pin', body, await proof(run));
+    current?.pin ?? (file === undefined ? undefined : await readNewSecret(sourceOf(values, 'pin-file', 'New PIN')));
+  const { version } = await withProof(run, (proof) =>
+    door.call<{ version: number }>('POST', '/v1/pin', { pin: given, changedAtToken }, proof),
+  ).catch(current?.rethrow);
   print({ version }, `The PIN was changed (credential version ${version}). Passwords and sessions remain valid.`);
 }
 

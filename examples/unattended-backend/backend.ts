@@ -25,8 +25,8 @@ interface Refusal {
 const STALE_CREDENTIALS = ['session_invalid', 'invalid_token', 'wrong_password'];
 
 const log = (line: object): void => console.log(JSON.stringify(line));
-/** Drops the final line break, as `kubectl quorum signer` does with a password file. */
-const read = (name: string): string => readFileSync(join(CREDENTIALS, name), 'utf8').replace(/\r?\n$/, '');
+/** Drops a byte order mark and final line breaks, as `kubectl quorum signer` does with a password file. */
+const read = (name: string): string => readFileSync(join(CREDENTIALS, name), 'utf8').replace(/^\uFEFF|[\r\n]+$/g, '');
 
 /** @throws Error whose `cause` is the Refusal, if the gateway answered */
 async function post<Answer>(path: string, body: object, headers: object = {}): Promise<Answer> {

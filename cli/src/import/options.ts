@@ -7,10 +7,11 @@ import {
   NAME_LENGTH,
   ORGANIZATION_NAME_LENGTH,
 } from '@quorum-operator/common/api/common.ts';
-import { decodeText } from '@quorum-operator/common/ethereum/genesis-file.ts';
 import { identityOfPublicKey, parseEnode } from '@quorum-operator/common/ethereum/node-key.ts';
+import { decodeSecret, decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import { oneOf, type ValuesOf } from '../command-line.ts';
 import { outputOption } from '../options.ts';
+import { isJwt, tokenIn } from '../proxy/token.ts';
 import { parseCommandLine } from './command-line.ts';
 import { isRoutable, type PeerOptions } from './peers.ts';
 import type { PlanOptions } from './plan.ts';
@@ -55,8 +56,10 @@ type Values = ValuesOf<typeof importOptions>;
 export async function rpcEndpoints(values: Values): Promise<RpcEndpoint[]> {
   const lines = values['header-file'] ? (await readText('header-file', values['header-file'])).split('\n') : [];
   if (values['token-file']) {
-    const token = (await readText('token-file', values['token-file'])).trim().replace(/^Bearer /i, '');
-    if (!/^[!-~]+$/.test(token)) throw new Error('--token-file must contain one token');
+    const text = decodeTrimmed(await read('token-file', values['token-file']));
+    // Another network's token need not be a JWT. Only a JWT may be wrapped over several lines.
+    const token = tokenIn(text, (value) => /^(?![{"])[!-~]+$/.test(value) && (text.includes(value) || isJwt(value)));
+    if (token === undefined) throw new Error('--token-file must contain one token');
     lines.push(`authorization: Bearer ${token}`);
   }
   const headers = lines.flatMap((line, index) => {
@@ -155,4 +158,4 @@ function read(option: string, file: string): Promise<Buffer> {
   });
 }
 
-const readText = async (option: string, file: string): Promise<string> => decodeText(await read(option, file));
+const readText = async (option: string, file: string): Promise<string> => decodeSecret(await read(option, file));

@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { command, type Runnable, type ValuesOf } from '../command-line.ts';
 import { checkRouteValues, routeOptions } from '../route/options.ts';
 import { type Route, withRoute } from '../route/route.ts';
-import { askHidden } from '../secrets.ts';
-import { keptSecret, readPasswords, readSession, removeUrl, writeUrl } from './files.ts';
+import { askHidden, readSpellings } from '../secrets.ts';
+import { keptSecret, readSession, removeUrl, writeUrl } from './files.ts';
 import { originOf } from './guard.ts';
 import type { Credential } from './session.ts';
 import { type ProxyOptions, startProxy } from './start.ts';
@@ -89,7 +89,11 @@ async function localOptions(values: Values): Promise<Omit<ProxyOptions, 'gateway
 
 async function credentialOf({ 'password-file': file, 'session-file': session }: Values): Promise<Credential> {
   if (session !== undefined) return { kind: 'session', read: () => readSession(session) };
-  if (file !== undefined) return { kind: 'password', spellings: await readPasswords(file) };
+  if (file !== undefined)
+    return {
+      kind: 'password',
+      spellings: await readSpellings({ file, prompt: '--password-file', option: '--password-file' }),
+    };
   if (!process.stdin.isTTY) return { kind: 'none' };
   const typed = await askHidden('Password (empty for read-only)', '--password-file', process.stdin, process.stderr);
   return typed === '' ? { kind: 'none' } : { kind: 'password', spellings: [typed] };

@@ -1,7 +1,6 @@
 /** The files of the proxy's options, as editors and shells save them. No error repeats their contents. */
 import { lstat, readFile, rename, rm, writeFile } from 'node:fs/promises';
-import { buffer } from 'node:stream/consumers';
-import { asciiText } from '@quorum-operator/common/formats/key-file.ts';
+import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import { newSecret } from './start.ts';
 
 function fileError(option: string, file: string): (error: NodeJS.ErrnoException) => never {
@@ -16,7 +15,7 @@ export async function keptSecret(file: string): Promise<string> {
   await writeFile(file, `${newSecret()}\n`, { flag: 'wx', mode: 0o600 }).catch(
     (error) => error.code === 'EEXIST' || fail(error),
   );
-  const secret = asciiText(await readFile(file).catch(fail));
+  const secret = decodeTrimmed(await readFile(file).catch(fail));
   if (/^[\w-]{32,200}$/.test(secret)) return secret;
   throw new Error(
     `--secret-file ${file}: expected 32 to 200 letters, digits, - or _. Specify a new file to get a random secret.`,
@@ -46,27 +45,9 @@ export async function removeUrl(file: string): Promise<void> {
 }
 
 export async function readSession(file: string): Promise<string> {
-  const secret = asciiText(await readFile(file).catch(fileError('--session-file', file)));
+  const secret = decodeTrimmed(await readFile(file).catch(fileError('--session-file', file)));
   if (/^[\w-]{20,200}$/.test(secret)) return secret;
   throw new Error(
     `--session-file ${file} contains no session secret. Write one with kubectl quorum signer session --secret-file.`,
   );
-}
-
-/** @param file `-` is standard input */
-export async function readPasswords(file: string): Promise<string[]> {
-  const bytes = await (file === '-' ? buffer(process.stdin) : readFile(file)).catch(fileError('--password-file', file));
-  const spellings = passwordSpellings(bytes);
-  if (spellings[0] === '') throw new Error(`--password-file ${file} is empty. Write your password to it.`);
-  return spellings;
-}
-
-/**
- * The password in a file, and then as `signer enrol` reads the file, if that differs. That command keeps a byte order mark and
- * a second line break, so they are part of the password of a user who enrolled with such a file.
- */
-export function passwordSpellings(bytes: Buffer): string[] {
-  const utf16 = bytes[0] === 0xff && bytes[1] === 0xfe;
-  const meant = bytes.toString(utf16 ? 'utf16le' : 'utf8').replace(/^\uFEFF|[\r\n]+$/g, '');
-  return [...new Set([meant, bytes.toString().replace(/\r?\n$/, '')])];
 }

@@ -1,6 +1,6 @@
 /** Tokens from a program, which runs without a shell. */
 import { spawn } from 'node:child_process';
-import { asciiText } from '@quorum-operator/common/formats/key-file.ts';
+import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import { tokenIn } from './token.ts';
 
 /** Leaves time for a login in the browser. */
@@ -51,7 +51,7 @@ export function runTokenCommand([program, ...args]: ReturnType<typeof wordsOf>, 
     child.on('error', ({ code }: NodeJS.ErrnoException) => fail(`could not be run (${code})`));
     child.on('close', (code, killedBy) => {
       clearTimeout(timer);
-      const token = tokenIn(asciiText(output));
+      const token = tokenIn(decodeTrimmed(output));
       if (code !== 0) fail(`exited with ${code ?? killedBy}`);
       else if (token === undefined) fail('printed neither a JWT nor an ExecCredential with one');
       else resolve(token);

@@ -1,12 +1,13 @@
 import { expect, test, vi } from 'vitest';
 import { unsignedToken } from '../../test/proxy/clients.ts';
-import { passwordSpellings } from './files.ts';
+import { passwordSpellings } from '../secrets.ts';
 import { cachedTokens, RETRY_MS, tokenIn } from './token.ts';
 import { wordsOf } from './token-command.ts';
 
 test.each([
   ['a.b.c', 'a.b.c'],
   ['Bearer a.b.c', 'a.b.c'],
+  ['Authorization: Bearer a.b.c', 'a.b.c'],
   ['"a.b.c"', 'a.b.c'],
   ['a.b\r\nb.c', 'a.bb.c'],
   ['{"kind":"ExecCredential","status":{"token":"a.b.c"}}', 'a.b.c'],

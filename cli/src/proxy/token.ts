@@ -16,11 +16,15 @@ export const RETRY_MS = 2_000;
 export const isJwt = (text: unknown): text is string =>
   typeof text === 'string' && /^[\w-]+\.[\w-]+\.[\w-]+$/.test(text);
 
-/** The JWT in a text: by itself, after `Bearer`, in an ExecCredential, or in the response of an OAuth token endpoint. */
-export function tokenIn(text: string): string | undefined {
+/**
+ * The token in a text: by itself, after `Bearer`, in an ExecCredential, or in the response of an OAuth token endpoint.
+ * @param isToken by default, only a JWT is a token
+ */
+export function tokenIn(text: string, isToken: (value: string) => boolean = isJwt): string | undefined {
   const json = jsonIn(text) as { status?: { token?: unknown }; access_token?: unknown } | undefined;
-  return [json, json?.status?.token, json?.access_token, text.replace(/^Bearer\s+/i, '').replace(/\r?\n/g, '')].find(
-    isJwt,
+  const bare = text.replace(/^(Authorization:\s*)?Bearer\s+/i, '').replace(/\r?\n/g, '');
+  return [json, json?.status?.token, json?.access_token, bare].find(
+    (value): value is string => typeof value === 'string' && isToken(value),
   );
 }
 

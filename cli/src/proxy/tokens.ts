@@ -1,6 +1,6 @@
 /** The options that say where tokens come from. */
 import { readFile } from 'node:fs/promises';
-import { asciiText } from '@quorum-operator/common/formats/key-file.ts';
+import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import type { ValuesOf } from '../command-line.ts';
 import { cachedTokens, type Log, type TokenSource } from './token.ts';
 import { runTokenCommand, wordsOf } from './token-command.ts';
@@ -34,7 +34,7 @@ export async function tokenSourceOf(
   if (!issuer || !clientId) throw new Error('a device login needs both --oidc-issuer and --oidc-client-id');
   const parameters = Object.fromEntries(values['oidc-parameter'].map(nameAndValue));
   const secretFile = values['oidc-client-secret-file'];
-  const clientSecret = secretFile === undefined ? undefined : asciiText(await readFile(secretFile));
+  const clientSecret = secretFile === undefined ? undefined : decodeTrimmed(await readFile(secretFile));
   const { deviceLogin } = await import('./oidc.ts');
   const settings = { issuer, clientId, clientSecret, scope: values['oidc-scope'], parameters };
   return cachedTokens(await deviceLogin(settings, log, signal), log);

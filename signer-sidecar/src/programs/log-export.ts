@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { sealLogs } from '@quorum-operator/common/formats/logs/seal.ts';
+import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import { z } from 'zod';
 import { createLogger } from '../base/log.ts';
 
@@ -15,7 +16,7 @@ const configuration = z.strictObject({
 export async function runLogExport(configFile: string): Promise<void> {
   const log = createLogger('info', 'log-export');
   const { keyFile, ...options } = configuration.parse(JSON.parse(readFileSync(configFile, 'utf8')));
-  const key = readFileSync(keyFile, 'utf8').trim().replace(/^0x/, '');
+  const key = decodeTrimmed(readFileSync(keyFile)).replace(/^0x/, '');
   if (!/^[0-9a-fA-F]{64}$/.test(key))
     throw new Error(`${keyFile} does not contain a private key: expected 64 hex digits`);
   const segments = sealLogs({ ...options, key: `0x${key}` });

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { BackupConfig } from '../../contracts/backup-config.ts';
-import { asciiText } from '../key-file.ts';
+import { decodeTrimmed } from '../secret-file.ts';
 import type { Destination } from './destination.ts';
 import { BackupError } from './failure.ts';
 import { S3Destination } from './s3.ts';
@@ -47,8 +47,6 @@ function readToken(file: string): string {
   );
 }
 
-/** UTF-8, or ASCII saved as UTF-16, without a byte order mark and surrounding white space. */
 function readText(file: string): string {
-  const content = readFileSync(file);
-  return content.includes(0) ? asciiText(content) : content.toString('utf8').trim();
+  return decodeTrimmed(readFileSync(file));
 }

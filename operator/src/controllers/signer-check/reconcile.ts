@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
 import { type CheckFinding, checkNames, TOKEN_ROLES } from '@quorum-operator/common/contracts/signer-check.ts';
+import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { CONFIGMAPS, JOBS, NETWORKPOLICIES, PODS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import { type Key, type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
@@ -72,7 +73,9 @@ async function start(check: Check, before: PinMemory, request: string): Promise<
   if (missing) return publish(check, request, missing.findings);
   const module = modulePlan(signer, deps.config.defaultImages.softhsm);
   const secret = await check.read(SECRETS, pinSecretName(signer));
-  const [account = '', service = ''] = TOKEN_ROLES.map((role) => secretText(secret, `${role}-pin`)?.trim());
+  const [account = '', service = ''] = TOKEN_ROLES.map((role) =>
+    decodeTrimmed(Buffer.from(secret?.data?.[`${role}-pin`] ?? '', 'base64')),
+  );
   const config = checkConfig(signer, module, before, { account, service });
   const granted = TOKEN_ROLES.flatMap((role) => {
     const { pin } = config[role];

@@ -1,15 +1,27 @@
 import { createHmac } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { decodeTrimmed, rawTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import { HsmError } from './errors.ts';
+
+/** Earlier versions read a UTF-16 PIN file as UTF-8, and created SoftHSM tokens with the result. Their archives lack this file. */
+const marker = (softHsmDirectory: string): string => join(softHsmDirectory, 'tokens', 'decoded-pins');
+
+/** Records among new SoftHSM tokens that their PINs are the decoded text of the PIN files. */
+export function markDecodedPins(softHsmDirectory: string): void {
+  writeFileSync(marker(softHsmDirectory), '', { mode: 0o600 });
+}
 
 /**
  * Reads the PIN from its file, for the service token. Called in the HSM process only.
+ * @param softHsmDirectory where the SoftHSM tokens that have this PIN are unpacked
  * @throws HsmError PIN_UNREADABLE
  */
-export function readPin(file: string): string {
+export function readPin(file: string, softHsmDirectory?: string): string {
+  const decode = softHsmDirectory === undefined || existsSync(marker(softHsmDirectory)) ? decodeTrimmed : rawTrimmed;
   let text: string;
   try {
-    text = readFileSync(file, 'utf8').trim();
+    text = decode(readFileSync(file));
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? 'unknown error';
     throw new HsmError(

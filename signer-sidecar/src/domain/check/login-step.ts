@@ -28,6 +28,7 @@ export function loginOnce(slot: Slot, config: CheckConfig, role: TokenRole, emit
     if (checkFingerprint(config.salt, label, pin) !== grant.fingerprint) {
       return fail(`${role}-pin changed while the check started, and was not tried.`, 'Run the check again.');
     }
+    if (config.softhsm) pin = readPin(grant.file, config.softhsm.directory);
     session = openSession(slot);
     const { flags } = slot.getToken();
     const [, state, advice] = RISKY_FLAGS.find(([flag]) => flags & flag) ?? [];

@@ -1,0 +1,92 @@
+/** The account token's current PIN, for `signer init` and `pin rotate --changed-at-token`. */
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
+import { decodeSecret, decodeTrimmed, rawSecret, rawTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
+import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { cluster } from './options.ts';
+import { readSecretFile } from './secrets.ts';
+import { DoorError, type SignerDoor } from './signer-door.ts';
+import type { Values } from './signer-options.ts';
+
+export interface CurrentPin {
+  readonly pin: string;
+  /** Adds the other encoding, if there is one, to the gateway's refusal of this PIN. */
+  rethrow(error: unknown): never;
+}
+
+interface PinSource {
+  /** For errors. */
+  readonly name: string;
+  readonly text: string;
+  readonly raw: string;
+}
+
+/**
+ * Earlier versions put a file's byte order mark into the PIN. A token locks after a few wrong PINs, so the two encodings are never
+ * tried in turn: where either could be right, the user must choose.
+ * @throws Error that says what to do
+ */
+export async function currentPin(values: Values, door: SignerDoor): Promise<CurrentPin> {
+  const { 'pin-encoding': chosen, 'pin-file': file } = values;
+  if (chosen !== undefined && chosen !== 'text' && chosen !== 'raw') {
+    throw new Error('--pin-encoding must be text or raw');
+  }
+  const { name, text, raw } = await (file === undefined ? fromSecret(values) : fromFile(file));
+  if (text === '') throw new Error(`${name} is empty. Write the account token's PIN to it`);
+  const problem = `${name} has a byte order mark, UTF-16 or blank lines, which earlier versions made part of the PIN`;
+  if (text !== raw && chosen === undefined && (await mayHaveChangedPin(door))) {
+    throw new Error(
+      `${problem}. If an earlier version of kubectl quorum set the PIN from this file, add --pin-encoding raw. Otherwise add --pin-encoding text. No PIN was tried`,
+    );
+  }
+  const rethrow = (error: unknown): never => {
+    if (text === raw || chosen !== undefined || !(error instanceof DoorError) || error.reason !== 'wrong_pin')
+      throw error;
+    throw new Error(`${error.message} ${problem}. If such a version set this PIN, add --pin-encoding raw`, {
+      cause: error,
+    });
+  };
+  return { pin: chosen === 'raw' ? raw : text, rethrow };
+}
+
+/** The first `init` stores credential version 1. An older gateway does not report the version. */
+async function mayHaveChangedPin(door: SignerDoor): Promise<boolean> {
+  try {
+    const { credentialVersion } = await door.call<{ credentialVersion?: number }>('GET', '/v1/users');
+    return credentialVersion === undefined || credentialVersion > 1;
+  } catch (error) {
+    // A disabled administrator may run init, but not list users.
+    if (error instanceof DoorError && error.reason === 'user_disabled') return true;
+    throw error;
+  }
+}
+
+async function fromFile(file: string): Promise<PinSource> {
+  const bytes = await readSecretFile('--pin-file', file);
+  return { name: `--pin-file ${file}`, text: decodeSecret(bytes), raw: rawSecret(bytes) };
+}
+
+/** Reads the signer's Secret with the caller's own permissions. */
+async function fromSecret(values: Values): Promise<PinSource> {
+  const { namespace, signer: name } = values;
+  if (!name || !namespace)
+    throw new Error('init needs --pin-file FILE, or --signer NAME and -n NAMESPACE to read the PIN from its Secret');
+  const client = cluster(values);
+  const found = await client.get<HsmSigner & KubeObject>(HSMSIGNERS, { namespace, name });
+  if (found === undefined) throw new Error(`HsmSigner ${namespace}/${name} does not exist`);
+  const secretName = found.spec.token.pinSecretRef?.name ?? `${name}-pin`;
+  const secret = await client.get<KubeObject & { data?: Record<string, string> }>(SECRETS, {
+    namespace,
+    name: secretName,
+  });
+  const encoded = secret?.data?.['account-pin'];
+  if (encoded === undefined)
+    throw new Error(`Secret ${namespace}/${secretName} has no key account-pin. Pass the PIN with --pin-file FILE`);
+  const bytes = Buffer.from(encoded, 'base64');
+  return {
+    name: `account-pin in Secret ${namespace}/${secretName}`,
+    text: decodeTrimmed(bytes),
+    raw: rawTrimmed(bytes),
+  };
+}
