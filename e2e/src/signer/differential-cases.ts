@@ -139,7 +139,8 @@ function calls({ from, token, privateToken, block }: Scene): Case[] {
     ...both({ to: token, input: balance }).map((one) => differs('input', HEX, one)),
     ...both({ to: token, input: balance, data: tooMuch }).map((one) => differs('input', INVALID, one)),
     ...both({ data: '0x5f' }).map((one) => differs('evmVersion', /invalid opcode.*evmVersion/, one)),
-    differs('privateCall', INVALID, same('eth_call', { to: token, data: balance, privateFor: [] }, 'latest')),
+    same('eth_call', { to: privateToken, data: balance, privateFor: [], overwrite: false }, 'latest'),
+    differs('privateCall', INVALID, same('eth_call', { to: token, data: balance, privatefor: [] }, 'latest')),
     differs('privateEstimate', HEX, same('eth_estimateGas', { from, to: privateToken, data: balance, privateFor: [] })),
   ];
 }

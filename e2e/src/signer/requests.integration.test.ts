@@ -2,9 +2,10 @@
 import { once } from 'node:events';
 import { evmVersionOf } from '@quorum-operator/signer-sidecar/adapters/geth/evm-version.ts';
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
+import { tokenCreation, tokenModes } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
 import { CHAIN_ID, post, type Reply, rpc, until } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
 import { LocalNetwork } from '@quorum-operator/tools/goquorum/local-network.ts';
-import { toQuantity, Wallet } from 'ethers';
+import { Interface, toBeHex, toQuantity, Wallet } from 'ethers';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { type GatewayName, PrivateOrganization } from './private-organization.ts';
@@ -15,6 +16,12 @@ const to = `0x${'cc'.repeat(20)}`;
 const IDENTITY = `0x${'00'.repeat(19)}04`;
 /** Deploys a contract that returns its calldata. */
 const ECHO = '0x600a600c600039600a6000f3366000600037366000f3';
+/** Deploys a contract that stores the first word of its calldata and logs all of it. Without calldata it returns the word. */
+const STORE = '0x61002280600c6000396000f33660105760005460005260206000f3005b600035600055366000600037366000a000';
+/** Deploys a contract that reverts for two bytes of calldata ("spend") until it has been called with one ("approve"). */
+const ALLOWANCE = '0x61001b80600c6000396000f336600114601357600054601957600080fd00005b60016000555b00';
+const [APPROVE, SPEND] = ['0x01', '0x0202'];
+const setMode = (mode: number) => new Interface(['function setMode(uint8)']).encodeFunctionData('setMode', [mode]);
 const GATEWAYS = ['member', 'validator', 'deployment'] as const;
 
 for (const [name, program] of [
@@ -186,6 +193,122 @@ for (const [name, program] of [
       for (const { error } of answers) expect(error.data.action).toContain('gasPrice 0');
       expect(answers[0].error.message).toBe('Gas price not 0');
       expect((await send({ to, value: '0x1', gas: '0x5208' })).error.data.action).toMatch(/\b0 wei.* 1\b/);
+    });
+
+    const deploy = async (fields: object): Promise<string> => (await receiptOf(await send(fields))).contractAddress;
+    const statusesOf = async (answers: Reply['body'][]) =>
+      (await Promise.all(answers.map(receiptOf))).map(({ status }) => status);
+    /** Sends calls within one block period, as far as the node is fast enough. */
+    const ways: Record<string, (gateway: GatewayName, calls: object[]) => Promise<Reply['body'][]>> = {
+      'single sends': async (gateway, calls) => {
+        const answers = [];
+        for (const call of calls) answers.push(await ask(gateway, 'eth_sendTransaction', call));
+        return answers;
+      },
+      'a batch': async (gateway, calls) =>
+        (
+          await http(
+            gateway,
+            calls.map((call) => rpc('eth_sendTransaction', [call])),
+          )
+        ).body,
+      "a client's own estimates": async (gateway, calls) => {
+        const answers = [];
+        for (const call of calls) {
+          const estimate = await ask(gateway, 'eth_estimateGas', call);
+          expect(estimate.error).toBeUndefined();
+          answers.push(await ask(gateway, 'eth_sendTransaction', { ...call, gas: estimate.result }));
+        }
+        return answers;
+      },
+    };
+
+    test.each<[string, GatewayName]>([
+      ['single sends', 'member'],
+      ['a batch', 'validator'],
+      ["a client's own estimates", 'deployment'],
+    ])('transactions that depend on unmined ones succeed with %s at the %s gateway', async (way, gateway) => {
+      const [store, allowance] = await Promise.all([deploy({ data: STORE }), deploy({ data: ALLOWANCE })]);
+      await receiptOf(await send({ to: store, data: toBeHex(1, 32) }));
+      const calls = [
+        { from, to: store, data: toBeHex(0, 32) },
+        { from, to: store, data: toBeHex(5, 32) },
+        { from, to: allowance, data: APPROVE },
+        { from, to: allowance, data: SPEND },
+      ];
+      expect(await statusesOf(await ways[way]!(gateway, calls))).toEqual(Array(4).fill('0x1'));
+      expect((await ask(gateway, 'eth_call', { to: store }, 'latest')).result).toBe(toBeHex(5, 32));
+    });
+
+    test('a transaction that also reverts after the unmined ones is refused, and later ones in its batch are sent', async () => {
+      const allowance = await deploy({ data: ALLOWANCE });
+      const calls = [
+        { from, to },
+        { from, to: allowance, data: SPEND },
+        { from, to },
+      ];
+      const [first, refused, last] = await ways['a batch']!('member', calls);
+      expect(refused.error.message).toBe('execution reverted');
+      expect(await statusesOf([first, last])).toEqual(['0x1', '0x1']);
+    });
+
+    test('the default gas of a private deployment covers 56,000 bytes of code', async () => {
+      const fields = { from, data: '0x61dac06000f3', privateFor: [] };
+      const { result: gas } = await ask('validator', 'eth_estimateGas', fields);
+      const { status, contractAddress, transactionHash } = await receiptOf(await send(fields));
+      expect(status).toBe('0x1');
+      expect((await ask('member', 'eth_getCode', contractAddress, 'latest')).result).toHaveLength(2 + 2 * 56_000);
+      expect((await ask('member', 'eth_getTransactionByHash', transactionHash)).result.gas).toBe(gas);
+    });
+
+    test('private payloads of up to 1 MiB are mined, and pay intrinsic gas for their digest', async () => {
+      const store = await deploy({ data: STORE, privateFor: [] });
+      const call = (bytes: number, gas?: string) => ({
+        from,
+        to: store,
+        data: `0x${'ab'.repeat(bytes)}`,
+        gas,
+        privateFor: [],
+      });
+      const answers = [
+        await ask('member', 'eth_sendTransaction', call(200_000, toQuantity(2_000_000))),
+        await ask('deployment', 'eth_sendTransaction', call(1024 * 1024)),
+        await send({ ...call(200_000, '0x5608'), to }),
+      ];
+      expect(await statusesOf(answers)).toEqual(['0x1', '0x1', '0x1']);
+      expect((await send(call(1024 * 1024 + 1))).error.data).toMatchObject({ reason: 'invalid_params', field: 'data' });
+      expect((await send(call(1, '0x5218'))).error.data.action).toContain('0x5608');
+    });
+
+    test("Truffle's overwrite and its view calls with privateFor are accepted", async () => {
+      const privateFor = [organization.tesseras[1].publicKey];
+      const store = await deploy({ data: STORE, overwrite: false, privateFor });
+      const view = { from, to: store, overwrite: false };
+      for (const answer of await everyWay('deployment', 'eth_call', { ...view, privateFor }, 'latest')) {
+        expect(answer.result).toBe(toBeHex(0, 32));
+      }
+      const misspelt = await ask('member', 'eth_call', { ...view, privatefor: privateFor }, 'latest');
+      expect(misspelt.error.data.reason).toBe('private_refused');
+    });
+
+    test('a private transfer that moves nothing is not_moved when it is polled', async () => {
+      const token = await deploy({ data: tokenCreation(from, 100n), privateFor: [] });
+      const pay = async () =>
+        (
+          await http(
+            'validator',
+            { token, receiver: to, amount: '1', privateFor: [], wait: 0 },
+            { path: '/v1/transfers' },
+          )
+        ).body;
+      const paid = await pay();
+      await receiptOf(await send({ to: token, data: setMode(tokenModes.movesNothing), privateFor: [] }));
+      const unpaid = await pay();
+      const poll = async ({ id }: { id: string }) =>
+        (await http('deployment', '', { method: 'GET', path: `/v1/transactions/${id}` })).body;
+      await until(async () => (await poll(unpaid)).receipt, 60_000);
+      expect(await poll(paid)).toMatchObject({ receipt: { status: 'success' }, outcome: 'moved' });
+      expect(await poll(unpaid)).toMatchObject({ receipt: { status: 'success' }, outcome: 'not_moved' });
     });
 
     // The stand-in has no pool without its validator. send.integration.test.ts covers public transactions on anvil.

@@ -3,6 +3,8 @@ import { z } from 'zod';
 import { invalidParams } from './errors.ts';
 
 const MAX_RECIPIENTS = 256;
+/** Size limit of a private payload. The payload goes to Tessera, so the node's transaction size limit does not apply. */
+export const MAX_PRIVATE_DATA_BYTES = 1024 * 1024;
 
 /** Public key of a transaction manager: base64 of 32 bytes. */
 const managerKey = z
@@ -54,6 +56,11 @@ export function asksNothingPrivate(name: string, value: unknown): boolean {
   if (field === 'mandatoryfor' && Array.isArray(value)) return value.length === 0;
   const harmless = defaults.get(field);
   return harmless !== undefined && (value === null || harmless.includes(value));
+}
+
+/** Whether this is a field of private transactions with its exact name and a valid value. */
+export function isValidPrivateField(name: string, value: unknown): boolean {
+  return Object.hasOwn(clientPrivateFields, name) && clientPrivateFields[name as keyof Fields].safeParse(value).success;
 }
 
 /** What a private transaction is sent with, beside its bytes. */
@@ -142,4 +149,6 @@ export interface PrivateSend {
   args: PrivateArgs;
   /** Name of a TesseraNode. */
   manager: string;
+  /** Set by POST /v1/transfers. The payload is not stored, so nothing else identifies a token transfer. */
+  transfer?: true;
 }

@@ -81,7 +81,7 @@ export const DIFFERENCES = {
     'The message also names the `evmVersion` to compile for.',
   ),
   gasPrice: row('A gas price above 0 on a chain with free gas', 'An error.', 'The error also advises price 0.'),
-  privateCall: row('`privateFor` in `eth_call`', 'Ignored.', 'Error -32602.'),
+  privateCall: row('A malformed or miscapitalized private field in `eth_call`', 'Ignored.', 'Error -32602.'),
   privateEstimate: row('`privateFor` in `eth_estimateGas`', 'Ignored.', 'A fixed allowance. No node sees the payload.'),
   privateSigned: row(
     '`privateFor` in `eth_signTransaction`',

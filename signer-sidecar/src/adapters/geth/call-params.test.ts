@@ -14,9 +14,10 @@ test.each([
     { data: '0x', gasLimit: '0x1' },
   ],
   [{ privacyFlag: 0, privateFor: null, privateFrom: '', mandatoryFor: [], isPrivate: false }, {}],
+  [{ privacyFlag: 1, privateFor: [], isPrivate: true }, {}],
   [
-    { privacyFlag: 1, privateFor: [], isPrivate: true },
-    { privacyFlag: 1, privateFor: [], isPrivate: true },
+    { privatefor: [], privateFrom: 'x' },
+    { privatefor: [], privateFrom: 'x' },
   ],
   ['no object', 'no object'],
 ])('the node gets %j as %j', (sent, passed) => {

@@ -1,7 +1,7 @@
 /** The transaction in the parameters of a simulated call, from the forms that clients send to the one that GoQuorum reads. Pure. */
 import { invalidParams } from '../../base/errors.ts';
 import type { RpcCall } from '../../base/jsonrpc.ts';
-import { asksNothingPrivate } from '../../base/private-args.ts';
+import { asksNothingPrivate, isValidPrivateField } from '../../base/private-args.ts';
 
 const SIMULATIONS = new Set(['eth_call', 'eth_estimateGas', 'eth_createAccessList']);
 
@@ -17,7 +17,7 @@ export function simulatedBy({
 
 /**
  * GoQuorum's CallArgs has no `input`, so it would run the call without calldata: `input` becomes `data`. Private fields with their default
- * value are removed. Field names match without regard to case, as they do in geth.
+ * value are removed, and so are the valid ones of eth_call, which Truffle sends and GoQuorum ignores. Field names match without regard to case, as they do in geth.
  * @throws RpcError -32602 when `data` and `input` differ
  */
 export function normalizedParams(call: Pick<RpcCall, 'method' | 'params'>): RpcCall['params'] {
@@ -27,7 +27,9 @@ export function normalizedParams(call: Pick<RpcCall, 'method' | 'params'>): RpcC
   let data: unknown;
   for (const [key, value] of Object.entries(given)) {
     if (!/^(data|input)$/i.test(key)) {
-      if (!asksNothingPrivate(key, value)) kept.push([key, value]);
+      const isIgnored =
+        asksNothingPrivate(key, value) || (call.method === 'eth_call' && isValidPrivateField(key, value));
+      if (!isIgnored) kept.push([key, value]);
     } else if (value !== null) {
       const bytes = value === '' ? '0x' : value;
       if (data !== undefined && !sameBytes(data, bytes)) throw dataAndInputDiffer();

@@ -20,6 +20,11 @@ export function transferredAmount(data: string): bigint | undefined {
   return BigInt(`0x${data.slice(2 + 2 * 36, 2 + 2 * 68)}`);
 }
 
+/** The recipient in a call's data, if the call is `transfer(address,uint256)`. */
+export function transferRecipient(data: string): string | undefined {
+  return transferredAmount(data) === undefined ? undefined : `0x${data.slice(2 + 2 * 16, 2 + 2 * 36)}`;
+}
+
 /**
  * Base units that an account has of a token.
  * @param block quantity, or `latest`

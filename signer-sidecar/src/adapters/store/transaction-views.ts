@@ -1,4 +1,5 @@
 /** Transactions as users are shown them: where each stands, since when, and how it ended. */
+import type { PrivateSend } from '../../base/private-args.ts';
 import type { Queries } from './store.ts';
 import { readPrivateSend } from './transactions.ts';
 
@@ -85,6 +86,19 @@ export async function transactionsOf(
     [owner?.issuer ?? null, owner?.subject ?? null, from, Math.min(Math.max(Math.trunc(limit), 1), 200), state ?? null],
   );
   return rows.map(viewOf);
+}
+
+/** The signed bytes of these transactions, without those that are too long to be a token transfer. */
+export async function shortTransactions(
+  queries: Queries,
+  ids: string[],
+): Promise<{ id: string; raw: string; privateSend: PrivateSend | undefined }[]> {
+  if (ids.length === 0) return [];
+  const rows = await queries.query<{ id: string; raw: string; private_args: string | null }>(
+    'SELECT id, raw, private_args FROM transactions WHERE id = ANY($1::uuid[]) AND octet_length(raw) <= 8192',
+    [ids],
+  );
+  return rows.map(({ id, raw, private_args: args }) => ({ id, raw, privateSend: readPrivateSend(args) }));
 }
 
 function viewOf(row: Record<string, unknown>): TransactionView {

@@ -136,7 +136,17 @@ export const operationDetails: Readonly<Record<string, OperationDetails>> = {
     answers: { 201: { description: 'The invitation was created.', body: invitation } },
   },
   'GET /v1/users': {
-    answers: { 200: { description: 'All users.', body: z.strictObject({ users: z.array(user) }) } },
+    answers: {
+      200: {
+        description: 'All users.',
+        body: z.strictObject({
+          users: z.array(user),
+          credentialVersion: z
+            .int()
+            .meta({ description: '0 before the first bootstrap. Each bootstrap and PIN change raises it.' }),
+        }),
+      },
+    },
   },
   'POST /v1/users/{id}/disable': {
     path: userPath,

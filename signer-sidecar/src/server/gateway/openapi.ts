@@ -113,6 +113,7 @@ export function openApiDocument(routes: readonly RestRoute[]): Json {
 
 function operation(definition: RestRoute, components: Components, problem: Json): Json {
   const { method, path, scope, body, summary } = definition;
+  const needsAdministrator = scope === 'signer:admin' && path !== '/v1/bootstrap';
   const details = operationDetails[`${method} ${path}`] ?? {};
   const { fields = {}, credentials = ['none'], note } = details;
   const input = (schema: z.ZodType | undefined) => schema && described(components.of(schema, 'input'), fields);
@@ -128,7 +129,7 @@ function operation(definition: RestRoute, components: Components, problem: Json)
   return {
     operationId: operationId(method, path),
     summary,
-    description: `Requires the scope \`${scope}\`.${note === undefined ? '' : ` ${note}`}`,
+    description: `Requires the scope \`${scope}\`${needsAdministrator ? ' and an active administrator' : ''}.${note === undefined ? '' : ` ${note}`}`,
     security: credentials.map((scheme) => (scheme === 'none' ? { token: [] } : { token: [], [scheme]: [] })),
     ...(parameters.length === 0 ? {} : { parameters }),
     ...(body && { requestBody: { required: true, ...jsonContent(input(body)!) } }),

@@ -12,6 +12,7 @@ import { type RestAnswer, type RestRequest, type RestRoute, route } from '../../
 import { ADMIN_SCOPE } from '../../domain/credentials/routes.ts';
 import type { SignerContext } from '../../domain/signing/transactions/context.ts';
 import { checkNow } from '../../domain/signing/transactions/private-outcomes.ts';
+import { TRANSFER_OUTCOMES, transferOutcomes } from '../../domain/signing/transfers/outcomes.ts';
 import { receiptOf, whyReverted } from '../../domain/signing/transfers/receipt.ts';
 import { revertText } from '../../domain/signing/transfers/revert.ts';
 import { type TransferBody, transfer, transferAnswer, transferBody } from '../../domain/signing/transfers/transfer.ts';
@@ -41,6 +42,13 @@ const transactionAnswer = z
         description:
           'Set when the transaction is mined. Absent for a private transaction whose outcome no party has reported.',
       }),
+    outcome: z.enum(TRANSFER_OUTCOMES).optional().meta({
+      description:
+        'Set for a mined ERC-20 transfer. Only "moved" means paid: a token can refuse without reverting, which is "not_moved". "unknown" means that no node can supply the receipt now.',
+    }),
+    received: z.string().optional().meta({
+      description: "Base units that the recipient of a public transfer received, according to the token's events.",
+    }),
     revert: z.strictObject({ text: z.string() }).loose().optional().meta({
       description:
         'Why the transaction reverted, if that can be determined. `kind` is error, panic, custom, silent or out-of-gas.',
@@ -109,7 +117,7 @@ export function transferRoutes(context: SignerContext): RestRoute[] {
       method: 'GET',
       path: '/v1/transactions/{id}',
       scope: 'rpc://eth_getTransactionByHash',
-      summary: `Returns one of the caller's transactions by id or hash. With the scope ${ADMIN_SCOPE}, returns any user's transaction.`,
+      summary: `Returns one of the caller's transactions by id or hash. An administrator with the scope ${ADMIN_SCOPE} can get any user's transaction.`,
       answers: { 200: { description: 'The transaction.', body: transactionAnswer } },
       handle: (request) => oneTransaction(context, request),
     }),
@@ -151,7 +159,8 @@ async function oneTransaction(context: SignerContext, { params, caller }: RestRe
     if (unchecked.length > 0) throw privateStateUnavailable(unchecked[0]!.tessera, cause);
     transaction = (await asked(() => transactionById(store, transaction.id)))!.transaction;
   }
-  return { status: 200, body: await withRevert(context, transaction) };
+  const outcomes = await asked(() => transferOutcomes(context, [transaction]));
+  return { status: 200, body: { ...(await withRevert(context, transaction)), ...outcomes.get(transaction.id) } };
 }
 
 function owns({ issuer, subject }: Identity, owner: Owner): boolean {
@@ -185,7 +194,9 @@ async function listOfTransactions(context: SignerContext, { query, caller }: Res
     );
   }
   const next = transactions.length === limit ? transactions.at(-1)!.id : undefined;
-  return { status: 200, body: { transactions, ...(next === undefined ? {} : { next }) } };
+  const outcomes = await asked(() => transferOutcomes(context, transactions));
+  const listed = transactions.map((transaction) => ({ ...transaction, ...outcomes.get(transaction.id) }));
+  return { status: 200, body: { transactions: listed, ...(next === undefined ? {} : { next }) } };
 }
 
 async function asked<T>(work: () => Promise<T>): Promise<T> {

@@ -31,4 +31,4 @@ export class LockedAccount {
  * @returns rules that allowed it, for the audit entry
  * @throws RpcError: then nothing is signed for this request, and no nonce used
  */
-export type Admission = (account: LockedAccount, id: string) => Promise<readonly string[]>;
+export type Admission = (account: LockedAccount, id: string, nonce: number) => Promise<readonly string[]>;

@@ -73,7 +73,7 @@ export async function prepareInOrder(
       continue;
     }
     try {
-      const rules = (await waiting.request.admit?.(account, waiting.id)) ?? [];
+      const rules = (await waiting.request.admit?.(account, waiting.id, nonce)) ?? [];
       prepared.push({ waiting, nonce, transaction: await waiting.request.prepare(nonce, rules) });
     } catch (error) {
       if (!(error instanceof RpcError)) throw error; // the database transaction is broken: nobody's request can go on

@@ -46,6 +46,8 @@ const RETRY_MS = 250;
 interface Queue {
   waiting: Waiting[];
   running: boolean;
+  /** Result of the request that was queued last. */
+  last?: Promise<unknown>;
   floor?: { at: number; value: Promise<number> } | undefined;
 }
 
@@ -100,10 +102,23 @@ export class NonceAllocator {
    */
   allocate(address: string, request: NonceRequest): Promise<StoredTransaction> {
     const queue = this.#queue(address);
-    return new Promise((resolve, reject) => {
+    const stored = new Promise<StoredTransaction>((resolve, reject) => {
       queue.waiting.push({ id: randomUUID(), acceptedAt: new Date().toISOString(), request, resolve, reject });
       if (!queue.running) void this.#run(address, queue);
     });
+    queue.last = stored;
+    return stored;
+  }
+
+  /** The account's next nonce after the requests that are queued now. Takes no lock. @throws RpcError */
+  async nextNonce(address: string): Promise<number> {
+    await this.#queue(address).last?.catch(() => undefined);
+    const [row] = await this.#store
+      .query<{ next: string | number }>('SELECT next FROM nonces WHERE address = $1', [address])
+      .catch((error) => {
+        throw databaseError(error);
+      });
+    return Math.max(Number(row?.next ?? 0), await chainNonce(this.#chain, address));
   }
 
   /** Forgets what the node said: somebody else used a nonce of this account. */

@@ -2,30 +2,45 @@
 
 import { transferredAmount } from '../../../adapters/geth/erc20.ts';
 import type { Caller } from '../../../base/caller.ts';
+import { RpcError } from '../../../base/errors.ts';
 import type { TransactionBody, TransactionIntent } from '../../../base/intent.ts';
 import type { Account } from '../../accounts/accounts.ts';
 import type { Outflow } from '../nonces/funds.ts';
-import type { Admission } from '../nonces/locked.ts';
+import type { Admission, LockedAccount } from '../nonces/locked.ts';
 import type { SignerContext } from './context.ts';
 import { costOf } from './prepare.ts';
+import type { Prepared } from './simulate.ts';
 
-/** @param checkFunds refuses what the account does not have; else the chain does, when it gets there */
+/**
+ * @param checkFunds refuses what the account does not have; else the chain does, when it gets there
+ * @returns `admit`, and the body that it admitted last: with headroom where that is needed, unless a limit allows only the estimate
+ */
 export function admission(
   context: SignerContext,
   caller: Caller,
   account: Account,
   intent: TransactionIntent,
-  body: TransactionBody,
+  { body: estimated, withHeadroomAt }: Prepared,
   checkFunds = false,
-): Admission {
-  const outflow = outflowOf(body);
-  const priced = { ...intent, cost: outflow.native };
-  return async (locked, id) => {
+): { admit: Admission; admitted(): TransactionBody } {
+  let admitted = estimated;
+  const charge = async (locked: LockedAccount, id: string, body: TransactionBody): Promise<readonly string[]> => {
+    const outflow = outflowOf(body);
+    const priced = { ...intent, cost: outflow.native };
     if (checkFunds) await locked.funds.check(context.chain, outflow);
     const rules = (await context.policies?.charge(locked, id, caller, account, priced)) ?? [];
     locked.funds.take(id, outflow);
+    admitted = body;
     return rules;
   };
+  const admit: Admission = (locked, id, nonce) => {
+    const body = withHeadroomAt(nonce) ?? estimated;
+    return charge(locked, id, body).catch((error: unknown) => {
+      if (!(error instanceof RpcError) || costOf(body) === costOf(estimated)) throw error;
+      return charge(locked, id, estimated);
+    });
+  };
+  return { admit, admitted: () => admitted };
 }
 
 /** What a transaction takes from its account at most. */

@@ -18,6 +18,7 @@ import type { Authorizer, PolicyAuthorizer } from '../nonces/authorizer.ts';
 import type { NonceAllocator } from '../nonces/nonces.ts';
 import type { ChainFactsCache } from './chain-facts.ts';
 import type { Sender } from './sender.ts';
+import type { MinedNonces } from './unmined.ts';
 
 export interface SignerContext {
   /** Name of the node. */
@@ -29,6 +30,7 @@ export interface SignerContext {
   readonly log: Logger;
   readonly accounts: Accounts;
   readonly facts: ChainFactsCache;
+  readonly minedNonces: MinedNonces;
   readonly audit: AuditLog;
   readonly allocator: NonceAllocator;
   readonly sender: Sender;

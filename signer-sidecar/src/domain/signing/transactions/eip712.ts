@@ -190,7 +190,7 @@ function elementary(type: string): Encode | undefined {
 const word = (hex: string) => Buffer.from(hex.padStart(64, '0'), 'hex');
 
 /** A number that JSON holds exactly, or text: decimal, or 0x and hex. */
-function wholeNumber(value: unknown): bigint | undefined {
+export function wholeNumber(value: unknown): bigint | undefined {
   if (typeof value === 'number') return Number.isSafeInteger(value) ? BigInt(value) : undefined;
   if (typeof value !== 'string' || value.length > 80) return undefined;
   const [, minus, digits] = /^(-?)(0x[0-9a-f]+|[0-9]+)$/i.exec(value) ?? [];

@@ -33,6 +33,8 @@ describe('fields of a transaction', () => {
     [{ data: '' }, {}],
     [{ data: '0x', input: '' }, {}],
     [{ chainId: 83210 }, {}],
+    [{ chainId: '0x01450A', gasLimit: '0x005208' }, { gas: '0x5208' }],
+    [{ overwrite: false }, {}],
     [{ privacyFlag: 0 }, {}],
     [{ privacyFlag: '0x0', privateFrom: '', privateFor: null, mandatoryFor: [], isPrivate: false }, {}],
     [{ ...secret, isPrivate: true, restriction: 'restricted', privacyGroupId: null, privateFrom: '' }, secret],
@@ -58,6 +60,9 @@ describe('fields of a transaction', () => {
     [{ from: undefined }, 'from'],
     [{ data: '0x1' }, /data: .*even/],
     [{ data: `0x${'00'.repeat(128 * 1024 + 1)}` }, /data: .*131072/],
+    [{ data: `0x${'00'.repeat(1024 * 1024 + 1)}`, privateFor: [] }, /data: .*1048576/],
+    [{ data: '0x1g' }, 'data:'],
+    [{ overwrite: false, privatefor: [] }, /unknown.*privatefor/],
     [{ type: '0x3' }, 'type'],
     [{ chainId: '0x1' }, /chainId .*\b1\b.*83210/],
     [{ gasLimit: '0x5208', gas: '0x5209' }, /gas .*gasLimit/],
@@ -80,7 +85,7 @@ describe('fields of a transaction', () => {
     [{ privateFor: [], data: '0x01', accessList: [{ address: to, storageKeys: [] }] }, 'accessList'],
     [{ accessList: [{ address: to, storageKeys: ['0x1'] }] }, '32 bytes'],
     [{ to: undefined }, 'neither "to" nor "data"'],
-  ])('%j is refused, naming it', (fields, why) => {
+  ])('refuses invalid fields and names them: case %#', (fields, why) => {
     try {
       parse(fields as Record<string, unknown>);
     } catch (error) {

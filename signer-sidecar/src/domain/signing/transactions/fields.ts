@@ -3,9 +3,16 @@ import { z } from 'zod';
 import { dataAndInputDiffer } from '../../../adapters/geth/call-params.ts';
 import { invalidParams } from '../../../base/errors.ts';
 import { faultText } from '../../../base/faults.ts';
-import { clientPrivateFields, type PrivateArgs, privateArgs } from '../../../base/private-args.ts';
+import {
+  clientPrivateFields,
+  MAX_PRIVATE_DATA_BYTES,
+  type PrivateArgs,
+  privateArgs,
+} from '../../../base/private-args.ts';
 
-const MAX_DATA_BYTES = 128 * 1024;
+/** GoQuorum's highest transaction size limit. */
+const MAX_PUBLIC_DATA_BYTES = 128 * 1024;
+const DATA_TOO_LONG = `must be at most ${MAX_PUBLIC_DATA_BYTES} bytes, or ${MAX_PRIVATE_DATA_BYTES} in a private transaction`;
 
 /** A quantity (execution API): hex, no leading zeros. @param bits how large it may be */
 const quantity = (bits: number) =>
@@ -21,11 +28,13 @@ const quantity = (bits: number) =>
     )
     .transform((text) => BigInt(text));
 
-/** For fields that web3.js 1 and web3js-quorum send as the user wrote them: also a number or decimal text. */
+/** For fields that web3.js 1 and web3js-quorum send as the user wrote them: also a number, decimal text or padded hex. */
 const unformatted = <T extends z.ZodType>(schema: T) =>
   z.preprocess((value) => {
-    const isDecimal = (typeof value === 'number' || typeof value === 'string') && /^[0-9]{1,20}$/.test(String(value));
-    return isDecimal ? `0x${BigInt(value).toString(16)}` : value;
+    const isScalar = typeof value === 'number' || typeof value === 'string';
+    return isScalar && /^([0-9]{1,20}|0x[0-9a-fA-F]{1,64})$/.test(String(value))
+      ? `0x${BigInt(value).toString(16)}`
+      : value;
   }, schema);
 
 const address = z
@@ -35,8 +44,11 @@ const address = z
 
 const data = z
   .string()
-  .max(2 + 2 * MAX_DATA_BYTES, `must be at most ${MAX_DATA_BYTES} bytes`)
-  .regex(/^(0x([0-9a-fA-F]{2})*)?$/, 'must be bytes: 0x and an even number of hex digits')
+  .max(2 + 2 * MAX_PRIVATE_DATA_BYTES, { message: DATA_TOO_LONG, abort: true })
+  .refine(
+    (text) => text.length % 2 === 0 && /^(0x[0-9a-fA-F]*)?$/.test(text),
+    'must be bytes: 0x and an even number of hex digits',
+  )
   .transform((text) => text.toLowerCase() || '0x');
 
 const word = z.string().regex(/^0x[0-9a-fA-F]{64}$/, 'must be 32 bytes: 0x and 64 hex digits');
@@ -62,6 +74,8 @@ const schema = z.compile(
     type: optional(z.enum(['0x0', '0x00', '0x1', '0x01', '0x2', '0x02'], 'must be 0x0, 0x1 or 0x2')),
     chainId: optional(unformatted(quantity(53))),
     accessList: optional(z.array(z.strictObject({ address, storageKeys: z.array(word).max(1024) })).max(1024)),
+    /** Truffle's deployment option, which it also sends to the node. */
+    overwrite: optional(z.boolean()),
     ...clientPrivateFields,
   }),
 );
@@ -94,7 +108,7 @@ export function parseTransaction(params: unknown, chainId: number): TransactionR
   }
   const parsed = schema.safeParse(params[0]);
   if (!parsed.success) throw invalidField(parsed.error);
-  const { input, chainId: wanted, type, nonce, value, data, gasLimit, ...fields } = parsed.data;
+  const { input, chainId: wanted, type, nonce, value, data, gasLimit, overwrite, ...fields } = parsed.data;
   const { privateFor, privateFrom, privacyFlag, mandatoryFor, isPrivate, restriction, privacyGroupId, ...rest } =
     fields;
   if (data !== undefined && input !== undefined && data !== input) throw dataAndInputDiffer();
@@ -121,7 +135,13 @@ export function parseTransaction(params: unknown, chainId: number): TransactionR
     });
   }
   const args = privateArgs({ privateFor, privateFrom, privacyFlag, mandatoryFor, isPrivate });
-  if (args === undefined) return request;
+  if (args === undefined) {
+    if (request.data.length <= 2 + 2 * MAX_PUBLIC_DATA_BYTES) return request;
+    throw invalidParams(`data: ${DATA_TOO_LONG}`, {
+      field: 'data',
+      action: 'Split the data over several transactions.',
+    });
+  }
   const legacy = asFreeLegacy(request);
   checkPrivate(legacy);
   return { ...legacy, private: args };

@@ -16,6 +16,7 @@ import {
   idempotencyConflict,
   repetitionNotCompared,
 } from '../../../base/errors.ts';
+import type { Account } from '../../accounts/accounts.ts';
 import type { StoredTransaction } from '../nonces/nonces.ts';
 import type { SignerContext } from './context.ts';
 import type { TransactionRequest } from './fields.ts';
@@ -84,6 +85,28 @@ export async function sentEarlier(
   const unsettled = rows.find((row) => row.unsettled);
   if (unsettled !== undefined) throw earlierNotSettled(unsettled.id, unsettled.hash);
   return undefined;
+}
+
+/**
+ * The account of the transaction that has the caller's key. After a key rotation, a repeated request would otherwise name a retired
+ * account, or default to another one.
+ * @returns undefined if the key is new, or if the signer has only ever had one account
+ */
+export async function accountOfKey(
+  { store, accounts }: SignerContext,
+  { identity, idempotencyKey }: Caller,
+): Promise<Account | undefined> {
+  if (idempotencyKey === undefined || accounts.all().length === 1) return undefined;
+  const [row] = await store
+    .query<{ address: string }>(
+      `SELECT t.address FROM idempotency_keys k JOIN transactions t ON t.id = k.transaction_id
+       WHERE k.issuer = $1 AND k.subject = $2 AND k.key = $3 AND t.status NOT IN ('failed', 'replaced')`,
+      [identity.issuer, identity.subject, idempotencyKey],
+    )
+    .catch((error) => {
+      throw databaseError(error);
+    });
+  return accounts.all().find(({ address }) => address === row?.address);
 }
 
 function storedEarlier({ id, nonce, raw, hash, private_args: args }: EarlierRow): StoredTransaction {

@@ -16,14 +16,20 @@ const parse = (data: unknown) => parseTypedData([address, data], CHAIN_ID);
 const onChain = (chainId: unknown) => ({ ...typed, domain: { chainId } });
 
 describe('typed data', () => {
-  test.each([CHAIN_ID, `${CHAIN_ID}`, `0x${CHAIN_ID.toString(16)}`])('for this chain, as %j', (chainId) => {
-    expect(parse(onChain(chainId)).typed.domain).toEqual({ chainId });
-    expect(parse(JSON.stringify(onChain(chainId)))).toEqual(parse(onChain(chainId)));
-  });
+  test.each([CHAIN_ID, `${CHAIN_ID}`, '0x1450a', '0x01450a', '0x1450A', `0x${'1450a'.padStart(64, '0')}`])(
+    'for this chain, as %j',
+    (chainId) => {
+      expect(parse(onChain(chainId)).typed.domain).toEqual({ chainId });
+      expect(parse(JSON.stringify(onChain(chainId)))).toEqual(parse(onChain(chainId)));
+    },
+  );
 
-  test.each([1, '0x1', null, true, [CHAIN_ID], { toString: 1, valueOf: 1 }])('not for the chain %j', (chainId) => {
-    expect(() => parse(onChain(chainId))).toThrow(expect.objectContaining({ code: -32602 }));
-  });
+  test.each([1, '0x1', '0x01450a0', '-83210', null, true, [CHAIN_ID], { toString: 1, valueOf: 1 }])(
+    'not for the chain %j',
+    (chainId) => {
+      expect(() => parse(onChain(chainId))).toThrow(expect.objectContaining({ code: -32602 }));
+    },
+  );
 
   test('policies and audit log are given the domain that is signed, not what else stands there', () => {
     const types = { ...typed.types, EIP712Domain: [{ name: 'name', type: 'string' }] };

@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { invalidParams, RpcError } from '../../../base/errors.ts';
 import { faultText } from '../../../base/faults.ts';
 import { checkJson } from '../../../base/json-text.ts';
-import { signedDomainFields, type TypedData, wrongTypedData } from './eip712.ts';
+import { signedDomainFields, type TypedData, wholeNumber, wrongTypedData } from './eip712.ts';
 
 const MAX_MESSAGE_BYTES = 128 * 1024;
 
@@ -84,7 +84,7 @@ function checkChain(wanted: unknown, chainId: number): void {
   if (typeof wanted !== 'string' && typeof wanted !== 'number') {
     throw wrongTypedData('domain.chainId must be a number or a string');
   }
-  if (String(wanted) !== String(chainId) && wanted !== `0x${chainId.toString(16)}`) {
+  if (wholeNumber(wanted) !== BigInt(chainId)) {
     throw wrongTypedData(`domain.chainId is ${String(wanted).slice(0, 80)}, but this chain is ${chainId}`);
   }
 }

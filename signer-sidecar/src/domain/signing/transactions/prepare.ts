@@ -8,7 +8,7 @@ import type { TransactionBody } from '../../../base/intent.ts';
 import { intrinsicGas } from '../../accounts/encode.ts';
 import type { ChainFacts } from './chain-facts.ts';
 import { asFreeLegacy, type TransactionRequest } from './fields.ts';
-import { privateGas } from './private-gas.ts';
+import { COSTLIEST_DIGEST, privateGas } from './private-gas.ts';
 
 /** An estimate is exact for the state it was made on; others change the state before the block is made. */
 const GAS_MARGIN_PERCENT = 25n;
@@ -17,6 +17,7 @@ const hex = (value: bigint) => `0x${value.toString(16)}`;
 
 /**
  * Chooses type and fees, estimates gas when none is given, and refuses what the node would refuse after signing.
+ * @param block state for the estimate; absent: the pending state
  * @throws RpcError; a revert during estimation is the node's own error
  */
 export async function prepare(
@@ -24,6 +25,7 @@ export async function prepare(
   facts: ChainFacts,
   chain: ChainClient,
   chainId: number,
+  block?: 'latest',
 ): Promise<TransactionBody> {
   const fees = chooseFees(await inChainsForm(request, facts, chain), facts);
   const common = {
@@ -34,9 +36,9 @@ export async function prepare(
   };
   const gas =
     request.gas ??
-    (await (request.private ? privateGas(request, facts, chain) : estimate(request, fees, facts, chain)));
+    (await (request.private ? privateGas(request, facts, chain) : estimate(request, fees, facts, chain, block)));
   const body: TransactionBody = { ...common, gas, ...fees };
-  checkGas(body, facts, request.accessList);
+  checkGas(request.private ? { ...body, data: COSTLIEST_DIGEST } : body, facts, request.accessList);
   await checkBalance(request, body, facts, chain);
   return body;
 }
@@ -114,6 +116,7 @@ async function estimate(
   fees: Fees,
   facts: ChainFacts,
   chain: ChainClient,
+  block: 'latest' | undefined,
 ): Promise<bigint> {
   const call = {
     from: request.from,
@@ -122,7 +125,8 @@ async function estimate(
     data: request.data,
     ...(fees.type === 0 ? {} : { accessList: fees.accessList }),
   };
-  const answer = await chain.call('eth_estimateGas', [call]).catch((error) => rethrowWithEvmVersion(chain, error));
+  const params = block === undefined ? [call] : [call, block];
+  const answer = await chain.call('eth_estimateGas', params).catch((error) => rethrowWithEvmVersion(chain, error));
   const estimated = BigInt(answer as string);
   const withMargin = estimated + (estimated * GAS_MARGIN_PERCENT) / 100n;
   return withMargin > facts.blockGasLimit ? facts.blockGasLimit : withMargin;

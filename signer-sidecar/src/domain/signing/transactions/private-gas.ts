@@ -12,6 +12,12 @@ import { parseTransaction, type TransactionRequest } from './fields.ts';
 
 /** Beside what its bytes cost. What is not used costs nothing and takes no room in a block. */
 const PRIVATE_GAS = 10_000_000n;
+/** A deployment pays this for each byte of the code that it stores. */
+const CODE_BYTE_GAS = 200n;
+/** The highest contract size limit that a GoQuorum genesis can set. */
+const MAX_CODE_BYTES = 128 * 1024;
+/** GoQuorum charges intrinsic gas for the 64-byte digest, not for the payload. This digest has the highest cost. */
+export const COSTLIEST_DIGEST = `0x${'ff'.repeat(64)}`;
 
 /** Whether a call is eth_estimateGas for a private transaction, which the gateway answers itself. */
 export function isPrivateEstimate(call: RpcCall): boolean {
@@ -43,7 +49,7 @@ export class PrivateEstimates {
 /** @throws RpcError for a constructor that was compiled for a later EVM, as an estimate would */
 export async function privateGas(
   request: Pick<TransactionRequest, 'to' | 'data'>,
-  { blockGasLimit }: ChainFacts,
+  { blockGasLimit, gasPrice }: ChainFacts,
   chain: ChainClient,
 ): Promise<bigint> {
   const version = request.to === undefined ? await evmVersionOf(chain) : undefined;
@@ -52,6 +58,9 @@ export async function privateGas(
     const message = `invalid opcode: opcode 0x${opcode.toString(16)} not defined`;
     throw await withEvmVersion(chain, 'eth_estimateGas', { code: codes.server, message });
   }
-  const gas = intrinsicGas(request) + PRIVATE_GAS;
+  // A constructor can return more code than it contains. Where gas has a price, the account need not be able to pay for that.
+  const codeBytes = gasPrice === 0n ? MAX_CODE_BYTES : Math.min(request.data.length / 2 - 1, MAX_CODE_BYTES);
+  const codeGas = request.to === undefined ? CODE_BYTE_GAS * BigInt(codeBytes) : 0n;
+  const gas = intrinsicGas(request) + PRIVATE_GAS + codeGas;
   return gas > blockGasLimit ? blockGasLimit : gas;
 }

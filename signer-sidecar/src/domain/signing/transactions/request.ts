@@ -8,10 +8,17 @@ import type { SignerContext } from './context.ts';
 import { parseTransaction, type TransactionRequest } from './fields.ts';
 import { prepare, privateBody } from './prepare.ts';
 
-/** @throws RpcError when it is malformed, its account is not ours, or database or HSM cannot be used now */
-export function requested(context: SignerContext, params: unknown): { request: TransactionRequest; account: Account } {
+/**
+ * @param repeating the account of the transaction that the request may repeat, which is accepted even if it is retired
+ * @throws RpcError when it is malformed, its account is not ours, or database or HSM cannot be used now
+ */
+export function requested(
+  context: SignerContext,
+  params: unknown,
+  repeating?: Account,
+): { request: TransactionRequest; account: Account } {
   const request = parseTransaction(params, context.chainConfig.chainId);
-  const account = context.accounts.get(request.from);
+  const account = repeating?.address === request.from ? repeating : context.accounts.get(request.from);
   if (request.private !== undefined && !context.privates?.available()) throw privateNotAvailable();
   context.assertUsable();
   return { request, account };
@@ -47,8 +54,9 @@ export async function refuseLeak({ state }: SignerContext, request: TransactionR
 export async function prepareFor(
   { chain, chainConfig, facts, privates }: SignerContext,
   request: TransactionRequest,
+  block?: 'latest',
 ): Promise<{ body: TransactionBody; privateSend?: PrivateSend }> {
-  const body = await prepare(request, await facts.get(), chain, chainConfig.chainId);
+  const body = await prepare(request, await facts.get(), chain, chainConfig.chainId, block);
   if (request.private === undefined) return { body };
   if (privates === undefined) throw privateNotAvailable();
   const { digest, manager } = await privates.store(payloadOf(request), request.private.privateFrom);

@@ -11,8 +11,9 @@ import { authorize, type SignerContext } from './context.ts';
 import { deliver } from './deliver.ts';
 import { withExplicitNonce } from './explicit-nonce.ts';
 import type { TransactionRequest } from './fields.ts';
-import { repeated, sentEarlier } from './idempotency.ts';
-import { hashOf, intentOf, prepareFor, refuseLeak, requested } from './request.ts';
+import { accountOfKey, repeated, sentEarlier } from './idempotency.ts';
+import { hashOf, intentOf, requested } from './request.ts';
+import { prepareInTurn } from './simulate.ts';
 
 /**
  * @returns the transaction once it is signed and stored, be it at the node yet or not
@@ -23,7 +24,7 @@ export async function sendTransaction(
   params: unknown,
   caller: Caller,
 ): Promise<StoredTransaction> {
-  const { request, account } = requested(context, params);
+  const { request, account } = requested(context, params, await accountOfKey(context, caller));
   return withExplicitNonce(context, request, caller.identity, () => sendRequest(context, request, account, caller));
 }
 
@@ -32,6 +33,8 @@ export interface SendOptions {
   checkFunds?: boolean;
   /** Asked for a request that was not made before, once it is allowed; may refuse. */
   before?: () => Promise<void>;
+  /** Marks a private transaction as a token transfer, so that its outcome can be reported. */
+  isTransfer?: boolean;
 }
 
 /**
@@ -43,20 +46,31 @@ export async function sendRequest(
   request: TransactionRequest,
   account: Account,
   caller: Caller,
-  { checkFunds = false, before }: SendOptions = {},
+  { checkFunds = false, before, isTransfer = false }: SendOptions = {},
 ): Promise<StoredTransaction> {
   const { allocator, hsm, policies } = context;
   const requestHash = hashOf(request);
   const intent = intentOf('eth_sendTransaction', request);
 
+  // A repeated request signs nothing, so policies do not apply. A refusal would tell its sender that a paid transfer had failed.
+  const earlier = await sentEarlier(context, caller, requestHash);
+  if (earlier !== undefined) {
+    const authorizers = context.authorizers.filter((authorizer) => authorizer !== policies);
+    await authorize({ ...context, authorizers }, caller, account, intent);
+    return repeated(context, request, earlier);
+  }
+  // Throws for a retired account, which only a repeated request may name.
+  context.accounts.get(account.address);
+
   // 1. Policy. Daily limits and funds need the account's lock, so `admit` checks them in step 2.
   const origin = await authorize(context, caller, account, intent);
-  const earlier = await sentEarlier(context, caller, requestHash);
-  if (earlier !== undefined) return repeated(context, request, earlier);
-  await refuseLeak(context, request);
-  await before?.();
-  const { body, privateSend } = await prepareFor(context, request);
-  const admit = admission(context, caller, account, intent, body, checkFunds);
+  const reauthorize = () => authorize(context, caller, account, intent);
+  const prepared = await prepareInTurn(context, request, caller, { check: before, reauthorize });
+  const privateSend = prepared.privateSend && {
+    ...prepared.privateSend,
+    ...(isTransfer && { transfer: true as const }),
+  };
+  const { admit, admitted } = admission(context, caller, account, intent, prepared, checkFunds);
   const { identity, idempotencyKey, turn } = caller;
   const { issuer, subject } = identity;
   const terms = { issuer, subject, requestHash, idempotencyKey, nonce: request.nonce, privateSend, admit };
@@ -71,6 +85,7 @@ export async function sendRequest(
     const reserved = await (policies?.recorded(caller, account, intent, reserve) ?? reserve());
     if ('earlier' in reserved) return repeated(context, request, reserved.earlier);
     const { nonce, rules } = reserved;
+    const body = admitted();
     const unsigned = unsignedTransaction(body, nonce);
 
     // 3. Audit. The entry is committed before the HSM is asked (ADR 0025).

@@ -6,7 +6,8 @@ import { signRaw, unsignedTransaction } from '../../accounts/sign.ts';
 import { auditEntry, transactionPurpose, withRules } from '../../audit/entry.ts';
 import { authorize, type SignerContext } from './context.ts';
 import { costOf } from './prepare.ts';
-import { intentOf, prepareFor, refuseLeak, requested } from './request.ts';
+import { intentOf, requested } from './request.ts';
+import { prepareInTurn } from './simulate.ts';
 
 /**
  * A private one has its payload with the transaction manager, and is sent with eth_sendRawPrivateTransaction.
@@ -24,8 +25,11 @@ export async function signTransactionOnly(context: SignerContext, params: unknow
   }
   const intent = intentOf('eth_signTransaction', request);
   const origin = await authorize(context, caller, account, intent);
-  await refuseLeak(context, request);
-  const { body } = await prepareFor(context, request);
+  const reauthorize = () => authorize(context, caller, account, intent);
+  const { body: estimated, withHeadroomAt } = await prepareInTurn(context, request, caller, { reauthorize });
+  const larger = withHeadroomAt(nonce);
+  // The whole gas limit counts against the daily limit for good, so headroom is added only where it is free.
+  const body = larger !== undefined && costOf(larger) === costOf(estimated) ? larger : estimated;
   const unsigned = unsignedTransaction(body, nonce);
   // whoever has the signed bytes can send them, so what they take counts for the day like that of what is sent here
   const priced = { ...intent, cost: costOf(body) };

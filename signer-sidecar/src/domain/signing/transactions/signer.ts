@@ -38,6 +38,7 @@ import { sendTransaction } from './send.ts';
 import { type PrivateSender, Sender } from './sender.ts';
 import { signMessage, signTypedData } from './sign-message.ts';
 import { signTransactionOnly } from './sign-transaction.ts';
+import { MinedNonces } from './unmined.ts';
 
 const BIND_RETRY_MS = 2_000;
 const ANCHOR_LOOK_MS = 15_000;
@@ -152,6 +153,7 @@ export class Signer {
       log,
       accounts: this.accounts,
       facts: this.#facts,
+      minedNonces: new MinedNonces(chain),
       audit: this.#audit,
       refusals,
       allocator: new NonceAllocator(store, chain, this.#audit, log, onForeign, this.#recovery),

@@ -24,6 +24,7 @@ import { Funds } from '../nonces/funds.ts';
 import type { StoredTransaction } from '../nonces/nonces.ts';
 import type { SignerContext } from '../transactions/context.ts';
 import type { TransactionRequest } from '../transactions/fields.ts';
+import { accountOfKey } from '../transactions/idempotency.ts';
 import { sendRequest } from '../transactions/send.ts';
 import { parseAmount } from './amount.ts';
 import { type Receipt, waitForEnd, whyReverted } from './receipt.ts';
@@ -111,7 +112,7 @@ let waiting = 0;
  */
 export async function transfer(context: SignerContext, body: TransferBody, given: Caller): Promise<TransferAnswer> {
   const caller = withPassword(given, body.password);
-  const account = accountOf(context, body.account);
+  const account = accountOf(context, body.account, await accountOfKey(context, caller));
   const receiver = checked(body.receiver, 'receiver');
   const token = body.token === undefined ? undefined : checked(body.token, 'token');
   const privacy = privacyOf(context, body);
@@ -124,6 +125,7 @@ export async function transfer(context: SignerContext, body: TransferBody, given
       : { from: account.address, to: token, value: 0n, data: transferData(receiver, amount), private: privacy };
   const stored = await sendRequest(context, request, account, caller, {
     checkFunds: true,
+    isTransfer: true,
     before: () =>
       check({ ...context, chain }, request, account, token, amount).catch((error) =>
         rethrowWithEvmVersion(context.chain, error),
@@ -168,11 +170,13 @@ function withPassword(caller: Caller, password: string | undefined): Caller {
   return { ...caller, access: { kind: 'password', password } };
 }
 
-/** By name or address. */
-function accountOf({ accounts }: SignerContext, wanted: string | undefined): Account {
+/** By name or address. @param repeating the account of the transaction that the request may repeat */
+function accountOf({ accounts }: SignerContext, wanted: string | undefined, repeating: Account | undefined): Account {
+  const isWanted = ({ name, address: own }: Account) => name === wanted || own === wanted?.toLowerCase();
+  if (repeating !== undefined && (wanted === undefined || isWanted(repeating))) return repeating;
   const list = accounts.list();
   if (wanted === undefined && list.length === 1) return list[0]!;
-  const found = list.find(({ name, address: own }) => name === wanted || own === wanted?.toLowerCase());
+  const found = list.find(isWanted);
   if (found !== undefined) return found;
   const names = list.map(({ name }) => name).join(', ');
   throw invalidParams(`account: ${wanted === undefined ? 'is required' : 'is not an account of this signer'}`, {

@@ -250,6 +250,36 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
     expect({ status, reason: body.reason }).toEqual({ status: 422, reason: 'not_moved' });
   });
 
+  test('polling and the list report whether a mined transfer moved tokens', async () => {
+    const address = await newToken(100n);
+    const user = 'poller';
+    const paid = await send({ amount: '7', receiver, token: address, wait: 30 }, { user });
+    await strangers(address, token.encodeFunctionData('setMode', [tokenModes.movesNothing]));
+    const unpaid = await send({ amount: '1', receiver, token: address, wait: 0 }, { user });
+    await strangers(address, token.encodeFunctionData('setMode', [tokenModes.answersFalse]));
+    const data = token.encodeFunctionData('transfer', [receiver, 1]);
+    const viaRpc = async (fields: object) => {
+      const call = rpc('eth_sendTransaction', [{ from: account, ...fields }]);
+      return (await post(doors[0]!.ports.door, pki, call, { token: await tokens(user, scopes) })).body.result;
+    };
+    const hashes = [
+      paid.body.hash,
+      unpaid.body.hash,
+      await viaRpc({ to: address, data }),
+      await viaRpc({ to: receiver }),
+    ];
+    await until(async () => (await get('/v1/transactions?state=mined', user)).body.transactions.length === 4);
+
+    const polled = await Promise.all(hashes.map(async (hash) => (await get(`/v1/transactions/${hash}`, user)).body));
+    expect(polled.map(({ receipt, outcome, received }) => [receipt.status, outcome, received])).toEqual([
+      ['success', 'moved', '7'],
+      ['success', 'not_moved', undefined],
+      ['success', 'not_moved', undefined],
+      ['success', undefined, undefined],
+    ]);
+    expect((await get('/v1/transactions', user)).body.transactions).toEqual(polled.toReversed());
+  });
+
   test('the same request with the same key is one transfer; another one is refused', async () => {
     const address = await newToken(100n);
     const key = randomUUID();

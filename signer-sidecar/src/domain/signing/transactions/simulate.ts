@@ -1,0 +1,80 @@
+/** Prepares a transaction, and repeats a failed simulation once the account's earlier transactions are mined (see unmined.ts). */
+import { UpstreamRpcError } from '../../../adapters/geth/upstream.ts';
+import type { Caller } from '../../../base/caller.ts';
+import { RpcError } from '../../../base/errors.ts';
+import type { TransactionBody } from '../../../base/intent.ts';
+import type { PrivateSend } from '../../../base/private-args.ts';
+import type { SignerContext } from './context.ts';
+import type { TransactionRequest } from './fields.ts';
+import { costOf } from './prepare.ts';
+import { prepareFor, refuseLeak } from './request.ts';
+import { awaitMined, withHeadroom } from './unmined.ts';
+
+export interface Prepared {
+  body: TransactionBody;
+  privateSend?: PrivateSend | undefined;
+  /** The body with extra gas, if its estimate may have missed transactions before this nonce. */
+  withHeadroomAt(nonce: number): TransactionBody | undefined;
+}
+
+export interface SimulationSteps {
+  /** Runs before each simulation, and may refuse the request. */
+  check?: (() => Promise<void>) | undefined;
+  /** Runs after a wait, during which the caller may have lost access. */
+  reauthorize(): Promise<unknown>;
+}
+
+/** @throws RpcError with nothing signed */
+export async function prepareInTurn(
+  context: SignerContext,
+  request: TransactionRequest,
+  caller: Caller,
+  { check, reauthorize }: SimulationSteps,
+): Promise<Prepared> {
+  const attempt = async (mined: number, block?: 'latest'): Promise<Prepared> => {
+    await refuseLeak(context, request);
+    await check?.();
+    const prepared = await prepareFor(context, request, block);
+    const larger = await enlarged(context, request, prepared.body);
+    return { ...prepared, withHeadroomAt: (nonce) => (nonce > mined ? larger : undefined) };
+  };
+  if (request.gas !== undefined) return attempt(Number.POSITIVE_INFINITY);
+  const { from: address } = request;
+  const since = performance.now();
+  const mined = await context.minedNonces.get(address);
+  try {
+    return await attempt(mined);
+  } catch (error) {
+    if (!dependsOnState(error)) throw error;
+    await caller.turn?.reached;
+    const next = Math.min(await context.allocator.nextNonce(address), request.nonce ?? Number.POSITIVE_INFINITY);
+    if (next <= mined || !(await awaitMined(context.chain, { address, mined, next, since }, caller.stopWaiting))) {
+      throw error;
+    }
+    await reauthorize();
+    // The pending state follows a new block with a delay.
+    return attempt(next, 'latest');
+  }
+}
+
+/** Whether a simulation failed for a reason that an earlier transaction can remove. */
+function dependsOnState(error: unknown): boolean {
+  if (!(error instanceof RpcError) || error.data.evmVersion !== undefined) return false;
+  const isEstimate = error instanceof UpstreamRpcError && error.data.method === 'eth_estimateGas';
+  return isEstimate || error.data.reason === 'would_revert';
+}
+
+/** @returns undefined if the gas was not estimated, or if the account cannot pay for more */
+async function enlarged(
+  { chain, facts }: SignerContext,
+  request: TransactionRequest,
+  body: TransactionBody,
+): Promise<TransactionBody | undefined> {
+  if (request.gas !== undefined || request.private !== undefined) return undefined;
+  const isFree = costOf(body) === body.value;
+  const larger = { ...body, gas: withHeadroom(body.gas, isFree, await facts.get()) };
+  if (isFree) return larger;
+  if (body.data === '0x') return undefined;
+  const balance = BigInt((await chain.call('eth_getBalance', [request.from, 'latest'])) as string);
+  return costOf(larger) <= balance ? larger : undefined;
+}
