@@ -95,6 +95,14 @@ const byResult: Record<string, { code: HsmErrorCode; hint: string; retryable?: b
   CKR_DATA_LEN_RANGE: { code: 'BAD_REQUEST', hint: 'the module does not accept a digest of this length' },
 };
 
+/**
+ * Whether the HSM may only be busy. AWS CloudHSM's page "HSM throttling" lists CKR_FUNCTION_FAILED for Client SDK 5, and
+ * CKR_OPERATION_ACTIVE for SDK 3.
+ */
+export function isBusy({ message }: HsmError): boolean {
+  return /\(CKR_(FUNCTION_FAILED|OPERATION_ACTIVE)\)$/.test(message);
+}
+
 /** Turns whatever the native binding threw into an HsmError that names the PKCS#11 result and the step it came from. */
 export function fromPkcs11(error: unknown, step: string): HsmError {
   if (error instanceof HsmError) return error;

@@ -1,7 +1,7 @@
 import { Socket } from 'node:net';
 import { KdfThread } from '../sealing/kdf.ts';
 import { CredentialError, type CredentialRequest } from '../sealing/types.ts';
-import { fromPkcs11, HsmError } from './errors.ts';
+import { fromPkcs11, HsmError, isBusy } from './errors.ts';
 import { TokenLogin } from './login.ts';
 import type { LoginEvents } from './login-types.ts';
 import { readPin } from './pin.ts';
@@ -135,16 +135,17 @@ class Worker {
       await this.#login.present();
       this.#send({ type: 'idle', why: 'no session is open' });
     } else {
-      await this.#startWithFile(options.pinFile);
+      await this.#startWithFile(options.pinFile, options.softhsm?.directory);
     }
     setInterval(() => this.#look(), start.healthIntervalMs).unref();
   }
 
-  async #startWithFile(file: string): Promise<void> {
-    const pin = Buffer.from(readPin(file));
+  async #startWithFile(file: string, softHsmDirectory: string | undefined): Promise<void> {
+    // First, because the unpacked token decides how the PIN file is decoded.
+    await this.#login!.present();
+    const pin = Buffer.from(readPin(file, softHsmDirectory));
     const { label: tokenLabel, serial: tokenSerial } = this.#login!.token;
     try {
-      await this.#login!.present();
       await this.#login!.login({ pin, tokenLabel, tokenSerial }, 0, {
         id: 'pin-file',
         until: Number.POSITIVE_INFINITY,
@@ -257,8 +258,9 @@ class Worker {
     if (this.#login?.pool?.busy) return; // they tell
     try {
       this.#login?.look();
-    } catch (error) {
-      this.fail(fromPkcs11(error, 'health check'));
+    } catch (thrown) {
+      const error = fromPkcs11(thrown, 'health check');
+      if (!isBusy(error)) this.fail(error);
     }
   }
 

@@ -4,6 +4,7 @@ import type { ServiceTokenRecord, TokenFile, TokenKey } from '@quorum-operator/c
 import { type Module, UserType } from 'graphene-pk11';
 import { fromPkcs11, HsmError } from '../../adapters/hsm/errors.ts';
 import { login, tokensOf } from '../../adapters/hsm/module.ts';
+import { markDecodedPins } from '../../adapters/hsm/pin.ts';
 import { softHsmConfigFile, writeSoftHsmConfig } from '../../adapters/hsm/softhsm.ts';
 import { packDirectory, unpackTo } from '../../adapters/hsm/tar.ts';
 import { ensureKeys, ensureSealingKey, type TokenRequest } from './ensure-keys.ts';
@@ -32,6 +33,7 @@ export async function createTokens(
   service: TokenRequest,
 ): Promise<Required<Made>> {
   const tokens = emptyTokens(directory);
+  markDecodedPins(directory);
   const [first, second] = await withModule(modulePath, (module) => {
     const initialized = (request: TokenRequest) => ({
       ...request,

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import type { TokenConfig } from '@quorum-operator/common/contracts/token-config.ts';
 import type { TokenFile } from '@quorum-operator/common/contracts/token-file.ts';
+import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import type { Logger } from 'pino';
 import { HsmError } from '../../adapters/hsm/errors.ts';
 import { readPin } from '../../adapters/hsm/pin.ts';
@@ -55,7 +56,7 @@ const encoded = (record: TokenFile): Buffer => Buffer.from(`${JSON.stringify(rec
 
 /** After `pin rotate` the account PIN is in no Secret. */
 function optionalPin(file: string): string | undefined {
-  return existsSync(file) && readFileSync(file, 'utf8').trim() !== '' ? readPin(file) : undefined;
+  return existsSync(file) && decodeTrimmed(readFileSync(file)) !== '' ? readPin(file) : undefined;
 }
 
 interface Known {
@@ -86,8 +87,17 @@ function complete({ account, service }: TokenConfig, file: TokenFile): boolean {
 function make(config: TokenConfig, known: Known | undefined): Promise<Made> {
   const { modulePath, softhsm, exportable } = config;
   const keys = config.account.keys.map((key, index) => ({ ...key, field: `spec.keys[${index}]` }));
-  const account: TokenRequest = { ...config.account, keys, exportable, pin: () => readPin(config.pins.accountFile) };
-  const service: TokenRequest = { ...config.service, exportable, pin: () => readPin(config.pins.serviceFile) };
+  const account: TokenRequest = {
+    ...config.account,
+    keys,
+    exportable,
+    pin: () => readPin(config.pins.accountFile, softhsm?.directory),
+  };
+  const service: TokenRequest = {
+    ...config.service,
+    exportable,
+    pin: () => readPin(config.pins.serviceFile, softhsm?.directory),
+  };
   if (softhsm === undefined) return deviceKeys(modulePath, known?.file, account, service);
   if (known !== undefined) {
     return growTokens(modulePath, softhsm.directory, known.archive!, known.file, account, service);
