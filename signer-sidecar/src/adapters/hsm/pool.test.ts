@@ -4,6 +4,7 @@ import { Module, Slot } from 'graphene-pk11';
 import pkcs11 from 'pkcs11js';
 import secp256k1 from 'secp256k1/bindings.js';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { GONE_AFTER_MS } from './busy-backoff.ts';
 import type { HsmError } from './errors.ts';
 import { type PoolEvents, SigningPool } from './pool.ts';
 import { spareSessions } from './sessions.ts';
@@ -19,13 +20,15 @@ class FakeLibrary {
   /** Sessions of the signatures that were held, in order. */
   readonly hung: number[] = [];
   /** What the next signatures do, in order; 'good' when the list is empty. */
-  faults: ('good' | 'hold' | 'hold-error' | 'error' | 'init-error' | 'other-digest' | 'high-s')[] = [];
+  faults: ('good' | 'hold' | 'hold-error' | 'error' | 'init-error' | 'busy' | 'other-digest' | 'high-s')[] = [];
   refuseSessions = false;
   maxSessions = Number.POSITIVE_INFINITY;
   searches = 0;
   onSearch = (): void => {};
   /** Sessions open, and then find no keys. */
   refuseFind = false;
+  /** So many of the next searches are rejected by a busy HSM. */
+  busySearches = 0;
   /** Sessions that were asked for in vain. */
   refused = 0;
   /** Memory that the native side would keep bare pointers to, a signature each. */
@@ -61,6 +64,7 @@ class FakeLibrary {
   C_FindObjectsInit(): void {
     this.searches++;
     this.onSearch();
+    if (this.busySearches-- > 0) throw new Error('CKR_FUNCTION_FAILED:6');
     if (this.refuseFind) throw new Error('CKR_DEVICE_ERROR:48');
   }
   C_FindObjectsFinal(): void {}
@@ -74,7 +78,7 @@ class FakeLibrary {
     // handles are small numbers: with that of another session or token a module fails, or signs with another key
     if (!key.equals(keyIn(session))) throw new Error('CKR_GENERAL_ERROR:5');
     this.#fault = this.faults.shift() ?? 'good';
-    if (this.#fault === 'init-error') throw new Error('CKR_OPERATION_ACTIVE:144');
+    if (this.#fault === 'init-error') throw new Error('CKR_SESSION_CLOSED:176');
   }
   /** Signatures that the calling thread waited for. */
   waitedFor = 0;
@@ -84,6 +88,7 @@ class FakeLibrary {
     const fault = this.#fault;
     const sign = (): Buffer => {
       if (fault === 'error' || fault === 'hold-error') throw new Error('CKR_DEVICE_ERROR:48');
+      if (fault === 'busy') throw new Error('CKR_FUNCTION_FAILED:6');
       const digest = fault === 'other-digest' ? randomBytes(32) : input;
       const { signature } = secp256k1.ecdsaSign(digest, this.secret);
       output.set(fault === 'high-s' ? negated(signature) : signature);
@@ -343,6 +348,52 @@ describe('sessions', () => {
     library.release();
     await Promise.all([...jobs, draining]);
     expect(library.log).toEqual([]);
+  });
+});
+
+describe('a busy HSM', () => {
+  beforeEach(() => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setImmediate', 'performance'] });
+  });
+  afterEach(() => vi.useRealTimers());
+
+  async function outcomes(count: number): Promise<string[]> {
+    const jobs = Array.from({ length: count }, () => sign(undefined, performance.now() + 5_000));
+    const settled = Promise.allSettled(jobs);
+    await vi.advanceTimersByTimeAsync(6_000);
+    return (await settled).map((each) => (each.status === 'fulfilled' ? 'signed' : each.reason.code));
+  }
+
+  it.each([false, true])('delays signatures and fails none (module computes in this process: %s)', async (computes) => {
+    newPool(2, computes);
+    library.faults = Array(10).fill('busy');
+    library.busySearches = 3;
+    expect(await outcomes(20)).toEqual(Array(20).fill('signed'));
+    expect(broken).toEqual([]);
+  });
+
+  it('that stays busy is called at growing intervals, and fails only the waiting signatures', async () => {
+    newPool(2);
+    library.faults = Array(1_000).fill('busy');
+    expect(await outcomes(2)).toEqual(['HSM_OVERLOADED', 'HSM_OVERLOADED']);
+    expect(library.given.length).toBeLessThan(40);
+    library.faults = [];
+    await vi.advanceTimersByTimeAsync(GONE_AFTER_MS);
+    expect(await outcomes(1)).toEqual(['signed']);
+    library.faults = Array(1_000).fill('busy');
+    await outcomes(1);
+    expect(broken).toEqual([]);
+  });
+
+  it.each(['signatures', 'searches'])('that rejects all %s for 20 s counts as gone', async (calls) => {
+    newPool(2);
+    if (calls === 'signatures') library.faults = Array(1_000).fill('busy');
+    else library.busySearches = 1_000;
+    await outcomes(1);
+    expect(broken).toEqual([]);
+    await vi.advanceTimersByTimeAsync(GONE_AFTER_MS);
+    await outcomes(1);
+    expect(broken).toMatchObject([{ code: 'HSM_FAILURE' }]);
   });
 });
 

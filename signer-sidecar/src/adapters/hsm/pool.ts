@@ -1,13 +1,14 @@
 import type { HsmKey } from '@quorum-operator/common/contracts/hsm-keys.ts';
 import { MechanismEnum, type Slot } from 'graphene-pk11';
 import type { Mechanism, PKCS11 } from 'pkcs11js';
-import { fromPkcs11, HsmError } from './errors.ts';
+import { BusyBackoff, type BusyJob } from './busy-backoff.ts';
+import { fromPkcs11, HsmError, isBusy } from './errors.ts';
 import { closeQuietly } from './module.ts';
 import { SLOW_MS, SLOW_TIMES, spareSessions } from './sessions.ts';
 import { finishSignature } from './signature.ts';
 import { type SigningSession, SigningSessions } from './signing-sessions.ts';
 
-export interface SignJob {
+export interface SignJob extends BusyJob {
   readonly keyIndex: number;
   /** 32 bytes; the caller must not change them before `done`. */
   readonly digest: Uint8Array;
@@ -49,10 +50,11 @@ export class SigningPool {
   /** In the order in which their signatures began. */
   readonly #running = new Set<SigningSession>();
   readonly #waiting: SignJob[] = [];
+  readonly #backoff = new BusyBackoff();
   #head = 0;
   #averageMs = 0;
   #dispatching = false;
-  /** Set while a job waits for the pause between two preparations. */
+  /** Set while a job waits for the pause between two preparations, or for a busy HSM. */
   #pause: NodeJS.Timeout | undefined;
   #relief: NodeJS.Timeout | undefined;
   /** Signs on this thread; only where the module computes in this process. */
@@ -149,14 +151,15 @@ export class SigningPool {
   /** @returns whether to go on with the next job */
   #startFirst(urgent: boolean): boolean {
     const job = this.#sessions.hasRoom ? this.#first() : undefined;
-    if (job === undefined) return false;
+    const now = performance.now();
+    if (job === undefined || this.#pausing(this.#backoff.remainingMs(now))) return false;
     let signing = job.retried ? undefined : this.#sessions.takePrepared(job.keyIndex);
-    if (signing === undefined && !urgent && this.#pausing()) return false;
+    if (signing === undefined && !urgent && this.#pausing(this.#sessions.pauseMs)) return false;
     try {
       signing ??= this.#sessions.prepare(job.keyIndex, job.retried === true);
     } catch (error) {
       this.#head++;
-      this.#notPrepared(job, fromPkcs11(error, 'preparing a session'));
+      this.#notPrepared(job, fromPkcs11(error, 'preparing a session'), now);
       return true;
     }
     // The HSM refused a session. Even a retry has to use one of the others.
@@ -168,8 +171,7 @@ export class SigningPool {
     return true;
   }
 
-  #pausing(): boolean {
-    const { pauseMs } = this.#sessions;
+  #pausing(pauseMs: number): boolean {
     if (pauseMs === 0) return false;
     this.#pause ??= setTimeout(() => {
       this.#pause = undefined;
@@ -179,8 +181,9 @@ export class SigningPool {
   }
 
   /** An idle session may have been lost; any other failure needs a new login, which also reads the keys again. */
-  #notPrepared(job: SignJob, error: HsmError): void {
-    if (!this.#retry(job, error)) this.#events.broken(error);
+  #notPrepared(job: SignJob, error: HsmError, startedAt: number): void {
+    if (isBusy(error)) this.#rejected(job, error, startedAt);
+    else if (!this.#retry(job, error)) this.#events.broken(error);
   }
 
   /** Frees the places of sessions whose signatures hang while others wait. */
@@ -214,14 +217,15 @@ export class SigningPool {
     setImmediate(() => {
       this.#ownTurn = false;
       const job = this.#first();
-      if (job === undefined) return;
+      const now = performance.now();
+      if (job === undefined || this.#pausing(this.#backoff.remainingMs(now))) return;
       this.#head++;
       try {
         this.#own ??= this.#sessions.open();
         this.#sessions.findKey(this.#own, job.keyIndex);
       } catch (error) {
         if (this.#own !== undefined) this.#discard(this.#own);
-        this.#notPrepared(job, fromPkcs11(error, 'preparing a session'));
+        this.#notPrepared(job, fromPkcs11(error, 'preparing a session'), now);
         this.#dispatch();
         return;
       }
@@ -262,6 +266,7 @@ export class SigningPool {
       return;
     }
     this.#failures = 0;
+    this.#backoff.signed();
     this.#goodAt = Math.max(this.#goodAt, signing.startedAt);
     // Capped: a single hang must not move the average far, but a slow device must.
     const took = Math.min(performance.now() - signing.startedAt, 2 * this.#slowMs);
@@ -275,14 +280,27 @@ export class SigningPool {
 
   /** Any error may leave an operation active on the session for ever, so the session goes. */
   #failed(signing: SigningSession, job: SignJob, error: HsmError): void {
-    if (signing.startedAt > this.#goodAt) this.#failures++;
+    const busy = isBusy(error);
+    if (!busy && signing.startedAt > this.#goodAt) this.#failures++;
     this.#running.delete(signing);
     this.#discard(signing);
-    if (signing.replaced) job.done(error, undefined, 0);
+    if (busy) this.#rejected(job, error, signing.startedAt);
+    else if (signing.replaced) job.done(error, undefined, 0);
     else this.#retry(job, error);
     if (this.#failures >= MAX_CONSECUTIVE_FAILURES) this.#events.broken(error);
     this.#dispatch();
     this.#settle();
+  }
+
+  /** Retries or fails one job that a busy HSM rejected. */
+  #rejected(job: SignJob, error: HsmError, startedAt: number): void {
+    const verdict = this.#backoff.rejected(job, startedAt, performance.now());
+    if (verdict === 'retry' && !this.#closed) {
+      this.#waiting.splice(this.#head, 0, job);
+      return;
+    }
+    job.done(new HsmError('HSM_OVERLOADED', `The HSM is busy or failing. ${error.message}`), undefined, 0);
+    if (verdict === 'gone') this.#events.broken(error);
   }
 
   #discard(signing: SigningSession): void {
