@@ -1,7 +1,7 @@
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { HsmError } from './errors.ts';
-import { unpackTo } from './tar.ts';
+import { unpack, unpackTo } from './tar.ts';
 
 /** Where SoftHSM finds its settings, given the folder it is unpacked into; set as SOFTHSM2_CONF. */
 export function softHsmConfigFile(directory: string): string {
@@ -27,9 +27,13 @@ export function writeSoftHsmConfig(directory: string): string {
 /**
  * Unpacks the token afresh. Done at every start of the HSM process, since a login rewrites the token's file and a crash
  * in that moment leaves it empty.
+ *
+ * The keys always come from `archiveFile`, to which the token Job adds. A PIN only wraps the token's master key, in
+ * `token.object` (Token::setUserPIN in SoftHSM), so that file from a copy with another PIN opens the newer keys too.
+ * @param rotated a packed copy of the token from after a PIN rotation
  * @throws HsmError ARCHIVE_INVALID
  */
-export async function unpackSoftHsm(archiveFile: string, directory: string): Promise<void> {
+export async function unpackSoftHsm(archiveFile: string, directory: string, rotated?: Buffer): Promise<void> {
   let archive: Buffer;
   try {
     archive = readFileSync(archiveFile);
@@ -42,4 +46,8 @@ export async function unpackSoftHsm(archiveFile: string, directory: string): Pro
   const tokens = writeSoftHsmConfig(directory);
   for (const name of readdirSync(tokens)) rmSync(join(tokens, name), { recursive: true, force: true });
   await unpackTo(archive, tokens);
+  for (const { path, content } of rotated === undefined ? [] : await unpack(rotated)) {
+    const file = join(tokens, path);
+    if (basename(path) === 'token.object' && existsSync(file)) writeFileSync(file, content);
+  }
 }

@@ -1,10 +1,7 @@
-import { readdirSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
 import type { Module, Slot } from 'graphene-pk11';
 import { fromPkcs11 } from './errors.ts';
 import { findSlot, openModule, reinitialize } from './module.ts';
-import { unpackSoftHsm, writeSoftHsmConfig } from './softhsm.ts';
-import { unpackTo } from './tar.ts';
+import { unpackSoftHsm } from './softhsm.ts';
 import type { HsmOptions } from './types.ts';
 
 /** How often a token that is not seen is looked for before the process gives up (the parent starts another later). */
@@ -32,18 +29,13 @@ export class TokenSlot {
   /**
    * Initialises the module and finds the token, without a PIN. SoftHSM reads its files when it is initialised, so another packed token
    * needs another call.
-   * @param archive SoftHSM: the packed token; undefined: the mounted one
+   * @param archive SoftHSM: the packed token whose PIN applies; undefined: the mounted one
    * @throws HsmError
    */
   async open(archive?: Buffer): Promise<void> {
     const { softhsm, modulePath } = this.#options;
     this.close();
-    if (softhsm !== undefined && archive === undefined) await unpackSoftHsm(softhsm.archiveFile, softhsm.directory);
-    if (softhsm !== undefined && archive !== undefined) {
-      const tokens = writeSoftHsmConfig(softhsm.directory);
-      for (const name of readdirSync(tokens)) rmSync(join(tokens, name), { recursive: true, force: true });
-      await unpackTo(archive, tokens);
-    }
+    if (softhsm !== undefined) await unpackSoftHsm(softhsm.archiveFile, softhsm.directory, archive);
     this.#module = openModule(modulePath);
     this.#slot = await findSlot(this.#module, this.token, TOKEN_ATTEMPTS);
   }
