@@ -14,6 +14,12 @@ interface World {
   observed: number;
   ready: string;
   doors: string[];
+  /** Accounts that the gateways were started with. */
+  started?: string[];
+  /** Status of the new account. */
+  tested: { verified?: boolean; problem?: string };
+  reason?: string;
+  anchor?: { account: string };
 }
 
 function signer(changes: Partial<World> = {}): HsmSigner {
@@ -27,37 +33,43 @@ function signer(changes: Partial<World> = {}): HsmSigner {
     observed: 3,
     ready: 'True',
     doors: ['current'],
+    tested: { verified: true },
     ...changes,
   };
   return {
     metadata: { name: 'alpha-signer', namespace: 'demo-alpha', generation: 3 },
-    spec: { keys: world.keys, policies: world.policies },
+    spec: { keys: world.keys, policies: world.policies, audit: { anchor: world.anchor } },
     status: {
       observedGeneration: world.observed,
-      conditions: [condition('Ready', world.ready, 'the key is being made'), condition('SignersReady', 'True')],
+      conditions: [
+        { ...condition('Ready', world.ready, 'the key is being made'), reason: world.reason },
+        condition('SignersReady', 'True'),
+      ],
       accounts: world.accounts.map((name) => ({
         name,
         address: name === 'default' ? OLD : NEW,
         publicKey: '0x04',
+        ...(name === 'new' && world.tested),
         ...(world.retired?.includes(name) ? { retired: true } : {}),
       })),
-      policies: { hash: 'current', count: 2, doors: world.doors.map((hash, at) => ({ node: `node-${at}`, hash })) },
+      policies: {
+        hash: 'current',
+        count: 2,
+        doors: world.doors.map((hash, at) => ({ node: `node-${at}`, hash, accounts: world.started })),
+      },
     },
   } as unknown as HsmSigner;
 }
 
-const both = { keys: [{ name: 'default' }, { name: 'new' }], accounts: ['default', 'new'] };
 const policies = [
   { name: 'payments', accounts: ['default', 'new'] },
   { name: 'reading', accounts: ['*'] },
 ];
+const both = { keys: [{ name: 'default' }, { name: 'new' }], accounts: ['default', 'new'], policies };
+const unnamed = { ...both, policies: [{ name: 'payments', accounts: ['default'] }, policies[1]!] };
 const over = {
   ...both,
   keys: [{ name: 'default', retired: true }, { name: 'new' }],
-  policies: [
-    { name: 'payments', accounts: ['new'] },
-    { name: 'reading', accounts: ['*'] },
-  ],
 };
 const rotation: Rotation = { from: 'default', to: 'new', moved: false };
 const nothing = { native: 0n, tokens: {}, open: 0 };
@@ -67,7 +79,12 @@ const now = (changes: Partial<World>, more: Partial<Rotation> = {}) =>
 
 describe('what is to be done now', () => {
   it.each<[string, Partial<World>, Partial<Rotation>, object]>([
-    ['the new key is declared, beside the old one', {}, {}, { id: 'declare', patch: { spec: { keys: both.keys } } }],
+    [
+      'the new key is declared together with its policies',
+      {},
+      {},
+      { id: 'declare', patch: { spec: { keys: both.keys, policies } } },
+    ],
     [
       'it is made',
       { ...both, accounts: ['default'], ready: 'False' },
@@ -77,7 +94,45 @@ describe('what is to be done now', () => {
     ['the operator looks', { ...both, accounts: ['default'], observed: 2 }, {}, { id: 'make' }],
     ['doors take it', { ...both, ready: 'False' }, {}, { id: 'make' }],
     ['a door takes it with its restart', both, { served: [OLD] }, { id: 'make', detail: /restarted/ }],
-    ['policies name it', both, {}, { id: 'allow', patch: { spec: { policies } } }],
+    [
+      'a key that was added without policies gets them before anything is waited for',
+      { ...unnamed, accounts: ['default'], ready: 'False' },
+      {},
+      { id: 'allow', patch: { spec: { policies } } },
+    ],
+    ['also when the old key is already retired', { ...unnamed, keys: over.keys }, {}, { id: 'allow' }],
+    [
+      'no gateway has signed with it',
+      { ...both, tested: {} },
+      { moved: true },
+      { id: 'verify', detail: /signer session/ },
+    ],
+    ['a gateway does not have it yet', { ...both, started: ['default'] }, {}, { id: 'verify', detail: /node-0/ }],
+    [
+      'it cannot sign, after an earlier release retired the old key',
+      {
+        ...over,
+        retired: ['default'],
+        ready: 'False',
+        reason: 'AccountCannotSign',
+        tested: { problem: 'KEY_NOT_FOUND' },
+      },
+      {},
+      { id: 'verify', detail: /KEY_NOT_FOUND/ },
+    ],
+    ['only the old key cannot sign', { ...both, ready: 'False', reason: 'AccountCannotSign' }, {}, { id: 'move' }],
+    [
+      'audit anchors move to the new account',
+      { ...both, anchor: { account: 'default' } },
+      { moved: true },
+      { id: 'retire', patch: { spec: { audit: { anchor: { account: 'new' } } } } },
+    ],
+    [
+      'a gateway still has the old key',
+      { ...over, retired: ['default'], started: ['default', 'new'] },
+      {},
+      { id: 'kept', detail: /node-0/ },
+    ],
     ['doors load them', { ...both, policies, doors: ['current', 'old'] }, {}, { id: 'load', detail: /node-1/ }],
     ['old ones are not taken for those', { ...both, policies, observed: 2 }, {}, { id: 'make' }],
     ['it is moved', { ...both, policies }, {}, { id: 'move' }],
@@ -94,10 +149,10 @@ describe('what is to be done now', () => {
       { id: 'move' },
     ],
     [
-      'it is retired, and taken out of the policies',
+      'it is retired',
       { ...both, policies },
       { moved: true, holdings: nothing },
-      { id: 'retire', patch: { spec: { keys: over.keys, policies: over.policies } } },
+      { id: 'retire', patch: { spec: { keys: over.keys } } },
     ],
     ['the operator retires it', over, {}, { id: 'kept', detail: /not retired/ }],
   ])('%s', (_, world, more, expected) => {
@@ -113,6 +168,20 @@ it('is over when the old key is kept and signs no more', () => {
   expect(isComplete(steps)).toBe(true);
   expect(steps.at(-1)?.detail).toContain(OLD);
   expect(isComplete(rotationSteps(signer(over), rotation))).toBe(false);
+});
+
+it('retiring leaves the policies unchanged', () => {
+  expect(now(both, { moved: true })?.patch).toEqual({ spec: { keys: over.keys } });
+});
+
+it('does not add policies to an account that has its own', () => {
+  const own = { name: 'treasurers', accounts: ['new'] };
+  expect(() => now({ ...unnamed, policies: [...unnamed.policies, own] })).toThrow(/treasurers.*payments/);
+  const steps = rotationSteps(signer({ ...both, policies: [...policies, own] }), rotation);
+  expect(steps.find(({ id }) => id === 'allow')).toMatchObject({
+    state: 'done',
+    detail: expect.stringContaining(own.name),
+  });
 });
 
 it('an account without policies needs none', () => {
@@ -139,6 +208,6 @@ describe('imported keys', () => {
 
   it('an imported target is not reported as made in the HSM', () => {
     const keys = [{ name: 'default' }, { name: 'new', imported: { address: NEW } }];
-    expect(now({ keys })).toMatchObject({ id: 'make', title: expect.stringContaining('imported') });
+    expect(now({ keys, policies })).toMatchObject({ id: 'make', title: expect.stringContaining('imported') });
   });
 });

@@ -25,11 +25,11 @@ export interface Holdings {
 
 /** A change of the spec, as a JSON merge patch. */
 export interface SpecPatch {
-  readonly spec: { keys?: HsmSigner['spec']['keys']; policies?: HsmSigner['spec']['policies'] };
+  readonly spec: Partial<Pick<HsmSigner['spec'], 'keys' | 'policies' | 'audit'>>;
 }
 
 export interface Step {
-  readonly id: 'declare' | 'make' | 'allow' | 'load' | 'move' | 'retire' | 'kept';
+  readonly id: 'declare' | 'allow' | 'make' | 'load' | 'verify' | 'move' | 'retire' | 'kept';
   readonly title: string;
   readonly state: 'done' | 'now' | 'later';
   /** Of a step that is done what was found, of the present one what is waited for. */
@@ -49,6 +49,7 @@ export function rotationSteps(signer: HsmSigner, rotation: Rotation): Step[] {
   assertSensible(signer, rotation);
   const all: [Step['id'], string, (signer: HsmSigner, rotation: Rotation) => Found][] = [
     ['declare', `Add key ${rotation.to} to spec.keys`, declared],
+    ['allow', 'In the same change, add the new account to every policy that lists the old account', allowed],
     [
       'make',
       isImported(signer, rotation.to)
@@ -56,10 +57,10 @@ export function rotationSteps(signer: HsmSigner, rotation: Rotation): Step[] {
         : 'Wait until the key is generated in the HSM',
       made,
     ],
-    ['allow', 'Add the new account to every policy that lists the old account', allowed],
     ['load', 'Wait until every gateway has loaded the policies', loaded],
+    ['verify', 'Wait until a gateway has signed with the new key', verified],
     ['move', 'Transfer the assets of the old account', moved],
-    ['retire', 'Remove the old account from the policies and retire it', retired],
+    ['retire', 'Retire the old account, and keep it in the policies', retired],
     ['kept', 'Wait until the old key stops signing (it is kept to verify past signatures)', kept],
   ];
   let open = true;
@@ -88,9 +89,12 @@ const account = ({ status }: HsmSigner, wanted: string) => status?.accounts?.fin
 const isImported = ({ spec }: HsmSigner, wanted: string): boolean =>
   spec.keys.some(({ name, imported }) => name === wanted && imported !== undefined);
 
-function declared({ spec }: HsmSigner, { to }: Rotation): Found {
-  const done = spec.keys.some(({ name }) => name === to);
-  return done ? { done } : { done, patch: { spec: { keys: [...spec.keys, { name: to }] } } };
+/** The key and its policies are one change, because every user may sign with an account that no policy names. */
+function declared(signer: HsmSigner, rotation: Rotation): Found {
+  const { keys } = signer.spec;
+  if (keys.some(({ name }) => name === rotation.to)) return { done: true };
+  const policies = allowed(signer, rotation).patch?.spec;
+  return { done: false, patch: { spec: { keys: [...keys, { name: rotation.to }], ...policies } } };
 }
 
 /** Why the signer is not Ready for what is declared now; undefined when it is. */
@@ -98,7 +102,9 @@ function notReady({ status, metadata }: HsmSigner): string | undefined {
   const conditions = status?.conditions ?? [];
   const ready = conditions.find(({ type }) => type === 'Ready');
   if (status?.observedGeneration !== metadata.generation) return 'The operator has not observed the change yet.';
-  if (ready?.status !== 'True') return ready?.message ?? 'The HsmSigner is not Ready yet.';
+  // An account that cannot sign may be the reason for the rotation. Step `verify` checks the new one.
+  const usable = ready?.status === 'True' || ready?.reason === 'AccountCannotSign';
+  if (!usable) return ready?.message ?? 'The HsmSigner is not Ready yet.';
   const serving = conditions.find(({ type }) => type === 'SignersReady');
   return serving !== undefined && serving.status !== 'True' ? serving.message : undefined;
 }
@@ -113,11 +119,21 @@ function made(signer: HsmSigner, { to, served }: Rotation): Found {
 }
 
 function allowed({ spec }: HsmSigner, { from, to }: Rotation): Found {
-  const keyOf = (name: string) => spec.keys.find((key) => key.name === name);
-  if (keyOf(from)?.retired) return { done: true };
+  const naming = spec.policies.filter(({ accounts }) => accounts.includes(to));
+  if (naming.length > 0 && spec.keys.find(({ name }) => name === from)?.retired) return { done: true };
+  const own = naming.filter(({ accounts }) => !accounts.includes(from) && !accounts.includes('*'));
+  const names = own.map(({ name }) => name).join(', ');
   const lacks = (accounts: readonly string[]) => accounts.includes(from) && !accounts.includes(to);
   const lacking = spec.policies.filter(({ accounts }) => lacks(accounts)).map(({ name }) => name);
-  if (lacking.length === 0) return { done: true };
+  if (lacking.length === 0) {
+    if (own.length === 0) return { done: true };
+    return { done: true, detail: `These policies apply only to ${to}, and so to the transferred assets: ${names}` };
+  }
+  if (own.length > 0) {
+    throw new Error(
+      `account ${to} has its own policies (${names}), so adding it to ${lacking.join(', ')} would let more users sign with it. Rotate to a new name, or edit spec.policies yourself`,
+    );
+  }
   const policies = spec.policies.map((policy) =>
     lacks(policy.accounts) ? { ...policy, accounts: [...policy.accounts, to] } : policy,
   );
@@ -133,6 +149,26 @@ function loaded(signer: HsmSigner): Found {
   const behind = doors.filter((door) => door.hash !== hash).map(({ node }) => node);
   if (behind.length === 0) return { done: true };
   return { done: false, detail: `Waiting for ${behind.join(', ')}. This can take up to two minutes.` };
+}
+
+/** Gateways that satisfy `test` with the names of their accounts. An unreachable gateway reports none. */
+function gatewaysWhere({ status }: HsmSigner, test: (accounts: readonly string[]) => boolean): string {
+  const doors = status?.policies?.doors ?? [];
+  return doors.flatMap(({ node, accounts }) => (accounts && test(accounts) ? [node] : [])).join(', ');
+}
+
+function verified(signer: HsmSigner, { to }: Rotation): Found {
+  const { verified: done = false, problem } = account(signer, to) ?? {};
+  if (problem !== undefined)
+    return { done: false, detail: `Account ${to} cannot sign: ${problem} Send no assets to it.` };
+  const behind = gatewaysWhere(signer, (accounts) => !accounts.includes(to));
+  if (behind !== '') return { done: false, detail: `Waiting for ${behind} to restart with the new key.` };
+  if (done) return { done };
+  return {
+    done,
+    detail:
+      'Open a session with kubectl quorum signer session. The gateway then tests the key, and status shows the result within a minute. Send no assets to the new account yet.',
+  };
 }
 
 function moved(signer: HsmSigner, { from, moved: said, holdings }: Rotation): Found {
@@ -155,23 +191,22 @@ function remaining({ native, tokens, open }: Holdings): string[] {
   ];
 }
 
+/** The policies keep the old name: a gateway of an earlier release signs with the old key until it restarts. */
 function retired({ spec }: HsmSigner, { from, to }: Rotation): Found {
-  const naming = spec.policies.filter(({ accounts }) => accounts.includes(from));
-  const isRetired = spec.keys.find(({ name }) => name === from)?.retired === true;
-  if (isRetired && naming.length === 0) return { done: true };
-  const without = (accounts: readonly string[]) => {
-    const others = accounts.filter((name) => name !== from);
-    return others.length === 0 ? [to] : others;
-  };
+  if (spec.keys.find(({ name }) => name === from)?.retired) return { done: true };
   const keys = spec.keys.map((key) => (key.name === from ? { ...key, retired: true } : key));
-  const policies = spec.policies.map((policy) => ({ ...policy, accounts: without(policy.accounts) }));
-  return { done: false, patch: { spec: naming.length === 0 ? { keys } : { keys, policies } } };
+  const { anchor } = spec.audit;
+  // Anchors stop when their account is retired.
+  const audit = anchor?.account === from && { audit: { anchor: { ...anchor, account: to } } };
+  return { done: false, patch: { spec: { keys, ...audit } } };
 }
 
 function kept(signer: HsmSigner, { from }: Rotation): Found {
   const old = account(signer, from);
   const trouble = notReady(signer) ?? (old?.retired ? undefined : 'The operator has not retired the key yet.');
   if (trouble !== undefined) return { done: false, detail: trouble };
+  const behind = gatewaysWhere(signer, (accounts) => accounts.includes(from));
+  if (behind !== '') return { done: false, detail: `Waiting for ${behind} to restart without the old key.` };
   const copies = isImported(signer, from) ? '. The key was imported, so copies outside the HSM can still sign.' : '';
   return { done: true, detail: `${old?.address}, public key ${old?.publicKey}${copies}` };
 }

@@ -80,7 +80,7 @@ const atTheDoor = () => [
 const get = async () => (await client.get<HsmSigner & KubeObject>(HSMSIGNERS, { namespace, name }))!;
 
 /** What the operator does with a change: it makes keys, and says what doors go by. */
-async function operatorLooks(): Promise<void> {
+async function operatorLooks(verified = true): Promise<void> {
   const { spec, metadata } = await get();
   const accounts = spec.keys.map((key) => ({
     name: key.name,
@@ -88,6 +88,7 @@ async function operatorLooks(): Promise<void> {
     address: hsm.account.address,
     publicKey: `0x04${'ab'.repeat(64)}`,
     keyId: key.name,
+    verified,
     ...(key.retired ? { retired: true } : {}),
   }));
   const at = new Date().toISOString();
@@ -133,12 +134,12 @@ test('from one account to the next, step by step', async () => {
   expect(late).toHaveBeenCalledTimes(3);
   late.mockRestore();
   expect((await get()).spec.keys).toEqual([{ name: 'default' }, { name: 'second' }]);
+  expect((await get()).spec.policies[0]?.accounts).toEqual(['default', 'second']);
   const early = (await run('--apply')).text;
   expect(early).toContain('not observed');
   expect(early).toMatch(/^Nothing .*again/m);
-  await operatorLooks();
-  await run('--apply');
-  expect((await get()).spec.policies[0]?.accounts).toEqual(['default', 'second']);
+  await operatorLooks(false);
+  expect((await run('--apply', '--moved')).text).toMatch(/now .*signed with the new key/);
   await operatorLooks();
 
   // the old account owns something, whatever is said
@@ -150,7 +151,7 @@ test('from one account to the next, step by step', async () => {
   await run('--apply', '--moved', ...atTheDoor());
   const { spec } = await get();
   expect(spec.keys).toEqual([{ name: 'default', retired: true }, { name: 'second' }]);
-  expect(spec.policies[0]?.accounts).toEqual(['second']);
+  expect(spec.policies[0]?.accounts).toEqual(['default', 'second']);
   expect((await run('--check')).code).toBe(1);
   await operatorLooks();
   const over = await run('--check');

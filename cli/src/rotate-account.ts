@@ -16,9 +16,9 @@ export const rotateAccount: Runnable = command({
   name: 'rotate account',
   summary: 'Replace an account key of an HsmSigner, and keep the old key for verification',
   usage: ['OLD --to NEW --signer NAME -n NAMESPACE [options]'],
-  description: `Show the progress of an account rotation and the next change to apply. Run the command again after each step. OLD and NEW are names in spec.keys of the HsmSigner. The new key has a new address.
+  description: `Show the progress of an account rotation and the next change to apply. Run the command again after each step. OLD and NEW are names in spec.keys of the HsmSigner. The new key has a new address. The command asks you to transfer assets only after a gateway has signed with the new key, which needs a user's login.
 
-With --token-file, the command also shows what the old account still owns. With the scope signer:admin, it counts the pending transactions of all users.
+With --token-file, the command also shows what the old account still owns. For an administrator, it counts the pending transactions of all users.
 
 Permissions: get on hsmsigners, and patch with --apply. With --token-file, access to the gateway (docs/route.md).`,
   examples: {

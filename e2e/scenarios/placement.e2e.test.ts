@@ -1,16 +1,23 @@
 import { randomBytes } from 'node:crypto';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { rotateAccount } from '@quorum-operator/cli/rotate-account.ts';
+import { signer as signerCommand } from '@quorum-operator/cli/signer.ts';
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import { policiesHash } from '@quorum-operator/common/policies/document.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { ADMINISTRATOR } from '@quorum-operator/tools/demo/enrolment.ts';
 import { applyManifests, type Images } from '@quorum-operator/tools/demo/install.ts';
 import { CLIENT_NAMESPACE, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
-import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { ADMIN_SCOPE, type Issuer } from '@quorum-operator/tools/demo/users.ts';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { searchPods } from '../src/scenario/canary.ts';
 import { startDoorLoad } from '../src/scenario/door-load.ts';
 import { onlyExample } from '../src/scenario/only-example.ts';
 import { OWN_SIGNER, ownSigner } from '../src/scenario/own-signer.ts';
-import { hasCluster, isLocal, openStage } from '../src/scenario/stage.ts';
+import { hasCluster, hasTime, isLocal, openStage } from '../src/scenario/stage.ts';
 
 const NAME = OWN_SIGNER;
 const namespace = organizationNamespace('alpha');
@@ -93,35 +100,36 @@ describe.skipIf(!hasCluster())('a signer with pods of its own', () => {
     600_000,
   );
 
-  test('an account is rotated: doors take the policies without a restart, then the new key signs and the old one no more', async () => {
+  test('gateways take a change of the policies without a restart', async () => {
     const uids = async () =>
       kubectl('get', 'pods', '-l', `quorum-operator.io/signer=${NAME}`, '-o', 'jsonpath={.items[*].metadata.uid}');
-    const before = await rotation();
-    expect(before.steps[0]).toMatchObject({ id: 'declare', state: 'now' });
-    await declared('declare');
-    await reached('allow');
-    await rolledOut();
     const running = await uids();
-    await declared('allow');
-    // the ConfigMap has changed: every door says that it goes by the new policies, and none was restarted for it
-    await reached('move');
+    const policies = [{ name: 'desk', accounts: ['default'], everyone: true, maxValuePerTransaction: '1000' }];
+    await kubectl('patch', 'hsmsigner', NAME, '--type=merge', '-p', JSON.stringify({ spec: { policies } }));
+    await vi.waitFor(async () => {
+      const { spec, status } = await hsmSigner();
+      const hash = policiesHash(spec.policies);
+      expect(status?.policies?.doors).toMatchObject([{ hash }, { hash }]);
+    }, patience);
     expect(await uids()).toBe(running);
-    const policies = JSON.parse(await kubectl('get', 'hsmsigner', NAME, '-o', 'jsonpath={.status.policies}'));
-    expect(policies.doors).toHaveLength(2);
-    for (const { hash } of policies.doors) expect(hash).toBe(policies.hash);
-
-    await declared('retire', '--moved');
-    await vi.waitFor(async () => expect((await rotation()).complete).toBe(true), patience);
-    await rolledOut();
-    const [old, fresh] = JSON.parse(await kubectl('get', 'hsmsigner', NAME, '-o', 'jsonpath={.status.accounts}'));
-    expect(old).toMatchObject({ name: 'default', retired: true, publicKey: expect.stringMatching(/^0x04/) });
-    const sender = { user: 'alice', node: NAME, signer: NAME, count: 2 };
-    const receipts = await sendTransactions(cluster, images, issuers.get('alpha') as Issuer, [sender]);
-    expect(receipts.map(({ from, nonce }) => [from.toLowerCase(), nonce])).toEqual([
-      [fresh.address.toLowerCase(), 0],
-      [fresh.address.toLowerCase(), 1],
-    ]);
   }, 600_000);
+
+  test('an account is rotated: the new key signs and the old one no more', () => rotate('default', 'second'), 600_000);
+
+  test.skipIf(!hasTime())(
+    'an account is rotated after a PIN rotation (QUORUM_NIGHTLY=1, or its file is named)',
+    async () => {
+      const folder = mkdtempSync(join(tmpdir(), 'quorum-placement-'));
+      onTestFinished(() => rmSync(folder, { recursive: true }));
+      const passwords = JSON.parse(await secret(CLIENT_NAMESPACE, 'passwords-alpha', 'passwords'));
+      writeFileSync(join(folder, 'jwt'), await issuers.get('alpha')!.token(ADMINISTRATOR, ADMIN_SCOPE));
+      writeFileSync(join(folder, 'password'), passwords[ADMINISTRATOR]);
+      const files = ['--token-file', join(folder, 'jwt'), '--password-file', join(folder, 'password')];
+      expect(await signerCommand(['pin', 'rotate', ...where(), ...files])).toBe(0);
+      await rotate('second', 'third');
+    },
+    900_000,
+  );
 
   test.skipIf(!isLocal())(
     'in a local cluster: no password and no PIN in any log, file, environment or argument of the pods; what is planted is found',
@@ -159,17 +167,48 @@ describe.skipIf(!hasCluster())('a signer with pods of its own', () => {
     return Buffer.from(stdout, 'base64').toString('utf8');
   }
 
+  const hsmSigner = async (): Promise<HsmSigner> => JSON.parse(await kubectl('get', 'hsmsigner', NAME, '-o', 'json'));
+
+  function where(): string[] {
+    const context = cluster.context === undefined ? [] : ['--context', cluster.context];
+    return ['--signer', NAME, '-n', namespace, '--kubeconfig', cluster.kubeconfig, ...context];
+  }
+
+  /** Follows `kubectl quorum rotate account` to its end, and sends from the new account. */
+  async function rotate(from: string, to: string): Promise<void> {
+    const names = [from, '--to', to];
+    const send = (count: number) =>
+      sendTransactions(cluster, images, issuers.get('alpha') as Issuer, [
+        { user: 'alice', node: NAME, signer: NAME, count },
+      ]);
+    await declared(names, 'declare');
+    expect((await hsmSigner()).spec.policies[0]?.accounts).toEqual(expect.arrayContaining([from, to]));
+    await reached(names, 'verify');
+    await rolledOut();
+    // The user's login lets a gateway test the new key.
+    await send(1);
+    await reached(names, 'move');
+    await declared([...names, '--moved'], 'retire');
+    await vi.waitFor(async () => expect((await rotation(names)).complete).toBe(true), patience);
+    await rolledOut();
+    const [old, fresh] = (await hsmSigner()).status!.accounts!.slice(-2);
+    expect(old).toMatchObject({ name: from, retired: true, publicKey: expect.stringMatching(/^0x04/) });
+    expect(fresh).toMatchObject({ name: to, verified: true });
+    expect((await send(2)).map((receipt) => [receipt.from.toLowerCase(), receipt.nonce])).toEqual([
+      [fresh!.address.toLowerCase(), 0],
+      [fresh!.address.toLowerCase(), 1],
+    ]);
+  }
+
   /** `kubectl quorum rotate account`, as somebody with the rights of the kubeconfig. */
-  async function rotation(...more: string[]): Promise<{ complete: boolean; steps: { id: string; state: string }[] }> {
+  async function rotation(args: string[]): Promise<{ complete: boolean; steps: { id: string; state: string }[] }> {
     let text = '';
     const write = vi.spyOn(process.stdout, 'write').mockImplementation((part) => {
       text += part;
       return true;
     });
-    const context = cluster.context === undefined ? [] : ['--context', cluster.context];
     try {
-      const where = ['--signer', NAME, '-n', namespace, '--kubeconfig', cluster.kubeconfig, ...context];
-      await rotateAccount(['default', '--to', 'second', '-o', 'json', ...where, ...more]);
+      await rotateAccount([...args, '-o', 'json', ...where()]);
       return JSON.parse(text);
     } finally {
       write.mockRestore();
@@ -182,16 +221,16 @@ describe.skipIf(!hasCluster())('a signer with pods of its own', () => {
     await vi.waitFor(async () => expect(await pods()).toHaveLength(2), patience);
   }
 
-  const reached = (id: string) =>
+  const reached = (args: string[], id: string) =>
     vi.waitFor(async () => {
-      const { steps } = await rotation();
+      const { steps } = await rotation(args);
       expect(steps.find(({ state }) => state === 'now')).toMatchObject({ id });
     }, patience);
 
   /** Declares the step's change. While the signer is not Ready, as for a moment after a roll-out, `--apply` changes nothing: it is said again then. */
-  const declared = (id: string, ...more: string[]) =>
+  const declared = (args: string[], id: string) =>
     vi.waitFor(async () => {
-      const { steps } = await rotation('--apply', ...more);
+      const { steps } = await rotation([...args, '--apply']);
       expect(steps.find((step) => step.id === id)).toMatchObject({ state: 'done' });
     }, patience);
 });

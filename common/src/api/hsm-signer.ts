@@ -311,6 +311,13 @@ export const hsmSignerStatus = z.object({
           retired: z.boolean().optional().describe('Whether signing with the key is disabled.'),
           imported: z.boolean().optional().describe('The key was imported, so copies may exist outside the HSM.'),
           restored: z.boolean().optional().describe('The key was restored from a backup of the HSM.'),
+          verified: z
+            .boolean()
+            .optional()
+            .describe(
+              'A gateway has made a valid signature with the key. Gateways test each key when a user logs in. Do not fund the account before.',
+            ),
+          problem: text(1024).optional().describe('Why a gateway cannot sign with the key.'),
           attributes: keyAttributes.optional().describe('Attributes of the private key, as read from the module.'),
         }),
       )

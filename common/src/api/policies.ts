@@ -194,6 +194,9 @@ export const policyStatus = z
             hash: text(64, 0)
               .optional()
               .describe('SHA-256 of the policies that the gateway enforces. Absent until it has loaded any.'),
+            accounts: listAtomic(z.array(text(63)).max(64))
+              .optional()
+              .describe('Names of the active accounts that the gateway was started with.'),
             message: text(1024)
               .optional()
               .describe("Why the gateway's policies differ from spec, or why the gateway is unreachable."),

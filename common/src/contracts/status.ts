@@ -22,7 +22,16 @@ export interface SignerStatus {
   /** A session is open here, and the token is logged in with it. */
   loggedIn: boolean;
   databaseReady: boolean;
-  accounts: { name: string; address: string; keyId: string; ready: boolean }[];
+  accounts: {
+    name: string;
+    address: string;
+    keyId: string;
+    ready: boolean;
+    /** The key made a valid test signature at the last login. Absent before the first login, and from an older sidecar. */
+    verified?: boolean;
+    /** Why the test signature failed. */
+    problem?: string;
+  }[];
   /** Accounts that sign no more, whose keys are in the token still; absent where there are none, and from an older sidecar. */
   retired?: { name: string; address: string; keyId: string }[];
   /** Keys of the account token, as it told them last: every half minute while somebody is logged in here; empty before the first login, absent from an older sidecar. */

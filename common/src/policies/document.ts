@@ -6,6 +6,29 @@ import { canonicalJson } from '../base/canonical-json.ts';
 
 export const POLICIES_FILE = 'policies.json';
 
+/** Beside policies.json, whose schema older gateways do not let grow. */
+export const ACCOUNTS_FILE = 'accounts.json';
+
+const accountsSchema = z.object({ active: z.array(z.string()), retired: z.array(z.string()) });
+
+/** Names in `spec.keys` of the generation that the policies are from. */
+export type DeclaredAccounts = z.output<typeof accountsSchema>;
+
+/** Content of accounts.json. */
+export function accountsDocument(keys: readonly { name: string; retired?: boolean | undefined }[]): string {
+  const names = (retired: boolean) => keys.filter((key) => (key.retired ?? false) === retired).map(({ name }) => name);
+  return `${canonicalJson({ active: names(false), retired: names(true) })}\n`;
+}
+
+/** @throws PoliciesInvalidError */
+export function parseAccounts(text: string): DeclaredAccounts {
+  try {
+    return accountsSchema.parse(JSON.parse(text));
+  } catch {
+    throw new PoliciesInvalidError(`${ACCOUNTS_FILE} must be a JSON object with the lists active and retired`);
+  }
+}
+
 const documentSchema = z.strictObject({ version: z.literal(1), policies });
 
 /** SHA-256 of the canonical JSON of policies, hex: the same at operator and doors. */

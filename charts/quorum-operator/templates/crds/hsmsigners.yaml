@@ -1743,6 +1743,14 @@ spec:
                       restored:
                         description: The key was restored from a backup of the HSM.
                         type: boolean
+                      verified:
+                        description: A gateway has made a valid signature with the key. Gateways test each key when a user logs in. Do not fund the account before.
+                        type: boolean
+                      problem:
+                        description: Why a gateway cannot sign with the key.
+                        type: string
+                        minLength: 1
+                        maxLength: 1024
                       attributes:
                         description: Attributes of the private key, as read from the module.
                         type: object
@@ -2008,6 +2016,15 @@ spec:
                             type: string
                             minLength: 0
                             maxLength: 64
+                          accounts:
+                            description: Names of the active accounts that the gateway was started with.
+                            type: array
+                            maxItems: 64
+                            x-kubernetes-list-type: atomic
+                            items:
+                              type: string
+                              minLength: 1
+                              maxLength: 63
                           message:
                             description: Why the gateway's policies differ from spec, or why the gateway is unreachable.
                             type: string

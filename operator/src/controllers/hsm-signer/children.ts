@@ -62,7 +62,7 @@ export async function applyGround(deps: ChildDeps, observation: SignerObservatio
   await apply(deps, SERVICES, signerOpsService(frame));
   // doors would refuse what is not valid, and a door that starts anew would have nothing to go by
   if (policiesProblem(observation.signer) === undefined) {
-    await apply(deps, CONFIGMAPS, policiesConfigMap(frame, observation.signer.spec.policies));
+    await apply(deps, CONFIGMAPS, policiesConfigMap(frame, observation.signer.spec));
   }
   await followDeletionPolicy(deps, frame);
 }

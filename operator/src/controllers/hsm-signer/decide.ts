@@ -300,15 +300,23 @@ export const pinsGiven: Policy = (observation) => {
 export const pinAccepted: Policy = (observation) => {
   const { signer, job } = observation;
   if (finalExit(observation) !== 'pinRefused') return undefined;
-  const stale = replacementPending(observation)
-    ? ' If pin rotate has replaced account-pin, remove it from the Secret: a replacement does not need it.'
-    : '';
+  const stale = afterPinRotation(observation);
   return stalled(
     reasons.PinRefused,
     `The token rejected or has locked a PIN from Secret ${pinSecretName(signer)}. See the logs of Job ${job?.metadata.name}. If the PIN is wrong, correct it in the Secret, and the operator retries once. If the PIN is correct, unlock it on the HSM and delete the Job to retry.${stale}`,
     observation.token.kind === 'made' ? 'nothing' : 'token',
   );
 };
+
+/** What the Job needs as account-pin once `signer pin rotate` has run. */
+function afterPinRotation(observation: SignerObservation): string {
+  if (replacementPending(observation))
+    return ' If pin rotate has replaced account-pin, remove it from the Secret: a replacement does not need it.';
+  if (observation.token.kind !== 'made') return '';
+  return isSoftHsm(observation.signer)
+    ? ' With SoftHSM, the Job needs the original account-pin, also after pin rotate.'
+    : ' If pin rotate has set a random PIN, set a known one with pin rotate --pin-file, and put it in the Secret.';
+}
 
 /** Why the Job ended for good with the current PINs. Its condition names the exit code even after its pods are gone. */
 function finalExit({ job, pin, jobMessage }: SignerObservation): 'pinRefused' | 'notSeparated' | undefined {

@@ -55,6 +55,7 @@ export class DoorPolicyWatch {
     const node = isNode ? instance : metadata.name;
     const dns = { pod: metadata.name, dns: reading.status?.dns };
     const error = reading.error && (crashOf(pod)?.summary ?? reading.error);
-    return { node, policies: reading.status?.signer?.policies, dns, error };
+    const signing = reading.status?.signer;
+    return { node, policies: signing?.policies, signing, dns, error };
   }
 }

@@ -1,4 +1,4 @@
-import { parsePolicies, policiesHash } from '@quorum-operator/common/policies/document.ts';
+import { parseAccounts, parsePolicies, policiesHash } from '@quorum-operator/common/policies/document.ts';
 import { describe, expect, test } from 'vitest';
 import { signer } from '../../../test/hsm-signer/fixtures.ts';
 import { policiesConfigMap } from './build/policies.ts';
@@ -11,10 +11,16 @@ const hash = policiesHash(declared.spec.policies);
 const other = policiesHash([]);
 
 test('the ConfigMap holds what the sidecar reads, defaults filled in', () => {
-  const { metadata, data } = policiesConfigMap(frameOf(declared), declared.spec.policies);
+  const { metadata, data } = policiesConfigMap(frameOf(declared), declared.spec);
   expect(metadata.name).toBe('alpha-signer-policies');
   expect(parsePolicies(data['policies.json'])).toEqual(declared.spec.policies);
   expect(policiesHash(parsePolicies(data['policies.json']))).toBe(hash);
+});
+
+test('the ConfigMap lists the active and the retired accounts beside the policies', () => {
+  const rotated = signer({ keys: [{ name: 'default', retired: true }, { name: 'second' }] });
+  const { data } = policiesConfigMap(frameOf(rotated), rotated.spec);
+  expect(parseAccounts(data['accounts.json'])).toEqual({ active: ['second'], retired: ['default'] });
 });
 
 test('a time zone that does not exist is found by the operator', () => {

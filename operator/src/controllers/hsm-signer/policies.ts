@@ -11,6 +11,8 @@ export interface DoorPolicies {
   readonly node: string;
   /** Absent: the door cannot be asked, or says nothing of policies. */
   readonly policies?: SignerStatus['policies'] | undefined;
+  /** What the gateway reports of its accounts and their keys. */
+  readonly signing?: Pick<SignerStatus, 'accounts' | 'hsmReady' | 'keys'> | undefined;
   readonly dns?: DnsReport;
   /** Why it cannot be asked. */
   readonly error?: string | undefined;
@@ -38,11 +40,12 @@ export function policyStatus(
     count: spec.policies.length,
     doors: [...doors]
       .sort((a, b) => (a.node < b.node ? -1 : 1))
-      .map(({ node, policies, error }) => {
+      .map(({ node, policies, signing, error }) => {
         const message = error ?? policies?.error ?? (policies?.hash === hash ? undefined : 'has not loaded them yet');
         return {
           node,
           ...(policies?.hash === undefined ? {} : { hash: policies.hash }),
+          ...(signing?.accounts && { accounts: signing.accounts.map(({ name }) => name) }),
           ...(message === undefined ? {} : { message: message.slice(0, 1024) }),
         };
       }),

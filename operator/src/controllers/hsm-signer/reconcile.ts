@@ -193,6 +193,8 @@ function next(
     ).includes(reason),
   );
   if (outside) return { kind: 'requeue', afterSeconds: LOOK_AGAIN_SECONDS };
-  if (result.kind === 'stalled') return { kind: 'stalled', reason: result.reason, message: result.message };
+  // Only the gateways can report that an account signs again.
+  if (result.kind === 'stalled' && result.reason !== reasons.AccountCannotSign)
+    return { kind: 'stalled', reason: result.reason, message: result.message };
   return Number.isFinite(renewSeconds) ? { kind: 'requeue', afterSeconds: renewSeconds } : { kind: 'done' };
 }

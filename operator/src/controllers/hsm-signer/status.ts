@@ -12,6 +12,7 @@ import { crashOf } from '../../domain/workload/crash.ts';
 import { blameDns, type DnsCondition, dnsCondition } from '../../domain/workload/dns.ts';
 import { podIsReady, podTrouble } from '../../domain/workload/pod.ts';
 import { type NewCondition, readyFrom, removeCondition, setCondition, type Verdict } from '../../runtime/conditions.ts';
+import { accountsVerdict, withSigning } from './account-signing.ts';
 import { headline, type TokenStep } from './decide.ts';
 import { podsCondition, podsVerdict } from './deployment/decide.ts';
 import { KEYS_EXPORTABLE, keyBackupCondition } from './key-backup.ts';
@@ -34,6 +35,7 @@ export function verdict(observation: SignerObservation, findings: readonly Findi
     tokenVerdict(observation, step) ??
     databaseVerdict(observation) ??
     blameDns(podsVerdict(observation), dnsOf(observation)) ??
+    accountsVerdict(tokenStatus(observation, findings).accounts) ??
     usable(observation)
   );
 }
@@ -126,7 +128,7 @@ export function status(
 
 /** What is known of the token now. One that is lost keeps its accounts here: that is how the loss is known. */
 export function tokenStatus(
-  { signer, token }: SignerObservation,
+  { signer, token, doors = [] }: SignerObservation,
   findings: readonly Finding[],
 ): Pick<HsmSignerStatus, 'token' | 'accounts' | 'service' | 'replacement'> {
   const previous = signer.status;
@@ -142,7 +144,7 @@ export function tokenStatus(
   const wanted = keys.filter((key) => signer.spec.keys.some(({ name }) => name === key.name));
   return {
     token: { label, serial },
-    accounts: wanted.map((key) => accountStatus(signer, key)),
+    accounts: wanted.map((key) => withSigning(accountStatus(signer, key), signer, doors)),
     ...optional('service', serviceStatus(token.file)),
     ...optional('replacement', token.file.replacement ?? previous?.replacement),
   };

@@ -39,6 +39,8 @@ export const reasons = {
   PinRefused: 'PinRefused',
   /** The spec lists keys that the token does not have yet. */
   KeysNotInToken: 'KeysNotInToken',
+  /** A gateway cannot sign with the key of an active account. */
+  AccountCannotSign: 'AccountCannotSign',
   /** An imported key is missing, lacks the opt-in or is not protected. */
   ImportedKeyRefused: 'ImportedKeyRefused',
   /** The service PIN of a new signer can sign for its accounts. */

@@ -17,6 +17,7 @@ const OTHER = { label: 'partition 7', serial: '0043', pin: 'another' };
 const HALF_ORDER = 0x7fffffffffffffffffffffffffffffff5d576e7357a4501ddfe92f46681b20a0n;
 const quick: Partial<HsmTuning> = { restartFirstMs: 20, restartMaxMs: 200, healthIntervalMs: 200 };
 const CKR_DEVICE_ERROR = 0x30;
+const CKR_FUNCTION_FAILED = 0x06;
 const HOUR_MS = 3_600_000;
 
 type Client = Awaited<ReturnType<typeof startHsm>>;
@@ -159,6 +160,26 @@ it('errors of the device open the circuit and end when they do', async () => {
   });
   device.control({ fail_sign: 0 });
   await recovered();
+});
+
+it('a busy HSM fails signatures as retryable, and keeps its process and login', async () => {
+  const hsm = await start({ signTimeoutMs: 3_000 });
+  const before = [hsm.pid(), logins()];
+  device.control({ fail_sign: CKR_FUNCTION_FAILED });
+  for (const result of await Promise.allSettled(Array.from({ length: 4 }, () => good()))) {
+    expect(result).toMatchObject({ reason: { code: 'HSM_OVERLOADED', retryable: true } });
+  }
+  device.control({ fail_sign: 0 });
+  await good();
+  expect([hsm.pid(), logins()]).toEqual(before);
+});
+
+it('an HSM that is busy during the health check of a login is not replaced', async () => {
+  device.control({ fail_sign: CKR_FUNCTION_FAILED });
+  await start({ signTimeoutMs: 3_000 });
+  device.control({ fail_sign: 0 });
+  await good();
+  expect(logins()).toBe(2); // one for making the keys
 });
 
 it('a signature over another digest never leaves the HSM process', async () => {

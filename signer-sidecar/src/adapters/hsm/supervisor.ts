@@ -8,6 +8,7 @@ import { HsmError, type HsmErrorCode } from './errors.ts';
 import { ABSENT, fileVersion } from './file-version.ts';
 import type { GoodPin } from './good-pin.ts';
 import type { KeyAccess, KeyName } from './key-access.ts';
+import { KeyTests } from './key-tests.ts';
 import type { ConfiguredKey } from './keys.ts';
 import { Liveness } from './liveness.ts';
 import { LoginAttempts } from './login-attempts.ts';
@@ -16,7 +17,7 @@ import { Requests } from './requests.ts';
 import { readSigned, SignFrames } from './sign-frames.ts';
 import { TestDigests, type TestEntry } from './test-digests.ts';
 import { type HsmTuning, startPatienceMs } from './tuning.ts';
-import type { AccountHsm, HsmOptions, HsmSignature, ServiceHsm } from './types.ts';
+import type { AccountHsm, HsmOptions, HsmSignature, KeyTestResult, ServiceHsm } from './types.ts';
 import {
   type ControlToParent,
   encodeControl,
@@ -38,7 +39,7 @@ export interface HsmRecords {
   readonly testEntry?: TestEntry;
   /** The only keys that are read and used. Absent: those of `testKeyIds`, or without them all secp256k1 keys of the token. */
   readonly keys?: readonly ConfiguredKey[];
-  /** CKA_IDs of the keys to test with, best first. Other keys, such as a faulty import, must not fail the health check. */
+  /** CKA_IDs of the keys to test at each login. Only the first that the token has can fail the health check. */
   readonly testKeyIds?: readonly string[];
 }
 
@@ -54,6 +55,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
   readonly #configured: readonly ConfiguredKey[] | undefined;
   readonly #goodPin: GoodPin | undefined;
   readonly #tests: TestDigests;
+  readonly #keyTests: KeyTests;
   /** Ends when the last login was tested. */
   #tested: Promise<void> = Promise.resolve();
   #child: HsmChild | undefined;
@@ -93,6 +95,8 @@ export class Supervisor implements AccountHsm, ServiceHsm {
     });
     this.#goodPin = goodPin;
     this.#tests = new TestDigests(testEntry, log);
+    const isHealthy = async () => this.#ready && (await this.#test(this.#keys)) === 'signs';
+    this.#keyTests = new KeyTests(this.#testKeyIds, testEntry, { sign: this.sign.bind(this), isHealthy }, log);
     this.#requests = new Requests(options.signTimeoutMs, (sentAt) => this.#liveness.timedOut(sentAt));
     this.#liveness = new Liveness(tuning, {
       asked: () => this.#ready || this.#idle,
@@ -118,6 +122,10 @@ export class Supervisor implements AccountHsm, ServiceHsm {
 
   seenKeys(): readonly HsmKey[] {
     return this.#seenKeys;
+  }
+
+  keyTest(keyId: string): KeyTestResult | undefined {
+    return this.#keyTests.result(keyId);
   }
 
   ready(): boolean {
@@ -279,7 +287,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
     } else if (message.type === 'ready') {
       this.#tested = this.#loggedIn(message.keys, message.login);
     } else if (message.type === 'keys') {
-      this.#seenKeys = message.keys;
+      this.#sawKeys(message.keys);
     } else if (message.type === 'idle') {
       this.#becomeIdle(message.why);
     } else if (message.type === 'may-log-in') {
@@ -299,6 +307,16 @@ export class Supervisor implements AccountHsm, ServiceHsm {
     }
   }
 
+  /** A key that the login lacked can only be used after another login. */
+  #sawKeys(keys: readonly HsmKey[]): void {
+    this.#seenKeys = keys;
+    if (!this.#ready) return;
+    this.#keyTests.run(keys);
+    const lacking = this.#testKeyIds.filter((id) => !this.#index.has(id));
+    if (keys.some(({ id }) => lacking.includes(id))) this.#kill('had logged in before a key was restored');
+    else if (lacking.length > 0) this.#freshToken(this.#child!);
+  }
+
   async #mayLogIn(pin: string, brought: boolean): Promise<void> {
     const may = await this.#logins.mayLogIn(pin, brought, this.#pinVersion);
     if (may !== undefined) this.#child?.channel.write(encodeControl({ type: 'log-in', may }));
@@ -306,6 +324,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
 
   async #loggedIn(keys: readonly HsmKey[], login: number): Promise<void> {
     this.#logins.loggedIn();
+    this.#keyTests.loggedIn();
     this.#child?.channel.write(encodeControl({ type: 'seen', login }));
     if ((await this.#test(keys)) !== 'gone') this.#becomeReady(keys);
   }
@@ -313,7 +332,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
   /**
    * Has the token sign what means nothing: nothing else tells a living one from one whose files or device have gone. When it does not sign
    * its process is replaced.
-   * @returns `untested` when there is no audit entry for it; `gone` when this login has ended
+   * @returns `untested` when there is no audit entry for it, or the HSM is busy; `gone` when this login has ended
    */
   async #test(keys: readonly HsmKey[]): Promise<'signs' | 'untested' | 'gone'> {
     const signing = keys.filter(({ attributes }) => attributes.sign);
@@ -325,9 +344,14 @@ export class Supervisor implements AccountHsm, ServiceHsm {
     if (digest === undefined) return 'untested';
     try {
       await this.#requests.add((id) => this.#signs.add(id, keys.indexOf(key!), digest));
-    } catch (error) {
-      if (!gone() && this.#logins.inProgress) return 'untested';
-      if (!gone()) this.#kill('failed a health check', error as HsmError);
+      this.#keyTests.passed(key!.id);
+    } catch (thrown) {
+      const error = thrown as HsmError;
+      if (gone()) return 'gone';
+      // The pool decides when a busy HSM counts as gone.
+      if (this.#logins.inProgress || error.code === 'HSM_OVERLOADED') return 'untested';
+      if (!error.retryable || error.code === 'SIGNATURE_WRONG') this.#keyTests.failed(key!.id, error);
+      this.#kill('failed a health check', error);
     }
     return gone() ? 'gone' : 'signs';
   }
@@ -341,6 +365,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
     this.#error = undefined;
     this.#goodPin?.keep(this.#pinVersion);
     this.#log.info({ keys: keys.map((key) => key.address) }, 'HSM ready');
+    this.#keyTests.run(keys);
     this.#liveness.watch();
   }
 

@@ -34,11 +34,16 @@ export interface HsmSignature {
   readonly yParity: 0 | 1;
 }
 
+/** The outcome of a test signature. `problem` starts with an HsmErrorCode. */
+export type KeyTestResult = { readonly kind: 'signs' } | { readonly kind: 'fails'; readonly problem: string };
+
 export interface HsmClient {
   /** The configured keys that the last login found; empty before the first. */
   keys(): readonly HsmKey[];
   /** The same as the token has told them last: they are read every half minute while somebody is logged in. Absent: as at the last login. */
   seenKeys?(): readonly HsmKey[];
+  /** The latest test of the key with that CKA_ID. Keys are tested at each login. */
+  keyTest?(keyId: string): KeyTestResult | undefined;
   /** True while signatures can be had. */
   ready(): boolean;
   /** True while nothing is missing but somebody's session: the token is there, and nobody is logged in. */

@@ -66,6 +66,18 @@ describe.skipIf(!hasPkcs11Tool)('pkcs11-tool (package opensc)', () => {
     expect(await signerOf(generated)).toBe(generated.address);
   });
 
+  it('keys that sign wrongly are reported, and the other accounts keep their login', async () => {
+    const other = { ...owner, name: 'other', keyId: '02' };
+    bench.pkcs11Import(pkcs8(`0x${'18'.repeat(32)}`), 'owner', owner.keyId, [], pkcs8(KEY));
+    bench.pkcs11Import(pkcs8(`0x${'19'.repeat(32)}`), 'other', other.keyId, [], pkcs8(KEY));
+    await start([owner, other, generated]);
+    const fails = { kind: 'fails', problem: expect.stringContaining('SIGNATURE_WRONG') };
+    await expect
+      .poll(() => [owner, other, generated].map(({ keyId }) => hsm.keyTest?.(keyId)))
+      .toEqual([fails, fails, { kind: 'signs' }]);
+    expect(await signerOf(generated)).toBe(generated.address);
+  });
+
   it('a faulty import with the lowest CKA_ID does not fail the health check', async () => {
     bench.pkcs11Import(pkcs8(`0x${'18'.repeat(32)}`), 'owner', owner.keyId, [], pkcs8(KEY));
     await start([generated]);

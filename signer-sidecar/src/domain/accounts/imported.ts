@@ -26,8 +26,9 @@ export function checkpointKeys(keys: readonly HsmKey[], accounts: readonly Accou
   });
 }
 
-/** Keys for the token's health check, best first: a generated key cannot have been replaced by a faulty import. */
+/** Keys of the active accounts, in the order in which they suit the health check: a generated key cannot have been replaced by a faulty import. */
 export function healthCheckKeyIds(accounts: SignerConfig['accounts']): string[] {
-  const generated = accounts.filter(({ imported }) => !imported);
-  return [...generated, ...accounts.filter(({ imported }) => imported)].map(({ keyId }) => keyId);
+  const active = accounts.filter(({ retired }) => !retired);
+  const generated = active.filter(({ imported }) => !imported);
+  return [...generated, ...active.filter(({ imported }) => imported)].map(({ keyId }) => keyId);
 }

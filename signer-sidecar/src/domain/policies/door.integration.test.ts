@@ -3,7 +3,13 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { policy } from '@quorum-operator/common/api/policies.ts';
-import { POLICIES_FILE, policiesDocument, policiesHash } from '@quorum-operator/common/policies/document.ts';
+import {
+  ACCOUNTS_FILE,
+  accountsDocument,
+  POLICIES_FILE,
+  policiesDocument,
+  policiesHash,
+} from '@quorum-operator/common/policies/document.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { z } from 'zod';
@@ -33,10 +39,11 @@ let issuer: Awaited<ReturnType<typeof makeIssuer>>;
 let door: RunningDoor;
 
 /** As kubelet does it. */
-function put(text: string): void {
+function put(text: string, accounts?: string): void {
   version += 1;
   mkdirSync(join(mount, `..${version}`));
   writeFileSync(join(mount, `..${version}`, POLICIES_FILE), text);
+  if (accounts !== undefined) writeFileSync(join(mount, `..${version}`, ACCOUNTS_FILE), accounts);
   symlinkSync(`..${version}`, join(mount, '..data_tmp'));
   renameSync(join(mount, '..data_tmp'), join(mount, '..data'));
   if (version === 1) symlinkSync(join('..data', POLICIES_FILE), join(mount, POLICIES_FILE));
@@ -115,6 +122,21 @@ test('a file that is not valid changes nothing, and shows in status and metrics'
   declare();
   await until(async () => (await sign()).result !== undefined);
   expect((await ops('/metrics')).text).toMatch(/^quorum_signer_policies_stale 0$/m);
+});
+
+test.each([
+  ['retired', [{ name: hsm.account.name, retired: true }, { name: 'second' }], 'retired_account'],
+  ['removed, or not yet delivered', [{ name: 'second' }], 'unknown_account'],
+])('an account that is %s and named by no policy is refused before a restart', async (_, keys, reason) => {
+  const letters = (name: string) =>
+    policiesDocument([
+      policy.parse({ name: 'letters', accounts: [name], roles: ['clerk'], methods: ['personal_sign'] }),
+    ]);
+  put(letters(hsm.account.name), accountsDocument([{ name: hsm.account.name }]));
+  await until(async () => (await sign()).error?.data.rule === 'users' && (await sign(['clerk'])).result !== undefined);
+  put(letters('second'), accountsDocument(keys));
+  await until(async () => (await sign()).error?.data.rule !== 'users');
+  for (const roles of [[], ['clerk']]) expect((await sign(roles)).error?.data.reason).toBe(reason);
 });
 
 test("an issuer's groups, the 200th too, give scopes by grant and roles for policies", async () => {

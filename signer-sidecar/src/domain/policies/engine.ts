@@ -1,24 +1,43 @@
 /** The policies in force, asked before anything is signed. */
 
 import type { PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
-import { policiesNotLoaded } from '../../base/errors.ts';
+import type { DeclaredAccounts } from '@quorum-operator/common/policies/document.ts';
+import { invalidParams, policiesNotLoaded } from '../../base/errors.ts';
 import type { Intent } from '../../base/intent.ts';
 import { checkPolicies, type PolicyCaller, type PolicyVerdict } from './check.ts';
 
+/** Policies, and the accounts that they were written for. An older operator does not list the accounts. */
+export type PoliciesInForce = PolicySnapshot & { readonly accounts?: DeclaredAccounts };
+
 export class PolicyEngine {
-  readonly #snapshot: () => PolicySnapshot | undefined;
+  readonly #snapshot: () => PoliciesInForce | undefined;
   readonly #now: () => Date;
 
   /** @param snapshot the policies in force; undefined while none could be read yet, and then nothing is allowed */
-  constructor(snapshot: () => PolicySnapshot | undefined, now: () => Date = () => new Date()) {
+  constructor(snapshot: () => PoliciesInForce | undefined, now: () => Date = () => new Date()) {
     this.#snapshot = snapshot;
     this.#now = now;
   }
 
-  /** @throws RpcError while no policies are loaded */
+  /** @throws RpcError while no policies are loaded, or when they were not written for the account */
   check(caller: PolicyCaller, account: { name: string }, intent: Intent): PolicyVerdict {
     const snapshot = this.#snapshot();
     if (snapshot === undefined) throw policiesNotLoaded();
+    if (snapshot.accounts !== undefined) assertDeclared(snapshot.accounts, account.name);
     return checkPolicies(snapshot, caller, account, intent, this.#now());
   }
+}
+
+/**
+ * Policies are reloaded within seconds, but a gateway's accounts change only when it restarts. In between, an account that
+ * was added, retired or removed may be named by no policy, which would open it to every user.
+ */
+function assertDeclared({ active, retired }: DeclaredAccounts, name: string): void {
+  if (active.includes(name)) return;
+  const isRetired = retired.includes(name);
+  const what = isRetired ? 'is retired and can no longer sign' : 'is not in the spec.keys that this gateway has loaded';
+  throw invalidParams(`account ${name} ${what}`, {
+    reason: isRetired ? 'retired_account' : 'unknown_account',
+    action: `Use one of the accounts ${active.join(', ')}. If ${name} was just added, check the PoliciesLoaded condition of the HsmSigner.`,
+  });
 }

@@ -2,12 +2,13 @@
  * policies.json on disk, followed as it changes. kubelet replaces the whole folder by its symlink `..data`, so the folder is
  * watched, not the file. What cannot be used leaves the former policies in force.
  */
-import { type FSWatcher, readFileSync, watch } from 'node:fs';
-import { dirname } from 'node:path';
+import { existsSync, type FSWatcher, readFileSync, realpathSync, watch } from 'node:fs';
+import { dirname, join } from 'node:path';
 import type { PolicyFileStatus } from '@quorum-operator/common/contracts/status.ts';
-import { compilePolicies, type PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
-import { parsePolicies } from '@quorum-operator/common/policies/document.ts';
+import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
+import { ACCOUNTS_FILE, parseAccounts, parsePolicies } from '@quorum-operator/common/policies/document.ts';
 import type { Logger } from 'pino';
+import type { PoliciesInForce } from './engine.ts';
 
 export class PolicyFile {
   readonly #file: string;
@@ -16,7 +17,7 @@ export class PolicyFile {
   readonly #poll: NodeJS.Timeout;
   #settle: NodeJS.Timeout | undefined;
   #text: string | undefined;
-  #snapshot: PolicySnapshot | undefined;
+  #snapshot: PoliciesInForce | undefined;
   #loadedAt: string | undefined;
   #error: string | undefined;
   #failures = 0;
@@ -45,7 +46,7 @@ export class PolicyFile {
   }
 
   /** The policies in force; undefined when there never were any that could be used. */
-  snapshot(): PolicySnapshot | undefined {
+  snapshot(): PoliciesInForce | undefined {
     return this.#snapshot;
   }
 
@@ -67,14 +68,15 @@ export class PolicyFile {
   /** Reads the file now and takes its policies if they changed. */
   check(): void {
     try {
-      const text = read(this.#file);
+      const { policies, accounts } = read(this.#file);
+      const text = JSON.stringify([policies, accounts]);
       if (text === this.#text) {
         this.#error = undefined;
         return;
       }
-      const next = compilePolicies(parsePolicies(text));
+      const next = compilePolicies(parsePolicies(policies));
+      this.#snapshot = accounts === undefined ? next : { ...next, accounts: parseAccounts(accounts) };
       this.#text = text;
-      this.#snapshot = next;
       this.#loadedAt = new Date().toISOString();
       this.#error = undefined;
       this.#log.info({ hash: next.hash, policies: next.policies.length }, 'policies loaded');
@@ -95,9 +97,14 @@ export class PolicyFile {
   }
 }
 
-function read(file: string): string {
+/** Reads both files from the same version of the mount. */
+function read(file: string): { policies: string; accounts: string | undefined } {
   try {
-    return readFileSync(file, 'utf8');
+    const resolved = realpathSync(file);
+    const beside = join(dirname(resolved), ACCOUNTS_FILE);
+    // Policies last: if the kubelet deletes this version meanwhile, the accounts must not seem absent.
+    const accounts = existsSync(beside) ? readFileSync(beside, 'utf8') : undefined;
+    return { policies: readFileSync(resolved, 'utf8'), accounts };
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? 'unreadable';
     throw new Error(

@@ -14,7 +14,7 @@ export function keysTold(hsm: Pick<HsmClient, 'keys' | 'seenKeys'>): NonNullable
 
 /** What the operator's checklist rests on, beside the signer's own state. */
 export interface Observed {
-  readonly hsm: Pick<HsmClient, 'keys' | 'seenKeys'>;
+  readonly hsm: Pick<HsmClient, 'keys' | 'seenKeys' | 'keyTest'>;
   /** What this process works with. */
   readonly database: DatabaseConfig;
   /** Absent: an embedded database. */
@@ -26,8 +26,15 @@ export interface Observed {
 /** The signer's state with what HSM and database say of themselves. */
 export function withObserved(status: SignerStatus, { hsm, database, replication, separation }: Observed): SignerStatus {
   const seen = replication?.latest();
+  const accounts = status.accounts.map((account) => {
+    const test = hsm.keyTest?.(account.keyId);
+    if (test?.kind === 'fails') return { ...account, ready: false, problem: test.problem };
+    return test?.kind === 'signs' && account.ready ? { ...account, verified: true } : account;
+  });
   return {
     ...status,
+    ready: status.ready && accounts.every(({ ready }) => ready),
+    accounts,
     keys: keysTold(hsm),
     database: database.kind === 'postgres' ? { kind: 'postgres', host: database.host } : { kind: 'embedded' },
     ...(seen === undefined ? {} : { replication: seen }),

@@ -1,12 +1,17 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
-import { POLICIES_FILE, policiesDocument } from '@quorum-operator/common/policies/document.ts';
+import {
+  ACCOUNTS_FILE,
+  accountsDocument,
+  POLICIES_FILE,
+  policiesDocument,
+} from '@quorum-operator/common/policies/document.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { type SignerFrame, signerLabels } from '../frame.ts';
 
 /** ConfigMap `<signer>-policies`: mounted as a folder, so that doors see a change without a restart. */
-export function policiesConfigMap(frame: SignerFrame, policies: HsmSigner['spec']['policies']): KubeObject {
+export function policiesConfigMap(frame: SignerFrame, { policies, keys }: HsmSigner['spec']): KubeObject {
   return manifest(
     {
       apiVersion: 'v1',
@@ -16,6 +21,6 @@ export function policiesConfigMap(frame: SignerFrame, policies: HsmSigner['spec'
       labels: signerLabels(frame, 'signer-token'),
       owner: frame.owner,
     },
-    { data: { [POLICIES_FILE]: policiesDocument(policies) } },
+    { data: { [POLICIES_FILE]: policiesDocument(policies), [ACCOUNTS_FILE]: accountsDocument(keys) } },
   );
 }
