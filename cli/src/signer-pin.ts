@@ -1,7 +1,7 @@
 /** The account token's current PIN, for `signer init` and `pin rotate --changed-at-token`. */
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
-import { decodeSecret, decodeTrimmed, rawSecret, rawTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
+import { decodeTrimmed, rawSecret, rawTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { cluster } from './options.ts';
@@ -34,7 +34,7 @@ export async function currentPin(values: Values, door: SignerDoor): Promise<Curr
   }
   const { name, text, raw } = await (file === undefined ? fromSecret(values) : fromFile(file));
   if (text === '') throw new Error(`${name} is empty. Write the account token's PIN to it`);
-  const problem = `${name} has a byte order mark, UTF-16 or blank lines, which earlier versions made part of the PIN`;
+  const problem = `${name} has a byte order mark, UTF-16 or extra white space, which earlier versions made part of the PIN`;
   if (text !== raw && chosen === undefined && (await mayHaveChangedPin(door))) {
     throw new Error(
       `${problem}. If an earlier version of kubectl quorum set the PIN from this file, add --pin-encoding raw. Otherwise add --pin-encoding text. No PIN was tried`,
@@ -64,7 +64,7 @@ async function mayHaveChangedPin(door: SignerDoor): Promise<boolean> {
 
 async function fromFile(file: string): Promise<PinSource> {
   const bytes = await readSecretFile('--pin-file', file);
-  return { name: `--pin-file ${file}`, text: decodeSecret(bytes), raw: rawSecret(bytes) };
+  return { name: `--pin-file ${file}`, text: decodeTrimmed(bytes), raw: rawSecret(bytes) };
 }
 
 /** Reads the signer's Secret with the caller's own permissions. */

@@ -199,8 +199,8 @@ describe('files with a byte order mark', () => {
     await expect.poll(async () => (await as('admin', ...init, ...first)).stderr, { timeout: 120_000 }).toBe('');
 
     const proof = { 'quorum-password': encodeURIComponent('the administrator’s words') };
-    expect(await rest('admin', '/v1/pin', { pin: '\uFEFF27182818' }, proof)).toBe(200);
-    const pin = ['--pin-file', file('marked.pin', '\uFEFF27182818\r\n')];
+    expect(await rest('admin', '/v1/pin', { pin: '\uFEFF27182818 ' }, proof)).toBe(200);
+    const pin = ['--pin-file', file('marked.pin', '\uFEFF27182818 \r\n')];
     const question = /^--pin-file .*--pin-encoding raw.*--pin-encoding text/;
     expect((await as('admin', 'pin', 'rotate', '--changed-at-token', ...admin, ...pin)).stderr).toMatch(question);
     expect((await as('admin', 'delete', 'admin', '--force')).stderr).toBe('');

@@ -92,6 +92,16 @@ Permissions: access to the gateway (docs/route.md). init also needs get on hsmsi
 
 const passwordOf = (values: Values): Promise<string[]> => readSpellings(sourceOf(values, 'password-file', 'Password'));
 
+async function newPasswordOf(values: Values): Promise<string> {
+  const chosen = await readNewSecret(sourceOf(values, 'new-password-file', 'New password (at least 12 characters)'));
+  if (/^\s|\s$|[\r\n]/.test(chosen)) {
+    process.stderr.write(
+      'Warning: the new password has several lines, or a space at one end. They are part of the password.\n',
+    );
+  }
+  return chosen;
+}
+
 /** Tries the spellings of a password in order. A wrong password costs no login attempt at the HSM. */
 async function withPassword<T>([first, ...others]: string[], call: (password: string) => Promise<T>): Promise<T> {
   try {
@@ -119,7 +129,7 @@ function seconds({ seconds: text }: Values): { seconds?: number } {
 
 async function init({ values, door, print }: Run): Promise<void> {
   const current = await currentPin(values, door);
-  const chosen = await readNewSecret(sourceOf(values, 'new-password-file', 'New password (at least 12 characters)'));
+  const chosen = await newPasswordOf(values);
   const user = await door
     .call<User>('POST', '/v1/bootstrap', { pin: current.pin, password: chosen })
     .catch(current.rethrow);
@@ -169,7 +179,7 @@ async function writePrivate(file: string, secret: string): Promise<void> {
 
 async function enrol({ values, door, print }: Run): Promise<void> {
   const code = (await readSecret(sourceOf(values, 'code-file', 'Invitation code'))).trim();
-  const chosen = await readNewSecret(sourceOf(values, 'new-password-file', 'New password (at least 12 characters)'));
+  const chosen = await newPasswordOf(values);
   const user = await door.call<User>('POST', '/v1/enrolments', { code, password: chosen });
   print(user, `${user.subject} is enrolled as ${user.role}. To open a session, run kubectl quorum signer session.`);
 }
@@ -206,7 +216,7 @@ async function sessions({ values, door, print }: Run): Promise<void> {
 
 async function password({ values, door, print }: Run): Promise<void> {
   const given = await passwordOf(values);
-  const chosen = await readNewSecret(sourceOf(values, 'new-password-file', 'New password (at least 12 characters)'));
+  const chosen = await newPasswordOf(values);
   await withPassword(given, (password) => door.call('POST', '/v1/password', { password, newPassword: chosen }));
   print({ changed: true }, 'The password was changed, and your sessions were closed.');
 }
@@ -221,7 +231,8 @@ async function pin(run: Run): Promise<void> {
     throw new Error('--pin-encoding raw is only for a PIN that the token already has. Remove the option');
   const current = changedAtToken ? await currentPin(values, door) : undefined;
   const given =
-    current?.pin ?? (file === undefined ? undefined : await readNewSecret(sourceOf(values, 'pin-file', 'New PIN')));
+    current?.pin ??
+    (file === undefined ? undefined : (await readNewSecret(sourceOf(values, 'pin-file', 'New PIN'))).trim());
   const { version } = await withProof(run, (proof) =>
     door.call<{ version: number }>('POST', '/v1/pin', { pin: given, changedAtToken }, proof),
   ).catch(current?.rethrow);

@@ -7,6 +7,7 @@ const le = (text: string): Buffer => Buffer.from(text, 'utf16le');
 test.each([
   ['UTF-8', Buffer.from(SECRET)],
   ['UTF-8 with CRLF and a blank line', Buffer.from(`${SECRET}\r\n\r\n`)],
+  ['UTF-8 with a last line of spaces', Buffer.from(`${SECRET}\n \t\n`)],
   ['UTF-8 with a byte order mark', Buffer.from(`\uFEFF${SECRET}\n`)],
   ['UTF-8 with two byte order marks', Buffer.from(`\uFEFF\uFEFF${SECRET}\r`)],
   ['UTF-16LE with a byte order mark', le(`\uFEFF${SECRET}\r\n`)],

@@ -1,7 +1,7 @@
 /** Decodes files that hold a password, PIN, key or token, as editors and shells save them. */
 
 /**
- * The text of a file in UTF-8 or UTF-16, without byte order marks and final line breaks. Spaces are kept.
+ * The text of a file in UTF-8 or UTF-16, without byte order marks and final blank lines. Spaces on the last line of text are kept.
  * Bytes that are invalid in the encoding become U+FFFD.
  */
 export function decodeSecret(file: Buffer): string {
@@ -11,7 +11,7 @@ export function decodeSecret(file: Buffer): string {
   return new TextDecoder(encoding)
     .decode(whole)
     .replace(/^\uFEFF+/, '')
-    .replace(/[\r\n]+$/, '');
+    .replace(/[\r\n]\s*$/, '');
 }
 
 /** Without a byte order mark, UTF-16 shows in the zero bytes of its ASCII characters. */
@@ -25,7 +25,7 @@ function encodingOf(file: Buffer): 'utf-8' | 'utf-16le' | 'utf-16be' {
   return odd > even ? 'utf-16le' : 'utf-16be';
 }
 
-/** `decodeSecret` without surrounding white space: for keys, tokens, and the PINs in a Secret. */
+/** `decodeSecret` without surrounding white space: for keys, tokens and PINs. */
 export function decodeTrimmed(file: Buffer): string {
   return decodeSecret(file).trim();
 }
