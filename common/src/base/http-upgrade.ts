@@ -5,7 +5,7 @@ const offered = new WeakSet<IncomingMessage>();
 
 /** True for a request that an HTTP server passes to its `upgrade` listener as a WebSocket handshake. */
 export function isWebSocketHandshake(request: IncomingMessage): boolean {
-  return (request as { upgrade?: boolean }).upgrade === true && namesWebSocket(request);
+  return (request as { upgrade?: boolean }).upgrade !== false && namesWebSocket(request);
 }
 
 function namesWebSocket({ headers }: IncomingMessage): boolean {
