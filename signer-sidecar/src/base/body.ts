@@ -1,17 +1,22 @@
 import type { IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
-import { bodyTooLarge, parseError, type RpcError, unsupportedMedia } from './errors.ts';
+import { bodyTooLarge, memoryExhausted, parseError, unsupportedMedia } from './errors.ts';
+import { type Charge, CLIENT_GRACE_MS } from './memory-pool.ts';
 
 const decoder = new TextDecoder('utf-8', { fatal: true });
+
+/** Roughly what the objects of a chunk take. A chunked body can consist of single bytes. */
+const CHUNK_BYTES = 256;
 
 /** Includes the three types that geth accepts (rpc/http.go). A browser sends none of them without a preflight. */
 const JSON_TYPE = /^application\/(json|json-rpc|jsonrequest|[a-z.-]+\+json)\s*(;|$)/i;
 
 /**
  * Reads a JSON body.
- * @throws RpcError: 415 not JSON or compressed, 413 too large (found before or while reading), 400 not UTF-8
+ * @param charge takes the bytes while they are read
+ * @throws RpcError: 415 not JSON or compressed, 413 too large (found before or while reading), 400 not UTF-8, 503 no room
  */
-export async function readBody(request: IncomingMessage, maxBytes: number): Promise<string> {
+export async function readBody(request: IncomingMessage, maxBytes: number, charge?: Charge): Promise<string> {
   const { 'content-type': type, 'content-encoding': encoding, 'content-length': length } = request.headers;
   if (encoding !== undefined && encoding !== 'identity')
     throw unsupportedMedia(`content encoding ${encoding.slice(0, 40)}`);
@@ -19,7 +24,7 @@ export async function readBody(request: IncomingMessage, maxBytes: number): Prom
     throw unsupportedMedia(`content type ${type.slice(0, 80)}`);
   }
   if (length !== undefined && Number(length) > maxBytes) throw bodyTooLarge(maxBytes);
-  const body = await collect(request, maxBytes, bodyTooLarge);
+  const body = await collect(request, maxBytes, charge).finally(() => charge?.setEviction(undefined));
   try {
     return decoder.decode(body);
   } catch {
@@ -29,24 +34,35 @@ export async function readBody(request: IncomingMessage, maxBytes: number): Prom
 
 /**
  * All of a body. By events: an iterator takes a twenty-fifth of all that a request costs.
- * @throws RpcError `tooLarge`, with the rest unread
+ * @throws RpcError `too_large`, with the rest unread; `memory_exhausted`, with the rest discarded so that the client gets the refusal
  */
-export function collect(body: Readable, maxBytes: number, tooLarge: (limit: number) => RpcError): Promise<Buffer> {
+export function collect(body: Readable, maxBytes: number, charge?: Charge): Promise<Buffer> {
   // The client may have left while its token was verified, and a destroyed stream emits nothing more.
   if (body.destroyed) return Promise.reject(body.errored ?? new Error('aborted'));
   return new Promise((resolve, reject) => {
-    const chunks: Buffer[] = [];
+    let chunks: Buffer[] | undefined = [];
     let total = 0;
+    const discard = () => {
+      chunks = undefined;
+      charge?.release();
+    };
+    const overdueAt = performance.now() + CLIENT_GRACE_MS;
+    charge?.setEviction({ growing: true, evict: discard, overdueAt: () => overdueAt });
     body.on('data', (chunk: Buffer) => {
       total += chunk.length;
-      if (total <= maxBytes) {
-        chunks.push(chunk);
-      } else {
-        reject(tooLarge(maxBytes));
+      if (total > maxBytes) {
+        reject(bodyTooLarge(maxBytes));
         body.destroy();
+      } else if (chunks !== undefined) {
+        if (charge?.take(chunk.length + CHUNK_BYTES) === false) discard();
+        else chunks.push(chunk);
       }
     });
-    body.on('end', () => resolve(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks)));
+    body.on('end', () => {
+      if (chunks === undefined) reject(memoryExhausted());
+      else resolve(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks));
+      chunks = undefined;
+    });
     // also when the other side hangs up in the middle
     body.on('error', reject);
   });

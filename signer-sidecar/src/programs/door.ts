@@ -30,6 +30,7 @@ import {
 import { type ExportOptions, exportAudit } from '../domain/audit/export.ts';
 import { beginSelfTest } from '../domain/audit/self-test.ts';
 import { dumpStore } from '../domain/backup/store-dump.ts';
+import type { DisabledUsers } from '../domain/credentials/disabled-users.ts';
 import { type Credentials, openCredentials } from '../domain/credentials/open.ts';
 import { SeparationWatch } from '../domain/credentials/separation-watch.ts';
 import { pinMemoryKey, SharedPinMemory } from '../domain/credentials/shared-pin-memory.ts';
@@ -136,7 +137,7 @@ export async function startDoor(config: DoorConfig, log: Logger, overrides: Door
 
   const signing =
     config.signer === undefined ? undefined : await startSigner(config, forwarding, metrics, log, overrides);
-  const tickets = signing?.tickets;
+  const { tickets, disabled } = signing ?? {};
   const issuers = new FollowedIssuers(config.issuers, process.env[ISSUERS_FILE_VARIABLE], log);
   const authenticator = new Authenticator(issuers, tickets, config.node, () => tls);
   const filterStore = signing
@@ -144,7 +145,7 @@ export async function startDoor(config: DoorConfig, log: Logger, overrides: Door
     : new MemoryFilterStore();
   const filters = new Filters({ store: filterStore, nodes, state });
   const traces = config.tracing !== undefined && config.upstream !== null && config.node.role === 'Member';
-  const tracing = traces ? new Tracing(config.upstream!.http, config.tracing!) : undefined;
+  const tracing = traces ? new Tracing(config.upstream!.http, config.tracing!, forwarding.beforeReplay) : undefined;
   const dispatcher = new Dispatcher({
     nodes,
     privates,
@@ -152,12 +153,25 @@ export async function startDoor(config: DoorConfig, log: Logger, overrides: Door
     filters,
     tracing,
     signer: signing?.signer,
+    disabled,
     metrics,
     log,
   });
   const rest = new RestRouter(signing?.routes ?? []);
   const drainTimes = { ...defaultDrainTimes, ...overrides.drain };
-  const door = new Door({ config, tls, authenticator, tickets, dispatcher, rest, nodes, metrics, log, drainTimes });
+  const door = new Door({
+    config,
+    tls,
+    authenticator,
+    tickets,
+    disabled,
+    dispatcher,
+    rest,
+    nodes,
+    metrics,
+    log,
+    drainTimes,
+  });
   const status = new StatusPoller(own, config.chain.configHash, () => signing?.status());
   let listening = { door: config.listen.door.port, ops: config.listen.ops.port };
   const evidence = new EvidenceCollector({
@@ -234,6 +248,7 @@ interface Signing {
   keyOpening: KeyOpening | undefined;
   store: Store;
   tickets: Tickets;
+  disabled: DisabledUsers | undefined;
   routes: RestRoute[];
   selfTests(all: boolean): Promise<SelfTests>;
   status(): SignerStatus;
@@ -364,7 +379,7 @@ async function startSigner(
   const tickets = new Tickets(store, config.node.organization);
   tickets.start();
   const more = [...(credentials?.routes ?? []), ...ticketRoutes(tickets), ...reports, ...routesOfLedger(config, store)];
-  const routes = signerRoutes(signer.context, more);
+  const routes = signerRoutes(signer.context, more).map((route) => credentials?.guard(route) ?? route);
   const { database } = signerConfig;
   const replication = database.kind === 'postgres' ? new ReplicationWatch(store, overrides.replicationMs) : undefined;
   const status = () =>
@@ -381,7 +396,19 @@ async function startSigner(
       { organization, queries: store, chain: nodes, key: service?.key, audit: signer.context.audit, written },
       all,
     );
-  return { signer, audit, dump, keyOpening, store, tickets, routes, selfTests, status, stop };
+  return {
+    signer,
+    audit,
+    dump,
+    keyOpening,
+    store,
+    tickets,
+    disabled: credentials?.disabled,
+    routes,
+    selfTests,
+    status,
+    stop,
+  };
 }
 
 /** The second HSM process: the service token's, which nobody has to open. */

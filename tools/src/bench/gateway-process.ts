@@ -13,6 +13,7 @@ import {
   post,
   rpc,
   TestPki,
+  type TokenMaker,
   testConfig,
   tokenSigner,
 } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
@@ -32,6 +33,9 @@ export interface GatewayOptions {
   readonly receiver: string;
   readonly logLevel: DoorConfig['logging']['level'];
   readonly nodeFlags?: readonly string[];
+  /** A command that runs the gateway as its own process, such as `MemoryCgroup.launcher`. */
+  readonly launcher?: readonly string[];
+  readonly tracing?: DoorConfigInput['tracing'];
 }
 
 export interface Gateway {
@@ -44,6 +48,8 @@ export interface Gateway {
   readonly session: string;
   /** With the token and the session as headers. */
   readonly endpoint: Endpoint;
+  /** Makes tokens for further users. */
+  readonly token: TokenMaker;
   stop(): Promise<void>;
 }
 
@@ -55,7 +61,8 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const [pki, issuer, port] = await Promise.all([TestPki.create(), makeIssuer(), freePort()]);
   const configFile = writeConfig(options, pki, issuer.config, port);
   const flags = [...(options.nodeFlags ?? []), ...profilingFlags()];
-  const child = spawn(process.execPath, [...flags, PROGRAM, 'door', '--config', configFile], {
+  const command = [...(options.launcher ?? []), process.execPath, ...flags, PROGRAM, 'door', '--config', configFile];
+  const child = spawn(command[0]!, command.slice(1), {
     stdio: ['ignore', 'ignore', 'inherit'],
     env: { ...process.env, ...environmentOfImage() },
   });
@@ -81,7 +88,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
     await until(signs, { timeoutMs: 60_000, what: 'the gateway' });
     const headers = [`authorization: Bearer ${bearer}`, `quorum-session: ${session}`];
     const endpoint = { port, ca: pki.organization.certificatePem, headers };
-    return { pid: child.pid!, port, pki, address, bearer, session, endpoint, stop };
+    return { pid: child.pid!, port, pki, address, bearer, session, endpoint, token: issuer.token, stop };
   } catch (error) {
     await stop();
     throw error;
@@ -90,7 +97,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
 
 /** @returns the file */
 function writeConfig(
-  { token, database, upstream, receiver, logLevel }: GatewayOptions,
+  { token, database, upstream, receiver, logLevel, tracing }: GatewayOptions,
   pki: TestPki,
   issuers: DoorConfigInput['issuers'],
   port: number,
@@ -109,6 +116,7 @@ function writeConfig(
     issuers,
     listen: { door: { host: HOST, port }, ops: { host: HOST, port: 0 }, probes: { host: HOST, port: 0 } },
     upstream,
+    tracing,
     limits: { requestsPerSecond: 100_000, burst: 100_000 },
     logging: { level: logLevel },
     signer: tokenSigner(token, { database, policiesFile }),

@@ -4,8 +4,9 @@ import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { type WebSocket, WebSocketServer } from 'ws';
+import { MAX_ANSWER_BYTES } from './answer-budget.ts';
 import { CallSocket } from './call-socket.ts';
-import { MAX_ANSWER_BYTES, Upstream } from './upstream.ts';
+import { Upstream } from './upstream.ts';
 
 interface Call {
   id: unknown;

@@ -1,5 +1,5 @@
 import type { Dispatcher } from 'undici';
-import { answerTooLarge } from '../../base/errors.ts';
+import type { Meter, Reading } from './answer-budget.ts';
 
 const HEADERS = ['content-type', 'application/json'];
 
@@ -10,12 +10,12 @@ export interface PostAnswer {
 
 /**
  * Posts JSON and collects the answer. It uses `dispatch`, because `request` builds a stream and an async resource for each answer.
- * @throws RpcError `answer_too_large` beyond `maxBytes`, with the rest unread; undici's error when there is no whole answer
+ * @throws RpcError when `meter` refuses the answer, with the rest unread; undici's error when there is no whole answer
  */
-export function postJson(dispatcher: Dispatcher, path: string, body: string, maxBytes: number): Promise<PostAnswer> {
+export function postJson(dispatcher: Dispatcher, path: string, body: string, meter: Meter): Promise<PostAnswer> {
   return new Promise((resolve, reject) => {
-    const chunks: Buffer[] = [];
-    let bytes = 0;
+    let chunks: Buffer[] = [];
+    let reading: Reading | undefined;
     let status = 0;
     dispatcher.dispatch(
       { method: 'POST', path, headers: HEADERS, body },
@@ -25,13 +25,21 @@ export function postJson(dispatcher: Dispatcher, path: string, body: string, max
           status = statusCode;
         },
         onResponseData: (controller, chunk) => {
-          bytes += chunk.length;
-          if (bytes > maxBytes) controller.abort(answerTooLarge(maxBytes));
-          else chunks.push(chunk);
+          reading ??= meter((error) => controller.abort(error));
+          const refusal = reading.add(chunk.length);
+          if (refusal === undefined) chunks.push(chunk);
+          else controller.abort(refusal);
         },
-        onResponseEnd: () =>
-          resolve({ status, text: (chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks)).toString() }),
-        onResponseError: (_, error) => reject(error),
+        onResponseEnd: () => {
+          reading?.end(true);
+          resolve({ status, text: (chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks)).toString() });
+          chunks = [];
+        },
+        onResponseError: (_, error) => {
+          reading?.end(false);
+          chunks = [];
+          reject(error);
+        },
       },
     );
   });

@@ -1,11 +1,21 @@
 /** A node, geth on loopback or another door: a pool of connections, calls of our own, and the passing of users' calls. */
-import { buildConnector, Pool } from 'undici';
-import { answerTooLarge, codes, RpcError, tooLargeForNode, upstreamUnavailable } from '../../base/errors.ts';
+import { buildConnector, errors, Pool } from 'undici';
+import {
+  answerTooLarge,
+  codes,
+  memoryExhausted,
+  nodeBusy,
+  RpcError,
+  tooLargeForNode,
+  upstreamUnavailable,
+} from '../../base/errors.ts';
 import type { RpcCall, RpcResponse } from '../../base/jsonrpc.ts';
+import { AnswerBudget, charged, MAX_ANSWER_BYTES, type Meter, ownMeter } from './answer-budget.ts';
 import { type BlockReceipt, readBlockReceipts } from './block-receipts.ts';
 import { CallSocket } from './call-socket.ts';
 import { adviceOn } from './node-advice.ts';
 import { postJson } from './post.ts';
+import { isScan, ScanQueue } from './scan-queue.ts';
 
 /** geth's answer to one call. An error is `unsure` when another node was asked before and left without an answer: it may have done it. */
 export type UpstreamAnswer =
@@ -58,11 +68,20 @@ export interface UpstreamOptions {
   tls?: () => { ca: string; cert: string; key: string };
 }
 
-/**
- * Of an answer to a user, or to several calls at once. The door holds it several times over: a hundred MiB, such as the events of all blocks,
- * end a door with the memory that pods have, and with it everybody's requests.
- */
-export const MAX_ANSWER_BYTES = 32 * 1024 * 1024;
+/** A larger answer ends the shared WebSocket, whose calls are then repeated over HTTP, where they are charged while they are read. */
+const MAX_SHARED_BYTES = 1024 * 1024;
+
+/** The gateway's own calls whose answers a user's contract decides, and which precede any send. */
+const SIMULATIONS = new Set(['eth_call', 'eth_estimateGas', 'eth_createAccessList']);
+
+/** Users' reads that a node gets at a time. It holds the whole answer to each in memory. */
+const READ_CONNECTIONS = 16;
+
+/** The connections that a request uses, and who is charged for its answer. */
+interface Lane {
+  readonly pool: Pool;
+  readonly meter: Meter;
+}
 
 /** Whether fewer calls at once may be answered. */
 export function isTooMuch(error: unknown): boolean {
@@ -73,10 +92,13 @@ export function isTooMuch(error: unknown): boolean {
 const passing = new Set(['node_unavailable', 'overloaded', 'draining', 'rate_limited']);
 
 export class Upstream implements ChainClient, CallPasser {
+  /** For the gateway's own calls and for sends, which must not queue behind users' slow reads. */
   readonly #pool: Pool;
+  readonly #readPool: Pool;
   readonly #path: string;
   readonly #isDoor: boolean;
   readonly #callSocket: CallSocket | undefined;
+  readonly #scans = new ScanQueue();
   #callsInFlight = 0;
 
   constructor(url: string, options: UpstreamOptions = {}) {
@@ -84,19 +106,34 @@ export class Upstream implements ChainClient, CallPasser {
     const timeout = options.timeoutMs ?? 30_000;
     this.#path = pathname + search;
     this.#isDoor = options.tls !== undefined;
-    const limits = { timeoutMs: timeout, maxAnswerBytes: MAX_ANSWER_BYTES };
+    const limits = { timeoutMs: timeout, maxAnswerBytes: MAX_SHARED_BYTES };
     this.#callSocket = options.webSocketUrl === undefined ? undefined : new CallSocket(options.webSocketUrl, limits);
-    this.#pool = new Pool(origin, {
+    const poolOptions: Pool.Options = {
       connections: options.connections ?? 64,
       connect: options.tls === undefined ? { timeout: 2_000 } : doorConnector(options.tls),
       headersTimeout: timeout,
       bodyTimeout: timeout,
       keepAliveTimeout: 30_000,
-    });
+    };
+    this.#pool = new Pool(origin, poolOptions);
+    this.#readPool = new Pool(origin, { ...poolOptions, connections: options.connections ?? READ_CONNECTIONS });
+  }
+
+  /** Several calls have a lower limit, because the caller can ask for fewer. */
+  #ownLane(calls: { method: string }[]): Lane {
+    const request = calls.every(({ method }) => SIMULATIONS.has(method)) ? AnswerBudget.current() : undefined;
+    return { pool: this.#pool, meter: request ?? ownMeter(calls.length > 1 ? MAX_ANSWER_BYTES : undefined) };
+  }
+
+  /** The answers to sends are small, and are not charged to the request, whose budget may be spent. */
+  #userLane(calls: RpcCall[]): Lane {
+    if (calls.every(({ method }) => method === 'eth_sendRawTransaction')) return this.#ownLane(calls);
+    return { pool: this.#readPool, meter: AnswerBudget.current() ?? ownMeter(MAX_ANSWER_BYTES) };
   }
 
   async call(method: string, params: unknown[]): Promise<unknown> {
-    const answer = (await this.#post({ jsonrpc: '2.0', id: 1, method, params })) as UpstreamAnswer;
+    const request = { jsonrpc: '2.0', id: 1, method, params };
+    const answer = (await this.#post(request, this.#ownLane([request]))) as UpstreamAnswer;
     if ('error' in answer) throw new UpstreamRpcError(method, answer.error);
     return answer.result;
   }
@@ -104,7 +141,7 @@ export class Upstream implements ChainClient, CallPasser {
   async batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamAnswer[]> {
     if (calls.length === 0) return [];
     const requests = calls.map(({ method, params }, id) => ({ jsonrpc: '2.0', id, method, params }));
-    const answers = await this.#post(requests, calls.length > 1 ? MAX_ANSWER_BYTES : undefined);
+    const answers = await this.#post(requests, this.#ownLane(calls));
     if (!Array.isArray(answers)) throw upstreamUnavailable(new Error('geth returned an invalid response to a batch'));
     const byId = new Map(answers.map((answer: { id: number }) => [answer.id, answer as unknown as UpstreamAnswer]));
     const missing: UpstreamAnswer = { error: { code: codes.internal, message: 'the node did not answer this call' } };
@@ -115,7 +152,7 @@ export class Upstream implements ChainClient, CallPasser {
     // A gateway does not serve its node's GraphQL.
     if (this.#isDoor) return undefined;
     const graphql = async (request: object) =>
-      parse((await postJson(this.#pool, '/graphql', JSON.stringify(request), MAX_ANSWER_BYTES)).text);
+      parse((await postJson(this.#pool, '/graphql', JSON.stringify(request), ownMeter(MAX_ANSWER_BYTES))).text);
     return this.call('eth_getTransactionReceipt', [transactionHash])
       .then((receipt) => readBlockReceipts(receipt as BlockReceipt | null, graphql))
       .catch(() => undefined);
@@ -123,11 +160,12 @@ export class Upstream implements ChainClient, CallPasser {
 
   /** Passes one call of a user; the answer's text is geth's own, so that nothing is lost in numbers. */
   async pass(call: RpcCall): Promise<string> {
+    if (isScan(call)) return this.#scan(() => this.#passOverHttp(call));
     if (call.method !== 'eth_call') return this.#passOverHttp(call);
     this.#callsInFlight += 1;
     try {
       const shared = this.#callsInFlight > 1 ? await this.#callSocket?.pass(call) : undefined;
-      return shared ?? (await this.#passOverHttp(call));
+      return shared === undefined ? await this.#passOverHttp(call) : charged(shared);
     } finally {
       this.#callsInFlight -= 1;
     }
@@ -136,25 +174,42 @@ export class Upstream implements ChainClient, CallPasser {
   async #passOverHttp(call: RpcCall): Promise<string> {
     const text = await this.#text(
       { jsonrpc: '2.0', id: call.id, method: call.method, params: call.params },
-      MAX_ANSWER_BYTES,
+      this.#userLane([call]),
     );
     // the answers of a door that has no node now are few and short, so that only these are looked into
     if (this.#isDoor && text.length < 2_000 && text.includes('"retryable":true')) this.#mustAnswer(parse(text));
     return text;
   }
 
-  /** Passes several calls of a user in one request. */
+  /** Passes several calls of a user in one request. Scans go one by one, so that the node stops when the request's budget is spent. */
   async passBatch(calls: RpcCall[]): Promise<RpcResponse[]> {
+    const others = calls.filter((call) => !isScan(call));
+    const together = others.length === 0 ? [] : await this.#passTogether(others);
+    const responses: RpcResponse[] = [];
+    for (const call of calls) {
+      responses.push(isScan(call) ? (await this.#scan(() => this.#passTogether([call])))[0]! : together.shift()!);
+    }
+    return responses;
+  }
+
+  /** A node that hangs is found by `KnownNode.look`, which then also ends this wait. */
+  #scan<Answer>(send: () => Promise<Answer>): Promise<Answer> {
+    return this.#scans.run(AnswerBudget.currentUser(), send).catch((error: Error) => {
+      throw error.cause instanceof errors.HeadersTimeoutError ? nodeBusy() : error;
+    });
+  }
+
+  async #passTogether(calls: RpcCall[]): Promise<RpcResponse[]> {
     const requests = calls.map(({ method, params }, id) => ({ jsonrpc: '2.0', id, method, params }));
-    const answers = await this.#post(requests, MAX_ANSWER_BYTES);
+    const answers = await this.#post(requests, this.#userLane(calls));
     if (!Array.isArray(answers)) throw upstreamUnavailable(new Error('geth returned an invalid response to a batch'));
     const byId = new Map((answers as RpcResponse[]).map((answer) => [answer.id, answer]));
     const error = { code: codes.internal, message: 'the node did not answer this call' };
     return calls.map((call, id) => ({ ...(byId.get(id) ?? { jsonrpc: '2.0', error }), id: call.id }) as RpcResponse);
   }
 
-  async #post(body: unknown, maxBytes?: number): Promise<unknown> {
-    const answer = parse(await this.#text(body, maxBytes));
+  async #post(body: unknown, lane: Lane): Promise<unknown> {
+    const answer = parse(await this.#text(body, lane));
     for (const one of Array.isArray(answer) ? answer : [answer]) this.#mustAnswer(one);
     return answer;
   }
@@ -166,12 +221,13 @@ export class Upstream implements ChainClient, CallPasser {
     if (typeof reason === 'string' && passing.has(reason))
       throw upstreamUnavailable(new Error(`the upstream gateway returned ${reason}`));
     if (reason === 'answer_too_large') throw answerTooLarge(MAX_ANSWER_BYTES);
+    if (reason === 'memory_exhausted') throw memoryExhausted();
+    if (reason === 'node_busy') throw nodeBusy();
   }
 
-  /** @param maxBytes of the answer; absent: any, as for one call of our own */
-  async #text(body: unknown, maxBytes = Number.POSITIVE_INFINITY): Promise<string> {
+  async #text(body: unknown, { pool, meter }: Lane): Promise<string> {
     try {
-      const { status, text } = await postJson(this.#pool, this.#path, JSON.stringify(body), maxBytes);
+      const { status, text } = await postJson(pool, this.#path, JSON.stringify(body), meter);
       if (status === 413) throw tooLargeForNode();
       if (status !== 200 && !this.#isAnswer(status, text)) throw new Error(`HTTP ${status}`);
       // A stopping geth answers 200 without a body (serveSingleRequest in rpc/server.go).
@@ -191,9 +247,9 @@ export class Upstream implements ChainClient, CallPasser {
     return status === 403 ? text.includes('"reason":"missing_scope"') : [500, 502, 503].includes(status);
   }
 
-  close(): Promise<void> {
+  async close(): Promise<void> {
     this.#callSocket?.close();
-    return this.#pool.destroy();
+    await Promise.all([this.#pool.destroy(), this.#readPool.destroy()]);
   }
 }
 

@@ -121,6 +121,15 @@ export const bodyTooLarge = (limit: number) =>
     { httpStatus: 413 },
   );
 
+/** @param limit bytes that the parsed body may take */
+export const bodyTooComplex = (limit: number) =>
+  new RpcError(
+    codes.invalidRequest,
+    `request too large: its JSON values would take more than ${limit} bytes of memory`,
+    { reason: 'too_large', limit, action: 'Send smaller batches, or shorter arrays.' },
+    { httpStatus: 413 },
+  );
+
 export const batchTooLarge = (count: number, limit: number) =>
   new RpcError(
     codes.invalidRequest,
@@ -264,6 +273,41 @@ export const overShare = (what: 'requests in flight' | 'WebSockets', limit: numb
     },
     { httpStatus: 429 },
   );
+
+/** Not `overloaded`: a gateway that forwarded the request would count this node as down, and abort its other requests. */
+export const memoryExhausted = () =>
+  new RpcError(
+    codes.limit,
+    'the gateway has no memory for this request or its response now: too many large ones are in flight',
+    {
+      reason: 'memory_exhausted',
+      retryable: true,
+      action: 'Retry after a second. Send fewer large requests at a time, or request fewer blocks.',
+    },
+    { httpStatus: 503 },
+  );
+
+/** Not `node_unavailable`: one user's slow query must not mark the node as down, or be repeated at the next node. */
+export const nodeBusy = () =>
+  new RpcError(
+    codes.limit,
+    'the node did not finish this query in time: it is too large, or too many such queries are waiting',
+    {
+      reason: 'node_busy',
+      retryable: true,
+      action: 'Retry with fewer blocks, or with fewer queries at a time.',
+    },
+    { httpStatus: 503 },
+  );
+
+/** @param whose `gateway`: the limit is shared with other users */
+export const tooManySubscriptions = (whose: 'WebSocket' | 'gateway', limit: number) =>
+  new RpcError(codes.limit, `too many subscriptions: the limit per ${whose} is ${limit}`, {
+    reason: 'too_many_subscriptions',
+    retryable: true,
+    limit,
+    action: 'End subscriptions with eth_unsubscribe, or combine them. One subscription can name many addresses.',
+  });
 
 export const draining = () =>
   new RpcError(

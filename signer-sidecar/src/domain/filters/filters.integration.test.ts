@@ -5,8 +5,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 import { TestNode } from '../../../test/forward/node-fixture.ts';
 import { CHAIN_ID, TestChain } from '../../../test/gateway/door-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
-import { AnswerBudget } from '../../adapters/geth/answer-budget.ts';
-import { MAX_ANSWER_BYTES } from '../../adapters/geth/upstream.ts';
+import { AnswerBudget, MAX_ANSWER_BYTES } from '../../adapters/geth/answer-budget.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { PostgresStore } from '../../adapters/store/postgres.ts';
 import { Nodes } from '../forward/nodes.ts';
@@ -155,13 +154,14 @@ describe.each<[string, () => FilterStore]>([
     await expect(behind('getFilterChanges', filter)).rejects.toMatchObject({ data: { reason: 'node_unavailable' } });
     await lagging.start();
     const full = new AnswerBudget();
-    full.take(MAX_ANSWER_BYTES);
+    full.keep(MAX_ANSWER_BYTES);
     const poll = gateways[0]!.handle(
       { method: 'eth_getFilterChanges', params: [filter] },
       { issuer: 'issuer', subject: 'alice' },
       full,
     );
     await expect(poll).rejects.toMatchObject({ data: { reason: 'answer_too_large' } });
+    full.close();
     expect(await behind('getFilterChanges', filter)).toEqual([block]);
   });
 

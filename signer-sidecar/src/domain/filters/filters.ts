@@ -1,8 +1,7 @@
-/** eth_newFilter and its kin over HTTP, where successive polls may reach different gateways (ADR 0037). */
+/** eth_newFilter and its kin. Over HTTP, successive polls may reach different gateways (ADR 0037). */
 import { randomBytes } from 'node:crypto';
 import type { AnswerBudget } from '../../adapters/geth/answer-budget.ts';
-import { MAX_ANSWER_BYTES } from '../../adapters/geth/upstream.ts';
-import { answerTooLarge, filterNotFound, invalidParams } from '../../base/errors.ts';
+import { filterNotFound, invalidParams } from '../../base/errors.ts';
 import { type Identity, identityKey } from '../../base/identity.ts';
 import type { RpcCall } from '../../base/jsonrpc.ts';
 import type { Nodes } from '../forward/nodes.ts';
@@ -38,21 +37,22 @@ export class Filters {
   }
 
   async #answer({ method, params }: Omit<RpcCall, 'id'>, owner: string, budget: AnswerBudget): Promise<unknown> {
-    if (method === 'eth_newBlockFilter') return this.#create(owner, { kind: 'blocks' });
-    if (method === 'eth_newPendingTransactionFilter') return this.#create(owner, { kind: 'pending' });
+    const create = (definition: Definition) => budget.borrow(() => this.#create(owner, definition));
+    if (method === 'eth_newBlockFilter') return create({ kind: 'blocks' });
+    if (method === 'eth_newPendingTransactionFilter') return create({ kind: 'pending' });
     const argument = Array.isArray(params) ? params[0] : undefined;
     if (argument === undefined) {
       throw invalidParams('missing value for required argument 0', {
         action: 'Send the filter or its id as params[0].',
       });
     }
-    if (method === 'eth_newFilter') return this.#create(owner, await this.#logFilter(argument));
+    if (method === 'eth_newFilter') return create(await budget.borrow(() => this.#logFilter(argument)));
     const filter = await this.#find(owner, argument);
     if (method === 'eth_uninstallFilter') return filter !== undefined && this.#store.remove(filter);
     if (filter === undefined) throw filterNotFound();
     // Before the node is asked: a filter must outlive an outage during which it is polled.
     if (filter.polledAt < this.#now()) await this.#store.touch(filter, this.#now() + TOUCH_MS);
-    return method === 'eth_getFilterLogs' ? counted(await this.#allLogs(filter), budget) : this.#poll(filter, budget);
+    return method === 'eth_getFilterLogs' ? budget.run(() => this.#allLogs(filter)) : this.#poll(filter, budget);
   }
 
   async #logFilter(argument: unknown): Promise<Definition> {
@@ -86,9 +86,9 @@ export class Filters {
 
   /** Of concurrent polls, the one that advances the filter delivers the changes. */
   async #poll(filter: Filter, budget: AnswerBudget): Promise<unknown[]> {
-    const { items, progress } = await this.#changes(filter);
+    const { items, progress } = await budget.borrow(() => this.#changes(filter));
     if (items.length === 0 && progress.block === filter.progress.block) return [];
-    counted(items, budget);
+    budget.keep(items.reduce((bytes: number, item) => bytes + JSON.stringify(item).length, 0));
     return (await this.#store.advance(filter, progress)) ? items : [];
   }
 
@@ -107,9 +107,4 @@ export class Filters {
     await this.#state.refuseOtherState({ method: 'eth_getLogs', params }, definition.tessera);
     return (await results(this.#state, 'eth_getLogs', [params]))[0];
   }
-}
-
-function counted(result: unknown, budget: AnswerBudget): unknown {
-  if (!budget.take(JSON.stringify(result).length)) throw answerTooLarge(MAX_ANSWER_BYTES);
-  return result;
 }

@@ -7,10 +7,10 @@ import type { OtherDoor } from '@quorum-operator/common/contracts/door-config.ts
 import { keccak256 } from '@quorum-operator/common/ethereum/keccak.ts';
 import type { Logger } from 'pino';
 import { WebSocket } from 'ws';
+import { MAX_ANSWER_BYTES } from '../../adapters/geth/answer-budget.ts';
 import {
   type CallPasser,
   type ChainClient,
-  MAX_ANSWER_BYTES,
   Upstream,
   type UpstreamAnswer,
   unsure,
@@ -28,6 +28,8 @@ const MISSES = 2;
 export interface NodesOptions {
   /** geth in this pod; absent: there is none. */
   own?: { http: string; ws: string } | undefined;
+  /** The client for the own node. Default: a plain Upstream. */
+  ownUpstream?: Upstream | undefined;
   /** Name of its transaction manager. */
   tessera?: string | undefined;
   /** The node's certificate, shown to other doors, and the organization's authority. */
@@ -123,8 +125,9 @@ export class Nodes implements ChainClient, CallPasser {
   constructor(options: NodesOptions) {
     this.#options = options;
     const { own } = options;
-    if (own !== undefined)
-      this.own = new KnownNode('own', true, new Upstream(own.http, { webSocketUrl: own.ws }), own.ws, options.tessera);
+    if (own === undefined) return;
+    const upstream = options.ownUpstream ?? new Upstream(own.http, { webSocketUrl: own.ws });
+    this.own = new KnownNode('own', true, upstream, own.ws, options.tessera);
   }
 
   /** Looks at all nodes now and again and again. */

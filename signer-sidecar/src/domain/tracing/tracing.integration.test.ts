@@ -16,8 +16,7 @@ import {
   testConfig,
   until,
 } from '../../../test/gateway/door-fixture.ts';
-import { AnswerBudget } from '../../adapters/geth/answer-budget.ts';
-import { MAX_ANSWER_BYTES } from '../../adapters/geth/upstream.ts';
+import { AnswerBudget, MAX_ANSWER_BYTES } from '../../adapters/geth/answer-budget.ts';
 import { type RunningDoor, startDoor } from '../../programs/door.ts';
 import { MAX_STEPS, Tracing } from './tracing.ts';
 

@@ -1,7 +1,7 @@
 /** debug_traceTransaction: public transactions, on this pod's node only, a few at a time. The only caller of geth's `debug` API. */
 import type { DoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
-import type { AnswerBudget } from '../../adapters/geth/answer-budget.ts';
-import { isTooMuch, MAX_ANSWER_BYTES, Upstream, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
+import { type AnswerBudget, MAX_ANSWER_BYTES } from '../../adapters/geth/answer-budget.ts';
+import { isTooMuch, Upstream, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
 import { codes, tooManyTraces, traceOfPrivate, traceTimeout, traceTooLarge } from '../../base/errors.ts';
 import { InFlight } from '../../base/limits.ts';
 import { TRACE_METHOD } from '../../base/methods.ts';
@@ -25,10 +25,19 @@ export class Tracing {
   readonly #timeoutMs: number;
   readonly #admitted = new InFlight(MAX_TRACES);
   readonly #waiting = new Set<() => void>();
+  readonly #beforeReplay: ((hash: string) => Promise<void>) | undefined;
   #free: number;
 
-  /** @param url of geth on loopback */
-  constructor(url: string, { timeoutSeconds, concurrency }: NonNullable<DoorConfig['tracing']>) {
+  /**
+   * @param url of geth on loopback
+   * @param beforeReplay throws if Tessera cannot serve the private transactions that geth replays first
+   */
+  constructor(
+    url: string,
+    { timeoutSeconds, concurrency }: NonNullable<DoorConfig['tracing']>,
+    beforeReplay?: (hash: string) => Promise<void>,
+  ) {
+    this.#beforeReplay = beforeReplay;
     this.#node = new Upstream(url, { connections: concurrency, timeoutMs: NODE_TIMEOUT_MS });
     this.#timeoutMs = timeoutSeconds * 1000;
     this.#free = concurrency;
@@ -71,19 +80,21 @@ export class Tracing {
     late: AbortSignal,
   ): Promise<unknown> {
     await this.#refusePrivate(hash);
-    const ask = (options: object, counted?: AnswerBudget) => {
+    await this.#beforeReplay?.(hash);
+    const ask = (options: object) => {
       late.throwIfAborted();
-      return this.#ask([hash, { ...options, reexec }], counted);
+      return this.#ask([hash, { ...options, reexec }]);
     };
-    if ('tracer' in output) return ask({ ...output, timeout: `${timeoutMs}ms` }, budget);
+    if ('tracer' in output) return budget.run(() => ask({ ...output, timeout: `${timeoutMs}ms` }));
     const limit = output.limit === 0 ? MAX_STEPS + 1 : Math.min(output.limit, MAX_STEPS + 1);
     const always = { limit, disableMemory: true, disableReturnData: true };
-    const { structLogs } = (await ask({ ...always, disableStack: true, disableStorage: true })) as {
-      structLogs: Step[];
-    };
-    if (structLogs.length > MAX_STEPS) throw traceTooLarge(`has more than ${MAX_STEPS} steps`);
-    if (traceSize(structLogs, output) > MAX_ESTIMATED_BYTES) throw tooManyBytes();
-    return ask({ ...output, ...always }, budget);
+    await budget.borrow(async () => {
+      const bare = { ...always, disableStack: true, disableStorage: true };
+      const { structLogs } = (await ask(bare)) as { structLogs: Step[] };
+      if (structLogs.length > MAX_STEPS) throw traceTooLarge(`has more than ${MAX_STEPS} steps`);
+      if (traceSize(structLogs, output) > MAX_ESTIMATED_BYTES) throw tooManyBytes();
+    });
+    return budget.run(() => ask({ ...output, ...always }));
   }
 
   /** A transaction that the node does not know yet is not traced either: it could arrive, and be private, before the next call. */
@@ -101,11 +112,10 @@ export class Tracing {
     if (isPrivateV(found.v) || found.to?.toLowerCase() === PRIVACY_MARKER) throw traceOfPrivate();
   }
 
-  async #ask(params: unknown[], budget: AnswerBudget | undefined): Promise<unknown> {
+  async #ask(params: unknown[]): Promise<unknown> {
     const text = await this.#node.pass({ id: 1, method: TRACE_METHOD, params }).catch((error: unknown) => {
       throw isTooMuch(error) ? tooManyBytes() : error;
     });
-    if (budget?.take(text.length) === false) throw tooManyBytes();
     const { result, error } = JSON.parse(text);
     if (error !== undefined) throw new UpstreamRpcError(TRACE_METHOD, error);
     return result;

@@ -5,7 +5,7 @@ import { malformedHttp, type RpcError } from '../../base/errors.ts';
 import { exactIds, failure, type ParsedBody } from '../../base/jsonrpc.ts';
 import { type Dialect, inDialect } from './dialect.ts';
 import type { Answer } from './dispatch.ts';
-import { PART_BYTES, type UnreadAnswers } from './unread.ts';
+import type { Reader, UnreadAnswers } from './unread.ts';
 
 function headersOf(error: RpcError | undefined): Record<string, string> {
   if (error === undefined) return {};
@@ -20,16 +20,17 @@ function headersOf(error: RpcError | undefined): Record<string, string> {
 
 /**
  * Writes an answer; nothing of it may be cached, since it is for one user.
- * @param large what sends a body that a connection does not take at once; absent: there is none, as in refusals
+ * @param charged accounts for the body until it is read; absent for refusals, which are short
  */
 export function write(
   response: ServerResponse,
   { status, body, error, headers }: Answer,
-  large?: { unread: UnreadAnswers; user: string | undefined },
+  charged?: { unread: UnreadAnswers; reader: Reader },
 ): void {
+  const bytes = Buffer.from(body);
   response.writeHead(status, {
     'content-type': 'application/json',
-    'content-length': Buffer.byteLength(body),
+    'content-length': bytes.length,
     'cache-control': 'no-store',
     'x-content-type-options': 'nosniff',
     // an address may have a ticket in it
@@ -37,8 +38,8 @@ export function write(
     ...headersOf(error),
     ...headers,
   });
-  if (large === undefined || body.length <= PART_BYTES) response.end(body);
-  else large.unread.send(response, Buffer.from(body), large.user);
+  if (charged === undefined) response.end(bytes);
+  else charged.unread.send(response, bytes, charged.reader);
 }
 
 /** The body that refuses a whole request. */

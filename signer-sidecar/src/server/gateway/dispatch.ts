@@ -1,7 +1,7 @@
 /** From parsed calls to answers: which are refused, answered here, or passed to geth. HTTP and WebSocket share it. */
 import type { Logger } from 'pino';
 import type { WebSocket } from 'ws';
-import { AnswerBudget } from '../../adapters/geth/answer-budget.ts';
+import type { AnswerBudget } from '../../adapters/geth/answer-budget.ts';
 import { normalizedParams } from '../../adapters/geth/call-params.ts';
 import { advised, advisedText } from '../../adapters/geth/node-advice.ts';
 import { publicCallOf, refusePrivate, refusePrivateRaw } from '../../adapters/geth/private-guard.ts';
@@ -28,14 +28,18 @@ import {
 import type { CallResult, Metrics } from '../../base/metrics.ts';
 import { scopeFor } from '../../base/scopes.ts';
 import { Turns } from '../../base/turns.ts';
+import type { DisabledUsers } from '../../domain/credentials/disabled-users.ts';
 import type { Filters } from '../../domain/filters/filters.ts';
+import { SocketFilters } from '../../domain/filters/socket-filters.ts';
 import type { Nodes } from '../../domain/forward/nodes.ts';
 import type { PrivateRoute } from '../../domain/forward/private-route.ts';
 import type { PrivateState } from '../../domain/forward/private-state.ts';
+import { PendingEstimates } from '../../domain/signing/transactions/pending-estimates.ts';
 import { isPrivateEstimate, PrivateEstimates } from '../../domain/signing/transactions/private-gas.ts';
 import { receiptFor } from '../../domain/signing/transactions/private-outcomes.ts';
 import type { Signer } from '../../domain/signing/transactions/signer.ts';
 import type { Tracing } from '../../domain/tracing/tracing.ts';
+import { type Admitted, stepsOf } from './batch-steps.ts';
 import { type Dialect, inDialect, isErrorText } from './dialect.ts';
 import { ExplainedCalls } from './explained.ts';
 
@@ -43,8 +47,10 @@ import { ExplainedCalls } from './explained.ts';
 export interface RpcCaller extends Omit<Caller, 'rules'> {
   /** Absent: the gateway's own shapes. */
   dialect?: Dialect | undefined;
-  /** Of a WebSocket: answers subscriptions and filters. `toParty` is given for those that need a node with the private state. */
+  /** Of a WebSocket: answers subscriptions. `toParty` is given for those that need a node with the private state. */
   subscriptions?: { call(call: RpcCall, toParty?: () => WebSocket): Promise<RpcResponse> } | undefined;
+  /** Of a WebSocket. */
+  filters?: SocketFilters | undefined;
 }
 
 export interface Answer {
@@ -55,27 +61,10 @@ export interface Answer {
   headers?: Record<string, string> | undefined;
 }
 
-/** A call of a batch that was admitted. */
-interface Admitted {
-  index: number;
-  call: RpcCall;
-  where: 'passed' | 'here';
-}
-
-const SENDS = new Set(['eth_sendTransaction', 'eth_sendRawTransaction', 'eth_sendRawPrivateTransaction']);
-
-/**
- * geth runs a batch in array order, so a call sees the transactions before it. Neighbours that are answered in the same place run together.
- * A batch that sends nothing is one step.
- */
-function stepsOf(calls: Admitted[]): Admitted[][] {
-  if (!calls.some(({ call }) => SENDS.has(call.method))) return [calls];
-  const steps: Admitted[][] = [];
-  for (const [at, one] of calls.entries()) {
-    if (calls[at - 1]?.where === one.where) steps.at(-1)!.push(one);
-    else steps.push([one]);
-  }
-  return steps;
+/** Charges a result that was not charged while it was read. @throws RpcError */
+function kept(result: unknown, budget: AnswerBudget): unknown {
+  budget.keep(JSON.stringify(result ?? null).length);
+  return result;
 }
 
 export class Dispatcher {
@@ -89,6 +78,7 @@ export class Dispatcher {
   /** By WebSocket: its messages are in order like the calls of a batch. */
   readonly #turns = new WeakMap<object, Turns>();
   readonly #signer: Signer | undefined;
+  readonly #disabled: DisabledUsers | undefined;
   readonly #metrics: Metrics;
   readonly #log: Logger;
 
@@ -99,6 +89,7 @@ export class Dispatcher {
     filters: Filters;
     tracing: Tracing | undefined;
     signer: Signer | undefined;
+    disabled: DisabledUsers | undefined;
     metrics: Metrics;
     log: Logger;
   }) {
@@ -107,20 +98,28 @@ export class Dispatcher {
     this.#state = parts.state;
     this.#filters = parts.filters;
     this.#tracing = parts.tracing;
-    this.#explained = new ExplainedCalls(parts.state, parts.nodes);
+    this.#explained = new ExplainedCalls(new PendingEstimates(parts.state, parts.nodes), parts.nodes);
     this.#estimates = new PrivateEstimates(parts.nodes, parts.privates);
     this.#signer = parts.signer;
+    this.#disabled = parts.disabled;
     this.#metrics = parts.metrics;
     this.#log = parts.log;
   }
 
+  /** For a new WebSocket, which must close them. A gateway of an earlier version forwards many users' filters, so the node keeps those. */
+  filtersFor({ identity }: RpcCaller): SocketFilters | undefined {
+    return identity.isNode ? undefined : new SocketFilters(this.#filters, identity);
+  }
+
   /** Never rejects. */
-  async answer(parsed: ParsedBody, caller: RpcCaller): Promise<Answer> {
-    const answer = await (parsed.batch ? this.#batch(parsed.calls, caller) : this.#single(parsed.calls[0]!, caller));
+  async answer(parsed: ParsedBody, caller: RpcCaller, budget: AnswerBudget): Promise<Answer> {
+    const answer = await budget.run(() =>
+      parsed.batch ? this.#batch(parsed.calls, caller, budget) : this.#single(parsed.calls[0]!, caller, budget),
+    );
     return { ...answer, body: exactIds(parsed, answer.body) };
   }
 
-  async #single(call: ParsedBody['calls'][number], caller: RpcCaller): Promise<Answer> {
+  async #single(call: ParsedBody['calls'][number], caller: RpcCaller, budget: AnswerBudget): Promise<Answer> {
     const { dialect } = caller;
     try {
       if ('error' in call) throw call.error;
@@ -132,7 +131,7 @@ export class Dispatcher {
         const refusal = advised(call.method, { ...JSON.parse(body), id: call.id });
         return { status: 200, body: JSON.stringify(inDialect(dialect, refusal)) };
       }
-      const response = await this.#local(call, caller, this.#turnsOf(caller));
+      const response = await this.#local(call, caller, this.#turnsOf(caller), budget);
       return { status: 200, body: JSON.stringify(inDialect(dialect, response, call.method)) };
     } catch (thrown) {
       const { response, error } = this.#failed(call, thrown);
@@ -143,7 +142,7 @@ export class Dispatcher {
   }
 
   /** In each step, the calls that geth answers go to it in one request, and the others are answered here concurrently. */
-  async #batch(calls: ParsedBody['calls'], caller: RpcCaller): Promise<Answer> {
+  async #batch(calls: ParsedBody['calls'], caller: RpcCaller, budget: AnswerBudget): Promise<Answer> {
     const answers: (RpcResponse | undefined)[] = calls.map(() => undefined);
     const admitted: Admitted[] = [];
     for (const [index, call] of calls.entries()) {
@@ -155,7 +154,6 @@ export class Dispatcher {
       }
     }
     const turns = this.#turnsOf(caller);
-    const budget = new AnswerBudget();
     const answerHere = async ({ index, call }: Admitted) => {
       const idempotencyKey = caller.idempotencyKey === undefined ? undefined : `${caller.idempotencyKey}#${index}`;
       answers[index] = await this.#local(call, { ...caller, idempotencyKey }, turns, budget).catch(
@@ -216,6 +214,7 @@ export class Dispatcher {
     if (kind.kind === 'trace' && this.#tracing === undefined) throw tracingDisabled();
     if (identity.kind === 'ticket' && !isReading(call.method)) throw ticketReads(call.method);
     if (!identity.scopes.allows(call.method)) throw accessDenied(call.method, scopeFor(call.method), identity);
+    this.#disabled?.admit(identity, call);
     if (kind.kind !== 'passed') return 'here';
     if (call.method === 'eth_sendRawTransaction') refusePrivateRaw(call.params);
     call.params = normalizedParams(call);
@@ -229,10 +228,12 @@ export class Dispatcher {
     throw refuseOverHttp(call.method);
   }
 
-  async #local(call: RpcCall, caller: RpcCaller, turns: Turns, budget = new AnswerBudget()): Promise<RpcResponse> {
-    if (caller.subscriptions !== undefined && (needsWebSocket(call.method) || isFilterMethod(call.method))) {
+  async #local(call: RpcCall, caller: RpcCaller, turns: Turns, budget: AnswerBudget): Promise<RpcResponse> {
+    const atNode = needsWebSocket(call.method) || (isFilterMethod(call.method) && caller.filters === undefined);
+    if (caller.subscriptions !== undefined && atNode) {
       const toParty = caller.identity.isNode ? undefined : await this.#state.webSocketFor(call);
       const response = advised(call.method, await caller.subscriptions.call(call, toParty));
+      kept(response, budget);
       this.#metrics.call(call.method, 'error' in response ? 'error' : 'ok');
       return response;
     }
@@ -242,21 +243,22 @@ export class Dispatcher {
     else if (isPrivateEstimate(call)) result = await this.#estimates.answer(call);
     else if (kind.kind === 'trace')
       result = await this.#tracing!.trace(call.params, identityKey(caller.identity), budget);
-    else if (isFilterMethod(call.method)) result = await this.#filters.handle(call, caller.identity, budget);
+    else if (isFilterMethod(call.method))
+      result = await (caller.filters?.handle(call, budget) ?? this.#filters.handle(call, caller.identity, budget));
     else if (kind.kind === 'passed')
-      result = await receiptFor(this.#signer!.context.store, this.#state, call.params, caller.identity);
-    else result = await this.#sign(call, caller, turns);
+      result = kept(await receiptFor(this.#signer!.context.store, this.#state, call.params, caller.identity), budget);
+    else result = kept(await this.#sign(call, caller, turns), budget);
     this.#metrics.call(call.method, 'ok');
     return success(call.id, result);
   }
 
   async #sign(call: RpcCall, given: RpcCaller, turns: Turns): Promise<unknown> {
     if (this.#signer !== undefined) {
-      const { identity, access, idempotencyKey, remoteAddress } = given;
+      const { identity, access, idempotencyKey, remoteAddress, stopWaiting } = given;
       const granting = identity.scopes.granting(call.method);
       const rules = granting === undefined ? [] : [`scope ${granting}`];
       const turn = call.method === 'eth_sendTransaction' ? turns.next() : undefined;
-      const caller: Caller = { identity, rules, idempotencyKey, access, remoteAddress, turn };
+      const caller: Caller = { identity, rules, idempotencyKey, access, remoteAddress, turn, stopWaiting };
       return this.#signer.handle(call.method as LocalMethod, call.params, caller).finally(turn?.pass);
     }
     if (call.method === 'eth_accounts') return [];

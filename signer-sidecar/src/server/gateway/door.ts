@@ -3,10 +3,11 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { WebSocketOnlyRequest } from '@quorum-operator/common/base/http-upgrade.ts';
 import type { DoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
 import type { Logger } from 'pino';
 import { WebSocketServer } from 'ws';
-import { readBody } from '../../base/body.ts';
+import { AnswerBudget, answerMemory } from '../../adapters/geth/answer-budget.ts';
 import { accessProof } from '../../base/caller.ts';
 import { clientAddress } from '../../base/client-address.ts';
 import {
@@ -21,18 +22,23 @@ import {
   wrongHttp,
 } from '../../base/errors.ts';
 import { type Identity, identityKey } from '../../base/identity.ts';
-import { parseBody } from '../../base/jsonrpc.ts';
+import { type ParsedBody, parseBody } from '../../base/jsonrpc.ts';
 import { InFlight, RateLimiter } from '../../base/limits.ts';
+import type { Charge } from '../../base/memory-pool.ts';
 import type { Metrics } from '../../base/metrics.ts';
 import type { TlsFiles } from '../../base/tls-files.ts';
+import type { DisabledUsers } from '../../domain/credentials/disabled-users.ts';
 import type { Nodes } from '../../domain/forward/nodes.ts';
 import { refusalText, refuseCalls, refuseMalformed, refuseUpgrade, write } from './answer.ts';
 import type { Authenticator } from './authenticate.ts';
 import { BannedAddresses } from './bans.ts';
+import { hasSend } from './batch-steps.ts';
 import { refusalStatus } from './dialect.ts';
 import type { Answer, Dispatcher, RpcCaller } from './dispatch.ts';
 import { Drain, type DrainTimes } from './drain.ts';
+import { bodyMemory, chargeParsed, MAX_BODY_COST, parsedCost, readChargedBody } from './request-body.ts';
 import { checkScope, parseRestBody, problem, type RestRouter } from './rest.ts';
+import { SUBSCRIPTION_LIMITS } from './subscriptions.ts';
 import { checkTarget, dialectOf, idempotencyKey, isRest, path, query } from './target.ts';
 import type { Tickets } from './tickets.ts';
 import { MAX_TOKEN_LENGTH } from './tokens.ts';
@@ -49,6 +55,7 @@ export interface DoorParts {
   authenticator: Authenticator;
   /** Absent: this door has no database to keep them in. */
   tickets: Tickets | undefined;
+  disabled: DisabledUsers | undefined;
   dispatcher: Dispatcher;
   rest: RestRouter;
   nodes: Nodes;
@@ -73,6 +80,9 @@ export class Door {
   readonly #subjects: RateLimiter;
   readonly #inFlight: InFlight;
   readonly #connected = new InFlight(MAX_WEBSOCKETS);
+  readonly #subscriptions = new InFlight(SUBSCRIPTION_LIMITS.perGateway);
+  readonly #bodies = bodyMemory();
+  readonly #maxBodyBytes: number;
   readonly #unread: UnreadAnswers;
   readonly #sockets: WebSocketServer;
   readonly #sessions = new Set<WebSocketSession>();
@@ -83,17 +93,20 @@ export class Door {
     const { limits } = parts.config;
     this.#subjects = new RateLimiter({ perSecond: limits.requestsPerSecond, burst: limits.burst });
     this.#inFlight = new InFlight(limits.concurrency);
-    this.#unread = new UnreadAnswers(parts.log);
+    this.#unread = new UnreadAnswers(answerMemory, parts.log);
+    this.#maxBodyBytes = Math.min(limits.maxBodyBytes, MAX_BODY_COST);
     this.#sockets = new WebSocketServer({
       noServer: true,
       clientTracking: false,
       perMessageDeflate: false,
-      maxPayload: limits.maxBodyBytes,
+      autoPong: false,
+      maxPayload: this.#maxBodyBytes,
       handleProtocols: (offered) => (offered.has('quorum-rpc') ? 'quorum-rpc' : false),
     });
     const { bans } = parts.authenticator;
     this.#server = createServer({
       ...tlsOptions(parts.tls),
+      IncomingMessage: WebSocketOnlyRequest,
       blockList: new BannedAddresses(bans, () => parts.metrics.refused('banned')),
       requestCert: true,
       rejectUnauthorized: false, // a certificate is optional here; the authenticator verifies one that is shown
@@ -116,6 +129,11 @@ export class Door {
     });
     parts.metrics.gauge('quorum_door_in_flight', 'Requests in flight.', () => this.#inFlight.count);
     parts.metrics.gauge('quorum_door_websockets', 'Open WebSockets.', () => this.#sessions.size);
+    parts.metrics.gauge(
+      'quorum_door_buffered_bytes',
+      'Bytes of requests and responses that are charged to the memory budget.',
+      () => this.#bodies.bytes + answerMemory.bytes,
+    );
   }
 
   /** @returns the port that is listened on */
@@ -155,56 +173,59 @@ export class Door {
     const identity = await authenticator.identify(request);
     if (identity.isNode) this.#drain.fromGateway(socket);
     const user = limited(identity);
-    const answer = await this.#counted<Answer>(user, async () => {
-      const parsed = parseBody(await readBody(request, config.limits.maxBodyBytes), config.limits.maxBatch);
+    const reader = { user, hasSent: false };
+    const answer = await this.#counted<Answer>(user, async (charge, budget) => {
+      const parsed = parseBody(await readChargedBody(request, this.#maxBodyBytes, charge), config.limits.maxBatch);
       this.#spend(user, parsed.calls.length);
+      reader.hasSent = hasSend(parsed);
       const access = accessProof(request);
       const remoteAddress = clientAddress(socket);
       const dialect = dialectOf(request);
-      return dispatcher.answer(parsed, {
-        identity,
-        idempotencyKey: idempotencyKey(request),
-        access,
-        remoteAddress,
-        dialect,
-      });
+      const { stopWaiting } = this.#drain;
+      const caller = { identity, idempotencyKey: idempotencyKey(request), access, remoteAddress, dialect, stopWaiting };
+      return dispatcher.answer(parsed, caller, budget);
     });
     this.#drain.beforeAnswer(response);
-    write(response, answer, { unread: this.#unread, user });
+    write(response, answer, { unread: this.#unread, reader });
   }
 
   async #answerRest(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { authenticator, rest, config } = this.#parts;
+    const { authenticator, rest } = this.#parts;
     const { route, params } = rest.match(request.method ?? '', path(request));
     const identity = await authenticator.identify(request);
     const rules = checkScope(route, { identity }, path(request));
     const user = limited(identity);
-    const answer = await this.#counted<Answer>(user, async () => {
-      const body = parseRestBody(route, await readBody(request, config.limits.maxBodyBytes));
+    const reader = { user, hasSent: route.method !== 'GET' };
+    const answer = await this.#counted<Answer>(user, async (charge, budget) => {
+      const body = parseRestBody(route, await readChargedBody(request, this.#maxBodyBytes, charge));
       this.#spend(user, 1);
       const {
         status,
         body: value,
         headers,
-      } = await route.handle({
-        params,
-        query: query(request),
-        body,
-        caller: {
-          identity,
-          rules,
-          idempotencyKey: idempotencyKey(request),
-          access: accessProof(request),
+      } = await budget.run(async () =>
+        route.handle({
+          params,
+          query: query(request),
+          body,
+          caller: {
+            identity,
+            rules,
+            idempotencyKey: idempotencyKey(request),
+            access: accessProof(request),
+            remoteAddress: clientAddress(request.socket),
+            stopWaiting: this.#drain.stopWaiting,
+          },
           remoteAddress: clientAddress(request.socket),
-          stopWaiting: this.#drain.stopWaiting,
-        },
-        remoteAddress: clientAddress(request.socket),
-        host: request.headers.host ?? '',
-      });
-      return { status, body: value === undefined ? '' : JSON.stringify(value), headers };
+          host: request.headers.host ?? '',
+        }),
+      );
+      const text = value === undefined ? '' : JSON.stringify(value);
+      if (!reader.hasSent) budget.keep(text.length);
+      return { status, body: text, headers };
     });
     this.#drain.beforeAnswer(response);
-    write(response, answer, { unread: this.#unread, user });
+    write(response, answer, { unread: this.#unread, reader });
   }
 
   #spend(user: string | undefined, calls: number): void {
@@ -213,11 +234,16 @@ export class Door {
     if (wait > 0) throw rateLimited(wait, 'subject');
   }
 
-  async #counted<T>(user: string | undefined, work: () => Promise<T>): Promise<T> {
+  /** Runs one request. The caller must charge the answer as unread before the next turn of the event loop. */
+  async #counted<T>(user: string | undefined, work: (body: Charge, budget: AnswerBudget) => Promise<T>): Promise<T> {
     enter(this.#inFlight, user, 'requests in flight');
+    const body = this.#bodies.open(user);
+    const budget = new AnswerBudget(user);
     try {
-      return await work();
+      return await work(body, budget);
     } finally {
+      budget.close();
+      body.release();
       this.#inFlight.leave(user);
     }
   }
@@ -284,7 +310,7 @@ export class Door {
       enter(this.#connected, user, 'WebSockets');
       socket.once('close', () => this.#connected.leave(user));
       this.#sockets.handleUpgrade(request, socket, head, (client) =>
-        this.#open(client, { identity, access, remoteAddress: clientAddress(request.socket), dialect }),
+        this.#open(client, socket, { identity, access, remoteAddress: clientAddress(request.socket), dialect }),
       );
     } catch (thrown) {
       const error = toRpcError(thrown);
@@ -293,25 +319,38 @@ export class Door {
     }
   }
 
-  #open(client: import('ws').WebSocket, caller: RpcCaller): void {
+  #open(client: import('ws').WebSocket, socket: Duplex, caller: RpcCaller): void {
     const { identity, dialect } = caller;
     const user = limited(identity);
-    const { config, tickets, dispatcher, metrics, nodes, log } = this.#parts;
+    const { config, tickets, disabled, dispatcher, metrics, nodes, log } = this.#parts;
+    const reader = { user, hasSent: false };
+    const { stopWaiting } = this.#drain;
+    const filters = dispatcher.filtersFor(caller);
     const session: WebSocketSession = new WebSocketSession({
       client,
+      socket,
       identity,
+      reader,
+      shared: { bodies: this.#bodies, answers: answerMemory, subscriptions: this.#subscriptions },
       openUpstream: () => nodes.openWebSocket(identity.isNode === true),
       log,
       answer: async (text, subscriptions, closing) => {
         const started = performance.now();
+        let parsed: ParsedBody | undefined;
         try {
-          const parsed = parseBody(text, config.limits.maxBatch);
-          if (closing)
-            return refuseCalls(parsed, this.#drain.closed ? draining() : upstreamUnavailable(undefined), dialect);
-          this.#spend(user, parsed.calls.length);
-          return (await this.#counted(user, () => dispatcher.answer(parsed, { ...caller, subscriptions }))).body;
+          const cost = parsedCost(text);
+          const calls = parseBody(text, config.limits.maxBatch);
+          parsed = calls;
+          if (closing) throw this.#drain.closed ? draining() : upstreamUnavailable(undefined);
+          this.#spend(user, calls.calls.length);
+          return await this.#counted(user, async (charge, budget) => {
+            chargeParsed(charge, cost);
+            reader.hasSent ||= hasSend(calls);
+            return (await dispatcher.answer(calls, { ...caller, subscriptions, filters, stopWaiting }, budget)).body;
+          });
         } catch (thrown) {
-          return refusalText(toRpcError(thrown), dialect);
+          const error = toRpcError(thrown);
+          return parsed === undefined ? refusalText(error, dialect) : refuseCalls(parsed, error, dialect);
         } finally {
           metrics.request('websocket', (performance.now() - started) / 1000);
         }
@@ -319,9 +358,15 @@ export class Door {
       onClose: () => {
         this.#sessions.delete(session);
         unfollow?.();
+        unfollowUser?.();
+        void filters?.close();
       },
     });
     const unfollow = identity.ticket === undefined ? undefined : tickets?.follow(identity.ticket, () => session.end());
+    const unfollowUser =
+      identity.kind === 'token'
+        ? disabled?.follow(identity, () => session.close(1008, 'the user is disabled'))
+        : undefined;
     this.#sessions.add(session);
   }
 

@@ -7,7 +7,6 @@ import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
 import { collect } from '../../base/body.ts';
-import { bodyTooLarge } from '../../base/errors.ts';
 import { FollowedIssuers, type FollowOptions } from './followed-issuers.ts';
 
 const issuer = 'https://login.example';
@@ -111,5 +110,5 @@ test('the keys in door.json are not trusted while the file is missing', async ()
 });
 
 test('the body of a client that left while its token waited fails instead of hanging', async () => {
-  await expect(collect(new PassThrough().destroy(), 1, bodyTooLarge)).rejects.toThrow('aborted');
+  await expect(collect(new PassThrough().destroy(), 1)).rejects.toThrow('aborted');
 });

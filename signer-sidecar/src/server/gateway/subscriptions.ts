@@ -1,7 +1,21 @@
-/** A client's subscriptions and filters, over WebSockets of their own to the nodes. */
+/** A client's subscriptions, over WebSockets of their own to the nodes. */
 import { WebSocket } from 'ws';
-import { upstreamUnavailable } from '../../base/errors.ts';
+import { invalidParams, tooManySubscriptions, upstreamUnavailable } from '../../base/errors.ts';
 import { failure, type RpcCall, type RpcResponse } from '../../base/jsonrpc.ts';
+import type { InFlight } from '../../base/limits.ts';
+import type { Charge } from '../../base/memory-pool.ts';
+import { FILTER_LIMITS } from '../../domain/filters/filter.ts';
+import { chargePartialMessages } from './partial-messages.ts';
+
+export const SUBSCRIPTION_LIMITS = { perWebSocket: 256, perGateway: 4_096 } as const;
+
+/** Where a node's messages go. */
+interface Receiver {
+  notify(event: Buffer): void;
+  lost(): void;
+  /** For the node's messages while they arrive. */
+  openCharge(): Charge;
+}
 
 /** Cuts off who has not answered one ping when the next is due: a machine that is gone, or hangs, closes nothing. */
 export function watch(socket: WebSocket, pingMs: number): void {
@@ -25,14 +39,54 @@ export class ClientSubscriptions {
   readonly #atFirst: Subscriptions;
   readonly #atParty: Subscriptions;
   readonly #idsAtParty = new Set<unknown>();
+  readonly #ids = new Set<unknown>();
+  readonly #places: InFlight;
+  readonly #user: string | undefined;
   #toParty: (() => WebSocket) | undefined;
+  /** Subscriptions that the node has not confirmed yet. */
+  #requested = 0;
+  #closed = false;
 
-  constructor(toFirst: () => WebSocket, create: (open: () => WebSocket) => Subscriptions) {
+  /** @param limit the gateway's places for subscriptions, and whose share these take */
+  constructor(
+    toFirst: () => WebSocket,
+    create: (open: () => WebSocket) => Subscriptions,
+    limit: { places: InFlight; user: string | undefined },
+  ) {
+    this.#places = limit.places;
+    this.#user = limit.user;
     this.#atFirst = create(toFirst);
     this.#atParty = create(() => this.#toParty!());
   }
 
+  /** @throws RpcError when a new subscription exceeds a limit */
   async call(call: RpcCall, toParty?: () => WebSocket): Promise<RpcResponse> {
+    if (call.method === 'eth_subscribe') return this.#subscribe(call, toParty);
+    const response = await this.#route(call, toParty);
+    const isEnded = call.method === 'eth_unsubscribe' && 'result' in response && response.result === true;
+    if (isEnded && this.#ids.delete((call.params as unknown[])[0])) this.#places.leave(this.#user);
+    return response;
+  }
+
+  /** Takes the place before the node is asked, so that concurrent calls cannot exceed the limits. */
+  async #subscribe(call: RpcCall, toParty: (() => WebSocket) | undefined): Promise<RpcResponse> {
+    const { perWebSocket } = SUBSCRIPTION_LIMITS;
+    if (JSON.stringify(call.params).length > FILTER_LIMITS.criteriaBytes) {
+      throw invalidParams(`invalid argument 1: the filter is larger than ${FILTER_LIMITS.criteriaBytes} bytes`, {
+        action: 'Divide the addresses and topics among several subscriptions.',
+      });
+    }
+    if (this.#ids.size + this.#requested >= perWebSocket) throw tooManySubscriptions('WebSocket', perWebSocket);
+    if (!this.#places.enter(this.#user)) throw tooManySubscriptions('gateway', this.#places.limit);
+    this.#requested += 1;
+    const response = await this.#route(call, toParty);
+    this.#requested -= 1;
+    if ('result' in response && !this.#closed && !this.#ids.has(response.result)) this.#ids.add(response.result);
+    else this.#places.leave(this.#user);
+    return response;
+  }
+
+  async #route(call: RpcCall, toParty: (() => WebSocket) | undefined): Promise<RpcResponse> {
     if (toParty !== undefined) {
       this.#toParty = toParty;
       const response = await this.#atParty.call(call);
@@ -46,6 +100,9 @@ export class ClientSubscriptions {
   }
 
   close(): void {
+    this.#closed = true;
+    for (const _ of this.#ids) this.#places.leave(this.#user);
+    this.#ids.clear();
     this.#atFirst.close();
     this.#atParty.close();
   }
@@ -56,18 +113,13 @@ export class Subscriptions {
   readonly #open: () => WebSocket;
   readonly #answerMs: number;
   readonly #pingMs: number;
-  readonly #to: { notify(text: string): void; lost(): void };
+  readonly #to: Receiver;
   readonly #waiting = new Map<number, (response: RpcResponse) => void>();
   #socket: Promise<WebSocket> | undefined;
   #next = 0;
   #closed = false;
 
-  constructor(
-    open: () => WebSocket,
-    answerMs: number,
-    pingMs: number,
-    to: { notify(text: string): void; lost(): void },
-  ) {
+  constructor(open: () => WebSocket, answerMs: number, pingMs: number, to: Receiver) {
     this.#open = open;
     this.#answerMs = answerMs;
     this.#pingMs = pingMs;
@@ -107,6 +159,11 @@ export class Subscriptions {
     const socket = this.#open();
     const { promise, resolve, reject } = Promise.withResolvers<WebSocket>();
     let opened = false;
+    socket.on('upgrade', (response) =>
+      socket.once('open', () =>
+        chargePartialMessages(socket, response.socket, this.#to.openCharge(), () => socket.terminate()),
+      ),
+    );
     socket.on('open', () => {
       opened = true;
       watch(socket, this.#pingMs);
@@ -114,7 +171,7 @@ export class Subscriptions {
       resolve(socket);
     });
     socket.on('error', reject);
-    socket.on('message', (frame) => this.#message(frame.toString()));
+    socket.on('message', (frame) => this.#message(frame as Buffer));
     socket.on('close', () => {
       reject(new Error('closed'));
       this.#socket = undefined;
@@ -130,14 +187,14 @@ export class Subscriptions {
     this.#waiting.clear();
   }
 
-  #message(text: string): void {
+  #message(frame: Buffer): void {
     let message: RpcResponse & { method?: string };
     try {
-      message = JSON.parse(text);
+      message = JSON.parse(frame.toString());
     } catch {
       return;
     }
-    if (message.method === 'eth_subscription') this.#to.notify(text);
+    if (message.method === 'eth_subscription') this.#to.notify(frame);
     else {
       const resolve = this.#waiting.get(message.id as number);
       this.#waiting.delete(message.id as number);

@@ -3,16 +3,25 @@ import { createServer, get, type IncomingMessage, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net';
 import { pino } from 'pino';
 import { afterEach, expect, test } from 'vitest';
-import { UnreadAnswers } from './unread.ts';
+import { until } from '../../../test/gateway/door-fixture.ts';
+import { CLIENT_GRACE_MS, MemoryPool } from '../../base/memory-pool.ts';
+import { IDLE_MS, UnreadAnswers } from './unread.ts';
 
 const MIB = 1024 * 1024;
 const log = pino({ level: 'silent' });
 let server: Server;
+let pool: MemoryPool;
+/** How far the pool's clock is ahead. */
+let laterMs: number;
 
 /** Answers with 30 MiB, more than the system takes for a connection, to the user whose name is the path. */
-async function serve(options: { maxBytes?: number; idleMs?: number }): Promise<void> {
-  const unread = new UnreadAnswers(log, options);
-  server = createServer((request, response) => unread.send(response, Buffer.alloc(30 * MIB, 'x'), request.url));
+async function serve({ idleMs, hasSent = false }: { idleMs?: number; hasSent?: boolean }): Promise<void> {
+  laterMs = 0;
+  pool = new MemoryPool({ limit: 64 * MIB, reserve: 0, now: () => performance.now() + laterMs });
+  const unread = new UnreadAnswers(pool, log, idleMs);
+  server = createServer(({ url: user }, response) =>
+    unread.send(response, Buffer.alloc(30 * MIB, 'x'), { user, hasSent }),
+  );
   await once(server.listen(0, '127.0.0.1'), 'listening');
 }
 afterEach(() => {
@@ -50,15 +59,25 @@ test('who does not read is cut off, and who reads slowly gets all', async () => 
   expect(await idle()).toBeLessThan(30 * MIB);
 });
 
-test('when all have too much unread, the newest answer goes of who has the most', async () => {
-  await serve({ maxBytes: 100 * MIB });
-  const first = await ask('mallory');
-  const second = await ask('mallory');
-  const third = await ask('mallory');
-  const alice = await ask('alice');
-  expect(await third()).toBeLessThan(30 * MIB);
-  expect(await Promise.all([first, second, alice].map((read) => read()))).toEqual(Array(3).fill(30 * MIB));
-  // what was read makes room
-  const more = await Promise.all(['alice', 'alice', 'alice'].map(ask));
-  expect(await Promise.all(more.map((read) => read()))).toEqual(Array(3).fill(30 * MIB));
+test.each([
+  ['a read', false, CLIENT_GRACE_MS],
+  ['a send', true, IDLE_MS],
+])('the unread answer to %s gives way to another user only after its grace period', async (_, hasSent, graceMs) => {
+  await serve({ hasSent });
+  const stalled = await ask('mallory');
+  const alice = pool.open('/alice');
+  laterMs = graceMs - CLIENT_GRACE_MS;
+  expect([pool.bytes, alice.take(40 * MIB)]).toEqual([30 * MIB, false]);
+  laterMs = graceMs;
+  expect(alice.take(40 * MIB)).toBe(true);
+  expect(await stalled()).toBeLessThan(30 * MIB);
+});
+
+test('an answer is released when it has been read, and when its client leaves', async () => {
+  await serve({});
+  const [read] = await Promise.all([ask('alice'), ask('bob')]);
+  expect(await read()).toBe(30 * MIB);
+  await until(() => pool.bytes === 30 * MIB);
+  server.closeAllConnections();
+  await until(() => pool.bytes === 0);
 });

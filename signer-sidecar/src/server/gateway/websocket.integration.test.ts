@@ -1,11 +1,15 @@
 /** A client's WebSocket while its node's goes away, does not answer, or is being closed: every call ends. */
 import { once } from 'node:events';
+import type { IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
 import { rpc, until } from '../../../test/gateway/door-fixture.ts';
+import { answerMemory } from '../../adapters/geth/answer-budget.ts';
+import { InFlight } from '../../base/limits.ts';
 import { Scopes } from '../../base/scopes.ts';
+import { bodyMemory } from './request-body.ts';
 import { WebSocketSession } from './websocket.ts';
 
 let node: WebSocketServer;
@@ -26,10 +30,14 @@ const answered = async () => JSON.parse(String((await once(client, 'message'))[0
 
 async function connect(times: { answerMs?: number; pingMs?: number } = {}, withdrawn?: AbortSignal): Promise<void> {
   client = new WebSocket(url(front));
-  [accepted] = (await once(front, 'connection')) as [WebSocket];
+  let request: IncomingMessage;
+  [accepted, request] = (await once(front, 'connection')) as [WebSocket, IncomingMessage];
   open = true;
   new WebSocketSession({
     client: accepted,
+    socket: request.socket,
+    reader: { user: 's', hasSent: false },
+    shared: { bodies: bodyMemory(), answers: answerMemory, subscriptions: new InFlight(100) },
     identity: {
       kind: 'token',
       issuer: 'i',

@@ -1,19 +1,33 @@
 /** One client's WebSocket. Calls go the same way as over HTTP; subscriptions have a WebSocket of their own to geth. */
+import type { Duplex } from 'node:stream';
 import type { Logger } from 'pino';
 import { WebSocket } from 'ws';
 import type { Identity } from '../../base/identity.ts';
+import type { InFlight } from '../../base/limits.ts';
+import type { MemoryPool } from '../../base/memory-pool.ts';
 import type { RpcCaller } from './dispatch.ts';
+import { Outbox } from './outbox.ts';
+import { chargePartialMessages } from './partial-messages.ts';
 import { ClientSubscriptions, Subscriptions, watch } from './subscriptions.ts';
+import type { Reader } from './unread.ts';
 
-const MAX_BUFFERED_BYTES = 16 * 1024 * 1024;
 const PING_MS = 30_000;
 /** As long as a node has for a call over HTTP. */
 const ANSWER_MS = 30_000;
 const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 
+/** Close codes with their reasons. */
+const TOO_SLOW = [1008, 'the client reads too slowly'] as const;
+const NO_MEMORY = [1013, 'the gateway has no memory for this message now: connect and try again'] as const;
+
 export interface SessionParts {
   client: WebSocket;
+  /** The client's connection. */
+  socket: Duplex;
   identity: Identity;
+  reader: Reader;
+  /** What all of the gateway's clients share. */
+  shared: { bodies: MemoryPool; answers: MemoryPool; subscriptions: InFlight };
   /** Opens a WebSocket to a node. @throws Error when there is none */
   openUpstream(): WebSocket;
   log: Logger;
@@ -30,19 +44,27 @@ export class WebSocketSession {
   readonly #parts: SessionParts;
   readonly #subscriptions: ClientSubscriptions;
   readonly #expiry: NodeJS.Timeout;
+  readonly #outbox: Outbox;
+  /** Calls in flight, and answers that the client has not read. */
   #unanswered = 0;
+  /** Nothing more may be queued for the client, so its further calls are not run and its events are dropped. */
+  #full = false;
   #closing: { code: number; reason: string } | undefined;
 
   constructor(parts: SessionParts) {
     this.#parts = parts;
     const { client, identity, openUpstream, onClose, answerMs = ANSWER_MS, pingMs = PING_MS } = parts;
+    const { socket, reader, shared } = parts;
+    this.#outbox = new Outbox(client, shared.answers, reader);
     const to = {
-      notify: (text: string) => this.#send(text),
+      notify: (event: Buffer) => this.#notify(event),
+      openCharge: () => shared.answers.open(reader.user),
       lost: () => this.closeWhenAnswered(1013, 'the node closed its subscriptions: connect and subscribe again'),
     };
     this.#subscriptions = new ClientSubscriptions(
       openUpstream,
       (open) => new Subscriptions(open, answerMs, pingMs, to),
+      { places: shared.subscriptions, user: reader.user },
     );
     const left = Math.max(identity.expiresAt - Date.now(), 0);
     this.#expiry = setTimeout(() => this.end(), Math.min(left, MAX_TIMEOUT_MS));
@@ -51,7 +73,9 @@ export class WebSocketSession {
     if (identity.withdrawn?.aborted) withdraw();
     identity.withdrawn?.addEventListener('abort', withdraw);
     watch(client, pingMs);
-    client.on('message', (frame) => void this.#frame(frame));
+    answerPings(client);
+    chargePartialMessages(client, socket, shared.bodies.open(reader.user), () => this.closeWhenAnswered(...NO_MEMORY));
+    client.on('message', (frame) => this.#frame(frame as Buffer));
     client.on('error', (error) => parts.log.debug({ err: error }, 'WebSocket error'));
     client.on('close', () => {
       clearTimeout(this.#expiry);
@@ -61,28 +85,43 @@ export class WebSocketSession {
     });
   }
 
-  async #frame(frame: import('ws').RawData): Promise<void> {
+  #frame(frame: Buffer): void {
     // a connection that is being closed still brings calls, and takes no answers
-    if (this.#parts.client.readyState !== WebSocket.OPEN) return;
-    const bytes = Array.isArray(frame) ? Buffer.concat(frame) : Buffer.from(frame as Buffer);
+    if (this.#parts.client.readyState !== WebSocket.OPEN || this.#full) return;
     this.#unanswered += 1;
-    this.#send(await this.#parts.answer(bytes.toString('utf8'), this.#subscriptions, this.#closing !== undefined));
-    this.#unanswered -= 1;
-    if (this.#closing !== undefined) this.closeWhenAnswered(this.#closing.code, this.#closing.reason);
+    void this.#parts
+      .answer(frame.toString('utf8'), this.#subscriptions, this.#closing !== undefined)
+      .then((text) => this.#answer(text));
+  }
+
+  #answer(text: string): void {
+    const { shared, reader } = this.#parts;
+    const wasBehind = this.#outbox.isBehind;
+    this.#outbox.answer(text, () => {
+      this.#unanswered -= 1;
+      if (this.#closing !== undefined) this.closeWhenAnswered(this.#closing.code, this.#closing.reason);
+    });
+    // Even refusals pile up for a client that sends and does not read.
+    if (wasBehind && shared.answers.isOverdrawn(reader.user)) this.#overflow(...TOO_SLOW);
+  }
+
+  #notify(event: Buffer): void {
+    if (this.#full) return;
+    const outcome = this.#outbox.event(event);
+    if (outcome === 'backlog') this.#overflow(...TOO_SLOW);
+    if (outcome === 'memory') this.#overflow(...NO_MEMORY);
+  }
+
+  /** A client must not miss an event unawares, so the WebSocket closes. The answers to its calls are delivered first. */
+  #overflow(code: number, reason: string): void {
+    this.#full = true;
+    this.closeWhenAnswered(code, reason);
   }
 
   /** Closes once the calls in flight are answered. A call that the client has no answer to by then was not run. */
   closeWhenAnswered(code: number, reason: string): void {
     this.#closing ??= { code, reason };
     if (this.#unanswered === 0) this.close(code, reason);
-  }
-
-  /** A client that does not read is cut off before it fills our memory. */
-  #send(text: string): void {
-    const { client } = this.#parts;
-    if (client.readyState !== WebSocket.OPEN) return;
-    if (client.bufferedAmount > MAX_BUFFERED_BYTES) this.close(1008, 'the client reads too slowly');
-    else client.send(text);
   }
 
   /** What it was opened by has ended. */
@@ -96,7 +135,23 @@ export class WebSocketSession {
 
   close(code: number, reason: string): void {
     const { client } = this.#parts;
+    if (client.readyState === WebSocket.OPEN) this.#outbox.flush();
     client.close(code, reason);
     setTimeout(() => client.terminate(), 2_000).unref();
   }
+}
+
+/** Keeps one pong in the socket at a time, and then answers the latest ping (RFC 6455, 5.5.3). Unread pongs would pile up. */
+function answerPings(client: WebSocket): void {
+  let latest: Buffer | undefined;
+  const pong = (ping: Buffer) =>
+    client.pong(ping, false, (error) => {
+      if (latest === ping || error) latest = undefined;
+      else pong(latest!);
+    });
+  client.on('ping', (ping) => {
+    const isIdle = latest === undefined;
+    latest = Buffer.from(ping);
+    if (isIdle) pong(latest);
+  });
 }

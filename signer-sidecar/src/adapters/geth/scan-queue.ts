@@ -1,0 +1,63 @@
+/**
+ * Limits the scans that a node runs at a time. GoQuorum builds a whole answer in memory, at many times its size, before the gateway sees
+ * a byte, and it goes on when the gateway hangs up.
+ */
+import { nodeBusy } from '../../base/errors.ts';
+
+/** Reads whose work and answer have no bound at the node. */
+const SCANS = new Set(['eth_getLogs', 'eth_getProof', 'txpool_content', 'txpool_inspect']);
+
+export const SCAN_LIMITS = { atOnce: 4, perUser: 3, waitMs: 15_000 } as const;
+
+export function isScan({ method }: { method: string }): boolean {
+  return SCANS.has(method);
+}
+
+interface Waiting {
+  readonly user: string | undefined;
+  start(): void;
+}
+
+export class ScanQueue {
+  /** The user of each running scan. */
+  readonly #running: (string | undefined)[] = [];
+  readonly #waiting = new Set<Waiting>();
+
+  /** @param user undefined for another gateway, which may use all places @throws RpcError `node_busy` when the wait is too long */
+  async run<Result>(user: string | undefined, scan: () => Promise<Result>): Promise<Result> {
+    await new Promise<void>((start, reject) => {
+      const timer = setTimeout(() => {
+        this.#waiting.delete(waiting);
+        reject(nodeBusy());
+      }, SCAN_LIMITS.waitMs);
+      const waiting = {
+        user,
+        start: () => {
+          clearTimeout(timer);
+          start();
+        },
+      };
+      this.#waiting.add(waiting);
+      this.#startNext();
+    });
+    try {
+      return await scan();
+    } finally {
+      this.#running.splice(this.#running.indexOf(user), 1);
+      this.#startNext();
+    }
+  }
+
+  /** The user with the fewest running scans goes first. */
+  #startNext(): void {
+    if (this.#running.length >= SCAN_LIMITS.atOnce) return;
+    const running = ({ user }: Waiting) => this.#running.filter((other) => other === user).length;
+    const [next] = [...this.#waiting]
+      .filter((waiting) => waiting.user === undefined || running(waiting) < SCAN_LIMITS.perUser)
+      .sort((a, b) => running(a) - running(b));
+    if (next === undefined) return;
+    this.#waiting.delete(next);
+    this.#running.push(next.user);
+    next.start();
+  }
+}

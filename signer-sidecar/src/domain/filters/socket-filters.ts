@@ -1,0 +1,50 @@
+/** The filters of one WebSocket. They have the same store and limits as filters over HTTP, and end with the WebSocket, as in geth. */
+import { AnswerBudget } from '../../adapters/geth/answer-budget.ts';
+import type { Identity } from '../../base/identity.ts';
+import type { RpcCall } from '../../base/jsonrpc.ts';
+import { FILTER_LIMITS } from './filter.ts';
+import type { Filters } from './filters.ts';
+
+type User = Pick<Identity, 'issuer' | 'subject'>;
+
+/** Ids of filters that expired or were removed elsewhere stay in the list. A filter that drops out of it is left to expire. */
+const MAX_IDS = 2 * FILTER_LIMITS.perUser;
+
+export class SocketFilters {
+  readonly #filters: Filters;
+  readonly #user: User;
+  readonly #ids = new Set<unknown>();
+  #closed = false;
+
+  constructor(filters: Filters, user: User) {
+    this.#filters = filters;
+    this.#user = user;
+  }
+
+  /** @returns the call's result @throws RpcError */
+  async handle(call: RpcCall, budget: AnswerBudget): Promise<unknown> {
+    const result = await this.#filters.handle(call, this.#user, budget);
+    if (call.method === 'eth_uninstallFilter') this.#ids.delete((call.params as unknown[])[0]);
+    if (!call.method.startsWith('eth_new')) return result;
+    this.#ids.add(result);
+    if (this.#ids.size > MAX_IDS) this.#ids.delete(this.#ids.values().next().value);
+    if (this.#closed) await this.close();
+    return result;
+  }
+
+  /** Never rejects. Filters that cannot be removed now expire. */
+  async close(): Promise<void> {
+    this.#closed = true;
+    const budget = new AnswerBudget();
+    try {
+      for (const id of this.#ids) {
+        this.#ids.delete(id);
+        await this.#filters.handle({ method: 'eth_uninstallFilter', params: [id] }, this.#user, budget);
+      }
+    } catch {
+      this.#ids.clear();
+    } finally {
+      budget.close();
+    }
+  }
+}

@@ -1,0 +1,31 @@
+/** The order in which the calls of a batch run. Pure. */
+import type { ParsedBody, RpcCall } from '../../base/jsonrpc.ts';
+
+/** A call of a batch that was admitted. */
+export interface Admitted {
+  index: number;
+  call: RpcCall;
+  where: 'passed' | 'here';
+}
+
+const SENDS = new Set(['eth_sendTransaction', 'eth_sendRawTransaction', 'eth_sendRawPrivateTransaction']);
+
+/** Whether a request can send a transaction. */
+export function hasSend({ calls }: ParsedBody): boolean {
+  return calls.some((call) => 'method' in call && SENDS.has(call.method));
+}
+
+/**
+ * geth runs a batch in array order, so a call sees the transactions before it. Neighbours that are answered in the same place run together.
+ * Sends go to the node apart from reads, because a response that is too large is lost as a whole. A batch that sends nothing is one step.
+ */
+export function stepsOf(calls: Admitted[]): Admitted[][] {
+  if (!calls.some(({ call }) => SENDS.has(call.method))) return [calls];
+  const kindOf = ({ call, where }: Admitted) => (where === 'passed' && SENDS.has(call.method) ? 'sent' : where);
+  const steps: Admitted[][] = [];
+  for (const [at, one] of calls.entries()) {
+    if (at > 0 && kindOf(calls[at - 1]!) === kindOf(one)) steps.at(-1)!.push(one);
+    else steps.push([one]);
+  }
+  return steps;
+}

@@ -1,0 +1,267 @@
+/** The gateway's memory budget and its limits on WebSockets. e2e/src/goquorum/gateway-memory measures the process under load. */
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { request } from 'node:https';
+import { pino } from 'pino';
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { WebSocket } from 'ws';
+import { makeIssuer, post, type Reply, rpc, TestPki, testConfig, until } from '../../../test/gateway/door-fixture.ts';
+import { SENT_HASH, SizedNode } from '../../../test/gateway/sized-node-fixture.ts';
+import { answerMemory } from '../../adapters/geth/answer-budget.ts';
+import { type RunningDoor, startDoor } from '../../programs/door.ts';
+
+const MIB = 1024 * 1024;
+const node = new SizedNode();
+let pki: TestPki;
+let gateway: RunningDoor;
+/** Has no node, and forwards to `gateway`. */
+let forwarder: RunningDoor;
+let [alice, bob]: string[] = [];
+
+beforeAll(async () => {
+  const issuer = await makeIssuer();
+  pki = await TestPki.create();
+  [alice, bob] = await Promise.all(['alice', 'bob'].map((user) => issuer.token(user, 'rpc://*_*')));
+  const limits = { requestsPerSecond: 100_000, burst: 100_000, concurrency: 1_000 };
+  const start = (changes: object) =>
+    startDoor(testConfig(pki, { issuers: issuer.config, limits, ...changes }), pino({ level: 'silent' }), {
+      ledger: false,
+    });
+  gateway = await start({ upstream: await node.start() });
+  const doorsFile = pki.file('doors.json');
+  writeFileSync(
+    doorsFile,
+    JSON.stringify({ doors: [{ name: 'one', url: `https://localhost:${gateway.ports.door}` }] }),
+  );
+  forwarder = await start({ upstream: null, doorsFile });
+});
+afterAll(async () => {
+  await forwarder?.stop();
+  await gateway?.stop();
+  node.stop();
+  pki.remove();
+});
+
+const sockets: WebSocket[] = [];
+afterEach(async () => {
+  for (const socket of sockets.splice(0)) socket.terminate();
+  await until(async () => (await gauge('websockets')) === 0 && (await gauge('buffered_bytes')) === 0);
+});
+
+async function gauge(name: string): Promise<number> {
+  return (await gateway.metrics.registry.getSingleMetric(`quorum_door_${name}`)!.get()).values[0]!.value;
+}
+
+const logs = (bytes: number) => rpc('eth_getLogs', [{ bytes }]);
+const send = rpc('eth_sendRawTransaction', ['0x00']);
+const http = (body: unknown, token = alice!, to = gateway) => post(to.ports.door, pki, body, { token });
+const outcomes = (body: Reply['body']): string[] => [body].flat().map(({ error }) => error?.data.reason ?? 'ok');
+const count = (body: Reply['body']) =>
+  Object.fromEntries(Object.entries(Object.groupBy(outcomes(body), String)).map(([kind, all]) => [kind, all!.length]));
+
+async function connect(token = alice!) {
+  const options = { ca: pki.organization.certificatePem, headers: { authorization: `Bearer ${token}` } };
+  const socket = new WebSocket(`wss://localhost:${gateway.ports.door}`, options).on('error', () => undefined);
+  const messages: Reply['body'][] = [];
+  socket.on('message', (text) => messages.push(JSON.parse(`${text}`)));
+  sockets.push(socket);
+  await once(socket, 'open');
+  const next = async (length: number) => {
+    await until(() => messages.length >= length || socket.readyState === WebSocket.CLOSED);
+    return messages.splice(0, length);
+  };
+  const ask = (...bodies: unknown[]) => {
+    for (const body of bodies) socket.send(JSON.stringify(body));
+    return next(bodies.length);
+  };
+  return { socket, ask, next };
+}
+
+/** Leaves only the reserve of the answers' pool. */
+function fillPool(): () => void {
+  const charge = answerMemory.open('others');
+  charge.force(64 * MIB);
+  return () => charge.release();
+}
+
+describe.each<[string, (body: unknown) => Promise<Reply['body']>]>([
+  ['HTTP', async (body) => (await http(body)).body],
+  ['a WebSocket', async (body) => (await (await connect()).ask(body))[0]],
+])('over %s', (_, ask) => {
+  test('the steps of a batch share 32 MiB', async () => {
+    const steps = Array.from({ length: 5 }, () => [logs(10 * MIB), rpc('eth_accounts')]).flat();
+    expect(count(await ask([send, ...steps]))).toEqual({ ok: 9, answer_too_large: 2 });
+  });
+
+  test('a send keeps its answer beside a read that is too large', async () => {
+    const answers = await ask([send, logs(33 * MIB), send]);
+    expect(outcomes(answers)).toEqual(['ok', 'answer_too_large', 'ok']);
+    expect([answers[0].result, answers[2].result]).toEqual([SENT_HASH, SENT_HASH]);
+  });
+
+  test('with a full pool, a large read is refused as retryable, and small reads and large sends work', async () => {
+    const release = fillPool();
+    const large = rpc('eth_sendRawTransaction', [`0x${'00'.repeat(MIB)}`]);
+    const answers = await ask([logs(MIB), large, logs(100_000)]).finally(release);
+    expect(outcomes(answers)).toEqual(['memory_exhausted', 'ok', 'ok']);
+    expect(answers[0].error.data.retryable).toBe(true);
+  });
+
+  test('a body whose JSON values would fill the heap is refused before it is parsed', async () => {
+    expect(outcomes(await ask(rpc('eth_accounts', Array(1_000_000).fill({}))))).toEqual(['too_large']);
+  });
+
+  test("bodies in flight count against their user's share", async () => {
+    const gate = Promise.withResolvers<void>();
+    [node.gate, node.held] = [gate.promise, 0];
+    const body = rpc('txpool_status', [{ held: true }, 'x'.repeat(4 * MIB)]);
+    const held = Array.from({ length: 4 }, () => http(body));
+    await until(() => node.held === 4);
+    const complex = rpc('eth_accounts', Array(30_000).fill({}), 7);
+    const [refused, other] = [await ask(complex), await http(complex, bob)];
+    const unread = await http(body).finally(gate.resolve);
+    expect(outcomes([refused, other.body, unread.body])).toEqual(['memory_exhausted', 'ok', 'memory_exhausted']);
+    await Promise.all(held);
+  });
+});
+
+test("another gateway's refusal reaches the user, and does not mark its node as down", async () => {
+  const release = fillPool();
+  const replies = await Promise.all([logs(MIB), [logs(MIB)], send].map((body) => http(body, alice, forwarder)));
+  release();
+  expect(replies.flatMap(({ body }) => outcomes(body))).toEqual(['memory_exhausted', 'memory_exhausted', 'ok']);
+  expect([replies[0]!.status, replies[0]!.headers['retry-after']]).toEqual([503, '1']);
+});
+
+test('a send does not wait behind reads that occupy all connections to the node', async () => {
+  const gate = Promise.withResolvers<void>();
+  [node.gate, node.held] = [gate.promise, 0];
+  const { ask } = await connect();
+  const reads = ask(...Array(70).fill(rpc('txpool_status', [{ held: true }])));
+  await until(() => node.held === 16);
+  expect((await http(send).finally(gate.resolve)).body.result).toBe(SENT_HASH);
+  expect(count(await reads)).toEqual({ ok: 70 });
+});
+
+test('the node gets no further log query of a batch whose budget is spent', async () => {
+  [node.gate, node.held] = [Promise.resolve(), 0];
+  const { body } = await http(Array(20).fill(rpc('eth_getLogs', [{ bytes: 12 * MIB, held: true }])));
+  expect([count(body), node.held]).toEqual([{ answer_too_large: 20 }, 3]);
+});
+
+test('an unfinished body and an unfinished WebSocket message are charged until their clients leave', async () => {
+  const options = { ca: pki.organization.certificatePem, headers: { authorization: `Bearer ${alice}` } };
+  const upload = request(`https://localhost:${gateway.ports.door}`, { ...options, method: 'POST', agent: false });
+  upload.on('error', () => undefined).write(Buffer.alloc(2 * MIB, ' '));
+  (await connect()).socket.send(Buffer.alloc(2 * MIB, ' '), { fin: false });
+  await until(async () => (await gauge('buffered_bytes')) >= 4 * MIB);
+  upload.destroy();
+});
+
+test("a WebSocket whose unfinished message exceeds the user's share is closed with 1013", async () => {
+  const clients = await Promise.all(Array.from({ length: 5 }, () => connect()));
+  for (const { socket } of clients) socket.send(Buffer.alloc(4 * MIB, ' '), { fin: false });
+  expect(await Promise.race(clients.map(async ({ socket }) => (await once(socket, 'close'))[0]))).toBe(1013);
+});
+
+describe('events', () => {
+  async function subscriber() {
+    const client = await connect();
+    const [{ result: id }] = await client.ask(rpc('eth_subscribe', ['newHeads']));
+    return { ...client, id: id as string };
+  }
+
+  test('behind an answer of 24 MiB are delivered, and the WebSocket stays open', async () => {
+    const { socket, ask, next, id } = await subscriber();
+    socket.pause();
+    socket.send(JSON.stringify(logs(24 * MIB)));
+    await until(async () => answerMemory.bytes > 24 * MIB && (await gauge('in_flight')) === 0);
+    const before = answerMemory.bytes;
+    node.emit(id, 10_000);
+    await until(() => answerMemory.bytes > before + 10_000);
+    socket.resume();
+    const [answer, event] = await next(2);
+    expect([answer.result.length, event.params.result.length]).toEqual([24 * MIB, 10_000]);
+    expect(outcomes(await ask(send))).toEqual(['ok']);
+  });
+
+  test('beyond 32 MiB unread close the WebSocket, after the answer to its send', async () => {
+    const { socket, next, id } = await subscriber();
+    const gate = Promise.withResolvers<void>();
+    [node.gate, node.held] = [gate.promise, 0];
+    socket.send(JSON.stringify([send, rpc('txpool_status', [{ held: true }])]));
+    await until(() => node.held === 1);
+    socket.pause();
+    for (let events = 0; events < 48; events += 1) node.emit(id, MIB);
+    const upstream = node.subscriptions.get(id)!;
+    upstream.ping();
+    await once(upstream, 'pong');
+    gate.resolve();
+    socket.resume();
+    expect((await once(socket, 'close'))[0]).toBe(1008);
+    const messages = await next(49);
+    expect(messages.length).toBeLessThan(49);
+    expect(messages.at(-1)[0].result).toBe(SENT_HASH);
+  });
+});
+
+test('pings are answered', async () => {
+  const { socket } = await connect();
+  const pongs: string[] = [];
+  socket.on('pong', (payload) => pongs.push(`${payload}`));
+  for (const payload of ['a', 'b', 'c']) socket.ping(payload);
+  await until(() => pongs.at(-1) === 'c');
+});
+
+test("a user's 8 pending filters are shared by HTTP and WebSockets, and a WebSocket's end with it", async () => {
+  const pending = rpc('eth_newPendingTransactionFilter');
+  const { result: overHttp } = (await http(pending)).body;
+  onTestFinished(async () => void (await http(rpc('eth_uninstallFilter', [overHttp]))));
+  const [first, second] = await Promise.all([connect(), connect()]);
+  const answers = await Promise.all([first.ask(...Array(30).fill(pending)), second.ask(Array(30).fill(pending))]);
+  expect(count(answers.flat(2))).toEqual({ ok: 7, too_many_filters: 53 });
+  expect(outcomes((await http(pending)).body)).toEqual(['too_many_filters']);
+  for (const { socket } of [first, second]) socket.close();
+  await until(async () => (await gauge('websockets')) === 0);
+  expect(count(await (await connect()).ask(...Array(8).fill(pending)))).toEqual({ ok: 7, too_many_filters: 1 });
+});
+
+test('a WebSocket has 256 subscriptions, also from concurrent calls and batches', async () => {
+  const subscribe = rpc('eth_subscribe', ['newHeads']);
+  const { ask } = await connect();
+  const answers = (await ask(...Array(300).fill(subscribe), ...Array(3).fill(Array(100).fill(subscribe)))).flat();
+  expect(count(answers)).toEqual({ ok: 256, too_many_subscriptions: 344 });
+  const unsubscribe = rpc('eth_unsubscribe', [answers.find(({ result }) => result).result]);
+  await ask(unsubscribe, unsubscribe, rpc('eth_unsubscribe', ['0x0']));
+  expect(count(await ask(subscribe, subscribe))).toEqual({ ok: 1, too_many_subscriptions: 1 });
+});
+
+test("a user has three quarters of the gateway's 4,096 subscriptions, until their WebSockets close", async () => {
+  const batch = Array(100).fill(rpc('eth_subscribe', ['newHeads']));
+  const subscribe = async (token?: string) => (await (await connect(token)).ask(batch, batch)).flat();
+  const all = await Promise.all(Array.from({ length: 16 }, () => subscribe()));
+  expect(count(all.flat())).toEqual({ ok: 3_072, too_many_subscriptions: 128 });
+  expect(count(await subscribe(bob))).toEqual({ ok: 200 });
+  for (const socket of sockets) socket.close();
+  await until(async () => (await gauge('websockets')) === 0);
+  expect(count(await subscribe())).toEqual({ ok: 200 });
+});
+
+test('criteria above 64 KiB are refused in filters and subscriptions', async () => {
+  const criteria = { address: Array(1_500).fill(`0x${'11'.repeat(20)}`) };
+  const answers = await (await connect()).ask(
+    rpc('eth_newFilter', [criteria]),
+    rpc('eth_subscribe', ['logs', criteria]),
+  );
+  expect(outcomes(answers)).toEqual(['invalid_params', 'invalid_params']);
+});
+
+test('a WebSocket call above the limit of requests in flight is refused under its own id', async () => {
+  const gate = Promise.withResolvers<void>();
+  node.gate = gate.promise;
+  const { socket, next } = await connect();
+  for (let id = 0; id <= 750; id += 1) socket.send(JSON.stringify(rpc('txpool_status', [{ held: true }], id)));
+  const [refusal] = await next(1).finally(gate.resolve);
+  expect([refusal.id, refusal.error.data.reason]).toEqual([750, 'over_share']);
+  await next(750);
+});

@@ -1,0 +1,79 @@
+import { once } from 'node:events';
+import { createServer, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { json } from 'node:stream/consumers';
+import { type WebSocket, WebSocketServer } from 'ws';
+
+interface Call {
+  id: unknown;
+  method: string;
+  params: unknown[];
+}
+
+export const SENT_HASH = `0x${'ab'.repeat(32)}`;
+
+/** A test double of a node whose answers have the size that a call asks for, with `{ bytes }` as its first parameter. */
+export class SizedNode {
+  /** Calls with `{ held: true }` are answered after this. */
+  gate: Promise<unknown> = Promise.resolve();
+  /** Calls that have come to the gate. */
+  held = 0;
+  /** The WebSocket of each subscription, by id. */
+  readonly subscriptions = new Map<unknown, WebSocket>();
+  readonly #server: Server;
+  #lastId = 0;
+
+  constructor() {
+    this.#server = createServer(async (request, response) => {
+      const body = (await json(request).catch(() => [])) as Call | Call[];
+      const answers = await Promise.all([body].flat().map((call) => this.#answer(call)));
+      response.end(JSON.stringify(Array.isArray(body) ? answers : answers[0]));
+    });
+    new WebSocketServer({ server: this.#server }).on('connection', (socket) => {
+      socket.on('error', () => undefined);
+      socket.on('message', async (text) =>
+        socket.send(JSON.stringify(await this.#answer(JSON.parse(`${text}`), socket))),
+      );
+    });
+  }
+
+  async start(): Promise<{ http: string; ws: string }> {
+    await once(this.#server.listen(0, '127.0.0.1'), 'listening');
+    const host = `127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
+    return { http: `http://${host}`, ws: `ws://${host}` };
+  }
+
+  emit(subscription: string, bytes: number): void {
+    const event = { jsonrpc: '2.0', method: 'eth_subscription', params: { subscription, result: 'e'.repeat(bytes) } };
+    this.subscriptions.get(subscription)!.send(JSON.stringify(event));
+  }
+
+  stop(): void {
+    this.#server.closeAllConnections();
+    this.#server.close();
+  }
+
+  async #answer({ id, method, params }: Call, socket?: WebSocket): Promise<object> {
+    const { bytes, held } = (params[0] ?? {}) as { bytes?: number; held?: true };
+    if (held) {
+      this.held += 1;
+      await this.gate;
+    }
+    return {
+      jsonrpc: '2.0',
+      id,
+      result: bytes === undefined ? this.#result(method, params, socket) : 'x'.repeat(bytes),
+    };
+  }
+
+  #result(method: string, params: unknown[], socket: WebSocket | undefined): unknown {
+    if (method === 'eth_sendRawTransaction') return SENT_HASH;
+    if (method === 'eth_getBlockByNumber') return { number: '0x1', timestamp: '0x1' };
+    if (method === 'txpool_content') return { pending: {} };
+    if (method === 'eth_unsubscribe') return this.subscriptions.delete(params[0]);
+    if (socket === undefined) return '0x1';
+    const id = `0x${(++this.#lastId).toString(16)}`;
+    this.subscriptions.set(id, socket);
+    return id;
+  }
+}

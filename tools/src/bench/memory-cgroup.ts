@@ -1,0 +1,80 @@
+/** A cgroup with a memory limit and no swap, as a container has. Needs root on Linux. */
+import { accessSync, constants, existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { until } from '@quorum-operator/common/test/programs/process.ts';
+
+const ROOT = '/sys/fs/cgroup';
+
+const FILES = {
+  v1: {
+    limit: 'memory.limit_in_bytes',
+    swap: 'memory.swappiness',
+    peak: 'memory.max_usage_in_bytes',
+    events: 'memory.oom_control',
+  },
+  v2: { limit: 'memory.max', swap: 'memory.swap.max', peak: 'memory.peak', events: 'memory.events' },
+} as const;
+
+/** Version 1 nests below this process's own cgroup. In version 2, a cgroup with processes cannot limit children. */
+function parent(): { directory: string; version: keyof typeof FILES } | undefined {
+  try {
+    const own = /^\d+:memory:(.*)$/m.exec(readFileSync('/proc/self/cgroup', 'utf8'))?.[1];
+    if (own === undefined && !/\bmemory\b/.test(readFileSync(join(ROOT, 'cgroup.subtree_control'), 'utf8'))) return;
+    const directory = own === undefined ? ROOT : join(ROOT, 'memory', own);
+    accessSync(directory, constants.W_OK);
+    return { directory, version: own === undefined ? 'v2' : 'v1' };
+  } catch {
+    return undefined;
+  }
+}
+
+export function canLimitMemory(): boolean {
+  return parent() !== undefined;
+}
+
+export class MemoryCgroup {
+  readonly #directory: string;
+  readonly #files: (typeof FILES)[keyof typeof FILES];
+
+  constructor(limitMib: number) {
+    const { directory, version } = parent()!;
+    this.#directory = join(directory, `quorum-test-${process.pid}-${limitMib}`);
+    this.#files = FILES[version];
+    mkdirSync(this.#directory);
+    writeFileSync(this.#path(this.#files.limit), String(limitMib * 2 ** 20));
+    if (existsSync(this.#path(this.#files.swap))) writeFileSync(this.#path(this.#files.swap), '0');
+  }
+
+  /** Put before a command, this runs it in the cgroup under the same process id. */
+  get launcher(): string[] {
+    return ['sh', '-c', 'echo $$ > "$0" && exec "$@"', this.#path('cgroup.procs')];
+  }
+
+  /** Moves a running process in. Only what it allocates from now on is counted. */
+  add(pid: number): void {
+    writeFileSync(this.#path('cgroup.procs'), String(pid));
+  }
+
+  /** The kernel's high-water mark of all processes in the cgroup. */
+  peakMib(): number {
+    return Math.round(Number(this.#read(this.#files.peak)) / 2 ** 20);
+  }
+
+  oomKills(): number {
+    return Number(/^oom_kill (\d+)$/m.exec(this.#read(this.#files.events))?.[1]);
+  }
+
+  /** Waits for the processes to end. */
+  async remove(): Promise<void> {
+    await until(async () => this.#read('cgroup.procs') === '', { timeoutMs: 30_000, what: 'an empty cgroup' });
+    rmdirSync(this.#directory);
+  }
+
+  #path(file: string): string {
+    return join(this.#directory, file);
+  }
+
+  #read(file: string): string {
+    return readFileSync(this.#path(file), 'utf8');
+  }
+}
