@@ -230,8 +230,7 @@ function userRoutes({ organization, users }: CredentialServices): RestRoute[] {
       scope: ADMIN_SCOPE,
       summary: "Lists the organization's users.",
       async handle() {
-        const [active] = await organization.guarded(() => organization.credentials());
-        const credentialVersion = active?.version ?? 0;
+        const credentialVersion = await users.credentialVersion();
         return { status: 200, body: { users: (await users.list()).map(userJson), credentialVersion } };
       },
     }),

@@ -45,6 +45,11 @@ export class Users {
     return this.#organization.guarded(() => listUsers(store, name));
   }
 
+  /** 0 before the first bootstrap. Each bootstrap and PIN change raises it. */
+  credentialVersion(): Promise<number> {
+    return this.#organization.guarded(async () => (await this.#organization.credentials())[0]?.version ?? 0);
+  }
+
   /**
    * Makes the caller the first administrator: with the PIN, which is tried at the token once, and a password of his own. Also
    * how an organization begins anew that has lost its last administrator: the others are invited again then.

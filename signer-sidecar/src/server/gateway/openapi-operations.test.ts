@@ -25,6 +25,7 @@ const routes = [
       enrol: user,
       setState: user,
       list: [user],
+      credentialVersion: 2,
       invite: { user, code: 'code', expiresAt },
     }),
   }),
