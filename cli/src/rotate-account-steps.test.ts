@@ -100,7 +100,13 @@ describe('what is to be done now', () => {
       {},
       { id: 'allow', patch: { spec: { policies } } },
     ],
-    ['also when the old key is already retired', { ...unnamed, keys: over.keys }, {}, { id: 'allow' }],
+    [
+      'the user is warned that such a key was open to all users',
+      { ...unnamed, policies: unnamed.policies.slice(0, 1) },
+      {},
+      { id: 'allow', detail: /audit log/ },
+    ],
+    ['policies name it although the old key is already retired', { ...unnamed, keys: over.keys }, {}, { id: 'allow' }],
     [
       'no gateway has signed with it',
       { ...both, tested: {} },

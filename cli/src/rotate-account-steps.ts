@@ -137,7 +137,11 @@ function allowed({ spec }: HsmSigner, { from, to }: Rotation): Found {
   const policies = spec.policies.map((policy) =>
     lacks(policy.accounts) ? { ...policy, accounts: [...policy.accounts, to] } : policy,
   );
-  return { done: false, detail: `Policies to update: ${lacking.join(', ')}`, patch: { spec: { policies } } };
+  const unrestricted = naming.length === 0 && !spec.policies.some(({ accounts }) => accounts.includes('*'));
+  const warning = unrestricted
+    ? `. No policy names ${to}, so any user may have signed with it. Check the audit log, or rotate to a new name.`
+    : '';
+  return { done: false, detail: `Policies to update: ${lacking.join(', ')}${warning}`, patch: { spec: { policies } } };
 }
 
 function loaded(signer: HsmSigner): Found {
