@@ -173,6 +173,7 @@ export class GeneratedManager {
       database: { kind: 'embedded' },
       memberAuthorities: all.map((one) => one.#authority.certificatePem),
       nodesAuthority: this.#nodes.certificatePem,
+      privacyEnhancements: true,
     };
     const secret = configSecret(this.#frame, plan);
     for (const [file, content] of Object.entries(secret.data as Record<string, string>)) {

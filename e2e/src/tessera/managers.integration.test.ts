@@ -59,6 +59,21 @@ describe.each<[string, readonly string[] | undefined]>([
       expect(await kept(bravo, key)).toBe(payload);
     }, 300_000);
 
+    test('a payload with a privacyFlag reaches a peer that the sidecar has introduced', async () => {
+      // The peer's own announcement would replace the introduction within seconds.
+      const keys = [{ key: bravo.publicKey, url: (await bravo.p2p.partyInfo())!.url }];
+      const versions = JSON.parse((await bravo.asNode()('/version/api')).text) as string[];
+      for (const privacyFlag of [1, 2, 3]) {
+        await alpha.p2p.introduce({ url: keys[0]!.url, peers: [], keys }, versions);
+        const to = [bravo.publicKey];
+        const more = { 1: {}, 2: { mandatoryRecipients: to }, 3: { execHash: payload } }[privacyFlag];
+        const body = JSON.stringify({ payload, from: alpha.publicKey, to, privacyFlag, ...more });
+        const headers = { 'content-type': 'application/vnd.tessera-4.0+json' };
+        const { status, text } = await alpha.asNode()('/send', { body, headers });
+        expect(status, text).toBe(201);
+      }
+    });
+
     test('one that was killed starts again, and the pod’s group may use its socket', async () => {
       await alpha.stop('SIGKILL');
       await up(alpha);

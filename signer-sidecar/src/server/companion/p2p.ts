@@ -8,6 +8,11 @@ import { encodePartyInfo, type PartyInfo, readPartyInfo } from './party-info.ts'
 const DATABASE_TIMEOUT_MS = 45_000;
 /** It has the other manager prove each key meanwhile. */
 const INTRODUCTION_TIMEOUT_MS = 10_000;
+/**
+ * Tessera compares API versions by name, and `/version/api` drops the "v" of the first two (VersionResource). Later names have none. Without
+ * `v2`, RestPayloadPublisher refuses to send a peer a payload with a privacyFlag.
+ */
+const VERSION_NAMES: Readonly<Record<string, string>> = { '1.0': 'v1', '2.0': 'v2' };
 
 export class P2p {
   readonly #ask: Ask;
@@ -31,13 +36,13 @@ export class P2p {
 
   /**
    * Tells our manager of another one, as that one does itself. It believes a key only when the other manager proves to have it.
-   * @param apiVersions that the other one speaks
+   * @param apiVersions that the other one speaks, as its `/version/api` lists them
    * @throws Error with what it says against it
    */
   async introduce(other: PartyInfo, apiVersions: readonly string[]): Promise<void> {
     const headers = {
       'content-type': 'application/octet-stream',
-      tesseraSupportedApiVersions: apiVersions.join(','),
+      tesseraSupportedApiVersions: apiVersions.map((version) => VERSION_NAMES[version] ?? version).join(','),
     };
     const body = encodePartyInfo(other);
     const { status, text } = await this.#ask('/partyinfo', { body, headers, timeoutMs: INTRODUCTION_TIMEOUT_MS });
