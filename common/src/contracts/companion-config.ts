@@ -26,6 +26,18 @@ export const companionConfigSchema = z.strictObject({
       publicKeys: z.array(z.string()).default([]),
     })
     .prefault({}),
+  /** Present when the sidecar serves the Q2T port in Tessera's place. */
+  q2tRelay: z
+    .strictObject({
+      listen: listener(9101),
+      /** Unix socket of Tessera's Q2T server. */
+      socket: file,
+      /** The CA of the nodes' client certificates, PEM. */
+      nodesCa: z.string().min(1),
+      /** Public keys, base64, whose payloads the user has abandoned. */
+      forgottenKeys: z.array(z.string()),
+    })
+    .optional(),
   /** Folder of the embedded database, for backups. Absent: the database is elsewhere. */
   databaseDirectory: file.optional(),
   /** The Postgres server that Tessera uses, and as whom: whether it lets in who shows no certificate is tried. Absent: it uses none. */

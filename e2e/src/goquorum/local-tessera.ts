@@ -1,5 +1,5 @@
 import { generateKeyPairSync } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -74,6 +74,33 @@ export class LocalTessera {
     this.running = await runTessera(['-configfile', this.file('config.json')], () => {});
   }
 
+  /** Writes a key pair that `restart` can load. @returns the public key, base64 */
+  generateKey(name: string): string {
+    const { d = '', x = '' } = generateKeyPairSync('x25519').privateKey.export({ format: 'jwk' });
+    const base64 = (text: string) => Buffer.from(text, 'base64url').toString('base64');
+    writeFileSync(this.file(`${name}.key`), JSON.stringify({ type: 'unlocked', data: { bytes: base64(d) } }));
+    writeFileSync(this.file(`${name}.pub`), base64(x));
+    return base64(x);
+  }
+
+  /**
+   * Restarts on the same database.
+   * @param keys names of the keys to load; the first key is named `tm`
+   * @param q2tSocket where Q2T listens from now on, in place of `url`
+   */
+  async restart(keys: readonly string[], q2tSocket?: string): Promise<void> {
+    this.stop();
+    const config = JSON.parse(readFileSync(this.file('config.json'), 'utf8'));
+    config.keys.keyData = keys.map((name) => ({
+      privateKeyPath: this.file(`${name}.key`),
+      publicKeyPath: this.file(`${name}.pub`),
+    }));
+    if (q2tSocket)
+      config.serverConfigs[1] = { app: 'Q2T', communicationType: 'REST', serverAddress: `unix:${q2tSocket}` };
+    writeFileSync(this.file('config.json'), JSON.stringify(config));
+    await this.run();
+  }
+
   stop(): void {
     this.running?.stop();
     this.running = undefined;
@@ -97,11 +124,7 @@ export class LocalTessera {
     peerAuthorities: readonly string[] = [this.tls.caFile],
     peers: readonly string[] = [],
   ): Promise<void> {
-    const { d = '', x = '' } = generateKeyPairSync('x25519').privateKey.export({ format: 'jwk' });
-    const base64 = (text: string) => Buffer.from(text, 'base64url').toString('base64');
-    this.publicKey = base64(x);
-    writeFileSync(this.file('tm.key'), JSON.stringify({ type: 'unlocked', data: { bytes: base64(d) } }));
-    writeFileSync(this.file('tm.pub'), this.publicKey);
+    this.publicKey = this.generateKey('tm');
     this.url = `https://127.0.0.1:${await freePort()}`;
     const { caFile, certFile, keyFile } = this.tls;
     const ssl = {

@@ -121,7 +121,7 @@ export class PrivateOrganization {
   }
 
   /** Only the validator's gateway observes the ledger, since its node has no private state. */
-  async startGateway(name: GatewayName): Promise<void> {
+  async startGateway(name: GatewayName, settings: object = {}): Promise<void> {
     const ports = name === 'deployment' ? undefined : this.#network.ports(NODES.indexOf(name));
     const tessera = this.#tesseraOf(name);
     const role = ports === undefined ? 'Signer' : tessera === undefined ? 'Validator' : 'Member';
@@ -132,6 +132,7 @@ export class PrivateOrganization {
       doorsFile: this.pki.file(`${name}.json`),
       ...(tessera && { tessera: { name: tessera.name, url: tessera.url, tls: tessera.tls } }),
       signer: testSigner({ name: 'default', address: this.hsm.account.address, keyId: this.hsm.account.keyId }),
+      ...settings,
     });
     config.listen.door.port = this.ports[name];
     const ledgerOutput = { write: async (lines: readonly string[]) => void this.ledgerLines.push(...lines) };

@@ -32,8 +32,8 @@ export function namesPrivateFields(value: unknown, depth = 0): boolean {
 export function refusePrivate(params: unknown): void {
   if (!namesPrivateFields(params)) return;
   throw privateRefused(
-    'private transaction fields are supported only by eth_sendTransaction, eth_signTransaction and, for privateFor, eth_estimateGas',
-    'Omit these fields. eth_call reads private contracts without them. GoQuorum has no privacy groups, so use privateFor instead of privacyGroupId.',
+    'private transaction fields are supported only by eth_sendTransaction, eth_signTransaction, eth_call and, with privateFor, eth_estimateGas',
+    "Check the fields' spelling and values, or omit them. GoQuorum has no privacy groups, so use privateFor instead of privacyGroupId.",
   );
 }
 

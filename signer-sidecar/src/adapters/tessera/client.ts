@@ -2,11 +2,22 @@
 import { timingSafeEqual } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { TesseraConfig } from '@quorum-operator/common/contracts/door-config.ts';
-import { buildConnector, Pool } from 'undici';
-import { invalidParams, privacyUnavailable, RpcError } from '../../base/errors.ts';
+import { buildConnector, type Dispatcher, Pool } from 'undici';
+import {
+  invalidParams,
+  payloadsUnavailable,
+  payloadUnreadable,
+  privacyUnavailable,
+  RpcError,
+} from '../../base/errors.ts';
+import { AnswerBudget, MAX_ANSWER_BYTES, ownMeter } from '../geth/answer-budget.ts';
+import { readDefaultSender } from './default-sender.ts';
 
 const TIMEOUT_MS = 10_000;
 const DIGEST_BYTES = 64;
+
+/** Tessera's message for a stored payload whose key it lacks. It comes with status 500, or with 404 from the Q2T relay. */
+export const KEY_MISSING = /^No suitable recipient keys found/;
 
 /** A payload that a transaction manager keeps. */
 export interface StoredPayload {
@@ -21,7 +32,7 @@ export interface PayloadKeeper {
   /** There is a transaction manager to ask. */
   available(): boolean;
   /**
-   * @param from public key of the sender, base64; absent: the manager's first
+   * @param from public key of the sender, base64; absent: the TesseraNode's current key
    * @throws RpcError; nothing of the payload is in it
    */
   store(payload: Uint8Array, from: string | undefined): Promise<StoredPayload>;
@@ -37,10 +48,15 @@ interface Answer {
 export class TesseraClient implements PayloadKeeper {
   readonly name: string;
   readonly #pool: Pool;
+  /** For users' reads, which must not delay sends. */
+  readonly #readPool: Pool;
   readonly #path: string;
+  readonly #sendersFile: string | undefined;
 
-  constructor({ name, url, tls }: TesseraConfig) {
+  /** @param sendersFile see SENDERS_FILE */
+  constructor({ name, url, tls }: TesseraConfig, sendersFile?: string) {
     this.name = name;
+    this.#sendersFile = sendersFile;
     const { origin, pathname } = new URL(url);
     this.#path = pathname.replace(/\/$/, '');
     const connect: buildConnector.connector = (options, callback) => {
@@ -52,13 +68,15 @@ export class TesseraClient implements PayloadKeeper {
         callback(error as Error, null);
       }
     };
-    this.#pool = new Pool(origin, {
+    const options: Pool.Options = {
       connect,
       connections: 16,
       headersTimeout: TIMEOUT_MS,
       bodyTimeout: TIMEOUT_MS,
       keepAliveTimeout: 30_000,
-    });
+    };
+    this.#pool = new Pool(origin, options);
+    this.#readPool = new Pool(origin, options);
   }
 
   available(): boolean {
@@ -66,7 +84,8 @@ export class TesseraClient implements PayloadKeeper {
   }
 
   async store(payload: Uint8Array, from: string | undefined): Promise<StoredPayload> {
-    const body = { payload: Buffer.from(payload).toString('base64'), ...(from === undefined ? {} : { from }) };
+    const sender = from ?? (this.#sendersFile && (await readDefaultSender(this.#sendersFile, this.name)));
+    const body = { payload: Buffer.from(payload).toString('base64'), from: sender };
     const { status, text } = await this.#ask('POST', '/storeraw', body);
     if (status === 404 && from !== undefined) {
       throw invalidParams('privateFrom: Tessera does not have this key', {
@@ -98,15 +117,62 @@ export class TesseraClient implements PayloadKeeper {
       this.#transaction(digest, true),
       this.#transaction(digest, false),
     ]);
+    if (KEY_MISSING.test(distributed.text)) throw payloadUnreadable(this.name);
     for (const { status } of [stored, distributed]) {
       if (status !== 200 && status !== 404) throw privacyUnavailable(new Error(`/transaction returned HTTP ${status}`));
     }
     return { stored: stored.status === 200, distributed: distributed.status === 200 };
   }
 
+  /**
+   * Reads a distributed payload, charged to the current request.
+   * @returns 0x and hex; `0x` if this Tessera is not a party
+   * @throws RpcError `payload_unreadable`, `privacy_unavailable`, or that of the request's budget
+   */
+  payload(digest: string): Promise<string> {
+    return this.#read(this.#readPool, digest, false, async ({ statusCode, body }) => {
+      if (statusCode !== 200) {
+        if (this.#failure(statusCode, await body.text()) === 'abandoned') throw payloadUnreadable(this.name);
+        return '0x';
+      }
+      const { payload } = JSON.parse(await metered(body)) as { payload: string };
+      return `0x${Buffer.from(payload, 'base64').toString('hex')}`;
+    });
+  }
+
+  /**
+   * Makes the request that geth would make for a digest.
+   * @throws RpcError `payload_unreadable` or `privacy_unavailable` if geth would exit on the answer
+   */
+  lookUp(digest: string, isRaw = false): Promise<'found' | 'absent' | 'abandoned'> {
+    return this.#read(isRaw ? this.#pool : this.#readPool, digest, isRaw, async ({ statusCode, body }) => {
+      if (statusCode !== 200) return this.#failure(statusCode, await body.text());
+      await body.dump();
+      return 'found';
+    });
+  }
+
+  #failure(status: number, text: string): 'absent' | 'abandoned' {
+    if (status === 404) return KEY_MISSING.test(text) ? 'abandoned' : 'absent';
+    throw KEY_MISSING.test(text) ? payloadUnreadable(this.name) : new Error(`/transaction returned HTTP ${status}`);
+  }
+
+  async #read<Result>(
+    pool: Pool,
+    digest: string,
+    isRaw: boolean,
+    consume: (response: Dispatcher.ResponseData) => Promise<Result>,
+  ): Promise<Result> {
+    try {
+      const path = this.#path + transactionPath(digest, isRaw);
+      return await consume(await pool.request({ method: 'GET', path, headers: { accept: 'application/json' } }));
+    } catch (error) {
+      throw error instanceof RpcError ? error : payloadsUnavailable(error);
+    }
+  }
+
   #transaction(digest: string, isRaw: boolean): Promise<Answer> {
-    const key = Buffer.from(digest.slice(2), 'hex').toString('base64');
-    return this.#ask('GET', `/transaction/${encodeURIComponent(key)}?isRaw=${isRaw}`);
+    return this.#ask('GET', transactionPath(digest, isRaw));
   }
 
   async #ask(method: 'GET' | 'POST', path: string, body?: object): Promise<Answer> {
@@ -123,9 +189,32 @@ export class TesseraClient implements PayloadKeeper {
     }
   }
 
-  close(): Promise<void> {
-    return this.#pool.destroy();
+  async close(): Promise<void> {
+    await Promise.all([this.#pool.destroy(), this.#readPool.destroy()]);
   }
+}
+
+function transactionPath(digest: string, isRaw: boolean): string {
+  const key = Buffer.from(digest.slice(2), 'hex').toString('base64');
+  return `/transaction/${encodeURIComponent(key)}?isRaw=${isRaw}`;
+}
+
+async function metered(body: Dispatcher.ResponseData['body']): Promise<string> {
+  const reading = (AnswerBudget.current() ?? ownMeter(MAX_ANSWER_BYTES))((error) => body.destroy(error));
+  const chunks: Buffer[] = [];
+  try {
+    for await (const chunk of body as AsyncIterable<Buffer>) {
+      // The answer holds the payload in hex, which is half as long again as base64.
+      const refusal = reading.add(Math.ceil(chunk.length * 1.5));
+      if (refusal !== undefined) throw refusal;
+      chunks.push(chunk);
+    }
+  } catch (error) {
+    reading.end(false);
+    throw error;
+  }
+  reading.end(true);
+  return Buffer.concat(chunks).toString();
 }
 
 function keyOf(text: string): string {

@@ -1,6 +1,8 @@
 /** Puts together what a door asks: its node, the organization's others, the transaction manager. */
 
+import { dirname, join } from 'node:path';
 import type { DoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import { SENDERS_FILE } from '@quorum-operator/common/contracts/tessera-sender.ts';
 import type { Logger } from 'pino';
 import type { ChainClient } from '../../adapters/geth/upstream.ts';
 import { TesseraClient } from '../../adapters/tessera/client.ts';
@@ -8,6 +10,7 @@ import type { Metrics } from '../../base/metrics.ts';
 import type { TlsFiles } from '../../base/tls-files.ts';
 import { DoorsFile } from './doors-file.ts';
 import { Nodes } from './nodes.ts';
+import { PayloadGuard } from './payload-guard.ts';
 import { PrivateRoute } from './private-route.ts';
 import { PrivateState } from './private-state.ts';
 
@@ -17,6 +20,8 @@ export interface Forwarding {
   state: PrivateState;
   /** The pod's own node where it has one: what is said about it must not come from another. */
   own: ChainClient;
+  /** See PayloadGuard. Absent if the node has no Tessera. */
+  beforeReplay: ((hash: string) => Promise<void>) | undefined;
   close(): Promise<void>;
 }
 
@@ -32,8 +37,11 @@ export function openForwarding(
   log: Logger,
   options: ForwardingOptions = {},
 ): Forwarding {
-  const nodes = new Nodes({ own: config.upstream ?? undefined, tessera: config.tessera?.name, tls, log, ...options });
-  const tessera = config.tessera === undefined ? undefined : new TesseraClient(config.tessera);
+  const sendersFile = config.doorsFile && join(dirname(config.doorsFile), SENDERS_FILE);
+  const tessera = config.tessera === undefined ? undefined : new TesseraClient(config.tessera, sendersFile);
+  const own = config.upstream ?? undefined;
+  const guard = own && tessera && new PayloadGuard(own, tessera);
+  const nodes = new Nodes({ own, ownUpstream: guard, tessera: config.tessera?.name, tls, log, ...options });
   const file =
     config.doorsFile === undefined
       ? undefined
@@ -57,5 +65,12 @@ export function openForwarding(
     await tessera?.close();
   };
   const state = new PrivateState(nodes, config.tessera?.name);
-  return { nodes, privates: new PrivateRoute(nodes, tessera), state, own: nodes.own?.upstream ?? nodes, close };
+  return {
+    nodes,
+    privates: new PrivateRoute(nodes, tessera),
+    state,
+    own: nodes.own?.upstream ?? nodes,
+    beforeReplay: guard?.beforeReplay.bind(guard),
+    close,
+  };
 }

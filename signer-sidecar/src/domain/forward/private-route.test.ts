@@ -1,7 +1,7 @@
 import { encodeRlp, keccak256 } from 'ethers';
 import { expect, test } from 'vitest';
 import { type Upstream, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
-import { upstreamUnavailable } from '../../base/errors.ts';
+import { payloadsUnavailable, upstreamUnavailable } from '../../base/errors.ts';
 import { hashIfKnown, KnownNode, type Nodes } from './nodes.ts';
 import { PrivateRoute } from './private-route.ts';
 
@@ -44,4 +44,14 @@ test('what the first member refuses is refused', async () => {
 
 test('what is no transaction is looked for nowhere', async () => {
   expect(await hashIfKnown({} as never, undefined)).toBeUndefined();
+});
+
+test('does not hand a stored private transaction to geth while Tessera is down', async () => {
+  const asked: unknown[] = [];
+  const own = new KnownNode('own', true, { batch: async (calls: unknown) => asked.push(calls) } as never, '', 'box');
+  const tessera = { name: 'box', lookUp: () => Promise.reject(payloadsUnavailable(new Error('down'))) };
+  const privates = new PrivateRoute({ all: () => [own], own } as unknown as Nodes, tessera as never);
+  const sent = privates.send(raw, { args: { privateFor: [] }, manager: 'box' } as never);
+  await expect(sent).rejects.toMatchObject({ data: { reason: 'privacy_unavailable' } });
+  expect(asked).toEqual([]);
 });

@@ -17,11 +17,16 @@ import {
 } from '../../base/errors.ts';
 import type { Identity } from '../../base/identity.ts';
 import type { PrivateMethod } from '../../base/methods.ts';
-import { type PrivateArgs, type PrivateSend, readPrivateArgs } from '../../base/private-args.ts';
+import {
+  MAX_PRIVATE_DATA_BYTES,
+  type PrivateArgs,
+  type PrivateSend,
+  readPrivateArgs,
+} from '../../base/private-args.ts';
 import { hashIfKnown, isUnavailable, type KnownNode, type Nodes } from './nodes.ts';
 import { inOrder } from './order.ts';
 
-const MAX_PAYLOAD_BASE64 = 4 * Math.ceil((128 * 1024) / 3);
+const MAX_PAYLOAD_BASE64 = 4 * Math.ceil(MAX_PRIVATE_DATA_BYTES / 3);
 
 export class PrivateRoute implements PayloadKeeper {
   readonly #nodes: Nodes;
@@ -59,6 +64,8 @@ export class PrivateRoute implements PayloadKeeper {
     for (const node of inOrder(this.#nodes.all())) {
       const isOwn = node.own && this.#tessera?.name === manager;
       if (!isOwn && node.tessera !== manager) continue;
+      // geth exits if it cannot fetch the payload, and a transaction may be sent long after it was stored.
+      if (isOwn) await this.#tessera!.lookUp(privateDigest([raw]), true);
       try {
         const answer = await (isOwn ? this.#sendOwn(node, raw, args) : sendThrough(node, raw, args));
         return last === undefined ? answer : unsure(answer);

@@ -23,6 +23,7 @@ import { Introductions } from './introductions.ts';
 import { type MetricLabels, stateMetrics, tesseraMetrics, upMetric } from './metrics.ts';
 import { factsOf, P2p } from './p2p.ts';
 import { TesseraPeers } from './peers.ts';
+import { q2tRelay, relayContext } from './q2t-relay.ts';
 import { Tessera } from './tessera.ts';
 import { TesseraWatch } from './watch.ts';
 import { freeBytesIn } from './write-probe.ts';
@@ -45,7 +46,7 @@ export async function startCompanion(config: CompanionConfig, log: Logger): Prom
   let files = readTlsFiles(config.tls);
   const tls = () => files;
   const members = () => config.membersCaFiles?.map((file) => readFileSync(file, 'utf8'));
-  const tessera = new Tessera(managerBySocket(config.tessera.thirdParty));
+  const tessera = new Tessera(managerBySocket(config.tessera.thirdParty), config.tessera.publicKeys[0]);
   const p2p = new P2p(ownManager(config.tessera.p2p, tls));
   const introductions = new Introductions({
     peers: config.peers ?? [],
@@ -94,13 +95,19 @@ export async function startCompanion(config: CompanionConfig, log: Logger): Prom
       () => response.writeHead(503).end(),
     );
   });
+  const relay = config.q2tRelay && { config: config.q2tRelay, server: q2tRelay(config.q2tRelay, files) };
   const reload = (next: TlsFiles): void => {
     ops.setSecureContext(secureContext(next));
+    relay?.server.setSecureContext(relayContext(relay.config, next));
     files = next;
     ops.closeIdleConnections();
   };
   const watcher = new TlsWatcher(config.tls, files, reload, log);
-  await Promise.all([listen(ops, config.listen.ops), listen(probes, config.listen.probes)]);
+  await Promise.all([
+    listen(ops, config.listen.ops),
+    listen(probes, config.listen.probes),
+    relay && listen(relay.server, relay.config.listen),
+  ]);
   peers.start();
   log.info({ ops: config.listen.ops.port, probes: config.listen.probes.port }, 'Tessera sidecar listening');
   return {
@@ -110,7 +117,7 @@ export async function startCompanion(config: CompanionConfig, log: Logger): Prom
       peers.stop();
       dns.stop();
       watcher.close();
-      await Promise.all([close(ops), close(probes)]);
+      await Promise.all([close(ops), close(probes), relay && close(relay.server)]);
     },
   };
 }

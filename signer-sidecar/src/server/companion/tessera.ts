@@ -7,9 +7,12 @@ const STORE_TIMEOUT_MS = 600_000;
 /** The third-party server of the transaction manager beside us. */
 export class Tessera {
   readonly #ask: Ask;
+  readonly #sender: string | undefined;
 
-  constructor(ask: Ask) {
+  /** @param sender public key for test writes, base64 */
+  constructor(ask: Ask, sender?: string) {
     this.#ask = ask;
+    this.#sender = sender;
   }
 
   /** Whether `GET /upcheck` is answered with 200 within two seconds. */
@@ -44,7 +47,10 @@ export class Tessera {
    * @returns the reason after a server error or no answer; otherwise undefined
    */
   async refusalToStore(): Promise<string | undefined> {
-    const body = JSON.stringify({ payload: Buffer.from('looked at by its companion').toString('base64') });
+    const body = JSON.stringify({
+      payload: Buffer.from('looked at by its companion').toString('base64'),
+      from: this.#sender,
+    });
     try {
       const { status, text } = await this.#ask('/storeraw', { body, timeoutMs: STORE_TIMEOUT_MS });
       return status >= 500 ? `Tessera returned HTTP ${status}: ${text.slice(0, 300)}` : undefined;
