@@ -22,7 +22,7 @@
   items: [sh, bash, dash, ash, busybox, zsh, ksh]
 
 - list: quorum_start_programs
-  items: [cat, cp, mkdir, ln, chmod, mv, rm, test, "[", sync, tini]
+  items: [cat, cp, mkdir, ln, chmod, mv, rm, test, "[", sync, sleep, tini]
 
 - list: quorum_node_programs
   items: [geth]

@@ -49,6 +49,8 @@ function untrusting(says: {
   leaf: string;
   pod: string;
   volume?: string;
+  /** The second namespace belongs to another organization. */
+  foreign?: boolean;
   backup?: 'Running' | 'Succeeded';
 }): readonly string[] {
   const of = (namespace: string, own: string, theirs: string) => (namespace === 'demo-alpha' ? own : theirs);
@@ -95,7 +97,7 @@ function untrusting(says: {
           : undefined,
     }),
   };
-  return gatherRotation({ informers } as never, secret, namespaces, claims)!.untrusting;
+  return gatherRotation({ informers } as never, secret, says.foreign ? ['demo-alpha'] : namespaces, claims)!.untrusting;
 }
 
 describe('an authority that is replaced', () => {
@@ -113,6 +115,13 @@ describe('an authority that is replaced', () => {
     ]);
     expect(untrusting({ configMaps: both, leaf: old, pod: both })).toEqual(['Secret demo-alpha-tessera/box-tls']);
     expect(untrusting({ configMaps: both, leaf: both, pod: old })).toEqual(['Pod demo-alpha-tessera/box-0']);
+  });
+
+  it("waits for another organization's Tessera only if that trusts the current CA", async () => {
+    const unrelated = await createAuthority({ commonName: 'other', now, days: 10 });
+    const tessera = (pod: string) => untrusting({ configMaps: both, leaf: both, pod, foreign: true });
+    expect(tessera(old)).toEqual(['Pod demo-alpha-tessera/box-0']);
+    expect(tessera(unrelated.certificatePem)).toEqual([]);
   });
 
   it('waits for a node with a transaction manager, and for no other node', () => {

@@ -46,7 +46,13 @@ function untrusting(
     const found = deps.informers.of(CONFIGMAPS).get({ namespace: where, name });
     return lacks(found?.data?.['ca.crt']) ? [`ConfigMap ${where}/${name}`] : [];
   };
-  const word = shortFingerprint(next!);
+  const lacksNext = ({ metadata }: KubeObject): boolean => {
+    const trusted = metadata.annotations?.[TRUSTS_ANNOTATION]?.split('-');
+    if (trusted?.includes(shortFingerprint(next!))) return false;
+    // Another organization's Tessera needs this CA only if it has peers here, and then it trusts the current CA.
+    const isOwn = namespaces.includes(metadata.namespace!);
+    return isOwn || !trusted || trusted.includes(shortFingerprint(certificatesOf(state.current)[0]!));
+  };
   return [
     ...namespaces.flatMap((namespace) => configMap(namespace, objectNames.organizationCa)),
     ...all.flatMap((claim) => configMap(claim.namespace, objectNames.membersCa)),
@@ -56,12 +62,12 @@ function untrusting(
     ...all
       .flatMap((claim) => pods(deps, claim.namespace))
       .filter((pod) => readsAtStart(pod, namespaces.includes(pod.metadata.namespace!)))
-      .filter((pod) => !(pod.metadata.annotations?.[TRUSTS_ANNOTATION] ?? '').split('-').includes(word))
+      .filter(lacksNext)
       .map((pod) => `Pod ${pod.metadata.namespace}/${pod.metadata.name}`),
   ];
 }
 
-/** Tessera reads all members' authorities at its start, geth that of its own transaction manager's organization. */
+/** Tessera reads its peers' authorities at its start, geth that of its own transaction manager's organization. */
 function readsAtStart(pod: KubeObject, own: boolean): boolean {
   const component = pod.metadata.labels?.[labels.component];
   if (component === 'tessera') return true;

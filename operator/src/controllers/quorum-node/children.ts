@@ -1,5 +1,6 @@
 import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { certificateUri, objectNames } from '@quorum-operator/common/base/names.ts';
+import { SENDERS_FILE } from '@quorum-operator/common/contracts/tessera-sender.ts';
 import { generateNodeKey, type NodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
 import {
   CONFIGMAPS,
@@ -22,12 +23,14 @@ import { AuthorityMissingError, type EnsuredCertificate, ensureCertificate } fro
 import { isSame, managerOf, type TransactionManager } from '../../domain/tessera/node-link.ts';
 import { nodesAuthorityName } from '../../domain/tessera/secrets.ts';
 import { growVolume } from '../../domain/workload/grow-volume.ts';
+import { stableJson } from '../../domain/workload/hash.ts';
 import { doorNames, frameLabels, type NodeFrame } from '../../domain/workload/node-frame.ts';
 import { podName } from '../../domain/workload/pod.ts';
 import { withPodSettings } from '../../domain/workload/pod-settings.ts';
 import { databaseClaim } from './build/database-claim.ts';
 import { disruptionBudget } from './build/disruption-budget.ts';
 import { externalPeerService } from './build/external-service.ts';
+import { HOLD_FILE } from './build/geth-containers.ts';
 import { nodeNetworkPolicy } from './build/network-policy.ts';
 import { doorService } from './build/service.ts';
 import { GENERATION_ANNOTATION, IMAGES_ANNOTATION, nodeStatefulSet } from './build/stateful-set.ts';
@@ -177,11 +180,28 @@ export async function removeOldCertificates(
     await deps.client.delete(SECRETS, { namespace: namespace!, name: metadata.name }, { uid: metadata.uid! });
 }
 
+/** The entries of ConfigMap `<node>-peers` that follow the node's Tessera. */
+export function tesseraFiles({
+  senders = {},
+  heldFor,
+}: Pick<NodeObservation, 'senders' | 'heldFor'>): Record<string, string> {
+  return {
+    ...(Object.keys(senders).length > 0 && { [SENDERS_FILE]: stableJson(senders) }),
+    ...(heldFor && { [HOLD_FILE]: heldFor.name }),
+  };
+}
+
 /** The lists of peers. @returns true when a running pod should be told to look at them. */
 export async function applyPeers(deps: ChildDeps, observation: NodeObservation): Promise<boolean> {
   const { directory, identity, pod } = observation;
   if (!directory || !identity) return false;
-  const lists = peersConfigMap(frameOf(observation), directory, identity.publicKey, observation.doors);
+  const lists = peersConfigMap(
+    frameOf(observation),
+    directory,
+    identity.publicKey,
+    observation.doors,
+    tesseraFiles(observation),
+  );
   const { name, namespace } = lists.metadata;
   const live = deps.informers.of(CONFIGMAPS).get({ name, namespace: namespace! });
   // A new node waits until the directory lists it; lists from before that would only be written again.

@@ -23,11 +23,13 @@ import { secretText } from '../../domain/pki/secrets.ts';
 import { reasons } from '../../domain/reasons/quorum-node.ts';
 import { cordonedMachine } from '../../domain/rollout/machines.ts';
 import { nodesOf } from '../../domain/rollout/others.ts';
+import { managerOf, type TransactionManager } from '../../domain/tessera/node-link.ts';
 import { podName } from '../../domain/workload/pod.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import type { NodeObservation } from './observation.ts';
 import { isDeclaredValidator } from './observation.ts';
 import { otherNodes } from './rollout/other-nodes.ts';
+import { managerIn } from './transaction-manager.ts';
 
 type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config'>;
 
@@ -86,6 +88,10 @@ export async function gather(
     signer,
     signerKeeper: signerRef && signerKeeper(deps, node, signerRef.name),
     tessera,
+    senders: defaultSenders(deps, [
+      managerOf(node),
+      managerIn({ spec: cached(PODS, podName(name))?.spec }, { node, consortium }),
+    ]),
     issuers: now.prepared ? await readIssuers(deps, node, nodeIssuers(node, signer)) : [],
     statefulSet: cached(STATEFULSETS, name),
     pod: cached(PODS, podName(name)),
@@ -101,6 +107,17 @@ export async function gather(
       node.metadata.namespace!,
     ),
   };
+}
+
+function defaultSenders(
+  { informers }: GatherDeps,
+  tesseras: readonly (TransactionManager | undefined)[],
+): Record<string, string> {
+  const entries = tesseras.flatMap((key): [string, string][] => {
+    const sender: unknown = key && informers.of<KubeObject>(TESSERANODES).get(key)?.status?.publicKeys?.[0];
+    return key && typeof sender === 'string' ? [[key.name, sender]] : [];
+  });
+  return Object.fromEntries(entries);
 }
 
 /** The oldest node of the namespace that names the signer. */

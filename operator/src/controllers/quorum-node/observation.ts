@@ -12,6 +12,7 @@ import type { IssuerReading } from '../../domain/gateway/issuers.ts';
 import type { DoorReading } from '../../domain/gateway-client/door-watch.ts';
 import type { EnsuredCertificate } from '../../domain/pki/request.ts';
 import type { OtherNode } from '../../domain/rollout/rules.ts';
+import type { TransactionManager } from '../../domain/tessera/node-link.ts';
 import { mergePodSettings } from '../../domain/workload/pod-settings.ts';
 import type { Adoption } from './adoption-verdict.ts';
 
@@ -52,6 +53,8 @@ export interface NodeObservation {
   /** The first node that carries this signer: an embedded database is on its volume. */
   readonly signerKeeper?: string | undefined;
   readonly tessera?: TesseraNode | undefined;
+  /** Default sender key by TesseraNode name, for the Tessera in the spec and the one that the pod still uses. */
+  readonly senders?: Readonly<Record<string, string>> | undefined;
   readonly issuers: readonly IssuerReading[];
   readonly statefulSet?: KubeObject | undefined;
   readonly pod?: KubeObject | undefined;
@@ -62,6 +65,8 @@ export interface NodeObservation {
   readonly copyFor?: string | undefined;
   /** It is its turn: there is to be no pod until the copy is made. */
   readonly stopped?: boolean | undefined;
+  /** The Tessera whose planned restart geth must not run through. */
+  readonly heldFor?: TransactionManager | undefined;
   /** What it keeps in place of the images that it is to run. */
   readonly kept?: KeptTemplate | undefined;
   /** The roll-out lock lets the pod be evicted. */

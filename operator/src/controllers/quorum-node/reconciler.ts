@@ -12,7 +12,7 @@ import { AuthorityMissingError } from '../../domain/pki/certificate.ts';
 import { secondsUntil } from '../../domain/pki/inspect.ts';
 import { reasons } from '../../domain/reasons/quorum-node.ts';
 import type { ConsortiumLock } from '../../domain/rollout/consortium-lock.ts';
-import type { PairedStops } from '../../domain/rollout/paired-stops.ts';
+import { PairedStops } from '../../domain/rollout/paired-stops.ts';
 import type { Rollout } from '../../domain/rollout/rules.ts';
 import type { RemovalLock } from '../../domain/voting/removal-lock.ts';
 import { removeOldConfigurations } from '../../domain/workload/config-garbage.ts';
@@ -33,6 +33,7 @@ import {
   createNodeKey,
   ensureCertificates,
   removeOldCertificates,
+  tesseraFiles,
 } from './children.ts';
 import { decide, type Finding } from './decide.ts';
 import { Deletion } from './deletion.ts';
@@ -45,6 +46,7 @@ import { Rollouts } from './rollout/rollouts.ts';
 import { Stops } from './rollout/stops.ts';
 import { nextLookAtSeat, Seat } from './seat.ts';
 import { SUSPENDED, status, suspendedStatus, verdict } from './status.ts';
+import { TesseraHold } from './tessera-hold.ts';
 
 /** Seconds until a node is looked at again although nothing was told about it. */
 const LOOK_AGAIN = { ready: 30, notReady: 10, starting: 2, stopping: 1, turn: 5, missingKeys: 2 } as const;
@@ -73,8 +75,9 @@ export class QuorumNodeReconciler {
   readonly #peers: PeerReminder;
   readonly #deletion: Deletion;
   readonly #seat: Seat;
+  readonly #hold: TesseraHold;
 
-  constructor(deps: ControllerDeps, lock?: ConsortiumLock, removals?: RemovalLock, paired?: PairedStops) {
+  constructor(deps: ControllerDeps, lock?: ConsortiumLock, removals?: RemovalLock, paired = new PairedStops(deps)) {
     this.#deps = deps;
     this.#doors = new DoorWatch(deps.doors, deps.now);
     this.#rollouts = new Rollouts(deps, lock, paired);
@@ -83,6 +86,7 @@ export class QuorumNodeReconciler {
     this.#peers = new PeerReminder(deps.doors, deps.now);
     this.#deletion = new Deletion(deps, removals);
     this.#seat = new Seat(deps);
+    this.#hold = new TesseraHold(deps, paired.outages);
   }
 
   async reconcile(key: Key, { log }: ReconcileContext): Promise<Outcome> {
@@ -95,6 +99,7 @@ export class QuorumNodeReconciler {
       this.#integrity.forget(id);
       this.#peers.forget(id);
       this.#deletion.forget(id);
+      this.#hold.forget(key);
       return { kind: 'done' };
     }
     const rejections = new Rejections(this.#deps, QUORUMNODES, node);
@@ -107,6 +112,7 @@ export class QuorumNodeReconciler {
     // Children go with the garbage collector once the node is voted out; keys and volumes stay.
     if (node.metadata.deletionTimestamp) return this.#remove(node, rejections, log);
     if (node.spec.suspend) {
+      this.#hold.suspend(key);
       await this.#wake(this.#deps.informers.of<KubeObject>(STATEFULSETS).get(key));
       await rejections.report(suspendedStatus(node, this.#deps.now()), SUSPENDED);
       return { kind: 'done' };
@@ -128,11 +134,13 @@ export class QuorumNodeReconciler {
       stopped: await this.#rollouts.stoppedForCopy(observation),
     };
     let findings = decide(observation);
+    observation = { ...observation, heldFor: this.#hold.decide(observation, findings) };
     let renewSeconds = Number.POSITIVE_INFINITY;
     if (!findings.some((finding) => finding.blocks === 'children')) {
       ({ observation, findings, renewSeconds } = await this.#apply(observation, rejections, log));
     }
     if (!observation.stopped) await rejections.attempt(() => this.#wake(observation.statefulSet));
+    if (!rejections.interrupted) await rejections.attempt(() => this.#hold.stop(observation));
     observation = await this.#lookAgainBeforeRestart(observation);
     const decision = await this.#step(observation, findings.length > 0, rejections);
     const serves = verdict(observation, findings, decision);
@@ -145,6 +153,7 @@ export class QuorumNodeReconciler {
     await this.#tell(observation, { result, serves }, decision, rejections);
     const target = this.#target(node, observation.pod);
     if (target) await this.#peers.remind(id, observation, target, log);
+    if (observation.heldFor) return { kind: 'requeue', afterSeconds: LOOK_AGAIN.starting };
     if (seat) return { kind: 'requeue', afterSeconds: nextLookAtSeat(seat) };
     if (decision.kind === 'restart' && decision.copy) return { kind: 'requeue', afterSeconds: LOOK_AGAIN.stopping };
     if (['wait', 'drain', 'failed'].includes(decision.kind)) return { kind: 'requeue', afterSeconds: LOOK_AGAIN.turn };
@@ -227,9 +236,10 @@ export class QuorumNodeReconciler {
   }
 
   /** The kubelet looks at mounted ConfigMaps once a minute, and at once when its pod changes. */
-  async #showPeers({ pod, directory }: NodeObservation, log: Logger): Promise<void> {
+  async #showPeers(observation: NodeObservation, log: Logger): Promise<void> {
+    const { pod, directory } = observation;
     const { name, namespace } = pod!.metadata;
-    const annotations = { [PEERS_ANNOTATION]: shortHash(JSON.stringify(directory)) };
+    const annotations = { [PEERS_ANNOTATION]: shortHash(JSON.stringify([directory, tesseraFiles(observation)])) };
     try {
       await this.#deps.client.patch(PODS, { name, namespace: namespace! }, { metadata: { annotations } });
     } catch (error) {

@@ -51,6 +51,10 @@ export function verdict(observation: NodeObservation, findings: readonly Finding
     const reason = rollout.rolledBack ? reasons.RolledBack : reasons.RolloutFailed;
     return { kind: 'stalled', reason, message: rollout.message };
   }
+  if (observation.heldFor) {
+    const message = `geth is stopped until TesseraNode ${observation.heldFor.name} has restarted, because it exits when Tessera is unavailable.`;
+    return progressing(reasons.TesseraNotReady, message);
+  }
   // Of geth's connections only the one to Tessera is made by name.
   const pod = podVerdict(observation);
   const needsDns = observation.node.spec.tesseraRef !== undefined && pod?.kind === 'failing';

@@ -1,7 +1,7 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
-import { isSame, managerOf, type TransactionManager } from '../../domain/tessera/node-link.ts';
+import { isSame, managerInPod, managerOf, type TransactionManager } from '../../domain/tessera/node-link.ts';
 import { shortHash } from '../../domain/workload/hash.ts';
 import { organizationOf, tesseraNamespaceOf } from '../../domain/workload/membership.ts';
 import type { NodeObservation } from './observation.ts';
@@ -12,11 +12,6 @@ export function transactionManagerOf(node: QuorumNode): { name: string; url: str
   return manager && { name: manager.name, url: `https://${manager.name}.${manager.namespace}.svc:${ports.tesseraQ2T}` };
 }
 
-interface Container {
-  readonly name: string;
-  readonly args?: readonly string[];
-}
-
 /**
  * The TesseraNode that a pod, or a template, of the node was made with. One of another organization is none, whoever wrote it there: the node
  * would get a certificate that opens its payloads.
@@ -25,12 +20,9 @@ export function managerIn(
   made: { readonly spec?: KubeObject['spec'] } | undefined,
   { node, consortium }: Pick<NodeObservation, 'node' | 'consortium'>,
 ): TransactionManager | undefined {
-  const containers = (made?.spec?.containers ?? []) as readonly Container[];
-  const args = containers.find(({ name }) => name === 'geth')?.args ?? [];
-  const url = args[args.indexOf('--ptm.url') + 1] ?? '';
-  const [, name, namespace] = /^https:\/\/([^.]+)\.([^.]+)\.svc:/.exec(url) ?? [];
+  const manager = managerInPod(made);
   const places = [node.metadata.namespace, tesseraNamespaceOf(consortium, organizationOf(node, consortium))];
-  return name !== undefined && namespace !== undefined && places.includes(namespace) ? { name, namespace } : undefined;
+  return manager && places.includes(manager.namespace) ? manager : undefined;
 }
 
 /** Those that the node has to reach: the one that it names, and that of before for as long as its pod, or the next one, has that. */

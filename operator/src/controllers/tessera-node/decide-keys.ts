@@ -107,8 +107,7 @@ export function removedKeys({ tessera, keys }: Pick<TesseraObservation, 'tessera
     ...keys.flatMap((key) => (key.kind === 'ok' ? key.publicKey : [])),
     ...tessera.spec.keys.flatMap(({ vault }) => vault?.publicKey ?? []),
   ]);
-  const annotation = tessera.metadata.annotations?.[FORGET_KEY_ANNOTATION] ?? '';
-  const forgotten = new Set(annotation.split(',').map((one) => one.trim()));
+  const forgotten = new Set(forgetRequests(tessera));
   return (tessera.status?.keys ?? []).filter(({ name, publicKey }) => {
     const { lineage } = generationOf(name);
     const entry = entries.get(lineage);
@@ -117,6 +116,21 @@ export function removedKeys({ tessera, keys }: Pick<TesseraObservation, 'tessera
     return entry ? entry.vault !== undefined : !forgotten.has(lineage);
   });
 }
+
+function forgetRequests({ metadata }: TesseraNode): string[] {
+  return (metadata.annotations?.[FORGET_KEY_ANNOTATION] ?? '').split(',').map((one) => one.trim());
+}
+
+/** Public keys that the user has given up with FORGET_KEY_ANNOTATION, sorted. A key that is still loaded is not among them. */
+export function forgottenKeys({ tessera, keys }: Pick<TesseraObservation, 'tessera' | 'keys'>): string[] {
+  const requests = forgetRequests(tessera);
+  const byName = (tessera.status?.keys ?? []).filter(({ name }) => requests.includes(generationOf(name).lineage));
+  const named = [...byName.map(({ publicKey }) => publicKey), ...requests.filter((one) => PUBLIC_KEY.test(one))];
+  const loaded = keys.flatMap((key) => (key.kind === 'ok' ? key.publicKey : []));
+  return [...new Set(named)].filter((key) => !loaded.includes(key)).sort();
+}
+
+const PUBLIC_KEY = /^[A-Za-z0-9+/]{43}=$/;
 
 /** Names of entries that are gone, and public keys, with commas between, that a person gives up. */
 export const FORGET_KEY_ANNOTATION = 'quorum-operator.io/forget-key';

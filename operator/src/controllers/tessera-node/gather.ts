@@ -12,6 +12,7 @@ import {
 import { type KubeObject, keyOf, keyString, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { MEMBERS_KEY, type MemberDirectory, parseDirectory } from '../../domain/directory/directory.ts';
+import { MEMBER_CAS_ANNOTATION } from '../../domain/pki/annotations.ts';
 import { stableTrustBundle } from '../../domain/pki/authority.ts';
 import { cordonedMachine } from '../../domain/rollout/machines.ts';
 import { knownUrl } from '../../domain/tessera/frame.ts';
@@ -79,6 +80,7 @@ export async function gather(deps: GatherDeps, tessera: TesseraNode, prepared: b
       organization: cached(CONFIGMAPS, objectNames.organizationCa)?.data?.['ca.crt'],
       operator: cached(CONFIGMAPS, objectNames.operatorCa)?.data?.['ca.crt'],
       members: cached(CONFIGMAPS, objectNames.membersCa)?.data?.['ca.crt'],
+      memberOwners: cached(CONFIGMAPS, objectNames.membersCa)?.metadata.annotations?.[MEMBER_CAS_ANNOTATION],
       // In an order that the change of who issues leaves as it is: another one would be a restart.
       nodes: nodesAuthority?.kind === 'usable' ? stableTrustBundle(nodesAuthority.rotation.state) : undefined,
     },

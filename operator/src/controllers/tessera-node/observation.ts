@@ -25,6 +25,8 @@ export interface TesseraObservation extends Elsewhere {
     readonly organization?: string | undefined;
     readonly operator?: string | undefined;
     readonly members?: string | undefined;
+    /** Value of MEMBER_CAS_ANNOTATION. */
+    readonly memberOwners?: string | undefined;
     /** Vouches for the organization's GoQuorum nodes alone; see build/secrets.ts. While it is replaced, both. */
     readonly nodes?: string | undefined;
   };

@@ -2,8 +2,9 @@ import { GROUP } from '@quorum-operator/common/base/names.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 
 /**
- * Which payloads a pod can read, as its annotations say. Tessera answers 404 for what it cannot read, and geth takes that for a payload of others: its
- * private state is wrong from there on. So no two pods serve one node at a time unless each reads what is sent by way of the other.
+ * Which payloads a pod can read, as its annotations say. Tessera answers 404 for a payload that is not in its database, and geth's
+ * private state is wrong from there on. It answers 500 if it lacks the key, and geth exits.
+ * So no two pods serve one node at a time unless each reads what is sent by way of the other.
  */
 export interface PayloadAccess {
   /** Hash of the database that pods share; absent where it is the pod's own. */

@@ -2,7 +2,6 @@ import { createPrivateKey } from 'node:crypto';
 import { vaultPlace } from '@quorum-operator/common/api/tessera-vault.ts';
 import type { MemberDirectory } from '../../domain/directory/directory.ts';
 import { keyOpeningUrl } from '../../domain/gateway/signer.ts';
-import { certificatesOf } from '../../domain/pki/inspect.ts';
 import { trustedIn } from '../../domain/pki/request.ts';
 import { isExposed, peerUrl, type TesseraFrame } from '../../domain/tessera/frame.ts';
 import type { KeyInUse } from '../../domain/tessera/gather-keys.ts';
@@ -15,12 +14,20 @@ import { peersOfHost } from '../../domain/workload/network-policy.ts';
 import { fileKeys } from './build/config.ts';
 import type { TesseraAccess } from './build/network-policy.ts';
 import type { TesseraPodPlan } from './build/pod-plan.ts';
-import { hasPassword, type TesseraDatabase, type TesseraKeyPlan, type TesseraPlan } from './build/tessera-config.ts';
+import {
+  hasPassword,
+  relaysQ2T,
+  type TesseraDatabase,
+  type TesseraKeyPlan,
+  type TesseraPlan,
+} from './build/tessera-config.ts';
 import { privacyEnhancementsOf, tesseraImage } from './decide.ts';
+import { forgottenKeys } from './decide-keys.ts';
 import { externalEndpoint } from './exposure.ts';
 import { keysAtStart } from './lineage.ts';
 import type { TesseraObservation } from './observation.ts';
 import type { PayloadAccess } from './payloads.ts';
+import { peerAuthorities } from './peer-authorities.ts';
 import { homeOf } from './place.ts';
 
 export function frameOf(
@@ -108,9 +115,10 @@ export function planOf(observation: TesseraObservation): TesseraPlan {
     peers: peersOf(directory, frameOf(observation)),
     keys: keysAtStart(observation).map((key) => keyPlan(observation, key)),
     database: databaseOf(observation),
-    memberAuthorities: certificatesOf(authorities.members),
+    memberAuthorities: peerAuthorities(observation),
     nodesAuthority: authorities.nodes,
     privacyEnhancements: privacyEnhancementsOf(observation),
+    forgottenKeys: forgottenKeys(observation),
   };
 }
 
@@ -162,9 +170,10 @@ export function podPlanOf(
     driver: database.driver,
     password: hasPassword(plan) ? passwordOf(observation) : undefined,
     certificateFingerprint,
-    trusts: trustedIn(observation.authorities.members ?? ''),
+    trusts: trustedIn(plan.memberAuthorities.join('')),
     resources: tessera.spec.resources as TesseraPodPlan['resources'],
     payloads: payloadsOf(plan),
+    relaysQ2T: relaysQ2T(plan),
     storage: database.embedded ? { ...storage, size: String(storage.size) } : undefined,
     deletionPolicy: tessera.spec.deletionPolicy,
     regions: regionsOf(observation.consortium, tessera.spec.organization),

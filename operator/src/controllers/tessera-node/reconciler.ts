@@ -53,12 +53,12 @@ import { rotateNodesAuthority } from './nodes-authority.ts';
 import type { TesseraObservation } from './observation.ts';
 import { homeOf } from './place.ts';
 import { accessOf, frameOf, planOf, podPlanOf } from './plan.ts';
-import { endsService, type Rollout, rollout, stepTaken, turnIsOver } from './rollout.ts';
+import { endsService, type Restart, type Rollout, rollout, stepTaken, turnIsOver } from './rollout.ts';
 import { status, verdict } from './status.ts';
 import { ASK_AGAIN_SECONDS, CompanionWatch } from './watch.ts';
 
 /** Seconds until it is looked at again although nothing was told. Secrets of users are not watched. */
-const LOOK_AGAIN = { userSecrets: 5, notReady: 10 } as const;
+const LOOK_AGAIN = { userSecrets: 5, notReady: 10, nodesStopping: 1 } as const;
 /** Tessera reads its certificates at its start only, so each new one is a restart, and nobody's wish makes them more. */
 const TESSERA_DAYS = 90;
 const USER_SECRETS = new Set<string>([
@@ -70,6 +70,8 @@ const USER_SECRETS = new Set<string>([
   reasons.CertificateInvalid,
   reasons.CertificateExpired,
 ]);
+
+const TAKEN: Rollout = { kind: 'wait', message: 'another Tessera is restarting.' };
 
 interface Applied {
   readonly observation: TesseraObservation;
@@ -106,6 +108,7 @@ export class TesseraNodeReconciler {
       this.#lock.forget(id);
       this.#evictions.forget(id);
       this.#restarted.delete(id);
+      this.#paired.outages.cancel(key);
       this.#companions.keepOnly([], id);
       return { kind: 'done' };
     }
@@ -125,6 +128,9 @@ export class TesseraNodeReconciler {
     const applied: Applied = written ?? { observation: seen, findings: found };
     const { findings, renewSeconds } = applied;
     const decision = (await rejections.attempt(() => this.#rollOut(id, applied))) ?? this.#giveUpTurn(id);
+    const forNodes = decision.kind === 'wait' && decision.forNodes;
+    const goesOn = forNodes || decision.kind === 'restart' || decision.kind === 'underway';
+    if (!goesOn && this.#paired.outages.cancel(keyOf(tessera))) this.#giveUpTurn(id);
     this.#companions.keepOnly(applied.observation.pods, id);
     const observation = { ...applied.observation, companions: await this.#companions.read(applied.observation) };
     const result = verdict(observation, findings, decision);
@@ -133,6 +139,7 @@ export class TesseraNodeReconciler {
       await rejections.attempt(() => removeOldConfigurations(this.#deps, of));
     }
     await this.#tell(observation, result, decision, rejections);
+    if (forNodes) return { kind: 'requeue', afterSeconds: LOOK_AGAIN.nodesStopping };
     if (this.#evictions.involves(id)) return { kind: 'requeue', afterSeconds: TURN_POLL_SECONDS };
     if (findings.some((finding) => USER_SECRETS.has(finding.reason)))
       return { kind: 'requeue', afterSeconds: LOOK_AGAIN.userSecrets };
@@ -291,24 +298,44 @@ export class TesseraNodeReconciler {
     const consortium = observation.tessera.spec.consortiumRef.name;
     const { pods, statefulSet, now } = observation;
     if (turnIsOver(observation, this.#restarted.get(id))) this.#lock.release(consortium, id, pods[0]?.metadata.uid);
-    const decision = rollout(observation, this.#lock.heldByOther(consortium, id));
+    const outagePlanned = this.#paired.outages.isPlanned(keyOf(observation.tessera));
+    const decision = rollout(observation, this.#lock.heldByOther(consortium, id), outagePlanned);
     if (decision.kind === 'none' || decision.kind === 'underway' || decision.kind === 'wait') return decision;
     if (!declared || findings.some((finding) => finding.blocks !== 'start')) return { kind: 'none' };
-    const taken: Rollout = { kind: 'wait', message: 'another Tessera is restarting.' };
     if (decision.kind === 'settle') await this.#applyStatefulSet(declared, statefulSet);
     if (decision.kind === 'surge') {
-      if (!this.#lock.take(consortium, id)) return taken;
+      if (!this.#lock.take(consortium, id)) return TAKEN;
       await this.#applyStatefulSet(withSurge(declared, now), statefulSet);
     }
-    if (decision.kind !== 'restart') return decision;
+    return decision.kind === 'restart' ? this.#restart(id, observation, decision, declared) : decision;
+  }
+
+  async #restart(
+    id: string,
+    observation: TesseraObservation,
+    decision: Restart,
+    declared: KubeObject,
+  ): Promise<Rollout> {
+    const { tessera, pods, statefulSet } = observation;
+    const { outages } = this.#paired;
     const { uid } = decision.pod.metadata;
     const stopped = [decision.pod, decision.twin].flatMap((pod) => pod ?? []);
-    const node = endsService(decision, pods) ? this.#paired.nodeAway(observation.tessera) : undefined;
+    const isLast = endsService(decision, pods);
+    const interrupts = isLast || decision.alone;
+    const node = isLast && !outages.isPlanned(keyOf(tessera)) ? this.#paired.nodeAway(tessera) : undefined;
     if (node) return { kind: 'wait', message: `node ${node}, which uses this Tessera, is restarting.` };
-    if (!this.#lock.take(consortium, id, uid!) && !decision.atOnce) return taken;
-    this.#paired.note(keyOf(observation.tessera), stopped);
-    if (decision.alone) await this.#applyStatefulSet(declared, statefulSet);
+    const objection = interrupts ? outages.objection(tessera) : undefined;
+    if (objection)
+      return { kind: 'wait', message: `node ${objection.node} must be stopped first, but ${objection.reason}.` };
+    if (!this.#lock.take(tessera.spec.consortiumRef.name, id, uid!) && !decision.atOnce) return TAKEN;
     this.#restarted.set(id, uid!);
+    const running = interrupts ? outages.plan(tessera, stopped) : [];
+    if (running.length === 0) this.#paired.note(keyOf(tessera), stopped);
+    if (decision.alone) await this.#applyStatefulSet(declared, statefulSet);
+    if (running.length > 0) {
+      const message = `the restart interrupts Tessera, so its nodes are being stopped first (${running.join(', ')}).`;
+      return { kind: 'wait', message, forNodes: true };
+    }
     await Promise.all(stopped.map((pod) => this.#deps.client.delete(PODS, keyOf(pod), { uid: pod.metadata.uid! })));
     return decision;
   }

@@ -49,6 +49,11 @@ describe('a single pod that serves and is outdated', () => {
     expect(stepTaken(decision)).toMatch(/^Starting.*alpha-validator-1.*alpha-validator-0.*template/);
   });
 
+  it('restarts without a second pod, and keeps its turn, once its nodes are being stopped', () => {
+    const observation = observe({ statefulSet: one, pods: [old()], restartingElsewhere: 'bravo-tessera' });
+    expect(rollout(observation, undefined, true).kind).toBe('restart');
+  });
+
   it.each<[string, KubeObject, Partial<TesseraObservation>, string | undefined, string]>([
     ['not before its turn', old(), { restartingElsewhere: 'bravo-tessera' }, undefined, 'wait'],
     ['not while another holds the lock', old(), {}, 'demo-bravo/bravo-tessera', 'wait'],

@@ -18,9 +18,10 @@ export type Rollout =
   /** The second pod is to go. */
   | { readonly kind: 'settle'; readonly message: string }
   | Restart
-  | { readonly kind: 'wait'; readonly message: string };
+  /** `forNodes`: the restart goes ahead as soon as the nodes that use this Tessera have stopped. */
+  | { readonly kind: 'wait'; readonly message: string; readonly forNodes?: true };
 
-interface Restart {
+export interface Restart {
   readonly kind: 'restart';
   readonly pod: KubeObject;
   readonly why: string;
@@ -35,11 +36,13 @@ interface Restart {
 /**
  * Whether an outdated pod may be restarted now: at any time when it does not serve, else while its twin serves and no other manager
  * of the consortium restarts; but not into an image with which another manager did not come up. A single pod gets a twin for that time. Where old and new
- * ones cannot read the same payloads, all old ones stop first, and the nodes that use them may end meanwhile and are started again. Validators use none.
+ * ones cannot read the same payloads, all old ones stop first.
+ * @param outagePlanned its nodes are being stopped, so it neither yields its turn nor tries a second pod again
  */
 export function rollout(
   observation: Pick<TesseraObservation, 'pods' | 'statefulSet' | 'restartingElsewhere' | 'failedImages' | 'now'>,
   lockedBy: string | undefined,
+  outagePlanned = false,
 ): Rollout {
   const { pods, statefulSet, restartingElsewhere } = observation;
   if (pods.length === 0 || !statefulSet) return { kind: 'none' };
@@ -53,7 +56,7 @@ export function rollout(
   const outdated = revisions.filter(({ revision }) => revision === 'outdated');
   const suspect = outdated.flatMap(({ pod }) => suspectImage(observation, pod) ?? [])[0];
   if (suspect) return { kind: 'wait', message: suspect };
-  const busy = restartingElsewhere ?? lockedBy;
+  const busy = outagePlanned ? lockedBy : (restartingElsewhere ?? lockedBy);
   if (apart.length > 1) return busy && pods.some(podIsReady) ? waitFor(busy) : stopAll(apart, statefulSet);
   const idle = outdated.find(({ ready }) => !ready);
   if (idle) return restart(idle.pod, statefulSet, 'The pod is not Ready, so the restart interrupts nothing');
@@ -64,7 +67,7 @@ export function rollout(
   const { pod } = outdated[0]!;
   if (pods.length > 1) return restart(pod, statefulSet, 'The other replica keeps serving');
   if (apart.length > 0) return stopAll(apart, statefulSet);
-  if (mayServeBeside(pod, statefulSet.spec?.template)) return surge(pod, statefulSet);
+  if (!outagePlanned && mayServeBeside(pod, statefulSet.spec?.template)) return surge(pod, statefulSet);
   return restart(pod, statefulSet, 'No other Tessera is restarting');
 }
 

@@ -45,6 +45,7 @@ export function peersConfigMap(
   directory: MemberDirectory,
   publicKey: string,
   doors: readonly OtherDoor[] = [],
+  tesseraFiles: Readonly<Record<string, string>> = {},
 ): KubeObject {
   return manifest(
     {
@@ -61,6 +62,7 @@ export function peersConfigMap(
         'permissioned-nodes.json': permissionedNodes(directory),
         [DOORS_KEY]: doorsJson(doors),
         [MEMBERS_KEY]: membersJson(directory),
+        ...tesseraFiles,
       },
     },
   );

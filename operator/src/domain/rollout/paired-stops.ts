@@ -8,23 +8,26 @@ import { isSame, managerOf, type TransactionManager } from '../tessera/node-link
 import { isRestarting, podsOf } from '../tessera/pod-state.ts';
 import { podIsReady, podName, readySince } from '../workload/pod.ts';
 import { gethTriedAt, nodesOf } from './others.ts';
+import { TesseraOutages } from './tessera-outages.ts';
 
 /** Milliseconds within which the caches show that a pod was deleted, and then its successor. */
 const SHOWN_MS = 20_000;
 /** Milliseconds until every machine finds a pod that has become Ready. */
-const FOUND_MS = 5_000;
+export const FOUND_MS = 5_000;
 
 /**
  * Stops of nodes and of their transaction managers. geth does not start without its manager, and what changes one often changes the other, so that their two controllers
  * decide in the same second. Each looks here whether the other is away for a moment and notes its own stop before it awaits anything more, so one of the two waits.
  */
 export class PairedStops {
+  readonly outages: TesseraOutages;
   readonly #deps: Pick<ControllerDeps, 'informers' | 'now'>;
   /** Pods that were stopped last, by the name of their StatefulSet. */
   readonly #stopped = new Map<string, { readonly pods: ReadonlySet<string | undefined>; readonly at: number }>();
 
   constructor(deps: Pick<ControllerDeps, 'informers' | 'now'>) {
     this.#deps = deps;
+    this.outages = new TesseraOutages(deps);
   }
 
   /** A node that uses the transaction manager and is away for a moment. */

@@ -1,5 +1,6 @@
 /** Which Tessera a GoQuorum node uses. */
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 
 export interface TransactionManager {
   readonly name: string;
@@ -11,6 +12,15 @@ export function managerOf({ spec, metadata }: QuorumNode): TransactionManager | 
   if (!spec.tesseraRef) return undefined;
   const { name, namespace = metadata.namespace! } = spec.tesseraRef;
   return { name, namespace };
+}
+
+/** The TesseraNode in geth's arguments, for a node's pod or pod template. */
+export function managerInPod(made: { readonly spec?: KubeObject['spec'] } | undefined): TransactionManager | undefined {
+  const containers = (made?.spec?.containers ?? []) as readonly { name: string; args?: readonly string[] }[];
+  const args = containers.find(({ name }) => name === 'geth')?.args ?? [];
+  const url = args[args.indexOf('--ptm.url') + 1] ?? '';
+  const [, name, namespace] = /^https:\/\/([^.]+)\.([^.]+)\.svc:/.exec(url) ?? [];
+  return name !== undefined && namespace !== undefined ? { name, namespace } : undefined;
 }
 
 export function isSame(one: TransactionManager | undefined, other: TransactionManager | undefined): boolean {

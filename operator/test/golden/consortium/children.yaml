@@ -181,6 +181,8 @@ metadata:
     quorum-operator.io/consortium: demo
     quorum-operator.io/organization: alpha
     quorum-operator.io/component: consortium
+  annotations:
+    quorum-operator.io/member-cas: '{"alpha":"8ed3f6ad685b959e","bravo":"f144a6907dc4284d","charlie":"b9dd960c1753459a","delta":"4f4a9410ffcdf895"}'
 data:
   ca.crt: |
     -----BEGIN CERTIFICATE-----

@@ -1,6 +1,9 @@
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { MEMBER_CAS_ANNOTATION } from '../../../domain/pki/annotations.ts';
+import { bundle } from '../../../domain/pki/authority.ts';
 import { ISSUER_ANNOTATION, type IssuerRef, renderIssuer } from '../../../domain/pki/cert-manager/issuer.ts';
+import { trustedIn } from '../../../domain/pki/request.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
 
@@ -25,4 +28,12 @@ export function caConfigMap(
     },
     { data: { 'ca.crt': pem } },
   );
+}
+
+/** ConfigMap `members-ca`. @param members each organization's CAs, PEM */
+export function membersCaConfigMap(place: Place, members: ReadonlyMap<string, string>): KubeObject {
+  const configMap = caConfigMap(place, objectNames.membersCa, bundle([...members.values()]));
+  const owners = Object.fromEntries([...members].map(([name, pem]) => [name, trustedIn(pem)]));
+  const annotations = { [MEMBER_CAS_ANNOTATION]: JSON.stringify(owners) };
+  return { ...configMap, metadata: { ...configMap.metadata, annotations } };
 }

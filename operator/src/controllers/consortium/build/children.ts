@@ -19,10 +19,10 @@ import { mayBeTrusted } from '../decide.ts';
 import { hostedValidators, type Observation } from '../observation.ts';
 import { configurationConfigMap } from '../transitions/config-map.ts';
 import type { ForkPlan } from '../transitions/plan.ts';
-import { membersBundle, organizationBundle } from '../trust.ts';
+import { memberBundles, organizationBundle } from '../trust.ts';
 import { allowDns } from './allow-dns.ts';
 import { allowMonitoring } from './allow-monitoring.ts';
-import { caConfigMap } from './ca-config-map.ts';
+import { caConfigMap, membersCaConfigMap } from './ca-config-map.ts';
 import { defaultDeny } from './default-deny.ts';
 import { limitRange } from './limit-range.ts';
 import { membersConfigMap } from './members-config-map.ts';
@@ -114,11 +114,11 @@ function trust(observation: Observation, organization: Observation['organization
   });
   // Nothing is to rest on an authority of which it is not certain that it is one organization's alone.
   const own = mayBeTrusted(observation) ? organizationBundle(organization) : undefined;
-  const members = mayBeTrusted(observation) ? membersBundle(observation) : undefined;
+  const members = mayBeTrusted(observation) ? memberBundles(observation) : undefined;
   return [
     configMap(objectNames.operatorCa, bundle([observation.operatorAuthority.caPem])),
     ...(own === undefined ? [] : [configMap(objectNames.organizationCa, own, organization.managed?.issuer)]),
-    ...(members === undefined ? [] : [configMap(objectNames.membersCa, members)]),
+    ...(members === undefined ? [] : [{ type: CONFIGMAPS, manifest: membersCaConfigMap(place, members) }]),
   ];
 }
 

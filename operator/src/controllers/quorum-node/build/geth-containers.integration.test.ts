@@ -1,9 +1,10 @@
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { genesisInit } from './geth-containers.ts';
+import { genesisInit, HOLD_FILE } from './geth-containers.ts';
 
 describe('the start of a volume', () => {
   let folder: string;
@@ -48,6 +49,32 @@ exit ${ends.init ?? 0}
   it('fails with geth init, and has its first run once that succeeds', () => {
     expect(start({ init: 1 })).toEqual({ status: 1, asked: ['init'] });
     expect(start().asked).toEqual(['init', 'console', 'init']);
+  });
+
+  it.each([
+    ['starts geth when the hold ends', 'release', 0],
+    ['exits on SIGTERM while it is held', 'terminate', 1],
+  ])('%s', async (_, event, code) => {
+    const hold = join(folder, HOLD_FILE);
+    writeFileSync(hold, '');
+    writeFileSync(join(folder, 'geth'), `#!/bin/sh\ntouch ${folder}/ran\n`, { mode: 0o755 });
+    writeFileSync(join(folder, 'sleep'), `#!/bin/sh\ntouch ${folder}/waits\n`, { mode: 0o755 });
+    const container = genesisInit({
+      image: 'geth',
+      environment: 'Development',
+      chainId: 1,
+      transactionManagerUrl: 'https://tessera',
+    });
+    const [shell, ...command] = (container.command as string[]).map((part) =>
+      part.replaceAll('/data', `${folder}/data`).replace('/config/hold', folder),
+    );
+    const child = spawn(shell!, command, { env: { PATH: `${folder}:${process.env.PATH}` } });
+    await expect.poll(() => existsSync(join(folder, 'waits'))).toBe(true);
+    expect(existsSync(join(folder, 'ran'))).toBe(false);
+    if (event === 'release') rmSync(hold);
+    else child.kill('SIGTERM');
+    expect((await once(child, 'exit'))[0]).toBe(code);
+    expect(existsSync(join(folder, 'ran'))).toBe(event === 'release');
   });
 
   it('does not depend on the first run', () => {

@@ -56,12 +56,29 @@ function firstRun(chainId: number): string[] {
   ];
 }
 
+/** Key of ConfigMap `<node>-peers`. While it exists, a new pod does not start geth, but its gateway runs and can decrypt Tessera's keys. */
+export const HOLD_FILE = 'tessera-hold';
+/** Not `gethPaths.peers`, where the first run would find peers. */
+const HOLD_FOLDER = '/config/hold';
+
+/** The shell is PID 1, which ignores a signal that it has no handler for. */
+export const WAIT_FOR_TESSERA = `trap 'exit 1' TERM && while [ -e ${HOLD_FOLDER}/${HOLD_FILE} ]; do sleep 1; done`;
+
 /**
  * `geth init` as a hard precondition: a start without it writes the main net's genesis and poisons the volume for good.
  * With the same genesis it changes nothing. The peer lists become links into a mounted ConfigMap, so they can change.
  */
 export function genesisInit(
-  plan: Pick<GethPlan, 'image' | 'environment' | 'dataFolder' | 'chainId' | 'compressedGenesis' | 'initializesOnce'>,
+  plan: Pick<
+    GethPlan,
+    | 'image'
+    | 'environment'
+    | 'dataFolder'
+    | 'chainId'
+    | 'compressedGenesis'
+    | 'initializesOnce'
+    | 'transactionManagerUrl'
+  >,
 ): Record<string, unknown> {
   const links = ['static-nodes.json', 'permissioned-nodes.json'].map(
     (file) => `ln -sfn ${gethPaths.peers}/${file} ${gethPaths.data}/${file}`,
@@ -70,11 +87,13 @@ export function genesisInit(
   const unpack = plan.compressedGenesis
     ? [`gunzip -c ${gethPaths.genesis}/${COMPRESSED_GENESIS_KEY} > ${genesis}`]
     : [];
+  const usesTessera = plan.transactionManagerUrl !== undefined;
   return {
     name: 'genesis-init',
     image: plan.image,
     imagePullPolicy: 'IfNotPresent',
     command: hardenedCommand(plan.initializesOnce ? 'true' : 'geth', [
+      ...(usesTessera ? [WAIT_FOR_TESSERA] : []),
       ...links,
       ...unpack,
       'unset HOME',
@@ -85,7 +104,12 @@ export function genesisInit(
     ...REPORT_ERRORS,
     securityContext: containerSecurityContext(uids.geth),
     resources: containerResources(plan.compressedGenesis ? 'largeGenesis' : 'init', plan.environment),
-    volumeMounts: [data(plan), { name: 'genesis', mountPath: gethPaths.genesis, readOnly: true }, tmp],
+    volumeMounts: [
+      data(plan),
+      { name: 'genesis', mountPath: gethPaths.genesis, readOnly: true },
+      tmp,
+      ...(usesTessera ? [{ name: 'peers', mountPath: HOLD_FOLDER, readOnly: true }] : []),
+    ],
   };
 }
 

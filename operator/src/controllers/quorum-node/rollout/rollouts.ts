@@ -357,7 +357,8 @@ export class Rollouts {
     return trouble.container === 'geth' && this.#lacksManager(observation) ? undefined : trouble.message;
   }
 
-  #lacksManager({ node, pod }: NodeObservation): boolean {
+  #lacksManager({ node, pod, heldFor }: NodeObservation): boolean {
+    if (heldFor) return true;
     const manager = managerOf(node);
     return manager !== undefined && lacksManager(pod!, podsOf(this.#deps, manager));
   }
@@ -509,7 +510,7 @@ function goesBack({ kept, pod, statefulSet }: NodeObservation): boolean {
   return failed && pod !== undefined && statefulSet !== undefined && podRevision(statefulSet, pod) === 'outdated';
 }
 
-function pausedBy(node: QuorumNode, consortium: string | undefined): string | undefined {
+export function pausedBy(node: QuorumNode, consortium: string | undefined): string | undefined {
   if (node.spec.rollout.paused) return 'spec.rollout.paused of this QuorumNode';
   return consortium === undefined ? undefined : `spec.rollout.paused of Consortium ${consortium}`;
 }

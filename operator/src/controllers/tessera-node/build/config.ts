@@ -7,13 +7,14 @@ import { frameLabels, type TesseraFrame } from '../../../domain/tessera/frame.ts
 import { shortHash, stableJson } from '../../../domain/workload/hash.ts';
 import { base64Values, manifest } from '../../../domain/workload/manifest.ts';
 import { logFiles } from './logging.ts';
-import { companionPaths, keysPaths, THIRD_PARTY_SOCKET, tesseraPaths } from './paths.ts';
+import { companionPaths, keysPaths, Q2T_SOCKET, THIRD_PARTY_SOCKET, tesseraPaths } from './paths.ts';
 import {
   hasPassword,
   MEMBERS_FILE,
   MEMBERS_PASSWORD,
   NODES_AUTHORITY_FILE,
   plannedVaults,
+  relaysQ2T,
   type TesseraKeyPlan,
   type TesseraPlan,
   tesseraConfig,
@@ -39,6 +40,14 @@ export function companionConfig(frame: TesseraFrame, plan: TesseraPlan): Compani
     ...(database.kind === 'embedded'
       ? { databaseDirectory: tesseraPaths.data }
       : { database: { host: database.host, port: database.port, name: database.name, user: database.user } }),
+    ...(relaysQ2T(plan) && {
+      q2tRelay: {
+        listen: { port: ports.tesseraQ2T },
+        socket: Q2T_SOCKET,
+        nodesCa: plan.nodesAuthority,
+        forgottenKeys: [...plan.forgottenKeys!],
+      },
+    }),
     peers: plan.peers.map(({ name, url }) => ({ name, url })),
     membersCaFiles: [`${companionPaths.membersCa}/ca.crt`],
     evidence: {

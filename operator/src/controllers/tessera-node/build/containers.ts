@@ -9,7 +9,7 @@ import { containerSecurityContext } from '../../../domain/workload/security.ts';
 import { initSidecarContainer, sidecarContainer } from '../../../domain/workload/sidecar.ts';
 import { KEYS_FILE } from './config.ts';
 import { logOptions } from './logging.ts';
-import { companionPaths, keysPaths, THIRD_PARTY_SOCKET, tesseraPaths } from './paths.ts';
+import { companionPaths, keysPaths, Q2T_SOCKET, THIRD_PARTY_SOCKET, tesseraPaths } from './paths.ts';
 import type { TesseraPodPlan } from './pod-plan.ts';
 import { MEMBERS_PASSWORD } from './tessera-config.ts';
 
@@ -45,7 +45,12 @@ export function tesseraContainer(frame: TesseraFrame, plan: TesseraPodPlan): Rec
     name: 'tessera',
     image: plan.images.tessera,
     imagePullPolicy: 'IfNotPresent',
-    command: hardenedCommand('/tessera/bin/tessera', [NO_OTHER_OPTIONS, ...SOCKET_READY, ...secretVariables(plan)]),
+    command: hardenedCommand('/tessera/bin/tessera', [
+      NO_OTHER_OPTIONS,
+      ...SOCKET_READY,
+      ...(plan.relaysQ2T ? [`rm -f ${Q2T_SOCKET}`] : []),
+      ...secretVariables(plan),
+    ]),
     args: ['-configfile', `${folder}/config.json`],
     ...REPORT_ERRORS,
     env: [

@@ -13,6 +13,9 @@ export const tesseraPaths = {
 /** Of Tessera's third-party server, in both containers; 107 bytes at most. */
 export const THIRD_PARTY_SOCKET = `${tesseraPaths.thirdParty}/tessera.sock`;
 
+/** Tessera's Q2T server while the Tessera sidecar relays it. */
+export const Q2T_SOCKET = `${tesseraPaths.thirdParty}/q2t.sock`;
+
 /** Of the container that puts keys into memory. */
 export const keysPaths = {
   config: '/etc/quorum/tessera-keys',

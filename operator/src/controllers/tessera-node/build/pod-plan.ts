@@ -25,6 +25,7 @@ export interface TesseraPodPlan {
   readonly trusts: string;
   readonly resources?: ResourceRequirements | undefined;
   readonly payloads: PayloadAccess;
+  readonly relaysQ2T?: boolean | undefined;
   /** Absent where the database is elsewhere: then nothing is kept. */
   readonly storage?: { readonly size: string; readonly storageClassName?: string | undefined } | undefined;
   readonly deletionPolicy: 'Retain' | 'Delete';

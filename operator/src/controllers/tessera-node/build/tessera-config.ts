@@ -3,7 +3,7 @@ import { ports } from '@quorum-operator/common/base/names.ts';
 import { hostNames, peerUrl, type TesseraFrame } from '../../../domain/tessera/frame.ts';
 import { vaultKeyData, vaultKinds } from '../../../domain/tessera/vaults.ts';
 import type { TesseraConfiguration } from '../fields.ts';
-import { THIRD_PARTY_SOCKET, tesseraPaths } from './paths.ts';
+import { Q2T_SOCKET, THIRD_PARTY_SOCKET, tesseraPaths } from './paths.ts';
 
 export type TesseraDatabase =
   | { readonly kind: 'embedded' }
@@ -46,6 +46,13 @@ export interface TesseraPlan {
   readonly nodesAuthority: string;
   /** Whether the genesis enables privacy enhancements. */
   readonly privacyEnhancements?: boolean | undefined;
+  /** Public keys whose payloads the user has abandoned. */
+  readonly forgottenKeys?: readonly string[] | undefined;
+}
+
+/** Whether the Tessera sidecar serves the Q2T port. Tessera answers 500 for the payloads of a forgotten key, and geth exits on that. */
+export function relaysQ2T({ forgottenKeys = [] }: Pick<TesseraPlan, 'forgottenKeys'>): boolean {
+  return forgottenKeys.length > 0;
 }
 
 /**
@@ -74,7 +81,7 @@ export function tesseraConfig(frame: TesseraFrame, plan: TesseraPlan): TesseraCo
       enableMultiplePrivateStates: false,
     },
     jdbc: jdbc(plan.database),
-    serverConfigs: servers(frame),
+    serverConfigs: relaysQ2T(plan) ? servers(frame).map(withQ2TSocket) : servers(frame),
     peer: plan.peers.map(({ url }) => ({ url })),
     keys: keys(plan),
     alwaysSendTo: [],
@@ -125,6 +132,12 @@ function servers(frame: TesseraFrame): TesseraConfiguration['serverConfigs'] {
       serverAddress: `unix:${THIRD_PARTY_SOCKET}`,
     },
   ];
+}
+
+type ServerConfig = TesseraConfiguration['serverConfigs'][number];
+
+function withQ2TSocket(server: ServerConfig): ServerConfig {
+  return server.app === 'Q2T' ? { app: 'Q2T', communicationType: 'REST', serverAddress: `unix:${Q2T_SOCKET}` } : server;
 }
 
 /** Those that are in a vault, as they are declared. */

@@ -1,0 +1,98 @@
+import { objectNames } from '@quorum-operator/common/base/names.ts';
+import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
+import { type Condition, type Key, type KubeObject, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import { gethRuns } from '../../domain/rollout/others.ts';
+import { FOUND_MS } from '../../domain/rollout/paired-stops.ts';
+import type { TesseraOutages } from '../../domain/rollout/tessera-outages.ts';
+import type { TransactionManager } from '../../domain/tessera/node-link.ts';
+import { isServing, isUnchangedForLong, podsOf } from '../../domain/tessera/pod-state.ts';
+import { readySince } from '../../domain/workload/pod.ts';
+import { getCondition } from '../../runtime/conditions.ts';
+import { APPLIED } from '../../runtime/rejected-status.ts';
+import { HOLD_FILE, WAIT_FOR_TESSERA } from './build/geth-containers.ts';
+import type { Finding } from './finding.ts';
+import type { NodeObservation } from './observation.ts';
+import { pausedBy } from './rollout/rollouts.ts';
+import { managerIn } from './transaction-manager.ts';
+
+type HoldDeps = Pick<ControllerDeps, 'client' | 'informers' | 'now'>;
+
+/**
+ * Keeps geth stopped during a planned outage of its Tessera (ADR 0043). The pod is deleted, and its successor waits for HOLD_FILE to go.
+ * Scaling to zero would free the Kubernetes node for other pods, and stop the gateway that may have to decrypt Tessera's keys.
+ */
+export class TesseraHold {
+  readonly #deps: HoldDeps;
+  readonly #outages: TesseraOutages;
+  /** Uid of the pod that each node had when its hold was first seen. That pod may have passed the wait. */
+  readonly #unheldPods = new Map<string, string | undefined>();
+
+  constructor(deps: HoldDeps, outages: TesseraOutages) {
+    this.#deps = deps;
+    this.#outages = outages;
+  }
+
+  forget(node: Key): void {
+    this.#unheldPods.delete(keyString(node));
+    this.#outages.setObjection(node, undefined);
+  }
+
+  suspend(node: Key): void {
+    this.#outages.setObjection(node, 'its spec.suspend is true');
+  }
+
+  /** @returns the Tessera that geth is to wait for */
+  decide(observation: NodeObservation, findings: readonly Finding[]): TransactionManager | undefined {
+    const { node, pod, statefulSet } = observation;
+    const tessera = managerIn(pod ?? statefulSet?.spec?.template, observation);
+    const objection = tessera && objectionToStop(observation, findings);
+    this.#outages.setObjection(keyOf(node), objection);
+    if (!tessera) return undefined;
+    const isWritten = this.#isWritten(observation);
+    if (this.#outages.isPlanned(tessera)) return isWritten || objection === undefined ? tessera : undefined;
+    return isWritten && !this.#serves(tessera) ? tessera : undefined;
+  }
+
+  /** Deletes the pod once the hold is written, and confirms the stop once geth has exited. */
+  async stop(observation: NodeObservation): Promise<void> {
+    const { node, pod, heldFor } = observation;
+    const id = keyString(keyOf(node));
+    if (!heldFor || !this.#outages.isPlanned(heldFor) || !this.#isWritten(observation)) {
+      this.#unheldPods.delete(id);
+      return;
+    }
+    if (!this.#unheldPods.has(id)) this.#unheldPods.set(id, pod?.metadata.uid);
+    const mayRun = pod !== undefined && (pod.metadata.uid === this.#unheldPods.get(id) || gethRuns(pod));
+    // A pod on a lost Kubernetes node never finishes terminating.
+    if (!mayRun || (pod.metadata.deletionTimestamp && isUnchangedForLong(pod, this.#deps.now()))) {
+      this.#outages.confirmStopped(heldFor, keyOf(node));
+      return;
+    }
+    if (pod.metadata.deletionTimestamp || !this.#outages.mayStop(keyOf(node))) return;
+    await this.#deps.client.delete(PODS, keyOf(pod), { uid: pod.metadata.uid! });
+  }
+
+  #isWritten({ node }: NodeObservation): boolean {
+    const key = { ...keyOf(node), name: objectNames.peers(node.metadata.name) };
+    return this.#deps.informers.of<KubeObject>(CONFIGMAPS).get(key)?.data?.[HOLD_FILE] !== undefined;
+  }
+
+  #serves(tessera: TransactionManager): boolean {
+    const latest = this.#deps.now().getTime() - FOUND_MS;
+    return podsOf(this.#deps, tessera).some((pod) => isServing(pod) && (readySince(pod)?.getTime() ?? 0) <= latest);
+  }
+}
+
+/** Why the pod must not be replaced: the user forbids it, or its successor would not start or would not wait. */
+function objectionToStop(observation: NodeObservation, [finding]: readonly Finding[]): string | undefined {
+  const { node, consortium, statefulSet } = observation;
+  const paused = pausedBy(node, consortium?.spec.rollout?.paused ? consortium.metadata.name : undefined);
+  if (paused !== undefined) return `${paused} is true`;
+  if (finding) return `it reports ${finding.reason}`;
+  if (getCondition(node.status?.conditions as Condition[] | undefined, APPLIED)?.status === 'False')
+    return 'the API server rejects changes to it';
+  const containers = (statefulSet?.spec?.template?.spec?.initContainers ?? []) as { command?: string[] }[];
+  const waits = containers.some(({ command }) => command?.some((part) => part.includes(WAIT_FOR_TESSERA)));
+  return waits ? undefined : 'it has yet to be upgraded to this release of the operator';
+}

@@ -1,0 +1,40 @@
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { expect, it } from 'vitest';
+import { observe } from '../../../test/tessera-node/testing.ts';
+import { TRUSTS_ANNOTATION } from '../../domain/pki/annotations.ts';
+import { trustedIn } from '../../domain/pki/request.ts';
+import { peerAuthorities } from './peer-authorities.ts';
+
+/** One certificate per letter. */
+const bundle = (letters: string): string =>
+  [...letters].map((letter) => `-----BEGIN CERTIFICATE-----\n${btoa(letter)}\n-----END CERTIFICATE-----\n`).join('');
+
+const members = { alpha: 'a', bravo: 'b', charlie: 'c' };
+
+// Organizations alpha and bravo have a Tessera.
+it.each<[string, Record<string, string>, string, string]>([
+  ['a new Tessera trusts only organizations with a Tessera', members, '', 'ab'],
+  ['an organization without Tessera joins', { ...members, delta: 'd' }, 'ab', 'ab'],
+  ['an organization without Tessera rotates its CA', { ...members, charlie: 'cC' }, 'ab', 'ab'],
+  ['a peer rotates its CA', { ...members, bravo: 'bB' }, 'ab', 'abB'],
+  ['a peer retires its old CA', { ...members, bravo: 'B' }, 'abB', 'aB'],
+  ['an organization gets its first Tessera', members, 'a', 'ab'],
+  ['a Tessera of an earlier release keeps all members', { ...members, delta: 'd' }, 'abc', 'abc'],
+  ['a trusted organization leaves', { alpha: 'a', bravo: 'b' }, 'abc', 'ab'],
+  ['a trusted organization without Tessera rotates its CA', { ...members, charlie: 'cC' }, 'abc', 'ab'],
+])('%s', (_, owners, current, expected) => {
+  const annotations = { [TRUSTS_ANNOTATION]: trustedIn(bundle(current)) };
+  const statefulSet = current
+    ? ({ spec: { template: { metadata: { annotations } } } } as unknown as KubeObject)
+    : undefined;
+  const fingerprints = Object.entries(owners).map(([name, letters]) => [name, trustedIn(bundle(letters))]);
+  const authorities = {
+    members: bundle(Object.values(owners).join('')),
+    memberOwners: JSON.stringify(Object.fromEntries(fingerprints)),
+  };
+  expect(peerAuthorities(observe({ authorities, statefulSet })).join('')).toBe(bundle(expected));
+});
+
+it('trusts all members until the owners of the CAs are known', () => {
+  expect(peerAuthorities(observe({ authorities: { members: bundle('abc') } })).join('')).toBe(bundle('abc'));
+});

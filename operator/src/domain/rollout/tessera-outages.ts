@@ -1,0 +1,99 @@
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import { PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
+import { type Key, type KubeObject, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
+import type { ControllerDeps } from '../deps.ts';
+import { isSame, managerInPod, type TransactionManager } from '../tessera/node-link.ts';
+import { podsOf } from '../tessera/pod-state.ts';
+import { podName } from '../workload/pod.ts';
+import { gethRuns, nodesOf } from './others.ts';
+
+/** A plan that the TesseraNode controller no longer renews must not keep nodes stopped. */
+const PLAN_MS = 60_000;
+
+interface Plan {
+  /** Uids of the Tessera pods to be deleted. */
+  readonly pods: ReadonlySet<string | undefined>;
+  readonly renewedAt: number;
+  /** Nodes whose geth has stopped and is held, by key. */
+  readonly stopped: Set<string>;
+}
+
+/**
+ * Planned outages of Tesseras (ADR 0043). The TesseraNode controller plans one, the QuorumNode controller stops each node that uses the Tessera
+ * and confirms it, and only then are the Tessera's pods deleted. After an operator restart the exchange starts again.
+ */
+export class TesseraOutages {
+  readonly #deps: Pick<ControllerDeps, 'informers' | 'now'>;
+  readonly #plans = new Map<string, Plan>();
+  /** Why a node must not be stopped, by key. */
+  readonly #objections = new Map<string, string>();
+
+  constructor(deps: Pick<ControllerDeps, 'informers' | 'now'>) {
+    this.#deps = deps;
+  }
+
+  /** Plans the deletion of the pods, or renews the plan. @returns the nodes that have yet to stop, by name */
+  plan(tessera: TesseraNode, pods: readonly KubeObject[]): string[] {
+    const stopped = this.#current(keyOf(tessera))?.stopped ?? new Set<string>();
+    const uids = new Set(pods.map(({ metadata }) => metadata.uid));
+    this.#plans.set(keyString(keyOf(tessera)), { pods: uids, renewedAt: this.#deps.now().getTime(), stopped });
+    return this.#nodesUsing(tessera)
+      .filter(({ id }) => !stopped.has(id) && !this.#objections.has(id))
+      .map(({ name }) => name);
+  }
+
+  /** True from `plan` until the pods are gone. */
+  isPlanned(tessera: Key): boolean {
+    return this.#current(tessera) !== undefined;
+  }
+
+  /** @returns whether an outage was still ahead */
+  cancel(tessera: Key): boolean {
+    const wasPlanned = this.isPlanned(tessera);
+    this.#plans.delete(keyString(tessera));
+    return wasPlanned;
+  }
+
+  confirmStopped(tessera: Key, node: Key): void {
+    this.#current(tessera)?.stopped.add(keyString(node));
+  }
+
+  /** @param reason why the node must not be stopped; undefined if it may be */
+  setObjection(node: Key, reason: string | undefined): void {
+    if (reason === undefined) this.#objections.delete(keyString(node));
+    else this.#objections.set(keyString(node), reason);
+  }
+
+  mayStop(node: Key): boolean {
+    return !this.#objections.has(keyString(node));
+  }
+
+  /** A node of the Tessera whose geth runs and must not be stopped. */
+  objection(tessera: TesseraNode): { readonly node: string; readonly reason: string } | undefined {
+    const node = this.#nodesUsing(tessera).find(({ id, pod }) => this.#objections.has(id) && pod && gethRuns(pod));
+    return node && { node: node.name, reason: this.#objections.get(node.id)! };
+  }
+
+  #current(tessera: Key): Plan | undefined {
+    const plan = this.#plans.get(keyString(tessera));
+    if (!plan || this.#deps.now().getTime() - plan.renewedAt > PLAN_MS) return undefined;
+    return podsOf(this.#deps, tessera).some(({ metadata }) => plan.pods.has(metadata.uid)) ? plan : undefined;
+  }
+
+  /** Goes by the pod, because a node keeps its Tessera after a change of `spec.tesseraRef` until the pod is replaced. */
+  #nodesUsing(tessera: TesseraNode): { id: string; name: string; pod: KubeObject | undefined }[] {
+    const { informers } = this.#deps;
+    const isOwn = ({ metadata, spec }: QuorumNode): boolean =>
+      !metadata.deletionTimestamp && spec.organization === tessera.spec.organization;
+    return nodesOf(informers.of<KubeObject>(QUORUMNODES), tessera.spec.consortiumRef.name)
+      .filter(isOwn)
+      .flatMap((node) => {
+        const key = keyOf(node);
+        const pod = informers.of<KubeObject>(PODS).get({ ...key, name: podName(key.name) });
+        const used = managerInPod(pod ?? informers.of<KubeObject>(STATEFULSETS).get(key)?.spec?.template);
+        return isSame(used, keyOf(tessera) as TransactionManager) ? { id: keyString(key), name: key.name, pod } : [];
+      });
+  }
+}
