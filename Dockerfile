@@ -88,8 +88,8 @@ LABEL org.opencontainers.image.title="quorum-operator signer-sidecar" \
 COPY --from=programs /src/dist/signer-sidecar /app
 USER 10003:10003
 # As above: by itself a busy door would take more than its pod's limit, and on few cores its requests would wait for four threads that
-# collect garbage. Its HSM process has limits of its own (hsm/child.ts).
-ENV NODE_OPTIONS="--max-semi-space-size=8 --max-old-space-size=192 --v8-pool-size=1" MALLOC_ARENA_MAX=2
+# collect garbage. Its HSM process has limits of its own (hsm/child.ts). With a fixed mmap threshold, malloc returns large buffers to the system.
+ENV NODE_OPTIONS="--max-semi-space-size=8 --max-old-space-size=192 --v8-pool-size=1" MALLOC_ARENA_MAX=2 MALLOC_MMAP_THRESHOLD_=131072
 ENTRYPOINT ["/usr/local/bin/node", "/app/main.mjs"]
 
 FROM node-runtime AS fixture-quorum

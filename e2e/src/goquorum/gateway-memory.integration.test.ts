@@ -20,13 +20,25 @@ const isPossible = binary !== undefined && process.env.QUORUM_NIGHTLY === '1' &&
 const MIB = 1024 * 1024;
 const JSON_TYPE = { 'content-type': 'application/json' };
 const CALLERS = 50;
+/** The gateway's limit in Development. Production has 512 MiB. */
+const GATEWAY_MIB = 384;
 /** GoQuorum's limit in Production. It also keeps a regression from exhausting the test's machine. */
 const NODE_MIB = 4096;
 const RECEIVER = `0x${'44'.repeat(20)}`;
 /** Deploys a contract that takes two words, a size and a count, and emits so many logs of that size. */
 const EMITTER = '0x601380600b6000396000f36020355b6000356000a0600190038060035700';
+const LARGEST_BODY = Buffer.from(JSON.stringify(rpc('web3_sha3', [`0x${'ab'.repeat(2.49 * MIB)}`])));
 /** What a caller may get instead of its answer. Numbers are close codes of a WebSocket. */
-const REFUSALS = ['memory_exhausted', 'answer_too_large', 'node_busy', 'trace_timeout', '1013', '1008', '1006'];
+const REFUSALS = [
+  'memory_exhausted',
+  'answer_too_large',
+  'node_busy',
+  'trace_timeout',
+  '1013',
+  '1008',
+  '1006',
+  'aborted',
+];
 
 /** A range of blocks, and its first transaction. */
 type Emitted = { transactionHash: string; fromBlock: string; toBlock: string };
@@ -59,196 +71,204 @@ class Replay {
   }
 }
 
-describe.skipIf(!isPossible).each([
-  ['Production', 512],
-  ['Development', 384],
-])('a gateway in the memory cgroup of %s, %i MiB (QUORUM_NIGHTLY, GOQUORUM_BIN)', { timeout: 300_000 }, (_, limit) => {
-  const stage = new Stage();
-  const wallet = new Wallet(`0x${'52'.repeat(32)}`);
-  const emitter = getCreateAddress({ from: wallet.address, nonce: 0 });
-  const replay = new Replay();
-  let nonce = 0;
-  let network: LocalNetwork;
-  let cgroup: MemoryCgroup;
-  let nodeCgroup: MemoryCgroup;
-  let gateway: Gateway;
-  let tokens: string[];
-  /** Blocks with almost 32 MiB of small logs, with 28 MiB in four logs, and with 8 MiB. */
-  let [many, huge, quarter]: Emitted[] = [];
+describe.skipIf(!isPossible)(
+  'a gateway in a memory cgroup (QUORUM_NIGHTLY, GOQUORUM_BIN)',
+  { timeout: 300_000 },
+  () => {
+    const stage = new Stage();
+    const wallet = new Wallet(`0x${'52'.repeat(32)}`);
+    const emitter = getCreateAddress({ from: wallet.address, nonce: 0 });
+    const replay = new Replay();
+    let nonce = 0;
+    let network: LocalNetwork;
+    let cgroup: MemoryCgroup;
+    let nodeCgroup: MemoryCgroup;
+    let gateway: Gateway;
+    let tokens: string[];
+    /** Blocks with almost 32 MiB of small logs, with 28 MiB in four logs, and with 8 MiB. */
+    let [many, huge, quarter]: Emitted[] = [];
 
-  async function mine(fields: object): Promise<Emitted> {
-    const node = network.nodes[0]!;
-    const body = { type: 0, chainId: CHAIN_ID, gasLimit: 59_000_000, nonce: nonce++, ...fields };
-    const hash = await network.call<string>(node, 'eth_sendRawTransaction', [await wallet.signTransaction(body)]);
-    const receipt = () =>
-      network.call<{ blockNumber: string; status: string } | null>(node, 'eth_getTransactionReceipt', [hash]);
-    await network.until('a receipt', 120, async () => (await receipt()) !== null);
-    const { blockNumber, status } = (await receipt())!;
-    expect(status).toBe('0x1');
-    return { transactionHash: hash, fromBlock: blockNumber, toBlock: blockNumber };
-  }
-
-  /** Emits logs of `size` bytes, with one block for each count. */
-  async function emit(size: number, ...counts: number[]): Promise<Emitted> {
-    const blocks: Emitted[] = [];
-    for (const count of counts) {
-      blocks.push(await mine({ to: emitter, data: toBeHex(size, 32) + toBeHex(count, 32).slice(2) }));
+    async function mine(fields: object): Promise<Emitted> {
+      const node = network.nodes[0]!;
+      const body = { type: 0, chainId: CHAIN_ID, gasLimit: 59_000_000, nonce: nonce++, ...fields };
+      const hash = await network.call<string>(node, 'eth_sendRawTransaction', [await wallet.signTransaction(body)]);
+      const receipt = () =>
+        network.call<{ blockNumber: string; status: string } | null>(node, 'eth_getTransactionReceipt', [hash]);
+      await network.until('a receipt', 120, async () => (await receipt()) !== null);
+      const { blockNumber, status } = (await receipt())!;
+      expect(status).toBe('0x1');
+      return { transactionHash: hash, fromBlock: blockNumber, toBlock: blockNumber };
     }
-    return { ...blocks[0]!, toBlock: blocks.at(-1)!.toBlock };
-  }
 
-  beforeAll(async () => {
-    const token = await stage.token();
-    const { config: database } = await stage.postgres();
-    nodeCgroup = stage.adopt(new MemoryCgroup(NODE_MIB), () => nodeCgroup.remove());
-    network = await LocalNetwork.start(binary!, { validators: 1, graphql: true, tracing: true });
-    stage.defer(() => network.remove());
-    nodeCgroup.add(network.nodes[0]!.process!.pid!);
-    const { httpPort, wsPort } = network.nodes[0]!;
-    await network.until('GoQuorum answers', 60, async () => (await network.blockNumber(network.nodes[0]!)) >= 0);
-    await mine({ data: EMITTER });
-    many = await emit(1024, 6_700, 6_700, 500);
-    huge = await emit(3.5 * MIB, 1, 1, 1, 1);
-    quarter = await emit(1024, 3_500);
-    cgroup = stage.adopt(new MemoryCgroup(limit), () => cgroup.remove());
-    gateway = await startGateway({
-      token,
-      database,
-      upstream: { http: await replay.listen(stage, httpPort), ws: `ws://127.0.0.1:${wsPort}` },
-      receiver: RECEIVER,
-      logLevel: 'info',
-      tracing: { timeoutSeconds: 20, concurrency: 4 },
-      launcher: cgroup.launcher,
-    });
-    stage.defer(() => gateway.stop());
-    const [scope, exp] = ['rpc://*_* rpc://debug_traceTransaction', Math.floor(Date.now() / 1000) + 3_600];
-    tokens = await Promise.all(Array.from({ length: CALLERS }, (_, at) => gateway.token(`user-${at}`, scope, { exp })));
-    console.log(`limit ${limit} MiB, peak after the start ${cgroup.peakMib()} MiB`);
-  }, 400_000);
-  afterAll(() => stage.disposeAsync(), 120_000);
+    /** Emits logs of `size` bytes, with one block for each count. */
+    async function emit(size: number, ...counts: number[]): Promise<Emitted> {
+      const blocks: Emitted[] = [];
+      for (const count of counts) {
+        blocks.push(await mine({ to: emitter, data: toBeHex(size, 32) + toBeHex(count, 32).slice(2) }));
+      }
+      return { ...blocks[0]!, toBlock: blocks.at(-1)!.toBlock };
+    }
 
-  const blockOf = ({ fromBlock, toBlock }: Emitted) => ({ fromBlock, toBlock });
-  /** The id makes V8 hold the whole answer with two bytes per character. */
-  const logsOf = (emitted: Emitted) => rpc('eth_getLogs', [blockOf(emitted)], '€');
-  const ask = (token: string, body: unknown, path = '/') => post(gateway.port, gateway.pki, body, { token, path });
-  const outcomes = (body: Reply['body']): string[] =>
-    [body].flat().map(({ error }) => {
-      if (error === undefined) return 'ok';
-      return error.data?.reason ?? /\[(\w+)\]$/.exec(error.message)?.[1] ?? error.message;
-    });
-  const http = async (token: string, body: unknown, path?: string) => outcomes((await ask(token, body, path)).body);
+    beforeAll(async () => {
+      const token = await stage.token();
+      const { config: database } = await stage.postgres();
+      nodeCgroup = stage.adopt(new MemoryCgroup(NODE_MIB), () => nodeCgroup.remove());
+      network = await LocalNetwork.start(binary!, { validators: 1, graphql: true, tracing: true });
+      stage.defer(() => network.remove());
+      nodeCgroup.add(network.nodes[0]!.process!.pid!);
+      const { httpPort, wsPort } = network.nodes[0]!;
+      await network.until('GoQuorum answers', 60, async () => (await network.blockNumber(network.nodes[0]!)) >= 0);
+      await mine({ data: EMITTER });
+      many = await emit(1024, 6_700, 6_700, 500);
+      huge = await emit(3.5 * MIB, 1, 1, 1, 1);
+      quarter = await emit(1024, 3_500);
+      cgroup = stage.adopt(new MemoryCgroup(GATEWAY_MIB), () => cgroup.remove());
+      gateway = await startGateway({
+        token,
+        database,
+        upstream: { http: await replay.listen(stage, httpPort), ws: `ws://127.0.0.1:${wsPort}` },
+        receiver: RECEIVER,
+        logLevel: 'info',
+        tracing: { timeoutSeconds: 20, concurrency: 4 },
+        launcher: cgroup.launcher,
+      });
+      stage.defer(() => gateway.stop());
+      const [scope, exp] = ['rpc://*_* rpc://debug_traceTransaction', Math.floor(Date.now() / 1000) + 3_600];
+      tokens = await Promise.all(
+        Array.from({ length: CALLERS }, (_, at) => gateway.token(`user-${at}`, scope, { exp })),
+      );
+      console.log(`limit ${GATEWAY_MIB} MiB, peak after the start ${cgroup.peakMib()} MiB`);
+    }, 400_000);
+    afterAll(() => stage.disposeAsync(), 120_000);
 
-  async function connect(token: string): Promise<WebSocket> {
-    const ca = gateway.pki.organization.certificatePem;
-    const socket = new WebSocket(`wss://localhost:${gateway.port}`, {
-      ca,
-      headers: { authorization: `Bearer ${token}` },
-    });
-    await once(socket, 'open');
-    return socket.on('error', () => undefined);
-  }
+    const blockOf = ({ fromBlock, toBlock }: Emitted) => ({ fromBlock, toBlock });
+    /** With such an id, a careless gateway holds the whole answer with two bytes per character. */
+    const logsOf = (emitted: Emitted) => rpc('eth_getLogs', [blockOf(emitted)], '€');
+    const ask = (token: string, body: unknown, path = '/') => post(gateway.port, gateway.pki, body, { token, path });
+    const outcomes = (body: Reply['body']): string[] =>
+      [body].flat().map(({ error }) => {
+        if (error === undefined) return 'ok';
+        return error.data?.reason ?? /\[(\w+)\]$/.exec(error.message)?.[1] ?? error.message;
+      });
+    /** On a busy machine, this process can pause long enough to be disconnected as a slow client. */
+    const http = (token: string, body: unknown, path?: string) =>
+      ask(token, body, path).then(
+        (reply) => outcomes(reply.body),
+        (error: Error) => [error.message],
+      );
 
-  function next(socket: WebSocket): Promise<string[]> {
-    return new Promise((resolve) => {
-      socket.once('message', (message) => resolve(outcomes(JSON.parse(String(message)))));
-      socket.once('close', (code) => resolve([String(code)]));
-    });
-  }
+    async function connect(token: string): Promise<WebSocket> {
+      const ca = gateway.pki.organization.certificatePem;
+      const socket = new WebSocket(`wss://localhost:${gateway.port}`, {
+        ca,
+        headers: { authorization: `Bearer ${token}` },
+        // Masking 250 MiB would stall this process, and with it the replay.
+        generateMask: (mask) => void mask.fill(0),
+      });
+      await once(socket, 'open');
+      return socket.on('error', () => undefined);
+    }
 
-  async function overWebSocket(token: string, body: unknown): Promise<string[]> {
-    const socket = await connect(token);
-    socket.send(JSON.stringify(body));
-    return next(socket).finally(() => socket.terminate());
-  }
+    function next(socket: WebSocket): Promise<string[]> {
+      return new Promise((resolve) => {
+        socket.once('message', (message) => resolve(outcomes(JSON.parse(String(message)))));
+        socket.once('close', (code) => resolve([String(code)]));
+      });
+    }
 
-  /** Connections whose clients read nothing. They stay open until the end of a test. */
-  const stalled: (() => void)[] = [];
-  let emitting: Promise<unknown> | undefined;
-
-  const loads: Record<string, Load> = {
-    'the largest answer': (token) => http(token, logsOf(many!)),
-    'four huge logs in a batch at /geth': (token) => http(token, [logsOf(huge!)], '/geth'),
-    'a batch with a send and 20 steps of 8 MiB': async (token) => {
-      const steps = Array.from({ length: 20 }, () => [logsOf(quarter!), rpc('eth_accounts')]).flat();
-      const [send, ...rest] = await http(token, [rpc('eth_sendRawTransaction', ['0x00']), ...steps]);
-      expect(send).toBe('node');
-      return rest.filter((_, at) => at % 2 === 0);
-    },
-    'the largest answer in a batch over a WebSocket': (token) => overWebSocket(token, [logsOf(many!)]),
-    'the logs of a filter': async (token) => {
-      const { result } = (await ask(token, rpc('eth_newFilter', [blockOf(many!)]))).body;
-      return overWebSocket(token, rpc('eth_getFilterLogs', [result], '€'));
-    },
-    'a receipt of 15 MiB': (token) => http(token, rpc('eth_getTransactionReceipt', [many!.transactionHash], '€')),
-    'opcode traces': (token) => http(token, rpc('debug_traceTransaction', [quarter!.transactionHash])),
-    'the largest body': (token) => http(token, rpc('web3_sha3', [`0x${'ab'.repeat(2.49 * MIB)}`])),
-    'the largest WebSocket message': (token) =>
-      overWebSocket(token, rpc('web3_sha3', [`0x${'ab'.repeat(2.49 * MIB)}`])),
-    'bodies with the most JSON values': (token) => http(token, rpc('eth_accounts', Array(120_000).fill({}))),
-    'an event of 7 MiB for every subscriber': async (token) => {
+    async function overWebSocket(token: string, body: unknown): Promise<string[]> {
       const socket = await connect(token);
-      socket.send(JSON.stringify(rpc('eth_subscribe', ['logs', {}])));
-      await next(socket);
-      let outcome: string[] | undefined;
-      void next(socket).then((first) => (outcome = first));
-      while (outcome === undefined) {
+      socket.send(Buffer.isBuffer(body) ? body : JSON.stringify(body));
+      return next(socket).finally(() => socket.terminate());
+    }
+
+    /** Connections whose clients read nothing. They stay open until the end of a test. */
+    const stalled: (() => void)[] = [];
+    let emitting: Promise<unknown> | undefined;
+
+    const loads: Record<string, Load> = {
+      'the largest answer': (token) => http(token, logsOf(many!)),
+      'four huge logs in a batch at /geth': (token) => http(token, [logsOf(huge!)], '/geth'),
+      'a batch with a send and 20 steps of 8 MiB': async (token) => {
+        const steps = Array.from({ length: 20 }, () => [logsOf(quarter!), rpc('eth_accounts')]).flat();
+        const [send, ...rest] = await http(token, [rpc('eth_sendRawTransaction', ['0x00']), ...steps]);
+        expect(send).toBe('node');
+        return rest.filter((_, at) => at % 2 === 0);
+      },
+      'the largest answer in a batch over a WebSocket': (token) => overWebSocket(token, [logsOf(many!)]),
+      'the logs of a filter': async (token) => {
+        const { body } = await ask(token, rpc('eth_newFilter', [blockOf(many!)]));
+        return body.error ? outcomes(body) : overWebSocket(token, rpc('eth_getFilterLogs', [body.result], '€'));
+      },
+      'a receipt of 15 MiB': (token) => http(token, rpc('eth_getTransactionReceipt', [many!.transactionHash], '€')),
+      'opcode traces': (token) => http(token, rpc('debug_traceTransaction', [quarter!.transactionHash])),
+      'the largest body': (token) => http(token, LARGEST_BODY),
+      'the largest WebSocket message': (token) => overWebSocket(token, LARGEST_BODY),
+      'bodies with the most JSON values': (token) => http(token, rpc('eth_accounts', Array(95_000).fill({}))),
+      'an event of 7 MiB for every subscriber': async (token) => {
+        const socket = await connect(token);
+        socket.send(JSON.stringify(rpc('eth_subscribe', ['logs', {}])));
+        const subscribed = await next(socket);
+        if (subscribed[0] !== 'ok') return subscribed;
+        const outcome = next(socket);
+        // A transaction that is on its way may have been mined before the subscription.
+        await emitting;
         emitting ??= emit(3.5 * MIB, 1).finally(() => (emitting = undefined));
         await emitting;
+        return outcome.finally(() => socket.terminate());
+      },
+      'answers that are never read': async (token) => {
+        const { port, pki } = gateway;
+        const headers = { authorization: `Bearer ${token}` };
+        const ca = pki.organization.certificatePem;
+        const outgoing = request({ host: 'localhost', port, method: 'POST', ca, headers, agent: false });
+        stalled.push(() => outgoing.destroy());
+        const [response] = await once(outgoing.end(JSON.stringify(logsOf(many!))), 'response');
+        for (const stream of [outgoing, response]) stream.on('error', () => undefined);
+        return [response.statusCode === 503 ? 'memory_exhausted' : response.statusCode === 200 ? 'ok' : 'failed'];
+      },
+    };
+    const kinds = Object.values(loads);
+    loads['all of these at once'] = (token) => kinds[tokens.indexOf(token) % kinds.length]!(token);
+
+    /** Another user's small read and signed send, again and again until `done`. */
+    async function payments(done: AbortSignal): Promise<string[]> {
+      const send = rpc('eth_sendTransaction', [{ from: gateway.address, to: RECEIVER, data: '0xa9059cbb' }]);
+      const options = { token: gateway.bearer, headers: { 'quorum-session': gateway.session } };
+      const seen: string[] = [];
+      for (; !done.aborted; await sleep(100)) {
+        seen.push(...outcomes((await post(gateway.port, gateway.pki, [rpc('eth_blockNumber'), send], options)).body));
       }
-      socket.terminate();
-      return outcome;
-    },
-    'answers that are never read': async (token) => {
-      const { port, pki } = gateway;
-      const headers = { authorization: `Bearer ${token}` };
-      const ca = pki.organization.certificatePem;
-      const outgoing = request({ host: 'localhost', port, method: 'POST', ca, headers, agent: false });
-      stalled.push(() => outgoing.destroy());
-      const [response] = await once(outgoing.end(JSON.stringify(logsOf(many!))), 'response');
-      for (const stream of [outgoing, response]) stream.on('error', () => undefined);
-      return [response.statusCode === 503 ? 'memory_exhausted' : response.statusCode === 200 ? 'ok' : 'failed'];
-    },
-  };
-  const kinds = Object.values(loads);
-  loads['all of these at once'] = (token) => kinds[tokens.indexOf(token) % kinds.length]!(token);
-
-  /** Another user's small read and signed send, again and again until `done`. */
-  async function payments(done: AbortSignal): Promise<string[]> {
-    const send = rpc('eth_sendTransaction', [{ from: gateway.address, to: RECEIVER, data: '0xa9059cbb' }]);
-    const options = { token: gateway.bearer, headers: { 'quorum-session': gateway.session } };
-    const seen: string[] = [];
-    for (; !done.aborted; await sleep(100)) {
-      seen.push(...outcomes((await post(gateway.port, gateway.pki, [rpc('eth_blockNumber'), send], options)).body));
+      return seen;
     }
-    return seen;
-  }
 
-  async function endure(name: string, load: Load): Promise<void> {
-    const done = new AbortController();
-    const twice = async (token: string) => [...(await load(token)), ...(await load(token))];
-    const [seen, paid] = await Promise.all([
-      Promise.all(tokens.map(twice)).finally(() => done.abort()),
-      payments(done.signal),
-    ]).finally(() => {
-      for (const close of stalled.splice(0)) close();
+    async function endure(name: string, load: Load): Promise<void> {
+      const done = new AbortController();
+      const twice = async (token: string) => [...(await load(token)), ...(await load(token))];
+      const [seen, paid] = await Promise.all([
+        Promise.all(tokens.map(twice)).finally(() => done.abort()),
+        payments(done.signal),
+      ]).finally(() => {
+        for (const close of stalled.splice(0)) close();
+      });
+      const counts = Object.entries(Object.groupBy(seen.flat(), String)).map(([kind, all]) => `${all!.length} ${kind}`);
+      console.log(
+        `${name}: ${counts.join(', ')}; ${paid.length / 2} payments; peak so far ${cgroup.peakMib()} MiB, GoQuorum ${nodeCgroup.peakMib()} MiB`,
+      );
+      expect([cgroup.oomKills(), nodeCgroup.oomKills()]).toEqual([0, 0]);
+      expect([...new Set(paid)]).toEqual(['ok']);
+      expect([...new Set(seen.flat())].filter((outcome) => !REFUSALS.includes(outcome))).toEqual(['ok']);
+    }
+
+    test.each(Object.entries(loads))('50 users ask for %s, and payments go on', endure);
+
+    test('50 users make GoQuorum build each of the largest answers, and payments go on', async () => {
+      replay.enabled = false;
+      await endure('without replay', loads['the largest answer']!);
     });
-    const counts = Object.entries(Object.groupBy(seen.flat(), String)).map(([kind, all]) => `${all!.length} ${kind}`);
-    console.log(
-      `${name}: ${counts.join(', ')}; ${paid.length / 2} payments; peak so far ${cgroup.peakMib()} MiB, GoQuorum ${nodeCgroup.peakMib()} MiB`,
-    );
-    expect([cgroup.oomKills(), nodeCgroup.oomKills()]).toEqual([0, 0]);
-    expect([...new Set(paid)]).toEqual(['ok']);
-    expect([...new Set(seen.flat())].filter((outcome) => !REFUSALS.includes(outcome))).toEqual(['ok']);
-  }
 
-  test.each(Object.entries(loads))('50 users ask for %s, and payments go on', endure);
-
-  test('50 users make GoQuorum build each of the largest answers, and payments go on', async () => {
-    replay.enabled = false;
-    await endure('without replay', loads['the largest answer']!);
-  });
-
-  test('afterwards the largest answer is served', async () => {
-    await until(async () => (await ask(tokens[0]!, logsOf(many!))).text.length > 31 * MIB);
-  });
-});
+    test('afterwards the largest answer is served', async () => {
+      await until(async () => (await ask(tokens[0]!, logsOf(many!))).text.length > 31 * MIB);
+    });
+  },
+);

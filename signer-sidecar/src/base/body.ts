@@ -2,6 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
 import { bodyTooLarge, memoryExhausted, parseError, unsupportedMedia } from './errors.ts';
 import { type Charge, CLIENT_GRACE_MS } from './memory-pool.ts';
+import { Spool } from './spool.ts';
 
 const decoder = new TextDecoder('utf-8', { fatal: true });
 
@@ -26,7 +27,7 @@ export async function readBody(request: IncomingMessage, maxBytes: number, charg
   if (length !== undefined && Number(length) > maxBytes) throw bodyTooLarge(maxBytes);
   const body = await collect(request, maxBytes, charge).finally(() => charge?.setEviction(undefined));
   try {
-    return decoder.decode(body);
+    return body.take((bytes) => decoder.decode(bytes));
   } catch {
     throw parseError('the body is not UTF-8');
   }
@@ -36,14 +37,16 @@ export async function readBody(request: IncomingMessage, maxBytes: number, charg
  * All of a body. By events: an iterator takes a twenty-fifth of all that a request costs.
  * @throws RpcError `too_large`, with the rest unread; `memory_exhausted`, with the rest discarded so that the client gets the refusal
  */
-export function collect(body: Readable, maxBytes: number, charge?: Charge): Promise<Buffer> {
+export function collect(body: Readable, maxBytes: number, charge?: Charge): Promise<Spool> {
   // The client may have left while its token was verified, and a destroyed stream emits nothing more.
   if (body.destroyed) return Promise.reject(body.errored ?? new Error('aborted'));
   return new Promise((resolve, reject) => {
-    let chunks: Buffer[] | undefined = [];
+    const spool = new Spool();
+    let discarded = false;
     let total = 0;
     const discard = () => {
-      chunks = undefined;
+      discarded = true;
+      spool.discard();
       charge?.release();
     };
     const overdueAt = performance.now() + CLIENT_GRACE_MS;
@@ -51,19 +54,19 @@ export function collect(body: Readable, maxBytes: number, charge?: Charge): Prom
     body.on('data', (chunk: Buffer) => {
       total += chunk.length;
       if (total > maxBytes) {
+        discard();
         reject(bodyTooLarge(maxBytes));
         body.destroy();
-      } else if (chunks !== undefined) {
+      } else if (!discarded) {
         if (charge?.take(chunk.length + CHUNK_BYTES) === false) discard();
-        else chunks.push(chunk);
+        else spool.add(chunk);
       }
     });
-    body.on('end', () => {
-      if (chunks === undefined) reject(memoryExhausted());
-      else resolve(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks));
-      chunks = undefined;
-    });
+    body.on('end', () => (discarded ? reject(memoryExhausted()) : resolve(spool)));
     // also when the other side hangs up in the middle
-    body.on('error', reject);
+    body.on('error', (error) => {
+      if (!body.readableEnded) discard();
+      reject(error);
+    });
   });
 }

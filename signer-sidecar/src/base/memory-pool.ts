@@ -1,13 +1,11 @@
-/** Accounts for the bytes that requests hold, so that all requests together fit into the gateway's container (ADR 0042). No I/O. */
+/** Accounts for the bytes that requests hold, so that all requests together fit into the gateway's container (ADR 0042). */
+import { noteLargeMessage } from './garbage.ts';
 
 /** A charge up to this size may use the pool's reserve. */
 export const SMALL_BYTES = 128 * 1024;
 
-/** How long a client may take to send or read a message before its room can go to another user. */
+/** How long a client may take to send a message, or may pause in reading one, before its room can go to another user. */
 export const CLIENT_GRACE_MS = 10_000;
-
-/** The part of a pool that one user may hold. */
-const USER_SHARE = 0.75;
 
 /** How the pool takes a charge's bytes back. */
 export interface Eviction {
@@ -22,6 +20,7 @@ export interface Eviction {
 export class MemoryPool {
   readonly #limit: number;
   readonly #reserve: number;
+  readonly #share: number;
   readonly #now: () => number;
   readonly #byUser = new Map<string, number>();
   readonly #evictions = new Map<Charge, Eviction>();
@@ -31,11 +30,13 @@ export class MemoryPool {
   /**
    * @param options.limit bytes that large charges may fill
    * @param options.reserve further bytes for small charges
+   * @param options.share the part that one user may hold; default: three quarters
    * @param options.now milliseconds, monotonic
    */
-  constructor(options: { limit: number; reserve: number; now?: () => number }) {
+  constructor(options: { limit: number; reserve: number; share?: number; now?: () => number }) {
     this.#limit = options.limit;
     this.#reserve = options.reserve;
+    this.#share = options.share ?? 0.75;
     this.#now = options.now ?? (() => performance.now());
   }
 
@@ -85,7 +86,7 @@ export class MemoryPool {
 
   #shortage(user: string | undefined, bytes: number, small: boolean): 'share' | 'pool' | undefined {
     const limit = this.#limit + (small ? this.#reserve : 0);
-    if (user !== undefined && (this.#byUser.get(user) ?? 0) + bytes > USER_SHARE * limit) return 'share';
+    if (user !== undefined && (this.#byUser.get(user) ?? 0) + bytes > this.#share * limit) return 'share';
     return this.#bytes + bytes > limit ? 'pool' : undefined;
   }
 
@@ -137,6 +138,7 @@ export class Charge {
   take(bytes: number): boolean {
     if (!this.#pool.makeRoom(this, bytes)) return false;
     this.force(bytes);
+    if (this.#bytes > SMALL_BYTES) noteLargeMessage(bytes);
     return true;
   }
 

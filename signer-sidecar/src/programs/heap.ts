@@ -1,4 +1,5 @@
 import { setFlagsFromString } from 'node:v8';
+import { enableEarlyCollection } from '../base/garbage.ts';
 
 /**
  * A request lives for as long as the HSM takes to sign, and V8 takes what outlives two of its small collections for long-lived: it then makes
@@ -10,4 +11,5 @@ const FLAGS = ['--no-allocation-site-pretenuring', '--heap-growing-percent=100']
 /** Sets how this process collects its garbage; to be called before there is any. */
 export function tuneHeap(): void {
   for (const flag of FLAGS) setFlagsFromString(flag);
+  enableEarlyCollection();
 }

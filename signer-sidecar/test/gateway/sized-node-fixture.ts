@@ -12,7 +12,7 @@ interface Call {
 
 export const SENT_HASH = `0x${'ab'.repeat(32)}`;
 
-/** A test double of a node whose answers have the size that a call asks for, with `{ bytes }` as its first parameter. */
+/** A test double of a node whose answers have the size that a call asks for, with `{ bytes }` or `{ text }` as its first parameter. */
 export class SizedNode {
   /** Calls with `{ held: true }` are answered after this. */
   gate: Promise<unknown> = Promise.resolve();
@@ -54,7 +54,7 @@ export class SizedNode {
   }
 
   async #answer({ id, method, params }: Call, socket?: WebSocket): Promise<object> {
-    const { bytes, held } = (params[0] ?? {}) as { bytes?: number; held?: true };
+    const { bytes, text, held } = (params[0] ?? {}) as { bytes?: number; text?: string; held?: true };
     if (held) {
       this.held += 1;
       await this.gate;
@@ -62,7 +62,7 @@ export class SizedNode {
     return {
       jsonrpc: '2.0',
       id,
-      result: bytes === undefined ? this.#result(method, params, socket) : 'x'.repeat(bytes),
+      result: bytes === undefined ? (text ?? this.#result(method, params, socket)) : 'x'.repeat(bytes),
     };
   }
 

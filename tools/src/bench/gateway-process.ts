@@ -130,9 +130,9 @@ function writeConfig(
 function environmentOfImage(): Record<string, string> {
   const text = readFileSync(new URL('../../../Dockerfile', import.meta.url), 'utf8');
   const target = text.slice(text.indexOf('FROM signer-sidecar-runtime AS signer-sidecar\n'));
-  const found = /^ENV NODE_OPTIONS="([^"]+)" MALLOC_ARENA_MAX=(\d+)$/m.exec(
+  const found = /^ENV NODE_OPTIONS="([^"]+)" MALLOC_ARENA_MAX=(\d+) MALLOC_MMAP_THRESHOLD_=(\d+)$/m.exec(
     target.slice(0, target.indexOf('ENTRYPOINT')),
   );
   if (found === null) throw new Error('the Dockerfile sets no NODE_OPTIONS for signer-sidecar any more');
-  return { NODE_OPTIONS: found[1]!, MALLOC_ARENA_MAX: found[2]! };
+  return { NODE_OPTIONS: found[1]!, MALLOC_ARENA_MAX: found[2]!, MALLOC_MMAP_THRESHOLD_: found[3]! };
 }

@@ -22,7 +22,7 @@ export const OFFERED_METHODS: readonly string[] = [
 ].sort();
 
 function answeredBy(method: string): string {
-  if (isFilterMethod(method)) return '[gateway](../json-rpc.md#filters); the node over a WebSocket';
+  if (isFilterMethod(method)) return '[gateway](../json-rpc.md#filters)';
   if (needsWebSocket(method)) return 'node, over a WebSocket only';
   const { kind } = methodKind(method);
   if (kind === 'trace') return 'node, [if enabled](../json-rpc.md#tracing)';
@@ -65,7 +65,7 @@ export function methodsPage(): string {
       'It fails on a difference that is not listed here, and on a listed one that it does not see.',
     '```sh\nGOQUORUM_BIN=/path/to/geth npm test -- integration e2e/src/signer/differential.integration.test.ts\n```',
     'The test does not cover tokens, sessions, policies, rate and size limits, or these differences: the gateway [replaces no pending transaction](../transactions.md), ' +
-      'its HTTP filters [last longer and report no pending logs](../json-rpc.md#filters), and gateways without Tessera [show private state](../private-state.md).',
+      'its filters [last longer and report no pending logs](../json-rpc.md#filters), and gateways without Tessera [show private state](../private-state.md).',
     '### At both paths',
     differences(undefined),
     '### Only at `/`',

@@ -8,10 +8,14 @@ const MIB = 1024 * 1024;
 /** Of all answers to one request. An answer is in memory several times over while it is parsed and written. */
 export const MAX_ANSWER_BYTES = 32 * MIB;
 
-const POOL_BYTES = 64 * MIB;
+/** Of the answer to a single call of the gateway's own, such as a full block for the ledger. */
+const MAX_OWN_BYTES = 48 * MIB;
 
-/** Answers that are being read from a node or wait for a client. One pool per process, like the heap. */
-export const answerMemory = new MemoryPool({ limit: POOL_BYTES, reserve: 16 * MIB });
+/**
+ * Answers that are being read from a node or wait for a client. One pool per process, like the heap. Whatever one user holds, the
+ * largest answer of another still fits.
+ */
+export const answerMemory = new MemoryPool({ limit: 66 * MIB, reserve: 14 * MIB, share: 0.5 });
 
 /** A user's answer of this size is never refused. It is no larger than its refusal. */
 const TINY_BYTES = 1024;
@@ -60,6 +64,10 @@ export class AnswerBudget {
   static currentUser(): string | undefined {
     const scope = scopes.getStore();
     return scope === undefined ? undefined : scope.budget.#charge.user;
+  }
+
+  get bytes(): number {
+    return this.#charge.bytes;
   }
 
   /** Runs `work` and charges what it reads until `close`. */
@@ -135,7 +143,7 @@ export class AnswerBudget {
 }
 
 /** The meter of the gateway's own calls and of sends. They take their room from users' large reads, and are never evicted. */
-export function ownMeter(maxBytes: number = POOL_BYTES): Meter {
+export function ownMeter(maxBytes: number = MAX_OWN_BYTES): Meter {
   return () => {
     const charge = answerMemory.open(undefined);
     const add = (bytes: number) => {

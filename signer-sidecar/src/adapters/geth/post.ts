@@ -1,4 +1,7 @@
+import { isAscii } from 'node:buffer';
+import { StringDecoder } from 'node:string_decoder';
 import type { Dispatcher } from 'undici';
+import { Spool } from '../../base/spool.ts';
 import type { Meter, Reading } from './answer-budget.ts';
 
 const HEADERS = ['content-type', 'application/json'];
@@ -8,14 +11,21 @@ export interface PostAnswer {
   readonly text: string;
 }
 
+/** The same JSON in ASCII. One other character would make V8 hold the whole answer with two bytes per character. */
+function escaped(json: string): Buffer {
+  const escapeOne = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  return Buffer.from(json.replace(/[\u0080-\uffff]/g, escapeOne));
+}
+
 /**
  * Posts JSON and collects the answer. It uses `dispatch`, because `request` builds a stream and an async resource for each answer.
  * @throws RpcError when `meter` refuses the answer, with the rest unread; undici's error when there is no whole answer
  */
-export function postJson(dispatcher: Dispatcher, path: string, body: string, meter: Meter): Promise<PostAnswer> {
+export function postJson(dispatcher: Dispatcher, path: string, body: Buffer, meter: Meter): Promise<PostAnswer> {
   return new Promise((resolve, reject) => {
-    let chunks: Buffer[] = [];
+    const spool = new Spool();
     let reading: Reading | undefined;
+    let decoder: StringDecoder | undefined;
     let status = 0;
     dispatcher.dispatch(
       { method: 'POST', path, headers: HEADERS, body },
@@ -24,20 +34,24 @@ export function postJson(dispatcher: Dispatcher, path: string, body: string, met
         onResponseStart: (_, statusCode) => {
           status = statusCode;
         },
-        onResponseData: (controller, chunk) => {
+        onResponseData: (controller, received) => {
+          let chunk = received;
+          if (!isAscii(chunk)) {
+            decoder ??= new StringDecoder();
+            chunk = escaped(decoder.write(chunk));
+          }
           reading ??= meter((error) => controller.abort(error));
           const refusal = reading.add(chunk.length);
-          if (refusal === undefined) chunks.push(chunk);
+          if (refusal === undefined) spool.add(chunk);
           else controller.abort(refusal);
         },
         onResponseEnd: () => {
           reading?.end(true);
-          resolve({ status, text: (chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks)).toString() });
-          chunks = [];
+          resolve({ status, text: spool.take(String) });
         },
         onResponseError: (_, error) => {
           reading?.end(false);
-          chunks = [];
+          spool.discard();
           reject(error);
         },
       },

@@ -152,7 +152,7 @@ export class Upstream implements ChainClient, CallPasser {
     // A gateway does not serve its node's GraphQL.
     if (this.#isDoor) return undefined;
     const graphql = async (request: object) =>
-      parse((await postJson(this.#pool, '/graphql', JSON.stringify(request), ownMeter(MAX_ANSWER_BYTES))).text);
+      parse((await postJson(this.#pool, '/graphql', bytesOf(request), ownMeter(MAX_ANSWER_BYTES))).text);
     return this.call('eth_getTransactionReceipt', [transactionHash])
       .then((receipt) => readBlockReceipts(receipt as BlockReceipt | null, graphql))
       .catch(() => undefined);
@@ -227,7 +227,7 @@ export class Upstream implements ChainClient, CallPasser {
 
   async #text(body: unknown, { pool, meter }: Lane): Promise<string> {
     try {
-      const { status, text } = await postJson(pool, this.#path, JSON.stringify(body), meter);
+      const { status, text } = await postJson(pool, this.#path, bytesOf(body), meter);
       if (status === 413) throw tooLargeForNode();
       if (status !== 200 && !this.#isAnswer(status, text)) throw new Error(`HTTP ${status}`);
       // A stopping geth answers 200 without a body (serveSingleRequest in rpc/server.go).
@@ -251,6 +251,11 @@ export class Upstream implements ChainClient, CallPasser {
     this.#callSocket?.close();
     await Promise.all([this.#pool.destroy(), this.#readPool.destroy()]);
   }
+}
+
+/** As bytes, so that the text of a large request does not stay in the heap while the node works. */
+function bytesOf(request: unknown): Buffer {
+  return Buffer.from(JSON.stringify(request));
 }
 
 function parse(text: string): unknown {

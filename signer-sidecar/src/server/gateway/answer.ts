@@ -5,7 +5,7 @@ import { malformedHttp, type RpcError } from '../../base/errors.ts';
 import { exactIds, failure, type ParsedBody } from '../../base/jsonrpc.ts';
 import { type Dialect, inDialect } from './dialect.ts';
 import type { Answer } from './dispatch.ts';
-import type { Reader, UnreadAnswers } from './unread.ts';
+import { lengthOf, partsOf, type Reader, type UnreadAnswers } from './unread.ts';
 
 function headersOf(error: RpcError | undefined): Record<string, string> {
   if (error === undefined) return {};
@@ -27,10 +27,10 @@ export function write(
   { status, body, error, headers }: Answer,
   charged?: { unread: UnreadAnswers; reader: Reader },
 ): void {
-  const bytes = Buffer.from(body);
+  const parts = partsOf(body);
   response.writeHead(status, {
     'content-type': 'application/json',
-    'content-length': bytes.length,
+    'content-length': lengthOf(parts),
     'cache-control': 'no-store',
     'x-content-type-options': 'nosniff',
     // an address may have a ticket in it
@@ -38,8 +38,8 @@ export function write(
     ...headersOf(error),
     ...headers,
   });
-  if (charged === undefined) response.end(bytes);
-  else charged.unread.send(response, bytes, charged.reader);
+  if (charged === undefined) response.end(Buffer.concat(parts));
+  else charged.unread.send(response, parts, charged.reader);
 }
 
 /** The body that refuses a whole request. */

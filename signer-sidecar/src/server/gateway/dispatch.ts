@@ -16,6 +16,7 @@ import {
   tracingDisabled,
 } from '../../base/errors.ts';
 import { identityKey } from '../../base/identity.ts';
+import { jsonParts } from '../../base/json-parts.ts';
 import { exactIds, failure, type ParsedBody, type RpcCall, type RpcResponse, success } from '../../base/jsonrpc.ts';
 import {
   isFilterMethod,
@@ -53,13 +54,22 @@ export interface RpcCaller extends Omit<Caller, 'rules'> {
   filters?: SocketFilters | undefined;
 }
 
+/** JSON text. A large one is in parts. */
+export type Body = string | Buffer[];
+
 export interface Answer {
   /** HTTP status; a batch is always 200. */
   status: number;
-  body: string;
+  body: Body;
   error?: RpcError;
   headers?: Record<string, string> | undefined;
 }
+
+/** An answer before it is serialized. A string is JSON text already. */
+type Reply = Omit<Answer, 'body'> & { body: string | object };
+
+/** Answers above this size are serialized in parts. */
+const PARTS_BYTES = 1024 * 1024;
 
 /** Charges a result that was not charged while it was read. @throws RpcError */
 function kept(result: unknown, budget: AnswerBudget): unknown {
@@ -113,13 +123,15 @@ export class Dispatcher {
 
   /** Never rejects. */
   async answer(parsed: ParsedBody, caller: RpcCaller, budget: AnswerBudget): Promise<Answer> {
-    const answer = await budget.run(() =>
+    const { body, ...answer } = await budget.run(() =>
       parsed.batch ? this.#batch(parsed.calls, caller, budget) : this.#single(parsed.calls[0]!, caller, budget),
     );
-    return { ...answer, body: exactIds(parsed, answer.body) };
+    const exact = (text: string) => exactIds(parsed, text);
+    if (typeof body === 'string') return { ...answer, body: exact(body) };
+    return { ...answer, body: budget.bytes > PARTS_BYTES ? jsonParts(body, exact) : exact(JSON.stringify(body)) };
   }
 
-  async #single(call: ParsedBody['calls'][number], caller: RpcCaller, budget: AnswerBudget): Promise<Answer> {
+  async #single(call: ParsedBody['calls'][number], caller: RpcCaller, budget: AnswerBudget): Promise<Reply> {
     const { dialect } = caller;
     try {
       if ('error' in call) throw call.error;
@@ -129,20 +141,20 @@ export class Dispatcher {
         this.#metrics.call(call.method, 'ok');
         if (dialect !== 'geth' || !isErrorText(body)) return { status: 200, body: advisedText(call.method, body) };
         const refusal = advised(call.method, { ...JSON.parse(body), id: call.id });
-        return { status: 200, body: JSON.stringify(inDialect(dialect, refusal)) };
+        return { status: 200, body: inDialect(dialect, refusal) };
       }
       const response = await this.#local(call, caller, this.#turnsOf(caller), budget);
-      return { status: 200, body: JSON.stringify(inDialect(dialect, response, call.method)) };
+      return { status: 200, body: inDialect(dialect, response, call.method) };
     } catch (thrown) {
       const { response, error } = this.#failed(call, thrown);
       // geth answers every call with 200, and web3.py and others discard the body of any other status.
-      if (dialect === 'geth') return { status: 200, body: JSON.stringify(inDialect(dialect, response)) };
-      return { status: error.httpStatus, body: JSON.stringify(response), error };
+      if (dialect === 'geth') return { status: 200, body: inDialect(dialect, response) };
+      return { status: error.httpStatus, body: response, error };
     }
   }
 
   /** In each step, the calls that geth answers go to it in one request, and the others are answered here concurrently. */
-  async #batch(calls: ParsedBody['calls'], caller: RpcCaller, budget: AnswerBudget): Promise<Answer> {
+  async #batch(calls: ParsedBody['calls'], caller: RpcCaller, budget: AnswerBudget): Promise<Reply> {
     const answers: (RpcResponse | undefined)[] = calls.map(() => undefined);
     const admitted: Admitted[] = [];
     for (const [index, call] of calls.entries()) {
@@ -168,7 +180,7 @@ export class Dispatcher {
     const shaped = calls.map((call, at) =>
       inDialect(caller.dialect, answers[at]!, 'method' in call ? call.method : undefined),
     );
-    return { status: 200, body: JSON.stringify(shaped) };
+    return { status: 200, body: shaped };
   }
 
   #turnsOf({ subscriptions }: RpcCaller): Turns {

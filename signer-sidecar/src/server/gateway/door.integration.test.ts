@@ -381,7 +381,7 @@ describe('limits', () => {
     await small.stop();
   });
 
-  test('who does not read large answers is cut off before they fill the memory, and others get theirs', async () => {
+  test('who does not read large answers is refused before they fill the memory, and others get theirs', async () => {
     const answer = vi.spyOn(node, 'answer').mockReturnValue({ result: 'x'.repeat(30 * 1024 * 1024) });
     const mallory = await token('mallory', 'rpc://eth_*');
     const body = JSON.stringify(rpc('eth_getLogs', [{}]));
@@ -393,11 +393,10 @@ describe('limits', () => {
       socket.on('error', () => undefined);
       socket.write(head + body);
       unread.push(socket);
-      // what comes first is read, and nothing more; the last one is cut off before it has anything
-      await Promise.race([once(socket, 'readable'), once(socket, 'close')]);
+      // what comes first is read, and nothing more
+      await once(socket, 'readable');
     }
-    unread[3]!.resume();
-    await until(() => unread[3]!.destroyed);
+    expect(unread.map((socket) => String(socket.read()).split(' ')[1])).toEqual(['200', '503', '503', '503']);
     expect((await send(rpc('eth_getLogs', [{}]), { token: good })).text.length).toBeGreaterThan(30 * 1024 * 1024);
     for (const socket of unread) socket.destroy();
     answer.mockRestore();

@@ -80,7 +80,7 @@ async function connect(token = alice!) {
 /** Leaves only the reserve of the answers' pool. */
 function fillPool(): () => void {
   const charge = answerMemory.open('others');
-  charge.force(64 * MIB);
+  charge.force(66 * MIB);
   return () => charge.release();
 }
 
@@ -91,6 +91,12 @@ describe.each<[string, (body: unknown) => Promise<Reply['body']>]>([
   test('the steps of a batch share 32 MiB', async () => {
     const steps = Array.from({ length: 5 }, () => [logs(10 * MIB), rpc('eth_accounts')]).flat();
     expect(count(await ask([send, ...steps]))).toEqual({ ok: 9, answer_too_large: 2 });
+  });
+
+  test('text beyond ASCII and large ids arrive unchanged in a large answer', async () => {
+    const text = 'é€😀'.repeat(100_000);
+    const [answer, other] = await ask([rpc('eth_getLogs', [{ text }], '€'), rpc('eth_accounts', [], 2 ** 60)]);
+    expect([answer.id, answer.result === text, other.id]).toEqual(['€', true, 2 ** 60]);
   });
 
   test('a send keeps its answer beside a read that is too large', async () => {
@@ -114,9 +120,9 @@ describe.each<[string, (body: unknown) => Promise<Reply['body']>]>([
   test("bodies in flight count against their user's share", async () => {
     const gate = Promise.withResolvers<void>();
     [node.gate, node.held] = [gate.promise, 0];
-    const body = rpc('txpool_status', [{ held: true }, 'x'.repeat(4 * MIB)]);
-    const held = Array.from({ length: 4 }, () => http(body));
-    await until(() => node.held === 4);
+    const body = rpc('txpool_status', [{ held: true }, 'x'.repeat(4.5 * MIB)]);
+    const held = Array.from({ length: 2 }, () => http(body));
+    await until(() => node.held === 2);
     const complex = rpc('eth_accounts', Array(30_000).fill({}), 7);
     const [refused, other] = [await ask(complex), await http(complex, bob)];
     const unread = await http(body).finally(gate.resolve);
@@ -159,7 +165,7 @@ test('an unfinished body and an unfinished WebSocket message are charged until t
 });
 
 test("a WebSocket whose unfinished message exceeds the user's share is closed with 1013", async () => {
-  const clients = await Promise.all(Array.from({ length: 5 }, () => connect()));
+  const clients = await Promise.all(Array.from({ length: 4 }, () => connect()));
   for (const { socket } of clients) socket.send(Buffer.alloc(4 * MIB, ' '), { fin: false });
   expect(await Promise.race(clients.map(async ({ socket }) => (await once(socket, 'close'))[0]))).toBe(1013);
 });

@@ -2,7 +2,8 @@
 import type { WebSocket } from 'ws';
 import { MAX_ANSWER_BYTES } from '../../adapters/geth/answer-budget.ts';
 import type { Charge, MemoryPool } from '../../base/memory-pool.ts';
-import { graceMs, IDLE_MS, type Reader } from './unread.ts';
+import type { Body } from './dispatch.ts';
+import { IDLE_MS, lengthOf, overdueAt, partsOf, type Reader } from './unread.ts';
 
 /** Bytes in the socket at a time. TLS copies what it is given, and a ping must not wait behind a large message. */
 const WINDOW_BYTES = 256 * 1024;
@@ -11,11 +12,12 @@ const WINDOW_BYTES = 256 * 1024;
 const MESSAGE_BYTES = 256;
 
 interface Message {
-  readonly bytes: Buffer;
+  /** The parts that are not in the socket yet. Each becomes a fragment. */
+  readonly parts: Buffer[];
+  readonly cost: number;
   readonly charge: Charge;
   readonly queuedAt: number;
   readonly onSent: (() => void) | undefined;
-  sent: number;
   next: Message | undefined;
 }
 
@@ -28,14 +30,18 @@ export class Outbox {
   #first: Message | undefined;
   #last: Message | undefined;
   #inSocket = 0;
+  #readAt = 0;
   #window = WINDOW_BYTES;
 
   constructor(client: WebSocket, pool: MemoryPool, reader: Reader, idleMs: number = IDLE_MS) {
     this.#client = client;
     this.#answers = pool.open(reader.user);
     this.#events = pool.open(reader.user);
-    const overdueAt = () => (this.#first?.queuedAt ?? Number.POSITIVE_INFINITY) + graceMs(reader);
-    for (const charge of [this.#answers, this.#events]) charge.setEviction({ evict: () => this.#cutOff(), overdueAt });
+    const eviction = {
+      evict: () => this.#cutOff(),
+      overdueAt: () => overdueAt(reader, this.#first?.queuedAt ?? Number.POSITIVE_INFINITY, this.#readAt),
+    };
+    for (const charge of [this.#answers, this.#events]) charge.setEviction(eviction);
     this.#idle = setTimeout(() => this.#inSocket > 0 && this.#cutOff(), idleMs);
     client.on('close', () => this.#drop());
   }
@@ -46,11 +52,11 @@ export class Outbox {
   }
 
   /** Never refuses: the room was taken while the answer was read. */
-  answer(text: string, onSent: () => void): void {
+  answer(body: Body, onSent: () => void): void {
     if (this.#client.readyState !== this.#client.OPEN) return;
-    const bytes = Buffer.from(text);
-    this.#answers.force(bytes.length + MESSAGE_BYTES);
-    this.#queue(bytes, this.#answers, onSent);
+    const parts = partsOf(body);
+    this.#answers.force(lengthOf(parts) + MESSAGE_BYTES);
+    this.#queue(parts, this.#answers, onSent);
   }
 
   /** @returns `backlog` if the client has too many unread events, `memory` if the gateway has no room */
@@ -58,7 +64,7 @@ export class Outbox {
     if (this.#client.readyState !== this.#client.OPEN) return 'queued';
     if (this.#events.bytes + bytes.length > MAX_ANSWER_BYTES) return 'backlog';
     if (!this.#events.take(bytes.length + MESSAGE_BYTES)) return 'memory';
-    this.#queue(bytes, this.#events, undefined);
+    this.#queue(partsOf([bytes]), this.#events, undefined);
     return 'queued';
   }
 
@@ -68,8 +74,9 @@ export class Outbox {
     this.#pump();
   }
 
-  #queue(bytes: Buffer, charge: Charge, onSent: (() => void) | undefined): void {
-    const message: Message = { bytes, charge, onSent, queuedAt: performance.now(), sent: 0, next: undefined };
+  #queue(parts: Buffer[], charge: Charge, onSent: (() => void) | undefined): void {
+    const cost = lengthOf(parts) + MESSAGE_BYTES;
+    const message: Message = { parts, cost, charge, onSent, queuedAt: performance.now(), next: undefined };
     if (this.#last === undefined) this.#first = message;
     else this.#last.next = message;
     this.#last = message;
@@ -80,9 +87,8 @@ export class Outbox {
   #pump(): void {
     while (this.#first !== undefined && this.#inSocket < this.#window) {
       const message = this.#first;
-      const part = message.bytes.subarray(message.sent, message.sent + WINDOW_BYTES);
-      message.sent += part.length;
-      const fin = message.sent === message.bytes.length;
+      const part = message.parts.shift()!;
+      const fin = message.parts.length === 0;
       if (fin) this.#first = message.next;
       if (this.#first === undefined) this.#last = undefined;
       this.#inSocket += part.length;
@@ -94,8 +100,9 @@ export class Outbox {
 
   #written(bytes: number, completed: Message | undefined): void {
     this.#inSocket -= bytes;
+    this.#readAt = performance.now();
     this.#idle.refresh();
-    completed?.charge.give(completed.bytes.length + MESSAGE_BYTES);
+    completed?.charge.give(completed.cost);
     completed?.onSent?.();
     this.#pump();
   }

@@ -7,14 +7,14 @@ import { type Charge, MemoryPool } from '../../base/memory-pool.ts';
 const MIB = 1024 * 1024;
 
 /** Of one body, whatever `maxBodyBytes` says. */
-export const MAX_BODY_COST = 16 * MIB;
+export const MAX_BODY_COST = 12 * MIB;
 
 /** What a parsed value can take. 5 MiB of `{},` become 100 MiB of objects. */
 const VALUE_BYTES = 64;
 
 /** Apart from the answers' pool, so that large answers cannot keep a large transaction out. */
 export function bodyMemory(): MemoryPool {
-  return new MemoryPool({ limit: 24 * MIB, reserve: 8 * MIB });
+  return new MemoryPool({ limit: 16 * MIB, reserve: 8 * MIB });
 }
 
 const [BRACE, BRACKET, COMMA, BACKSLASH] = ['{', '[', ',', '\\'].map((character) => character.charCodeAt(0));

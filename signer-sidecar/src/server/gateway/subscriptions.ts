@@ -9,6 +9,9 @@ import { chargePartialMessages } from './partial-messages.ts';
 
 export const SUBSCRIPTION_LIMITS = { perWebSocket: 256, perGateway: 4_096 } as const;
 
+/** How GoQuorum begins an event, which need not be parsed then. */
+const EVENT_START = Buffer.from('{"jsonrpc":"2.0","method":"eth_subscription",');
+
 /** Where a node's messages go. */
 interface Receiver {
   notify(event: Buffer): void;
@@ -190,7 +193,8 @@ export class Subscriptions {
   #message(frame: Buffer): void {
     let message: RpcResponse & { method?: string };
     try {
-      message = JSON.parse(frame.toString());
+      const isEvent = EVENT_START.equals(frame.subarray(0, EVENT_START.length));
+      message = isEvent ? { method: 'eth_subscription' } : JSON.parse(frame.toString());
     } catch {
       return;
     }

@@ -5,7 +5,7 @@ import { pino } from 'pino';
 import { afterEach, expect, test } from 'vitest';
 import { until } from '../../../test/gateway/door-fixture.ts';
 import { CLIENT_GRACE_MS, MemoryPool } from '../../base/memory-pool.ts';
-import { IDLE_MS, UnreadAnswers } from './unread.ts';
+import { IDLE_MS, overdueAt, partsOf, UnreadAnswers } from './unread.ts';
 
 const MIB = 1024 * 1024;
 const log = pino({ level: 'silent' });
@@ -20,7 +20,7 @@ async function serve({ idleMs, hasSent = false }: { idleMs?: number; hasSent?: b
   pool = new MemoryPool({ limit: 64 * MIB, reserve: 0, now: () => performance.now() + laterMs });
   const unread = new UnreadAnswers(pool, log, idleMs);
   server = createServer(({ url: user }, response) =>
-    unread.send(response, Buffer.alloc(30 * MIB, 'x'), { user, hasSent }),
+    unread.send(response, partsOf([Buffer.alloc(30 * MIB, 'x')]), { user, hasSent }),
   );
   await once(server.listen(0, '127.0.0.1'), 'listening');
 }
@@ -71,6 +71,11 @@ test.each([
   laterMs = graceMs;
   expect(alice.take(40 * MIB)).toBe(true);
   expect(await stalled()).toBeLessThan(30 * MIB);
+});
+
+test('a client that keeps reading is overdue only after a minute', () => {
+  const reader = { user: 'alice', hasSent: false };
+  expect([0, 25_000, 55_000].map((readAt) => overdueAt(reader, 0, readAt))).toEqual([10_000, 35_000, 60_000]);
 });
 
 test('an answer is released when it has been read, and when its client leaves', async () => {

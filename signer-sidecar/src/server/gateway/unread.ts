@@ -7,7 +7,7 @@ import type { Logger } from 'pino';
 import { type Charge, CLIENT_GRACE_MS, type MemoryPool } from '../../base/memory-pool.ts';
 
 /** A connection takes so much at a time, so that it is known whether the client reads. */
-export const PART_BYTES = 65_536;
+const PART_BYTES = 65_536;
 
 /** A client that reads nothing for this long is disconnected. */
 export const IDLE_MS = 60_000;
@@ -20,9 +20,16 @@ export interface Reader {
   hasSent: boolean;
 }
 
-/** How long a client may take to read an answer before its room can go to another user. */
-export function graceMs({ hasSent }: Reader): number {
-  return hasSent ? IDLE_MS : CLIENT_GRACE_MS;
+/** A client that keeps reading has this many grace periods for one message. */
+const PERIODS = 6;
+
+/**
+ * When an unread message's room can go to another user.
+ * @param readAt when the client last took a part, on the clock of `queuedAt`
+ */
+export function overdueAt({ hasSent }: Reader, queuedAt: number, readAt: number): number {
+  const graceMs = hasSent ? IDLE_MS : CLIENT_GRACE_MS;
+  return Math.min(Math.max(queuedAt, readAt) + graceMs, queuedAt + PERIODS * graceMs);
 }
 
 export class UnreadAnswers {
@@ -38,7 +45,7 @@ export class UnreadAnswers {
   }
 
   /** Sends a body as fast as the client reads it. Never refuses: the room was taken while the answer was read. */
-  send(response: ServerResponse, body: Buffer, reader: Reader): void {
+  send(response: ServerResponse, parts: Buffer[], reader: Reader): void {
     const { socket } = response.req;
     // a connection that was cut off has no socket any more
     if (!socket || socket.destroyed) return;
@@ -53,13 +60,20 @@ export class UnreadAnswers {
       for (const one of charges) one.release();
       socket.destroy();
     };
-    const overdueAt = performance.now() + graceMs(reader);
+    const queuedAt = performance.now();
+    let readAt = queuedAt;
+    function* taken(): Generator<Buffer> {
+      for (const part of parts) {
+        yield part;
+        readAt = performance.now();
+      }
+    }
     charges.add(charge);
-    charge.force(body.length);
-    charge.setEviction({ evict: cutOff, overdueAt: () => overdueAt });
+    charge.force(lengthOf(parts));
+    charge.setEviction({ evict: cutOff, overdueAt: () => overdueAt(reader, queuedAt, readAt) });
     response.setTimeout(this.#idleMs, cutOff);
-    if (body.length <= PART_BYTES) response.end(body, done);
-    else pipeline(Readable.from(parts(body)), response).then(done, done);
+    if (parts.length === 1) response.end(parts[0], done);
+    else pipeline(Readable.from(taken()), response).then(done, done);
   }
 
   #chargesOf(socket: Socket): Set<Charge> {
@@ -75,6 +89,15 @@ export class UnreadAnswers {
   }
 }
 
-function* parts(body: Buffer): Generator<Buffer> {
-  for (let at = 0; at < body.length; at += PART_BYTES) yield body.subarray(at, at + PART_BYTES);
+/** The bytes of a body, in at least one part that a connection takes at a time. */
+export function partsOf(body: string | Buffer[]): Buffer[] {
+  const parts: Buffer[] = [];
+  for (const bytes of typeof body === 'string' ? [Buffer.from(body)] : body) {
+    for (let at = 0; at === 0 || at < bytes.length; at += PART_BYTES) parts.push(bytes.subarray(at, at + PART_BYTES));
+  }
+  return parts;
+}
+
+export function lengthOf(parts: Buffer[]): number {
+  return parts.reduce((bytes, { length }) => bytes + length, 0);
 }

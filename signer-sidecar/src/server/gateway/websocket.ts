@@ -5,7 +5,7 @@ import { WebSocket } from 'ws';
 import type { Identity } from '../../base/identity.ts';
 import type { InFlight } from '../../base/limits.ts';
 import type { MemoryPool } from '../../base/memory-pool.ts';
-import type { RpcCaller } from './dispatch.ts';
+import type { Body, RpcCaller } from './dispatch.ts';
 import { Outbox } from './outbox.ts';
 import { chargePartialMessages } from './partial-messages.ts';
 import { ClientSubscriptions, Subscriptions, watch } from './subscriptions.ts';
@@ -32,7 +32,7 @@ export interface SessionParts {
   openUpstream(): WebSocket;
   log: Logger;
   /** @param closing the WebSocket closes once earlier calls are answered, so this one must be refused */
-  answer(text: string, subscriptions: NonNullable<RpcCaller['subscriptions']>, closing: boolean): Promise<string>;
+  answer(text: string, subscriptions: NonNullable<RpcCaller['subscriptions']>, closing: boolean): Promise<Body>;
   onClose(): void;
   /** How long a node may take for an answer. */
   answerMs?: number;
@@ -91,13 +91,13 @@ export class WebSocketSession {
     this.#unanswered += 1;
     void this.#parts
       .answer(frame.toString('utf8'), this.#subscriptions, this.#closing !== undefined)
-      .then((text) => this.#answer(text));
+      .then((body) => this.#answer(body));
   }
 
-  #answer(text: string): void {
+  #answer(body: Body): void {
     const { shared, reader } = this.#parts;
     const wasBehind = this.#outbox.isBehind;
-    this.#outbox.answer(text, () => {
+    this.#outbox.answer(body, () => {
       this.#unanswered -= 1;
       if (this.#closing !== undefined) this.closeWhenAnswered(this.#closing.code, this.#closing.reason);
     });

@@ -1,0 +1,41 @@
+/**
+ * Collects garbage early while large messages pass. V8 paces itself by its heap limit and knows nothing of the container's, so the
+ * copies of a few finished answers would exceed that (ADR 0042).
+ */
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+
+const MIB = 1024 * 1024;
+
+/** Bytes of large messages between two checks. */
+const CHECK_BYTES = 4 * MIB;
+
+/** Heap and buffers above which a check collects. An idle gateway has about half of it. */
+const COLLECT_BYTES = 96 * MIB;
+
+/** Resident memory above which a collection also compacts the heap and returns its free pages, which takes longer. */
+const COMPACT_BYTES = 256 * MIB;
+
+type Collect = (options?: { type: 'major'; execution: 'sync'; flavor: 'last-resort' }) => void;
+
+let collect: Collect | undefined;
+let sinceCheck = 0;
+
+/** Only for the gateway's own process. */
+export function enableEarlyCollection(): void {
+  setFlagsFromString('--expose-gc');
+  collect = runInNewContext('gc') as Collect;
+}
+
+/** Reports that a large message has grown by `bytes`. May pause for a full collection. */
+export function noteLargeMessage(bytes: number): void {
+  sinceCheck += bytes;
+  if (collect === undefined || sinceCheck < CHECK_BYTES) return;
+  sinceCheck = 0;
+  const { used_heap_size: heap, external_memory: buffers } = getHeapStatistics();
+  if (heap + buffers < COLLECT_BYTES) return;
+  if (process.memoryUsage.rss() < COMPACT_BYTES) collect();
+  else collect({ type: 'major', execution: 'sync', flavor: 'last-resort' });
+  // What is still in use must not cause a collection at every check.
+  sinceCheck = -2 * CHECK_BYTES;
+}
