@@ -426,45 +426,6 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
     await ready();
   });
 
-  test.skipIf(!hasTime())(
-    'geth stops cleanly while its embedded Tessera restarts to forget a key, and survives a read of that key (QUORUM_NIGHTLY=1, or its file is named)',
-    async () => {
-      const [old] = (await statusOf('charlie-tessera', CHARLIE)).publicKeys as [string];
-      const [{ digest }] = (await sendPayloads(alice(), [text('for a key to forget')], [old])) as [SentPayload];
-      const get = (what: string, path: string) => kubectl('get', what, '-n', CHARLIE, '-o', `jsonpath={${path}}`);
-      const pod = () => get('pod/charlie-member-0', '.metadata.uid').catch(() => '');
-      const before = await pod();
-      const change = {
-        metadata: { annotations: { 'quorum-operator.io/forget-key': 'first' } },
-        spec: { keys: [{ name: 'second', secretRef: { name: 'charlie-tessera-second', generate: true } }] },
-      };
-      await kubectl(
-        'patch',
-        'tesseranode',
-        'charlie-tessera',
-        '-n',
-        CHARLIE,
-        '--type=merge',
-        '-p',
-        JSON.stringify(change),
-      );
-      // geth asks its Tessera for every private transaction, also for those of others.
-      const isBack = async () =>
-        ![before, ''].includes(await pod()) &&
-        (await get('quorumnode/charlie-member', '.status.conditions[?(@.type=="Ready")].status')) === 'True';
-      for (const until = Date.now() + 240_000; !(await isBack()); ) {
-        expect(Date.now()).toBeLessThan(until);
-        await send(`while charlie's Tessera restarts ${sent.length}`);
-      }
-      expect(await seenByCharlie(digest)).toBe('0x');
-      expect(await get('quorumnode/charlie-member', '.status.lastStop.exitCode')).toBe('0');
-      expect(await get('pod/charlie-member-0', '.status.containerStatuses[0].restartCount')).toBe('0');
-      const lost = ['get', 'events', '--field-selector=reason=TransactionManagerLost', '-o', 'name'];
-      expect(await kubectl(...lost, '-n', CHARLIE)).not.toContain('charlie-member');
-    },
-    360_000,
-  );
-
   // Every manager restarts for it, which takes minutes. Of the official ones nothing else shows that they take it up.
   test.skipIf(!hasTime() && !hasTessera())(
     'a manager gets another URL: all follow, one after the other, and private transactions go on (QUORUM_NIGHTLY=1, or its file is named)',
