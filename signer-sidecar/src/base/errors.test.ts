@@ -114,6 +114,8 @@ const rows: Row[] = [
     true,
   ],
   ['repetitionNotCompared', errors.repetitionNotCompared('0x01', cause), -32603, 503, 503, 'privacy_unavailable', true],
+  ['payloadsUnavailable', errors.payloadsUnavailable(cause), -32603, 503, 503, 'privacy_unavailable', true],
+  ['payloadUnreadable', errors.payloadUnreadable('alpha'), -32000, 200, 422, 'payload_unreadable', false],
   ['internalError', errors.internalError(cause), -32603, 500, 500, 'internal', true],
   ['keyOpeningRefused', errors.keyOpeningRefused('of another node'), -32001, 403, 403, 'key_refused', false],
   ['keyNotOpened', errors.keyNotOpened(cause), -32602, 422, 422, 'key_not_opened', false],
