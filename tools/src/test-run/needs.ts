@@ -6,6 +6,7 @@ import { findP11KitClient, hasP11KitServer } from '@quorum-operator/signer-sidec
 import { hasPgBouncer } from '@quorum-operator/signer-sidecar/test/store/pgbouncer-fixture.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { SOFTHSM_MODULE } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
+import { canLimitMemory } from '../bench/memory-cgroup.ts';
 import { findHelm } from '../chart/helm.ts';
 import { findLua } from '../chart/lua.ts';
 import { kindObstacle } from '../cluster/kind.ts';
@@ -94,6 +95,7 @@ export function needsOf({ projects, named }: Selection): Need[] {
         'signer-sidecar/src/adapters/sealing/kdf.integration.test.ts',
       ],
     },
+    { name: 'a memory cgroup (root on Linux)', present: canLimitMemory, titles: /memory cgroup/ },
     { name: 'etcd', apt: 'etcd-server', present: inPath('etcd'), blocks: ['api'] },
     {
       name: 'kube-apiserver and kubectl (from micromamba or Go)',
