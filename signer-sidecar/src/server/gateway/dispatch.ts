@@ -71,6 +71,9 @@ type Reply = Omit<Answer, 'body'> & { body: string | object };
 /** Answers above this size are serialized in parts. */
 const PARTS_BYTES = 1024 * 1024;
 
+/** Answered from Tessera, which the budget does not see. So a batch's payloads are fetched and charged one by one. */
+const PAYLOAD_METHOD = 'eth_getQuorumPayload';
+
 /** Charges a result that was not charged while it was read. @throws RpcError */
 function kept(result: unknown, budget: AnswerBudget): unknown {
   budget.keep(JSON.stringify(result ?? null).length);
@@ -234,13 +237,14 @@ export class Dispatcher {
     refusePrivate(call.params);
     const needsOwner = call.method === 'eth_getTransactionReceipt' && this.#state.tesseras().length > 1;
     if (needsOwner && this.#signer !== undefined && !identity.isNode) return 'here';
-    if (isFilterMethod(call.method)) return 'here';
+    if (isFilterMethod(call.method) || call.method === PAYLOAD_METHOD) return 'here';
     if (!needsWebSocket(call.method)) return 'passed';
     if (subscriptions !== undefined) return 'here';
     throw refuseOverHttp(call.method);
   }
 
   async #local(call: RpcCall, caller: RpcCaller, turns: Turns, budget: AnswerBudget): Promise<RpcResponse> {
+    if (call.method === PAYLOAD_METHOD) return budget.inTurn(() => this.#payload(call, caller, budget));
     const atNode = needsWebSocket(call.method) || (isFilterMethod(call.method) && caller.filters === undefined);
     if (caller.subscriptions !== undefined && atNode) {
       const toParty = caller.identity.isNode ? undefined : await this.#state.webSocketFor(call);
@@ -262,6 +266,13 @@ export class Dispatcher {
     else result = kept(await this.#sign(call, caller, turns), budget);
     this.#metrics.call(call.method, 'ok');
     return success(call.id, result);
+  }
+
+  async #payload(call: RpcCall, caller: RpcCaller, budget: AnswerBudget): Promise<RpcResponse> {
+    const text = await budget.borrow(() => this.#passer(caller).pass(call));
+    budget.keep(text.length);
+    this.#metrics.call(call.method, 'ok');
+    return advised(call.method, { ...JSON.parse(text), id: call.id });
   }
 
   async #sign(call: RpcCall, given: RpcCaller, turns: Turns): Promise<unknown> {

@@ -149,6 +149,11 @@ test('a send does not wait behind reads that occupy all connections to the node'
   expect(count(await reads)).toEqual({ ok: 70 });
 });
 
+test('the private payloads of a batch are charged one by one', async () => {
+  const { body } = await http(Array(3).fill(rpc('eth_getQuorumPayload', [{ bytes: 12 * MIB }])));
+  expect(outcomes(body)).toEqual(['ok', 'ok', 'answer_too_large']);
+});
+
 test('the node gets no further log query of a batch whose budget is spent', async () => {
   [node.gate, node.held] = [Promise.resolve(), 0];
   const { body } = await http(Array(20).fill(rpc('eth_getLogs', [{ bytes: 12 * MIB, held: true }])));
