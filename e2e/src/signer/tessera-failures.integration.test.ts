@@ -131,6 +131,22 @@ for (const [name, program] of [
       }
     });
 
+    test("charges payloads to the request's budget", async () => {
+      const key = await tessera.running!.manager.send(
+        Buffer.alloc(2 ** 20, 1).toString('base64'),
+        tessera.publicKey,
+        [],
+      );
+      const large = `0x${Buffer.from(key, 'base64').toString('hex')}`;
+      const answers: Reply['body'][] = await http(
+        Array.from({ length: 24 }, (_, id) => rpc('eth_getQuorumPayload', [large], id)),
+      );
+      const outcomes = answers.map(({ result, error }) => result?.length ?? error.data.reason);
+      expect(new Set(outcomes)).toEqual(new Set([2 + 2 ** 21, 'answer_too_large']));
+      // 32 MiB hold fewer than 16 results of 2 MiB.
+      expect(answers.filter(({ result }) => result).length).toBeLessThan(16);
+    });
+
     test("sends from the TesseraNode's current key, whichever Tessera would choose", async () => {
       const keys = [tessera.generateKey('rotated'), tessera.publicKey];
       await tessera.restart(['rotated', 'tm']);
