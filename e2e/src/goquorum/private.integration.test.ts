@@ -201,7 +201,7 @@ describe.skipIf(binary === undefined)('private payloads at a real GoQuorum (GOQU
       ['personal_sendTransaction', [fields, 'only-here']],
       ['personal_signTransaction', [fields, 'only-here']],
       ['eth_resend', [fields]],
-      ['eth_call', [fields, 'latest']],
+      ['eth_call', [{ ...fields, PrivateFor: [] }, 'latest']],
       ['eth_createAccessList', [fields]],
       ['eth_sendRawTransaction', [raw]],
       ['eth_sendRawPrivateTransaction', [raw, { privateFor: [] }]],
