@@ -62,7 +62,8 @@ beforeAll(async () => {
     },
   );
   // made where users' passwords open the token, which the HSM of this test has not
-  const parts = { node: {}, signer, store: {}, hsm: {}, audit: {}, metrics: door.metrics, log };
+  const store = { whenReady: () => Promise.reject(new Error('no database')) };
+  const parts = { node: {}, signer, store, hsm: {}, audit: {}, metrics: door.metrics, log };
   openCredentials(parts as unknown as Parameters<typeof openCredentials>[0]).stop();
   learn(door.metrics.registry);
   await door.stop();
