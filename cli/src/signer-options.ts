@@ -40,7 +40,8 @@ export async function tokenOf(values: DoorValues): Promise<string> {
   const file = values['token-file'];
   if (file === undefined)
     throw new Error('--token-file is required. Pass a file that contains your JWT for this organization');
-  return readTokenFile(file);
+  // A proxy in front of the gateway may take tokens that are not JWTs. JSON without a token is no token.
+  return readTokenFile(file, (value) => /^(?![{["])[\x21-\x7e]+$/.test(value));
 }
 
 /** Calls `use` with the signer's gateway and the caller's JWT, and then removes the route. */

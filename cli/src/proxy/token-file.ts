@@ -4,9 +4,9 @@ import { messageOf } from './json-rpc.ts';
 import { expiryOf, type TokenSource, tokenIn } from './token.ts';
 
 /** The JWT in `--token-file`. @throws Error that says what to do */
-export async function readTokenFile(file: string): Promise<string> {
+export async function readTokenFile(file: string, isToken?: (value: string) => boolean): Promise<string> {
   try {
-    const token = tokenIn(decodeTrimmed(await readFile(file)));
+    const token = tokenIn(decodeTrimmed(await readFile(file)), isToken);
     if (token === undefined) throw new Error('it contains no JWT');
     return token;
   } catch (error) {
