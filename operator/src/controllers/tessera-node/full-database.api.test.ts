@@ -17,6 +17,7 @@ import {
   testMember,
 } from '../../../test/workload/operator-testing.ts';
 import { DoorClient } from '../../domain/gateway-client/client.ts';
+import { PairedStops } from '../../domain/rollout/paired-stops.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import { quorumNodeController } from '../quorum-node/controller.ts';
 import { tesseraNodeController } from './controller.ts';
@@ -79,10 +80,17 @@ beforeAll(async () => {
   const doors = new DoorClient({ credentials: () => undefined });
   vi.spyOn(doors, 'managerStatus').mockImplementation(async () => sidecarStatus());
   const now = (): Date => new Date(Date.now() + aheadSeconds * 1000);
+  let paired: PairedStops;
   operator = await startOperator(
     apiServer().kubeconfig,
     operatorNamespace,
-    [(deps) => tesseraNodeController({ ...deps, now }), quorumNodeController],
+    [
+      (deps) => {
+        paired = new PairedStops(deps);
+        return tesseraNodeController({ ...deps, now }, paired);
+      },
+      (deps) => quorumNodeController(deps, undefined, undefined, paired),
+    ],
     doors,
   );
   const held = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
