@@ -28,7 +28,7 @@ const RECEIVER = `0x${'44'.repeat(20)}`;
 /** Deploys a contract that takes two words, a size and a count, and emits so many logs of that size. */
 const EMITTER = '0x601380600b6000396000f36020355b6000356000a0600190038060035700';
 const LARGEST_BODY = Buffer.from(JSON.stringify(rpc('web3_sha3', [`0x${'ab'.repeat(2.49 * MIB)}`])));
-/** What a caller may get instead of its answer. Numbers are close codes of a WebSocket. */
+/** Accepted refusals. Numbers are close codes of a WebSocket. */
 const REFUSALS = [
   'memory_exhausted',
   'answer_too_large',

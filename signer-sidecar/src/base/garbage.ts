@@ -36,6 +36,6 @@ export function noteLargeMessage(bytes: number): void {
   if (heap + buffers < COLLECT_BYTES) return;
   if (process.memoryUsage.rss() < COMPACT_BYTES) collect();
   else collect({ type: 'major', execution: 'sync', flavor: 'last-resort' });
-  // What is still in use must not cause a collection at every check.
+  // Memory that is still in use must not cause a collection at every check.
   sinceCheck = -2 * CHECK_BYTES;
 }

@@ -308,7 +308,7 @@ export const pinAccepted: Policy = (observation) => {
   );
 };
 
-/** What the Job needs as account-pin once `signer pin rotate` has run. */
+/** Advice on the account-pin that the Job needs once `signer pin rotate` has run. */
 function afterPinRotation(observation: SignerObservation): string {
   if (replacementPending(observation))
     return ' If pin rotate has replaced account-pin, remove it from the Secret: a replacement does not need it.';

@@ -11,7 +11,7 @@ export interface DoorPolicies {
   readonly node: string;
   /** Absent: the door cannot be asked, or says nothing of policies. */
   readonly policies?: SignerStatus['policies'] | undefined;
-  /** What the gateway reports of its accounts and their keys. */
+  /** The gateway's report on its accounts and their keys. */
   readonly signing?: Pick<SignerStatus, 'accounts' | 'hsmReady' | 'keys'> | undefined;
   readonly dns?: DnsReport;
   /** Why it cannot be asked. */

@@ -5,10 +5,10 @@ import { type Charge, MemoryPool } from '../../base/memory-pool.ts';
 
 const MIB = 1024 * 1024;
 
-/** Of all answers to one request. An answer is in memory several times over while it is parsed and written. */
+/** Size limit of all answers to one request. An answer is in memory several times over while it is parsed and written. */
 export const MAX_ANSWER_BYTES = 32 * MIB;
 
-/** Of the answer to a single call of the gateway's own, such as a full block for the ledger. */
+/** Size limit of the answer to one of the gateway's own calls, such as a full block for the ledger. */
 const MAX_OWN_BYTES = 48 * MIB;
 
 /**

@@ -1,4 +1,4 @@
-/** Tests each account key with one signature per login, so that nobody funds an account that cannot sign. */
+/** Tests each account key with one signature per login, so that users do not fund an account that cannot sign. */
 import type { HsmKey } from '@quorum-operator/common/contracts/hsm-keys.ts';
 import type { Logger } from 'pino';
 import { HsmError, type HsmErrorCode } from './errors.ts';

@@ -14,7 +14,7 @@ import { type Call, isPrivateV } from './private-reads.ts';
 /** geth looks up the payload of every transaction to this address, whether or not the chain enables privacy marker transactions. */
 const PRIVACY_MARKER = '7a'.padStart(40, '0');
 
-/** What geth answers for a transaction whose payload Tessera does not have. */
+/** geth's answer for a transaction whose payload Tessera does not have. */
 const NOT_A_PARTY: Readonly<Record<string, UpstreamAnswer>> = {
   eth_getPrivateTransactionByHash: { result: null },
   eth_getPrivateTransactionReceipt: {

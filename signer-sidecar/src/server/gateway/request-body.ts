@@ -6,10 +6,10 @@ import { type Charge, MemoryPool } from '../../base/memory-pool.ts';
 
 const MIB = 1024 * 1024;
 
-/** Of one body, whatever `maxBodyBytes` says. */
+/** Size limit of one body, whatever `maxBodyBytes` says. */
 export const MAX_BODY_COST = 12 * MIB;
 
-/** What a parsed value can take. 5 MiB of `{},` become 100 MiB of objects. */
+/** Memory estimate for one parsed value. 5 MiB of `{},` become 100 MiB of objects. */
 const VALUE_BYTES = 64;
 
 /** Apart from the answers' pool, so that large answers cannot keep a large transaction out. */

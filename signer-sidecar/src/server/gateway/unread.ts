@@ -12,7 +12,7 @@ const PART_BYTES = 65_536;
 /** A client that reads nothing for this long is disconnected. */
 export const IDLE_MS = 60_000;
 
-/** Who gets an answer. */
+/** The recipient of an answer. */
 export interface Reader {
   /** `identityKey`; undefined for another gateway. */
   user: string | undefined;

@@ -26,7 +26,7 @@ export interface SessionParts {
   socket: Duplex;
   identity: Identity;
   reader: Reader;
-  /** What all of the gateway's clients share. */
+  /** Shared by all of the gateway's clients. */
   shared: { bodies: MemoryPool; answers: MemoryPool; subscriptions: InFlight };
   /** Opens a WebSocket to a node. @throws Error when there is none */
   openUpstream(): WebSocket;
