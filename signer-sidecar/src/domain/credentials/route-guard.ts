@@ -37,7 +37,7 @@ export function guardRoute(route: RestRoute, organization: Directory, disabled: 
       return 'unknown';
     });
     if (standing === 'disabled') throw userDisabled();
-    // Whoever is about to run init may see that there is no administrator.
+    // Before init, the scope alone allows listing users, to show that there is no administrator.
     if (standing === 'administrator' || (standing === 'no administrator' && name === 'GET /v1/users')) {
       return route.handle(request);
     }

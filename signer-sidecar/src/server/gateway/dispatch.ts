@@ -48,9 +48,9 @@ import { ExplainedCalls } from './explained.ts';
 export interface RpcCaller extends Omit<Caller, 'rules'> {
   /** Absent: the gateway's own shapes. */
   dialect?: Dialect | undefined;
-  /** Of a WebSocket: answers subscriptions. `toParty` is given for those that need a node with the private state. */
+  /** The caller's WebSocket subscriptions. `toParty` is given for a subscription that needs a node with the private state. */
   subscriptions?: { call(call: RpcCall, toParty?: () => WebSocket): Promise<RpcResponse> } | undefined;
-  /** Of a WebSocket. */
+  /** The filters created over the caller's WebSocket. */
   filters?: SocketFilters | undefined;
 }
 

@@ -80,7 +80,7 @@ export class UnreadAnswers {
     const known = this.#bySocket.get(socket);
     if (known !== undefined) return known;
     const charges = new Set<Charge>();
-    // a response that waits for the one before it is not told that their connection has closed
+    // A pipelined response that is still queued gets no close event when its connection closes.
     socket.once('close', () => {
       for (const charge of charges) charge.release();
     });
