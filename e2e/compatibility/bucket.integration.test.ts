@@ -1,4 +1,4 @@
-/** The bundled programs, as the image and the release ship them, against a real S3 and STS server. */
+/** Tests the bundled programs, as shipped in the image and the release, against a real S3 and STS server. */
 import { randomBytes } from 'node:crypto';
 import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import { RELEASES, useStored } from './release-fixture.ts';
 
 const weed = await programForTests('weed');
 
-describe.skipIf(weed === undefined)('the bundles and a bucket of SeaweedFS, with a web identity', () => {
+describe.skipIf(weed === undefined)('bundled programs against a SeaweedFS bucket with a web identity', () => {
   const first = RELEASES[0]!;
   const { path, json } = useStored(first);
   let server: SeaweedFs;
@@ -84,7 +84,7 @@ describe.skipIf(weed === undefined)('the bundles and a bucket of SeaweedFS, with
     }
   });
 
-  test('the command line assumes the role and lists the bucket', async () => {
+  test('the CLI assumes the role and lists the bucket', async () => {
     expect(await restore('empty', '--list')).toMatchObject({
       stdout: expect.stringContaining('contains no backups'),
       stderr: '',

@@ -18,7 +18,7 @@ import { pino } from 'pino';
 import { describe, expect, test } from 'vitest';
 import { cli, metricsOf, missing, RELEASES, released, sidecar } from './release-fixture.ts';
 
-/** Help text per command. Each costs a process, so the releases share them. */
+/** Help text per command, cached across releases because each one spawns a process. */
 const helpTexts = new Map<string, string>();
 
 async function helpWords(...command: string[]): Promise<string[]> {
@@ -64,7 +64,7 @@ describe.each(RELEASES)('release $name', (release) => {
   test("the operator's released metrics have their types and labels", () => {
     const metrics = new KubeMetrics();
     const { registry } = metrics;
-    // These controllers register their metric when they are constructed. They are never started.
+    // These controllers register their metrics in the constructor. They are never started.
     const informers = { quorumNodes: { metrics }, hsmSigners: { metrics } };
     const deps = { client: { metrics }, informers, log: pino({ level: 'silent' }) };
     issuersControllers(deps as unknown as Parameters<typeof issuersControllers>[0]);

@@ -1,4 +1,4 @@
-/** The recordings of each release; see the README.md in its directory. */
+/** Access to the recorded files of each release. See the README.md in the release's directory. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,9 +10,9 @@ import { afterAll, beforeAll } from 'vitest';
 const CLI = fileURLToPath(new URL('../../cli/src/main.ts', import.meta.url));
 const SIDECAR = fileURLToPath(new URL('../../signer-sidecar/src/main.ts', import.meta.url));
 
-/** A release, and the contents of its stored.tar.gz. */
+/** A release and the contents of its stored.tar.gz. */
 export interface Release {
-  /** Name of its directory. */
+  /** Name of the release's directory. */
   readonly name: string;
   /** Newest migration of the signer database. */
   readonly migration: number;
@@ -47,7 +47,10 @@ export function recorded({ name }: Release, file: string): string {
   return fileURLToPath(new URL(`./${name}/${file}`, import.meta.url));
 }
 
-/** The lines `<kind> <name>: <words>` of interfaces.txt with this kind. @throws Error when there is none */
+/**
+ * Parses the `<kind> <name>: <words>` lines of one kind from interfaces.txt.
+ * @throws Error if there are none
+ */
 export function released(release: Release, kind: string): [name: string, words: string[]][] {
   const text = readFileSync(recorded(release, 'interfaces.txt'), 'utf8');
   const lines = [...text.matchAll(new RegExp(`^${kind} (.+?):(.*)$`, 'gm'))];
@@ -55,7 +58,7 @@ export function released(release: Release, kind: string): [name: string, words: 
   return lines.map(([, name, words]) => [name!, words!.match(/\S+/g) ?? []]);
 }
 
-/** The released names and words of a kind that `current` lacks. Additions are allowed. */
+/** Lists the released names and words of a kind that `current` lacks. Additions are allowed. */
 export function missing(
   release: Release,
   kind: string,
@@ -67,7 +70,7 @@ export function missing(
   });
 }
 
-/** Label names by `<metric> <type>`, of a prom-client registry. */
+/** Label names of a prom-client registry's metrics, keyed by `<metric> <type>`. */
 export function metricsOf(registry: { getMetricsAsArray(): unknown[] }): Record<string, string[]> {
   const metrics = registry.getMetricsAsArray() as { name: string; type: string; labelNames: string[] }[];
   return Object.fromEntries(metrics.map(({ name, type, labelNames }) => [`${name} ${type}`, labelNames]));
@@ -90,7 +93,7 @@ export function useStored(release: Release): Stored {
   return { path, json: (name) => JSON.parse(readFileSync(path(name), 'utf8')) };
 }
 
-/** test-only-facts.json. */
+/** Contents of test-only-facts.json. */
 export interface Facts {
   readonly user: string;
   readonly password: string;
@@ -101,7 +104,7 @@ export interface Facts {
   readonly logExportPublicKey: string;
 }
 
-/** test-only-facts.json of a release at migration 0021 or later. */
+/** Contents of test-only-facts.json for a release at migration 0021 or later. */
 export interface LaterFacts extends Facts {
   /** Hash of a reverted private transaction, whose nonce follows the public ones. */
   readonly privateTransaction: string;

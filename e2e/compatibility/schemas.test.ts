@@ -10,10 +10,13 @@ const current = schemaFields();
 const list = (value: unknown): unknown[] => [value ?? []].flat();
 const added = (before: unknown, now: unknown): unknown[] => list(now).filter((one) => !list(before).includes(one));
 const INT_OR_STRING = 'x-kubernetes-int-or-string';
-/** A string field that also takes integers has these keywords for the integers only. */
+/** Keywords that apply only to the integers of an int-or-string field. */
 const OF_INTEGERS = [INT_OR_STRING, 'type', 'minimum', 'maximum', 'allOf'];
 
-/** By release. The images were empty in 0.1.0, where a Development resource without an image never started. See docs/compatibility.md. */
+/**
+ * Accepted changes of defaults, by release. In 0.1.0 the images were empty, so a Development resource without an image
+ * never started. See docs/compatibility.md.
+ */
 const NEW_DEFAULTS: Record<string, string[]> = {
   '0.1.0': [
     'values.images.postgres default: "" -> "docker.io/library/postgres:15-bookworm"',
@@ -22,7 +25,7 @@ const NEW_DEFAULTS: Record<string, string[]> = {
   ],
 };
 
-/** Whether a keyword still accepts what it accepted. Patterns and CEL rules are compared in their own test. */
+/** Whether a keyword still accepts every value that it accepted before. Patterns and CEL rules have their own test. */
 function accepts(keyword: string, before: unknown, now: unknown): boolean {
   if (isDeepStrictEqual(before, now) || keyword === 'pattern' || keyword === 'rules') return true;
   if (keyword === 'required') return added(before, now).length === 0;
@@ -45,7 +48,7 @@ describe.each(RELEASES)('release $name', (release) => {
     expect(released.length).toBeGreaterThan(900);
   });
 
-  test('every released CRD field and chart value exists, accepts what it accepted and has the same default', () => {
+  test('every released CRD field and chart value keeps its default and accepts the same values', () => {
     const broken = released.flatMap(([path, before]) => {
       const now = current.get(path);
       if (now === undefined) return [`${path} is gone`];

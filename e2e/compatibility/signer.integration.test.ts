@@ -38,7 +38,7 @@ const describeReleases = describe.skipIf(postgresBinaries() === undefined).each(
 
 describeReleases('a gateway on the Postgres database and tokens of release $name', (release) => {
   const { path, json } = useStored(release);
-  /** The recording has rows in what migrations 0017 to 0021 added. */
+  /** Whether the recording has data for the schema that migrations 0017 to 0021 added. */
   const hasLaterData = release.migration >= 21;
   let issuer: Awaited<ReturnType<typeof makeIssuer>>;
   let pki: TestPki;
@@ -61,7 +61,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
     await execute(readFileSync(path('signer.sql'), 'utf8'));
     await execute('CREATE DATABASE untouched TEMPLATE postgres', 'template1');
     if (hasLaterData) {
-      // Both expire after an hour, so the test dates them as if the upgrade followed at once.
+      // Filters and failure counts expire after an hour. Refresh them as if the upgrade happened immediately.
       await execute(`UPDATE filters SET polled_ms = ${Date.now()}; UPDATE credential_failures SET last_at = now()`);
     }
     gateway = await startGateway('alpha-member', '.');
@@ -75,7 +75,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
     pki?.remove();
   });
 
-  /** @param folder with token.json and token.tar.gz */
+  /** @param folder contains token.json and token.tar.gz */
   function startGateway(name: string, folder: string): Promise<RunningDoor> {
     const { keys, service, replacement, ...accountToken } = json<TokenFile>(`${folder}/token.json`);
     const hsm = ({ label, serial }: Omit<TokenRecord, 'keys'>) => ({
@@ -107,7 +107,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
   const verifyAudit = (file: string): Promise<string> =>
     cli('audit', 'verify', path(file), '--public-key', tokens.service.keys[0]!.publicKey);
 
-  /** Repeats a request that the gateway refuses while its database or HSM is starting. */
+  /** Sends a request, and retries while the gateway's database or HSM is starting. */
   async function ask(body: object, send: Send, { ports } = gateway): Promise<Reply> {
     let reply: Reply;
     const isRetryable = async (): Promise<boolean> => {
@@ -195,7 +195,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
       expect(body).toMatchObject({ nonce: 3, state: 'mined', private: true, receipt: { status: 'reverted' } });
     });
 
-    test('a wrong password that the release has counted is not counted again', async () => {
+    test('a wrong password that the release already counted is not counted again', async () => {
       const { user: subject, password } = later().wrongPassword;
       const token = await issuer.token(subject, 'rpc://eth_*');
       const failuresAfter = async (attempt: string) => {
@@ -207,7 +207,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
       expect(await failuresAfter(`another ${password}`)).toEqual([{ failures: 2 }]);
     });
 
-    test('the released session signs on the replacement token, which is not proved a second time', async () => {
+    test('the released session signs on the replacement token without verifying the token again', async () => {
       const replaced = await startGateway('alpha-private', 'replacement');
       onTestFinished(() => replaced.stop());
       const message = hexlify(toUtf8Bytes('replaced'));
@@ -220,10 +220,10 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
       expect(actions).toEqual([{ action: 'token-replace' }, { action: 'token-replace-begin' }]);
     });
 
-    test('the released filters deliver what follows their last poll', async () => {
+    test('the released filters deliver the changes since their last poll', async () => {
       const { filters, logAddress } = later();
       const changes = async (id: string) => (await call('eth_getFilterChanges', [id])).body.result;
-      // The block filter has delivered block 22 of the recorded chain, and the others stand before it.
+      // The block filter has delivered up to block 22 of the recorded chain. The other filters are further behind.
       await chain.rpc('anvil_mine', [toQuantity(23)]);
       const { hash } = (await chain.rpc('eth_getBlockByNumber', [toQuantity(23), false])) as { hash: string };
       expect((await changes(filters.blocks))[0]).toBe(hash);
@@ -278,7 +278,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
       if (port === 'probes') return (await fetch(`http://127.0.0.1:${gateway.ports.probes}${route}`)).status !== 404;
       const request = { ...(port === 'ops' ? operator : user), method, path: route.replace(/\{\w+\}/, 'x') };
       const { status, body } = await post(gateway.ports[port], pki, '', request);
-      // A route that exists may answer 404 for an unknown id, with a reason of its own.
+      // An existing route may return 404 for an unknown ID, but then with a specific reason.
       return ![404, 405].includes(status) || (body.reason ?? 'http') !== 'http';
     };
     expect(await exists('/v1/no-such-route')).toBe(false);

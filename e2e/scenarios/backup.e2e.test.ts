@@ -25,8 +25,8 @@ const NAME = 'alpha-backup';
 // biome-ignore lint/suspicious/noExplicitAny: raw JSON of several kinds
 type Live = Record<string, any>;
 
-// The volume of backups is read on this machine, as whoever has the storage reads it: elsewhere it is not at hand.
-describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without them', () => {
+// Needs a local cluster, because the tests read the backup volume directly on this host.
+describe.skipIf(!hasCluster() || !isLocal())('backup and restore', () => {
   let cluster: Cluster;
   let folder: string;
   let identity: string;
@@ -38,7 +38,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
     const { stdout } = await cluster.kubectl(['get', kind, name, '-n', NAMESPACE, '--ignore-not-found', '-o', 'json']);
     return stdout.trim() === '' ? undefined : (JSON.parse(stdout) as Live);
   };
-  /** Folder of a claim's volume on this machine. */
+  /** Host directory of a PVC's volume. */
   const volumeOf = async (claim: string): Promise<string> => {
     const { volumeName } = (await get('pvc', claim))!.spec;
     const { spec } = (await get('pv', volumeName))!;
@@ -66,13 +66,19 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
     },
   });
 
-  /** Waits until the checklist says so, and sees that it was not late. @param since milliseconds since 1970 */
+  /**
+   * Waits for the checklist to show these results, and checks that it showed them in time.
+   * @param since Unix time of the change, in milliseconds
+   */
   const becomes = async (wanted: readonly Wanted[], since?: number) => {
     const missing = async () => unmet(await liveReport(cluster, CONSORTIUM), wanted);
     await expect.poll(missing, { timeout: 90_000, interval: 1_000 }).toEqual([]);
     if (since !== undefined) expect(late(await liveReport(cluster, CONSORTIUM), wanted, since)).toEqual([]);
   };
-  /** Moves a backup, and has the destination looked at. @returns when, milliseconds since 1970 */
+  /**
+   * Moves a backup and requests a check of the destination.
+   * @returns the Unix time of the move, in milliseconds
+   */
   const move = async (from: string, to: string, name = NAME): Promise<number> => {
     await rename(from, to);
     const moved = Date.now();
@@ -106,9 +112,9 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
     if (folder) await rm(folder, { recursive: true, force: true });
   });
 
-  test('one is made, and a restore of it is tried: keys, databases, audit log', async () => {
+  test('creates a backup of keys, databases and audit log that passes its restore test', async () => {
     await expect
-      // a failure says why, and is tried again after ten minutes, for which nobody waits here
+      // Poll the message, which explains a failure. The operator's retry after ten minutes is too late for this test.
       .poll(async () => (await condition('Ready'))?.message, { timeout: 240_000, interval: 1_000 })
       .toMatch(/passed/);
     const { lastBackup } = (await get('quorumbackup', NAME))!.status;
@@ -129,7 +135,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
     expect(await readdir(stored)).toEqual([lastBackup.name]);
   });
 
-  test('another on demand; the one of before goes by retention', async () => {
+  test('creates a backup on demand, and retention deletes the previous one', async () => {
     const [before] = await readdir(stored);
     const asked = await quorum('backup', NAME, '-n', NAMESPACE, '--wait', '--timeout', '240');
     expect(asked, asked.text).toMatchObject({ code: 0 });
@@ -140,7 +146,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
     expect([code, text]).toEqual([0, expect.stringMatching(new RegExp(`^${after} .* verified\n$`))]);
   });
 
-  test('another when its schedule says so', async () => {
+  test('creates a backup on schedule', async () => {
     const [before] = await readdir(stored);
     const due = new Date(Date.now() + 60_000);
     const schedule = `${due.getUTCMinutes()} ${due.getUTCHours()} * * *`;
@@ -154,7 +160,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
     expect(await readdir(stored)).toEqual([name]);
   }, 400_000);
 
-  test('user.key-backup, tessera.key-backup: a backup that somebody takes away turns them within a minute, and back when it is there again', async () => {
+  test("user.key-backup and tessera.key-backup fail within a minute of a backup's removal, and recover on its return", async () => {
     const gone: readonly Wanted[] = [
       { id: 'user.key-backup', name: 'alpha', verdict: 'Fail', reason: / NodeKeys$/ },
       { id: 'tessera.key-backup', name: 'alpha-tessera', verdict: 'Fail', reason: / TesseraKeys$/ },
@@ -176,7 +182,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
     await becomes(good, returned);
   }, 300_000);
 
-  test('the embedded database of the transaction manager is in it, as the file that the manager has', async () => {
+  test("includes Tessera's embedded database under its original file name", async () => {
     const restored = join(folder, 'restored');
     const made = await restore(stored, '--to', restored);
     expect(made, made.text).toMatchObject({ code: 0 });
@@ -185,7 +191,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
     expect(await readdir(await volumeOf('data-alpha-tessera-0'))).toContain(file);
   });
 
-  test('one changed byte of the archive is found; nothing is written of what it held', async () => {
+  test('refuses to restore an archive with one changed byte', async () => {
     const copy = join(folder, 'copy');
     await cp(stored, copy, { recursive: true });
     const [name] = await readdir(copy);
@@ -197,12 +203,12 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
     expect([code, text]).toEqual([1, expect.stringMatching(new RegExp(`backup ${name} cannot`))]);
   });
 
-  test('nothing that exists is overwritten', async () => {
+  test('refuses to overwrite existing objects', async () => {
     const { code, text } = await restore(stored, '--apply');
     expect([code, text]).toEqual([1, expect.stringContaining('overwritten')]);
   });
 
-  test('a member that lost its key and its volume comes back as who it was, and follows the chain', async () => {
+  test('restores a member that lost its key and volume with the same identity, and the member catches up', async () => {
     emergency = await declareEmergency(cluster, 'a node is lost, to see it restored');
     const before = (await get('quorumnode', NODE))!.status;
     const volumes: Live[] = (await get('pod', `${NODE}-0`))!.spec.volumes;
@@ -228,7 +234,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
     await expect.poll(() => head(`${NODE}-0`), { timeout: 120_000, interval: 1_000 }).toBeGreaterThanOrEqual(reached);
   }, 700_000);
 
-  test('a destination that is not there is a condition, and the last backup stays known', async () => {
+  test('reports a missing destination as a condition without affecting the existing backup', async () => {
     await applyManifests(cluster, [backup('nowhere', 'no-such-claim')]);
     await expect
       .poll(async () => (await condition('Ready', 'nowhere'))?.reason, { timeout: 60_000 })
@@ -238,12 +244,12 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
   });
 
   test.skipIf(!hasTime())(
-    'one whose pod is killed is none: a node that was stopped for it starts again, and the next try makes one (QUORUM_NIGHTLY=1, or its file is named)',
+    'discards a backup whose pod is killed, restarts the stopped node and succeeds on retry (QUORUM_NIGHTLY=1, or its file is named)',
     async () => {
       const name = 'killed';
       onTestFinished(async () => void (await cluster.kubectl(['delete', 'quorumbackup', name, '-n', NAMESPACE])));
       const made = backup(name, 'backups');
-      // the stand-in has no chain data of its own
+      // The stand-in has no chain data.
       const chainData = hasGoQuorum() ? { chainData: { nodeRef: { name: NODE }, method: 'ColdCopy' } } : {};
       await applyManifests(cluster, [{ ...made, spec: { ...made.spec, ...chainData } }]);
       const label = `app.kubernetes.io/instance=${name}`;
@@ -260,7 +266,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
       expect((await status()).lastBackup).toBeUndefined();
       const place = join(dirname(stored), name);
       const half = await restore(place, '--to', join(folder, 'half'));
-      // it may not even have come to its folder
+      // The pod may have been killed before it created the directory.
       expect(half).toMatchObject({
         code: 1,
         text: expect.stringMatching(/no verified backup|directory .* exist/),
@@ -275,7 +281,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
     1_500_000,
   );
 
-  test('what is in a claim is copied out as examples/read-backups.yaml says, in a declared emergency', async () => {
+  test('examples/read-backups.yaml copies backups out of a PVC during a declared emergency', async () => {
     emergency = await declareEmergency(cluster, 'backups are copied out');
     const pod = ['pod/read-backups', '-n', NAMESPACE];
     onTestFinished(async () => void (await cluster.kubectl(['delete', ...pod, '--ignore-not-found'])));
@@ -292,7 +298,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
   }, 240_000);
 
   test.skipIf(!hasTime())(
-    'a bucket takes a backup; one that somebody takes away is missed; the one of before goes by retention; a restore has the keys (QUORUM_NIGHTLY=1, or its file is named)',
+    'backs up to a bucket, detects a removed backup, applies retention and restores the keys (QUORUM_NIGHTLY=1, or its file is named)',
     async () => {
       const name = 'in-bucket';
       const bucket = await Bucket.open(cluster, NAMESPACE);
@@ -300,7 +306,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backups, and what is lost without 
         await cluster.kubectl(['delete', 'quorumbackup', name, '-n', NAMESPACE, '--ignore-not-found']);
         await bucket.close();
       });
-      // the checklist is to have this one alone
+      // The checklist must see only the bucket's backup.
       await cluster.kubectl(['delete', 'quorumbackup', NAME, 'nowhere', '-n', NAMESPACE, '--ignore-not-found']);
       const made = backup(name, 'none');
       const contents = ['NodeKeys', 'Genesis', 'Authority'];

@@ -31,12 +31,12 @@ const textOf = (secret: Live | undefined, key: string) =>
   Buffer.from(secret?.data?.[key] ?? '', 'base64').toString('utf8');
 const fingerprint = (pem: string) => createHash('sha256').update(new X509Certificate(pem).raw).digest('hex');
 
-describe.skipIf(!hasTime())('certificates are replaced under load (QUORUM_NIGHTLY=1, or its file is named)', () => {
+describe.skipIf(!hasTime())('certificate rotation under load (QUORUM_NIGHTLY=1, or its file is named)', () => {
   let cluster: Cluster;
   let images: Images;
   let issuer: Issuer;
   let load: DoorLoad;
-  /** When the first certificate of five minutes that the database showed is valid no more. */
+  /** Expiry of the database's first five-minute certificate. */
   let firstShortEnds = new Date(0);
 
   const get = async (kind: string, name: string, namespace = alpha): Promise<Live | undefined> => {
@@ -51,7 +51,7 @@ describe.skipIf(!hasTime())('certificates are replaced under load (QUORUM_NIGHTL
     await cluster.kubectl(['set', 'env', ...deployment, `TRUST_SPREAD_SECONDS=${seconds}`]);
     await cluster.kubectl(['rollout', 'status', ...deployment, '--timeout=120s'], { timeoutMs: 150_000 });
   };
-  /** Which pod it is, and how often its containers have started. */
+  /** The pod's UID and its containers' restart counts. */
   const incarnation = async (pod: string) => {
     const { metadata, status } = (await get('pod', pod))!;
     const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
@@ -75,7 +75,7 @@ describe.skipIf(!hasTime())('certificates are replaced under load (QUORUM_NIGHTL
   beforeAll(async () => {
     ({ cluster, images } = await openStage());
     issuer = (await onlyExample(cluster)).get('alpha')!;
-    // The kubelets of our own clusters bring a changed file to a pod within 10 s, others within two minutes.
+    // Kubelets of local clusters update a mounted file within 10 s. Other kubelets take up to two minutes.
     await spread(cluster.kind === 'local' ? 45 : 180);
     load = await startDoorLoad(cluster, images, issuer, DOOR);
     const flowing = async () => ((await load.report())?.socket.blocks ?? 0) > 0;
@@ -87,7 +87,7 @@ describe.skipIf(!hasTime())('certificates are replaced under load (QUORUM_NIGHTL
     if (cluster) await spread(600);
   });
 
-  test("of door and database, before two thirds of a life of five minutes, and a transaction manager's at a person's word: no connection is broken", async () => {
+  test("renews five-minute gateway and database certificates in time, and Tessera's on request, without dropping a connection", async () => {
     const pod = await incarnation(`${DOOR}-0`);
     const database = await incarnation('alpha-signer-postgres-0');
     const long = [
@@ -112,13 +112,13 @@ describe.skipIf(!hasTime())('certificates are replaced under load (QUORUM_NIGHTL
         expect(spent, secret).toBeLessThan(2 / 3);
       }
     };
-    // Minutes go by until they are due, in which the transaction manager's can be replaced.
+    // Renew Tessera's certificate during the minutes until the others are due.
     await Promise.all([inTime(), renewTransactionManager()]);
     await seen(await leaf(`${DOOR}-tls`));
     await annotate('quorumnode', DOOR, `${LIFE}-`);
     await annotate('hsmsigner', 'alpha-signer', `${LIFE}-`);
     const { kept, fresh, socket } = await unbroken();
-    // A few a second on a fast machine. What counts is that there was never a minute without.
+    // A fast host sends several requests per second. The low bound only rules out a long stall.
     expect(Math.min(kept.requests, fresh.requests)).toBeGreaterThan(60);
     expect(socket.blocks).toBeGreaterThan(10);
     expect(fresh.certificates.length).toBeGreaterThanOrEqual(3);
@@ -126,11 +126,11 @@ describe.skipIf(!hasTime())('certificates are replaced under load (QUORUM_NIGHTL
     expect(await incarnation('alpha-signer-postgres-0')).toEqual(database);
   }, 600_000);
 
-  test('of the authority: both are trusted before and while the new one issues, the old one is dropped, no request fails', async () => {
+  test('rotates the CA without a failed request: trusts both, issues from the new CA, then drops the old one', async () => {
     const pod = await incarnation(`${DOOR}-0`);
     const old = await organizationCa(cluster, 'alpha');
     expect(certificatesOf(old)).toHaveLength(1);
-    // The authority of the nodes that use the transaction manager goes the same way, at the same time.
+    // Rotate the CA for Tessera's client nodes at the same time.
     const ofNodes = await leaf(NODES_CA);
     for (const secret of ['organization-ca', NODES_CA])
       await annotate('secret', secret, `quorum-operator.io/rotate=${Date.now()}`);
@@ -138,7 +138,7 @@ describe.skipIf(!hasTime())('certificates are replaced under load (QUORUM_NIGHTL
     for (const deadline = Date.now() + 600_000; !stages.has('old dropped'); await sleep(1_000)) {
       if (Date.now() > deadline)
         throw new Error(`the rotation stands: ${[...stages].join(', ')}; ${await condition()}`);
-      // As it is told, an application trusts both well before the first certificate of the new one is shown.
+      // As the manual advises, the client trusts both CAs well before the new CA's first certificate is served.
       await load.follow();
       stages.add(await stage(old));
     }
@@ -156,7 +156,7 @@ describe.skipIf(!hasTime())('certificates are replaced under load (QUORUM_NIGHTL
     await waitReady(cluster, consoleOutput(), 240);
     for (const secret of ['alpha-member-tls', 'alpha-tessera-tls', 'alpha-signer-postgres-tls'])
       expect(issuedBy(await leaf(secret), next), secret).toBe(true);
-    // The transaction manager admits its own nodes only, by an authority of its own that the organization's does not replace.
+    // Tessera admits only its own nodes, through a dedicated CA that is independent of the organization's CA.
     const ofMember = await leaf(await shownToManager(cluster, 'alpha-member', alpha));
     expect(issuedBy(ofMember, next)).toBe(false);
     expect(issuedBy(ofMember, await leaf(NODES_CA))).toBe(true);
@@ -166,8 +166,8 @@ describe.skipIf(!hasTime())('certificates are replaced under load (QUORUM_NIGHTL
     const members = (await get('configmap', 'members-ca', bravo))!.data['ca.crt'];
     expect(certificatesOf(members)).toContain(certificatesOf(next)[0]);
     expect(certificatesOf(members)).not.toContain(certificatesOf(old)[0]);
-    // Both doors reach database and HSM with what the new authority vouches for; the member was started with nothing else.
-    // What is signed through the database is verified by successors of its first short certificate, too.
+    // Both gateways must reach the database and HSM with certificates from the new CA. The member never had others.
+    // Waiting for the first short database certificate to expire proves that its successors are in use.
     await sleep(Math.max(0, firstShortEnds.getTime() + 5_000 - Date.now()));
     const senders = [DOOR, 'alpha-member'].map((node) => ({ user: `of-${node}`, node, count: 1 }));
     await sendTransactions(cluster, images, issuer, senders);
@@ -175,7 +175,7 @@ describe.skipIf(!hasTime())('certificates are replaced under load (QUORUM_NIGHTL
     expect(await incarnation(`${DOOR}-0`)).toEqual(pod);
   }, 900_000);
 
-  test('of a transaction manager and of its node, by age alone: both start again with the new ones, and payloads of before are read', async () => {
+  test('restarts Tessera and its node when their certificates are due, and keeps earlier payloads readable', async () => {
     const alice = { cluster, images, issuer, user: 'alice', node: 'alpha-member' };
     const [recipient] = (await get('tesseranode', 'bravo-tessera', bravo))!.status.publicKeys;
     const sent = await sendPayloads(alice, ['sent before'], [recipient]);
@@ -185,7 +185,7 @@ describe.skipIf(!hasTime())('certificates are replaced under load (QUORUM_NIGHTL
     ];
     const held = () => Promise.all(shown.map(({ name }) => leaf(name)));
     const aged = await Promise.all(shown.map((one) => ageCertificate(cluster, { namespace: alpha, ...one }, 60_000)));
-    // They are good until then, and taken up like any other.
+    // Until they are due, the aged certificates are valid and are not replaced.
     await sleep(Math.min(...aged.map(({ due }) => due)) - 5_000 - Date.now());
     expect(await held()).toEqual(aged.map(({ pem }) => pem));
     for (const [index, { name, pod }] of shown.entries()) {
@@ -201,7 +201,7 @@ describe.skipIf(!hasTime())('certificates are replaced under load (QUORUM_NIGHTL
     expect(await readPayloads(alice, digests)).toEqual(['sent before', 'sent after']);
   }, 900_000);
 
-  test('of a transaction manager that ended while its restart was held back: it is told of by manager and peers, and nothing is lost', async () => {
+  test('reports an expired certificate on a Tessera whose restart is blocked and on its peers, and loses no payload', async () => {
     const manager = { name: 'alpha-tessera', namespace: alpha };
     const alice = { cluster, images, issuer, user: 'alice', node: 'alpha-member' };
     const [recipient] = (await get('tesseranode', 'bravo-tessera', bravo))!.status.publicKeys;
@@ -213,11 +213,11 @@ describe.skipIf(!hasTime())('certificates are replaced under load (QUORUM_NIGHTL
     };
     const told = (one: typeof manager, type: string, words: RegExp) =>
       expect.poll(() => conditionOf(cluster, one, type), { timeout: 180_000, interval: 1_000 }).toMatch(words);
-    // Somebody lists a key, and its Secret never comes: until then no pod is restarted.
+    // A key whose Secret is missing blocks pod restarts.
     await list([...keys, { name: 'next', secretRef: { name: 'never-made' } }]);
     try {
       await told(manager, 'KeysAvailable', /^False KeyNotFound: /);
-      // What takes weeks takes minutes without the operator: the pod runs with a certificate that nobody replaces.
+      // Stop the operator so that the certificate is not renewed. It then expires in minutes instead of weeks.
       const startOperator = await stopOperator(cluster);
       try {
         const place = { namespace: alpha, name: 'alpha-tessera-tls', authority: 'organization-ca' };
@@ -247,7 +247,7 @@ describe.skipIf(!hasTime())('certificates are replaced under load (QUORUM_NIGHTL
     expect(await readPayloads(alice, digests)).toEqual(['sent before its end', 'sent after its end']);
   }, 1_200_000);
 
-  test('every resource tells when its certificates end, and that they are valid', async () => {
+  test('every resource reports valid certificates and their expiry dates', async () => {
     const { stdout } = await cluster.kubectl(['get', KINDS, '-A', '-o', 'json']);
     for (const { kind, metadata, spec, status } of (JSON.parse(stdout) as { items: Live[] }).items) {
       const name = `${kind} ${metadata.name}`;
@@ -263,7 +263,7 @@ describe.skipIf(!hasTime())('certificates are replaced under load (QUORUM_NIGHTL
     expect(genesis.hash).toMatch(/^0x[0-9a-f]{64}$/);
   });
 
-  /** A transaction manager reads its certificate at its start only: it starts again with the new one, once. */
+  /** Tessera reads its certificate only at startup, so a renewal must restart the pod exactly once. */
   async function renewTransactionManager(): Promise<void> {
     const [before, shown] = [await incarnation('alpha-tessera-0'), await leaf('alpha-tessera-tls')];
     await annotate('tesseranode', 'alpha-tessera', `quorum-operator.io/renew-certificates=${Date.now()}`);
@@ -279,7 +279,7 @@ describe.skipIf(!hasTime())('certificates are replaced under load (QUORUM_NIGHTL
     expect((await incarnation('alpha-tessera-0'))[0]).toBe(after[0]);
   }
 
-  /** Where the replacement stands, by what everybody can see. */
+  /** Current stage of the CA rotation, derived from the published certificates. */
   async function stage(old: string): Promise<string> {
     const trusted = certificatesOf(await organizationCa(cluster, 'alpha'));
     const was = certificatesOf(old)[0]!;

@@ -1,7 +1,6 @@
 /**
- * The checklist of the example as it is in a cluster: which rows fail on a quiet one and why, faults that are put into the real thing and
- * seen, their repair, and the report in the hands of an auditor. Faults are put in together, each into another object, so that one wait
- * serves them all.
+ * Tests the example's checklist on a cluster: expected failures, injected faults, their repair, and the signed report.
+ * Faults are injected together, each into a different object, so that one wait covers them all.
  */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -39,7 +38,7 @@ const BINDINGS = ['quorum-operator-remote-management', 'quorum-operator-nodes-pr
 );
 const DELTA = 3;
 
-/** One more policy in a namespace, by which everything may go everywhere. */
+/** An extra NetworkPolicy that allows all traffic in the namespace. */
 const OPEN_POLICY = {
   apiVersion: 'networking.k8s.io/v1',
   kind: 'NetworkPolicy',
@@ -55,7 +54,7 @@ const rules = (alerts: readonly string[]) => ({
 });
 const ALERTS = ['QuorumChainStalled', 'QuorumProposerMissesTurns', 'QuorumValidatorSetDiffers'];
 
-/** That a Prometheus goes by them is for somebody to say. */
+/** The operator cannot observe that Prometheus loads the rules, so the control needs an attestation. */
 const ALERTS_HEARD = {
   control: 'logs.alerts',
   url: 'https://documents.example/alerts',
@@ -65,7 +64,7 @@ const ALERTS_HEARD = {
   expires: '2999-12-31',
 };
 
-/** Rows that the faults below turn. What only the example lacks is declared with them: delta's region and its promise. */
+/** Expected results after the faults are injected. The test adds what the example lacks: delta's jurisdictions. */
 const BROKEN: readonly Wanted[] = [
   { id: 'host.no-remote-management', verdict: 'Fail', reason: / exec, nodes\/proxy$/ },
   { id: 'tessera.no-root', name: 'bravo-tessera', verdict: 'Fail', reason: /\bexec\b/ },
@@ -81,7 +80,7 @@ const BROKEN: readonly Wanted[] = [
     verdict: 'Fail',
     reason: /outside/,
   },
-  // Objects that nobody touched stay as they were.
+  // Untouched objects keep their verdicts.
   { id: 'host.rpc-firewall', name: 'bravo-member', verdict: 'Pass' },
   { id: 'host.hardened', name: 'alpha-member', verdict: 'Pass' },
   { id: 'tessera.segment', name: 'bravo-tessera', verdict: 'Pass' },
@@ -102,7 +101,7 @@ const REPAIRED: readonly Wanted[] = [
 const inOrder = (rows: readonly FailingRow[]) =>
   rows.toSorted((a, b) => a.id.localeCompare(b.id) || a.name.localeCompare(b.name));
 
-describe.skipIf(!hasCluster())('the checklist of the example on a real cluster', () => {
+describe.skipIf(!hasCluster())("the example's checklist on a real cluster", () => {
   let cluster: Cluster;
   let images: Images;
   let issuers: Map<string, Issuer>;
@@ -117,7 +116,10 @@ describe.skipIf(!hasCluster())('the checklist of the example on a real cluster',
     tryingAgain(() =>
       expect.poll(async () => unmet(await report(), wanted), { timeout: 300_000, interval: 3_000 }).toEqual([]),
     );
-  /** Connections are tried once, and again when something changes: one that was slow is tried anew, as a user may ask for. */
+  /**
+   * Waits while requesting a new probe every 90 s. The operator probes connections only after a change, so a probe that
+   * timed out would not be repeated.
+   */
   const tryingAgain = async (wait: () => Promise<void>) => {
     const ask = () =>
       cluster.kubectl(['annotate', 'consortium', CONSORTIUM, `${TRY_ANNOTATION}=${performance.now()}`, '--overwrite']);
@@ -141,7 +143,7 @@ describe.skipIf(!hasCluster())('the checklist of the example on a real cluster',
     region = await kubectl('get', 'node', machine, '-o', label);
   }, 900_000);
 
-  // Whatever a test left broken must not be found by the next scenario.
+  // Undo all faults so that they do not affect the next scenario.
   afterAll(async () => {
     for (const repair of repairs.reverse()) await repair();
     if (repairs.length > 0) {
@@ -154,7 +156,7 @@ describe.skipIf(!hasCluster())('the checklist of the example on a real cluster',
     if (directory !== undefined) await rm(directory, { recursive: true, force: true });
   }, 600_000);
 
-  test('on a quiet cluster the rows that fail are exactly those that Development relaxes', async () => {
+  test('fails exactly the controls that Development relaxes on a healthy cluster', async () => {
     const failing = async () => {
       const found = await report();
       const rows = (relaxed: boolean) => failingOf(found, { relaxed });
@@ -168,7 +170,7 @@ describe.skipIf(!hasCluster())('the checklist of the example on a real cluster',
     );
   }, 440_000);
 
-  test('faults: each is seen at its object within a minute, with its reason; and after the repair it is gone', async () => {
+  test('reports each fault on its object within a minute, with a reason, and clears it after the repair', async () => {
     await patchJurisdictions('add', [region]);
     repairs.push(() => patchJurisdictions('remove'));
     const attest = (attestations: object[] | null) =>
@@ -178,7 +180,7 @@ describe.skipIf(!hasCluster())('the checklist of the example on a real cluster',
     await applyManifests(cluster, [RULES_KIND]);
     repairs.push(() => kubectl('delete', 'crd', RULES_KIND.metadata.name, '--ignore-not-found'));
     await kubectl('wait', 'crd', RULES_KIND.metadata.name, '--for=condition=Established', '--timeout=60s');
-    // the API server knows the kind a moment after it says so
+    // The API server serves the kind shortly after it reports Established.
     await vi.waitFor(() => applyManifests(cluster, [rules(ALERTS)]), { timeout: 60_000, interval: 1_000 });
     await becomes([
       { id: 'logs.alerts', verdict: 'Attested' },
@@ -193,7 +195,7 @@ describe.skipIf(!hasCluster())('the checklist of the example on a real cluster',
       });
     const emergency = await declareEmergency(cluster, 'faults are put in, to see that they are seen');
     repairs.push(() => endEmergency(cluster, emergency));
-    /** When each control was broken. */
+    /** Time of each fault, by control. */
     const since = new Map<string, number>();
     const areBroken = (...controls: readonly string[]) => {
       for (const id of controls) since.set(id, Date.now());
@@ -217,7 +219,7 @@ describe.skipIf(!hasCluster())('the checklist of the example on a real cluster',
     const broken = await report();
     expect(BROKEN.flatMap((wanted) => late(broken, [wanted], since.get(wanted.id)!))).toEqual([]);
     const events = await kubectl('get', 'events', '-A', '--field-selector', 'reason=ControlFailed', '-o', 'json');
-    // If the operator sees more than ten of the faults in one pass, it reports them in one event.
+    // The operator merges more than ten failures in one reconcile into a single event.
     expect(events).toMatch(/host\.hardened(: [^"]*debug| .{0,10}Pass.{1,10}Fail)/);
 
     await regionOf(region);
@@ -230,14 +232,14 @@ describe.skipIf(!hasCluster())('the checklist of the example on a real cluster',
   }, 900_000);
 
   test.skipIf(!isLocal() || !hasTime())(
-    'when one control shows that policies are not enforced, the others follow at once (QUORUM_NIGHTLY=1, or its file is named)',
+    'fails all dependent controls promptly once one finds NetworkPolicies unenforced (QUORUM_NIGHTLY=1, or its file is named)',
     async () => {
       const rows = (verdict: 'Pass' | 'Fail'): Wanted[] => [
         { id: 'tessera.firewall', name: 'alpha-tessera', verdict },
         { id: 'host.rpc-firewall', name: 'alpha-member', verdict },
         { id: 'host.rpc-firewall', name: 'delta-validator', verdict },
       ];
-      // Without the annotation that asks for a probe.
+      // Unlike `becomes`, this does not request probes.
       const shows = (wanted: Wanted[]) =>
         expect.poll(async () => unmet(await report(), wanted), { timeout: 180_000, interval: 1_000 }).toEqual([]);
       await becomes(rows('Pass'));
@@ -255,13 +257,13 @@ describe.skipIf(!hasCluster())('the checklist of the example on a real cluster',
     900_000,
   );
 
-  test('kubectl quorum checklist: the report in all its forms, and by exit code', async () => {
+  test('kubectl quorum checklist prints the report as text or JSON and sets the exit code', async () => {
     const text = await quorum(cluster, 'checklist', CONSORTIUM, '--exit-code');
     expect(text.code).toBe(1);
     expect(text.stdout).toContain('consortium.bft');
     expect(text.stdout.trimEnd().split('\n').length).toBeLessThanOrEqual(90);
     const one = ['--control', 'client.tls', '--exit-code', '-o', 'json'];
-    // a node that was restarted a moment ago is looked at again within half a minute
+    // A node that has just restarted is checked again within 30 s.
     const json = await vi.waitFor(
       async () => {
         const answer = await quorum(cluster, 'checklist', CONSORTIUM, ...one);
@@ -274,7 +276,7 @@ describe.skipIf(!hasCluster())('the checklist of the example on a real cluster',
   }, 120_000);
 
   test.skipIf(!isLocal())(
-    'a page signed by the HSM, from a machine of a local cluster: verified by the file and the key alone, and one byte changed is found',
+    'an HSM-signed report verifies with only the file and the public key, and fails after one changed byte',
     async () => {
       const file = (name: string) => join(directory, name);
       const address = await kubectl('get', 'pod', 'alpha-validator-0', '-n', ALPHA, '-o', 'jsonpath={.status.podIP}');
@@ -305,7 +307,7 @@ describe.skipIf(!hasCluster())('the checklist of the example on a real cluster',
   );
 });
 
-/** Objects as they can be applied again. */
+/** Strips server-managed metadata so that the objects can be applied again. */
 function withoutHistory(list: string): string {
   const { items } = JSON.parse(list) as { items: { metadata: object }[] };
   const cleaned = items.map((item) => {
@@ -315,7 +317,7 @@ function withoutHistory(list: string): string {
   return JSON.stringify({ apiVersion: 'v1', kind: 'List', items: cleaned });
 }
 
-/** As somebody would who wants to look into a node. */
+/** Adds an ephemeral container to a node's pod, as an administrator would for debugging. */
 async function addDebugContainer(cluster: Cluster, image: string): Promise<void> {
   const target = ['debug', 'pod/bravo-member-0', '-n', BRAVO, '-c', 'e2e-debugger', '--profile=restricted'];
   const program = ['--', 'node', '-e', 'setTimeout(() => {}, 600_000)'];

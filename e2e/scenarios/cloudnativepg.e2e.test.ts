@@ -26,7 +26,7 @@ const manager = { name: ALPHA_NAME, namespace: ALPHA };
 const PATIENCE = { timeout: 150_000, interval: 1_000 };
 
 describe.skipIf(!hasTime() || !hasCloudNativePg())(
-  'payloads in a Cluster of CloudNativePG (QUORUM_NIGHTLY=1 builds it)',
+  'payloads in a CloudNativePG Cluster (QUORUM_NIGHTLY=1 builds it)',
   () => {
     let cluster: Cluster;
     let images: Images;
@@ -76,7 +76,7 @@ describe.skipIf(!hasTime() || !hasCloudNativePg())(
       await removeCloudNativePg(cluster);
     }, 600_000);
 
-    test('the example works as it is: verify-full to the Service of the Cluster, with the certificate that it made', async () => {
+    test("the unmodified example connects to the Cluster's Service with verify-full and a client certificate", async () => {
       await expect.poll(async () => (await statusOf(cluster, manager)).database?.reachable, PATIENCE).toBe(true);
       const { database } = await statusOf(cluster, manager);
       expect(database).toMatchObject({ kind: 'CloudNativePG', authentication: 'Certificate' });
@@ -84,7 +84,7 @@ describe.skipIf(!hasTime() || !hasCloudNativePg())(
       await nothingIsLost();
     });
 
-    test('it has no password, and the server takes nobody without a certificate: control tessera.mtls passes', async () => {
+    test('Tessera has no database password, and control tessera.mtls passes', async () => {
       const { spec } = JSON.parse(await kubectl('get', 'pod', `${ALPHA_NAME}-0`, '-n', ALPHA, '-o', 'json'));
       const volumes = spec.volumes as { secret?: { secretName: string } }[];
       const secrets = volumes.flatMap(({ secret }) => secret?.secretName ?? []);
@@ -101,7 +101,7 @@ describe.skipIf(!hasTime() || !hasCloudNativePg())(
     });
 
     test.skipIf(!isLocal())(
-      'a backup of the organization has the dump of that database, and is restored on trial',
+      "the organization's backup includes the database dump and passes its restore test",
       async () => {
         const place = await BackupPlace.open(cluster, 'alpha');
         try {
@@ -114,7 +114,7 @@ describe.skipIf(!hasTime() || !hasCloudNativePg())(
       },
     );
 
-    test('when the leading server is lost, another one leads, and nothing that was sent is', async () => {
+    test('loses no payload when the primary fails over', async () => {
       const leader = async () =>
         kubectl(
           'get',
@@ -144,7 +144,7 @@ describe.skipIf(!hasTime() || !hasCloudNativePg())(
     });
 
     test.skipIf(!isLocal())(
-      'a key that is older than its schedule gets a successor, and still opens what was sent to it',
+      'rotates a key that is past its schedule, and the old key still decrypts its payloads',
       async () => {
         const [key] = (await statusOf(cluster, manager)).keys!;
         await backdateSecret(cluster, ALPHA, key!.secretName!, 366);

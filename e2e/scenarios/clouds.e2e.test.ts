@@ -9,24 +9,24 @@ import { removeNetworks } from '../src/scenario/only-example.ts';
 import { consortium, makeNamespace, namespaceOf, type SmallNetwork } from '../src/scenario/small-network.ts';
 import { hasTime, openStage } from '../src/scenario/stage.ts';
 
-/** Of its validator there is nothing but the declaration: a transaction manager needs no more. */
+/** The validator is only declared. Tessera does not need a running one. */
 const NETWORK: SmallNetwork = { name: 'clouded', organization: 'bravo' };
 const manager: Manager = { name: 'payloads', namespace: namespaceOf(NETWORK) };
 const PATIENCE = { timeout: 150_000, interval: 1_000 };
 
 describe.skipIf(!hasTime())(
-  'keys in vaults of AWS and Azure, which are stand-ins (QUORUM_NIGHTLY=1, or its file is named)',
+  'Tessera keys in stand-ins for AWS and Azure vaults (QUORUM_NIGHTLY=1, or its file is named)',
   () => {
     let cluster: Cluster;
     let clouds: Clouds;
 
-    /** What the organization puts into the Secret with a cloud's credentials. */
+    /** Writes the Secret with the credentials for a cloud. */
     const login = (cloud: keyof Clouds['logins'], change: object = {}) => {
       const metadata = { name: `${cloud}-login`, namespace: manager.namespace };
       const stringData = { ...clouds.logins[cloud], ...change };
       return applyManifests(cluster, [{ apiVersion: 'v1', kind: 'Secret', metadata, stringData }]);
     };
-    /** Tessera reads its credentials at its start alone. */
+    /** Tessera reads its credentials only at startup. */
     const restart = () =>
       cluster.kubectl(['delete', 'pod', `${manager.name}-0`, '-n', manager.namespace, '--timeout=120s'], {
         timeoutMs: 150_000,
@@ -70,20 +70,20 @@ describe.skipIf(!hasTime())(
       await removeClouds(cluster);
     });
 
-    test('a wrong secret key is told of in the words of AWS, with the place of the key and whose credentials', async () => {
+    test("reports the AWS error for a wrong secret key, with the key's location and the credentials Secret", async () => {
       await told(/^False KeysNotLoaded: .*The request signature we calculated does not match/);
       const words = await conditionOf(cluster, manager, 'KeysAvailable');
       for (const word of ['in-aws', 'bravo/payloads.key at https://clouds.', 'Secret aws-login'])
         expect(words).toContain(word);
     });
 
-    test('a wrong client secret is told of in the words of the login at Azure', async () => {
+    test('reports the Azure login error for a wrong client secret', async () => {
       await login('aws');
       await restart();
       await told(/^False KeysNotLoaded: .*Secret azure-login\): AADSTS7000215/);
     });
 
-    test('a manager is Ready with a key out of each, by name and version', async () => {
+    test('Tessera becomes Ready with one key from each vault, selected by name and version', async () => {
       await login('azure');
       await restart();
       const ready = ['wait', `tesseranode/${manager.name}`, '-n', manager.namespace, '--for=condition=Ready'];

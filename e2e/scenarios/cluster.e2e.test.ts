@@ -12,7 +12,7 @@ import { openCluster } from '@quorum-operator/tools/cluster/provider.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { lookupsDuring } from '../src/scenario/lookups.ts';
 
-// The cluster itself, before anything of the product runs in it: what other scenarios rely on is shown here.
+// Tests the local cluster without the product: the behaviour that the other scenarios rely on.
 
 const IMAGE = 'quorum-operator.local/busybox:1';
 const NAMESPACE = 'smoke';
@@ -49,7 +49,9 @@ const RESTRICTED = {
   capabilities: { drop: ['ALL'] },
 };
 
-/** Kubernetes gives a probe one second, and ends a container whose startup probe was late three times: too little where other tests compute. */
+/**
+ * Kubernetes' defaults (a 1 s timeout, 3 failures of the startup probe) are too tight while other tests use the CPU.
+ */
 const PATIENT = { timeoutSeconds: 10, failureThreshold: 60 };
 
 function container(name: string, command: string[], more: object = {}): object {
@@ -109,7 +111,7 @@ describe.skipIf(localObstacle())('a local cluster', () => {
     await rm(directory, { recursive: true, force: true });
   });
 
-  test('a pod with a native sidecar runs as a user without rights, and writes to a volume made for its claim', async () => {
+  test('runs an unprivileged pod with a native sidecar and provisions a writable volume for its PVC', async () => {
     const storageClass = (await cluster.kubectl(['get', 'storageclass', 'standard', '-o', 'yaml'])).stdout;
     expect(storageClass).toContain('is-default-class');
     await apply(
@@ -145,7 +147,7 @@ describe.skipIf(localObstacle())('a local cluster', () => {
     await waitFor('condition=Ready', 'pod/writer');
     expect(await exec('writer', 'cat', '/data/id')).toBe('uid=10001 gid=10001 groups=10001,10077');
     expect(await exec('writer', 'stat', '-c', '%g', '/data/id')).toBe('10077');
-    // The product itself must take core dumps away: the cluster leaves them possible.
+    // The cluster allows core dumps, so the product must disable them itself.
     expect(await exec('writer', 'sh', '-c', 'ulimit -S -c')).toBe('unlimited');
     const volumes = join(dirname(cluster.kubeconfig), 'volumes');
     expect(await readdir(volumes)).toHaveLength(1);
@@ -157,7 +159,7 @@ describe.skipIf(localObstacle())('a local cluster', () => {
     });
   });
 
-  test('a volume of a class that retains outlives its claim', async () => {
+  test('keeps a Retain volume after its PVC is deleted', async () => {
     await apply(
       {
         apiVersion: 'storage.k8s.io/v1',
@@ -186,7 +188,7 @@ describe.skipIf(localObstacle())('a local cluster', () => {
     await access(join(dirname(cluster.kubeconfig), 'volumes', volume));
   });
 
-  test('names are resolved, Services lead to pods, and network policies hold both ways', async () => {
+  test('resolves DNS names, routes Services and enforces ingress and egress NetworkPolicies', async () => {
     const serve = ['sh', '-c', 'echo hello > /tmp/index.html; exec httpd -f -p 8080 -h /tmp'];
     const server = container('main', serve, {
       volumeMounts: [{ name: 'tmp', mountPath: '/tmp' }],
@@ -244,7 +246,7 @@ describe.skipIf(localObstacle())('a local cluster', () => {
     expect(await get('stranger')).toContain('code 143');
   });
 
-  test('no packet of a pod is lost while other pods come and go', async () => {
+  test("drops none of a pod's packets while other pods start and stop", async () => {
     const names = ['one', 'two', 'three', 'four'];
     const client = { namespace: NAMESPACE, pod: 'client', container: 'main' };
     const { asked, unanswered } = await lookupsDuring(cluster, client, async () => {
@@ -256,14 +258,14 @@ describe.skipIf(localObstacle())('a local cluster', () => {
     expect(unanswered).toBe(0);
   });
 
-  test('pod security refuses a privileged pod in a restricted namespace', async () => {
+  test('refuses a privileged pod in a restricted namespace', async () => {
     const privileged = pod('bad', {
       containers: [{ name: 'main', image: IMAGE, securityContext: { privileged: true } }],
     });
     await expect(apply(privileged)).rejects.toThrow(/violates PodSecurity "restricted/);
   });
 
-  test('an admission policy can take exec away from administrators', async () => {
+  test('lets an admission policy deny exec to administrators', async () => {
     await apply(
       {
         apiVersion: 'admissionregistration.k8s.io/v1',
@@ -292,7 +294,7 @@ describe.skipIf(localObstacle())('a local cluster', () => {
     });
   });
 
-  test('the audit log holds each write, and reads of programs in pods alone', async () => {
+  test('audits every write, but only the reads of workload ServiceAccounts', async () => {
     const entries = await readAuditLog(cluster.auditLog!);
     expect(
       entries.filter(({ resource, name, verb }) => resource === 'pods' && name === 'server' && verb === 'create'),
@@ -301,7 +303,7 @@ describe.skipIf(localObstacle())('a local cluster', () => {
     expect(reads.filter(({ user }) => !/^system:serviceaccount:(?!kube-system:)/.test(user))).toEqual([]);
   });
 
-  test('a second cluster runs beside the first and goes without harm to it', async () => {
+  test('a second cluster starts and stops without affecting the first', async () => {
     const second = await openCluster({ name: 'smoke-second', prefer: 'local', log });
     try {
       const names = async (of: Cluster) => (await of.kubectl(['get', 'namespaces', '-o', 'name'])).stdout;

@@ -20,14 +20,14 @@ import { hasCluster, hasGoQuorum, isLocal, openStage } from '../src/scenario/sta
 
 const NAMESPACE = organizationNamespace('alpha');
 const MEMBER = 'alpha-member';
-/** More than the two seconds of the example. */
+/** Block period after the transition, in seconds. The example's is 2. */
 const PERIOD = 3;
 
 // biome-ignore lint/suspicious/noExplicitAny: raw JSON of several kinds
 type Live = Record<string, any>;
 
 describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
-  'real GoQuorum (GOQUORUM_BIN): a chain in the custody of the operator',
+  'real GoQuorum (GOQUORUM_BIN): transitions and cold copies',
   () => {
     let cluster: Cluster;
     let images: Images;
@@ -54,13 +54,13 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
     });
     afterAll(async () => {
       await place?.close();
-      // A transition stays for ever: the next scenario begins a network of its own.
+      // A transition is permanent, so the next scenario needs a new network.
       if (cluster) await removeNetworks(cluster);
     });
 
-    test('a transition is at every node before its block, one validator at a time, and the chain goes on by it', async () => {
+    test('rolls a transition out one validator at a time before its block, and the chain then uses the new period', async () => {
       const asked = rollOutBlocks({ validators: 4, members: 1, ...consensusDefaults });
-      const at = (await head(cluster, 'alpha')) + asked + 20; // the rest is room for a busy machine
+      const at = (await head(cluster, 'alpha')) + asked + 20; // 20 blocks of margin for a busy host.
       const transitions = [
         { block: at, blockPeriodSeconds: PERIOD, requestTimeoutSeconds: 6, maxRequestTimeoutSeconds: 30 },
       ];
@@ -100,7 +100,7 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       expect(receipts[0]?.block, 'the signer still signs').toBeGreaterThan(at);
     }, 900_000);
 
-    test('a cold copy: the member alone is stopped, under the lock, and geth opens what was copied', async () => {
+    test('a cold copy stops only the member, holds the rollout lock and can be opened by geth', async () => {
       const before = await podOf(MEMBER);
       const reached = await head(cluster, 'alpha');
       const made = place.make('alpha-cold', 500, { chainData: { nodeRef: { name: MEMBER }, method: 'ColdCopy' } });
@@ -131,7 +131,7 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
     async function validatorsReady(): Promise<number> {
       return [...(await validatorPods(cluster)).values()].filter(({ ready }) => ready).length;
     }
-    /** Asked of the real geth on this machine, which opens the data directory itself. */
+    /** Reads a block hash by opening the data directory with the real geth on this host. */
     async function hashInData(folder: string, number: number): Promise<string> {
       const ask = ['--exec', `eth.getBlock(${number}).hash`, 'console'];
       const args = ['--datadir', folder, '--nodiscover', '--maxpeers', '0', '--port', '0', '--ipcdisable', ...ask];

@@ -23,7 +23,7 @@ import { hasCluster, hasGoQuorum, isLocal, openStage } from '../src/scenario/sta
 const idOf = (enode: string) => /^enode:\/\/([0-9a-f]{128})@/.exec(enode)?.[1];
 
 describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
-  'real GoQuorum (GOQUORUM_BIN): networks that are not, or not all, of this cluster',
+  'real GoQuorum (GOQUORUM_BIN): networks with nodes outside the cluster',
   () => {
     let cluster: Cluster;
 
@@ -35,7 +35,7 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       if (cluster) await removeNetworks(cluster);
     });
 
-    test('four validators that ran on a machine go on in the cluster with their keys, blocks and enodes', async () => {
+    test('moves four validators from a host into the cluster with their keys, blocks and enodes', async () => {
       const moved: SmallNetwork = { name: 'moved', organization: 'alpha' };
       const names = ['first', 'second', 'third', 'fourth'];
       const old = await LocalNetwork.start(process.env.GOQUORUM_BIN!, { validators: 4 });
@@ -45,7 +45,7 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
           const heads = await Promise.all(old.nodes.map((node) => old.blockNumber(node)));
           return heads.every((head) => head >= 8);
         });
-        // The fourth is not stopped yet.
+        // Keep the fourth running, to test DataInUse.
         for (const node of old.nodes.slice(0, 3)) expect(await old.stop(node, 'SIGTERM')).toBe(0);
         const last = await old.blockNumber(old.nodes[3]!);
         const { hash } = await old.call<{ hash: string }>(old.nodes[3]!, 'eth_getBlockByNumber', [hex(last), false]);
@@ -94,12 +94,12 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       }
     }, 900_000);
 
-    test('two halves of a network, each with its own Consortium and namespace, are one chain', async () => {
+    test('two Consortiums in separate namespaces form one chain', async () => {
       const west: SmallNetwork = { name: 'west', organization: 'alpha' };
       const east: SmallNetwork = { name: 'east', organization: 'bravo' };
       const nodes = ['one', 'two'];
       const here = ({ organization }: SmallNetwork) => nodes.map((node) => ({ organization, node }));
-      // What a half knows of the other one: who seals, where it is reached, and from which addresses it comes: here those of pods.
+      // Each half declares the other's validators, enodes and source addresses (here the pod CIDR).
       const half = (of: SmallNetwork, other: SmallNetwork, genesis: object, seats: { enode: string }[]) =>
         consortium(of, {
           chainId: CHAIN_ID,
@@ -119,7 +119,7 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       const eastern = [...keys.values()].map(({ address, publicKey }, index) => ({
         organization: east.organization,
         address,
-        // Nobody dials the eastern half: it has no way in, and dials itself.
+        // The eastern half is not exposed and only dials out, so this address is a placeholder.
         enode: `enode://${publicKey}@192.0.2.${index + 1}:30303`,
       }));
       await applyManifests(cluster, [half(west, east, { create: {} }, eastern)]);
@@ -144,7 +144,7 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       await becomeReady(cluster, west, nodes);
       await becomeReady(cluster, east, nodes);
 
-      // Three of four seal a block, so both halves have to.
+      // A block needs three of four validators, so both halves must take part.
       await expect
         .poll(() => blockNumber(cluster, east, 'two'), { timeout: 180_000, interval: 1_000 })
         .toBeGreaterThan(8);
@@ -167,7 +167,7 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
         expect(seats.some(({ address }) => miners.includes(address))).toBe(true);
       }
 
-      // Each half has a lock of its own, and both want to restart a validator now.
+      // Each half has its own rollout lock. Trigger a validator restart in both at once.
       const first = await Promise.all([west, east].map((of) => podOf(cluster, of, 'one')));
       for (const of of [west, east]) {
         const patch = JSON.stringify({ spec: { logging: { verbosity: 2 } } });
@@ -198,7 +198,7 @@ async function adopted(cluster: Cluster, of: SmallNetwork, node: string): Promis
   return stdout === '' ? undefined : (JSON.parse(stdout) as object);
 }
 
-/** Pod of a validator, and what its roll-out says. */
+/** State of a validator's pod and rollout. */
 async function podOf(cluster: Cluster, of: SmallNetwork, node: string) {
   const look = (object: string, path: string) =>
     cluster.kubectl(['get', object, '-n', namespaceOf(of), '--ignore-not-found', '-o', `jsonpath=${path}`]);
@@ -212,7 +212,7 @@ async function podOf(cluster: Cluster, of: SmallNetwork, node: string) {
   return { uid, ready: ready === 'True', phase, says: says.join(' ') };
 }
 
-/** Waits until an object has something at the path. */
+/** Waits until the object has a value at the JSONPath, and returns it. */
 async function become(cluster: Cluster, of: SmallNetwork, object: string, path: string): Promise<string> {
   let text = '';
   const arrived = async () => {

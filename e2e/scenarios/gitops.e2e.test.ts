@@ -30,7 +30,7 @@ const TOOLS = [
     name: 'Argo CD',
     start: startArgoCd,
     stalled: /QuorumNode\/charlie-validator Degraded: JwksInvalid: .*JWK Set/,
-    // Argo CD sees what a finalizer holds, and lists what it may not prune.
+    // Argo CD notices objects held by a finalizer, and lists objects that it must not prune.
     whileVoting: 'Progressing',
     listsKept: true,
   },
@@ -49,7 +49,7 @@ describe.skipIf(!hasTime() || !isLocal()).each(TOOLS)('a network delivered by $n
   let processes: Processes;
   let repository: Repository;
   let pipeline: Pipeline;
-  /** The content of NETWORK. */
+  /** Manifests in the NETWORK file. */
   let network: Manifest[];
   let revision: string;
 
@@ -74,7 +74,7 @@ describe.skipIf(!hasTime() || !isLocal()).each(TOOLS)('a network delivered by $n
     await pipeline.notify();
   }
 
-  /** Waits until the tool reports this about the last commit. */
+  /** Waits until the tool's report on the last commit matches `expected`. */
   function reported(unit: Unit, expected: Partial<Report>, patience = SOON): Promise<void> {
     return vi.waitFor(async () => {
       const report = await pipeline.report(unit);
@@ -82,7 +82,7 @@ describe.skipIf(!hasTime() || !isLocal()).each(TOOLS)('a network delivered by $n
     }, patience);
   }
 
-  /** Removing the folder or the Application stops the network and deletes nothing that cannot be recreated. */
+  /** Checks that `remove` stops the network and deletes nothing that cannot be recreated. */
   async function expectStoppedWithoutLoss(remove: () => Promise<void>): Promise<void> {
     const before = await survivors(cluster);
     expect(before.join('\n')).toMatch(/data-alpha-signer-postgres-0.*alpha-signer-token.*delta-validator-nodekey/s);
@@ -151,7 +151,7 @@ describe.skipIf(!hasTime() || !isLocal()).each(TOOLS)('a network delivered by $n
     expect(await written()).toEqual(before);
   });
 
-  test('a bad change is reported as degraded and restarts nothing; reverting it is enough', async () => {
+  test('a bad change is reported as degraded, restarts nothing and is fixed by a revert', async () => {
     const before = await runningPods();
     const broken = structuredClone(network);
     const node = broken.find(({ metadata }) => metadata.name === 'charlie-validator')!;
@@ -180,7 +180,7 @@ describe.skipIf(!hasTime() || !isLocal()).each(TOOLS)('a network delivered by $n
     await repository.write(NETWORK, network);
     await push('Remove a validator');
 
-    // Going below four validators needs confirmation, which holds the removal while the test looks at it.
+    // Going below four validators needs confirmation, which pauses the removal for these checks.
     await expect.poll(async () => (await readyOf('delta-validator'))?.reason, SOON).toBe('RemovalNeedsConfirmation');
     await reported('quorum-networks', { health: tool.whileVoting });
     expect(await isRunning()).toBe(true);
@@ -212,14 +212,14 @@ describe.skipIf(!hasTime() || !isLocal()).each(TOOLS)('a network delivered by $n
     await expect.poll(async () => Number(await ask('eth_blockNumber')), SOON).toBeGreaterThan(head);
   }, 900_000);
 
-  test('CRDs that leave Git are not pruned', async () => {
+  test('CRDs that are removed from Git are not pruned', async () => {
     const crds = async (): Promise<string[]> =>
       (await list('crds', '-l', 'app.kubernetes.io/name=quorum-operator')).map(
         ({ metadata }) => `${metadata.uid} ${metadata.deletionTimestamp}`,
       );
     const before = await crds();
     expect(before).not.toEqual([]);
-    // The Role of the status readers leaves in the same commit, and shows when the tool has pruned.
+    // Remove the status readers' Role in the same commit. Its deletion shows that the tool has pruned.
     await pipeline.writeOperator({ crds: { enabled: false }, statusReaders: { groups: [] } });
     await push('Leave the CRDs out');
     const role = ['get', 'role', 'quorum-operator-status-readers', '-n', OPERATOR_NAMESPACE, '--ignore-not-found'];

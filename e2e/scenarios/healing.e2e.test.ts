@@ -15,7 +15,7 @@ import { onlyExample } from '../src/scenario/only-example.ts';
 import { stopOperator } from '../src/scenario/operator-faults.ts';
 import { hasCluster, hasGoQuorum, isLocal, openStage } from '../src/scenario/stage.ts';
 
-/** What stands in an object, as far as these tests look. */
+/** The fields of a live object that these tests read. */
 interface Live {
   metadata: { name: string; uid: string; labels: Record<string, string>; resourceVersion?: string };
   // biome-ignore lint/suspicious/noExplicitAny: raw JSON of several kinds
@@ -27,12 +27,12 @@ const NAMESPACE = `demo-${ORGANIZATION}`;
 const NODE = `${ORGANIZATION}-validator`;
 const MALLORY = { kind: 'User', name: 'mallory', apiGroup: 'rbac.authorization.k8s.io' };
 
-describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', () => {
+describe.skipIf(!hasCluster())('self-healing after manual changes and faults', () => {
   let cluster: Cluster;
   let images: Images;
   let issuers: Map<string, Issuer>;
   let emergency: string[] = [];
-  /** The node's pod when something was first added by hand. */
+  /** UID of the node's pod before the first manual addition. */
   let podSinceAdditions: string | undefined;
 
   const get = async (kind: string, name: string, namespace = NAMESPACE): Promise<Live | undefined> => {
@@ -51,7 +51,7 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
   const kubectl = async (...args: string[]) => (await cluster.kubectl(args)).stdout;
   const validators = () => askGeth<string[]>(cluster, 'demo-alpha', 'alpha-validator-0', 'istanbul_getValidators');
 
-  /** Deletes an object and expects a new one, while the pods stay. */
+  /** Deletes an object and expects the operator to recreate it without replacing the pods. */
   async function expectRecreated(kind: string, name: string, namespace: string, pods: string[]): Promise<void> {
     const uid = async () => (await get(kind, name, namespace))?.metadata.uid;
     const podUids = () => Promise.all(pods.map((pod) => podUid(pod, namespace)));
@@ -62,7 +62,10 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
     expect(await podUids()).toEqual(running);
   }
 
-  /** Applies a merge patch, or a JSON patch if it is a list, and expects the field back. The pod stays. */
+  /**
+   * Applies a merge patch (or a JSON patch, if an array) and expects the operator to revert the field without replacing
+   * the pod.
+   */
   async function expectReverted(kind: string, name: string, patch: object, field: (live: Live) => unknown) {
     const [before, pod] = [field((await get(kind, name))!), await podUid()];
     const type = Array.isArray(patch) ? 'json' : 'merge';
@@ -91,7 +94,7 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
     ['limitrange', 'organization'],
     ['rolebinding', 'quorum-operator'],
     ['secret', `${NODE}-tls`],
-  ])('%s %s deleted is made again, and the node keeps running', (kind, name) =>
+  ])('recreates a deleted %s %s without restarting the node', (kind, name) =>
     expectRecreated(kind, name, NAMESPACE, [`${NODE}-0`]),
   );
 
@@ -104,7 +107,7 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
     ['networkpolicy', 'alpha-signer-postgres'],
     ['configmap', 'alpha-signer-postgres'],
     ['secret', 'alpha-signer-database-tls'],
-  ])('of a transaction manager or signer, %s %s deleted is made again, and its pods keep running', (kind, name) =>
+  ])('recreates a deleted %s %s without restarting Tessera or the signer database', (kind, name) =>
     expectRecreated(kind, name, 'demo-alpha', ['alpha-tessera-0', 'alpha-signer-postgres-0']),
   );
 
@@ -132,7 +135,7 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
       { metadata: { labels: { 'quorum-operator.io/organization': 'mallory' } } },
       ({ metadata }) => metadata.labels['quorum-operator.io/organization'],
     ],
-  ])('%s %s edited (%#) is put back, and the node keeps running', expectReverted);
+  ])('reverts an edit to %s %s (%#) without restarting the node', expectReverted);
 
   test.each<[string, string, object, (live: Live) => unknown]>([
     [
@@ -156,31 +159,28 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
     ],
     ['configmap', 'organization-ca', { op: 'add', path: '/data/more.crt', value: 'mine' }, ({ data }) => data],
     ['rolebinding', 'quorum-operator', { op: 'add', path: '/subjects/-', value: MALLORY }, ({ subjects }) => subjects],
-  ])(
-    'what is added to %s %s by hand (%#) is taken away, and the node keeps running',
-    async (kind, name, patch, field) => {
-      podSinceAdditions ??= await podUid();
-      await expectReverted(kind, name, [patch], field);
-    },
-  );
+  ])('removes a manual addition to %s %s (%#) without restarting the node', async (kind, name, patch, field) => {
+    podSinceAdditions ??= await podUid();
+    await expectReverted(kind, name, [patch], field);
+  });
 
-  test('nor is the node restarted for any of these additions a moment later', async () => {
+  test('does not restart the node later because of the manual additions', async () => {
     expect(podSinceAdditions).toBeDefined();
-    await sleep(5_000); // a restart for nothing would come with the next look at the pod
+    await sleep(5_000); // A needless restart would happen in the next reconcile.
     expect(await podUid()).toBe(podSinceAdditions);
   });
 
-  test('a StatefulSet deleted without its pod is made again around the same pod', async () => {
+  test('recreates a StatefulSet that was deleted without its pod, and keeps the pod', async () => {
     const [before, pod] = [await get('statefulset', NODE), await podUid()];
     await cluster.kubectl(['delete', 'statefulset', NODE, '-n', NAMESPACE, '--cascade=orphan']);
     await expect.poll(async () => (await get('statefulset', NODE))?.status?.readyReplicas, { timeout: 90_000 }).toBe(1);
     expect((await get('statefulset', NODE))?.metadata.uid).not.toBe(before!.metadata.uid);
-    await sleep(10_000); // a restart for nothing would come with the next look at the pod
+    await sleep(10_000); // A needless restart would happen in the next reconcile.
     await ready();
     expect(await podUid()).toBe(pod);
   }, 600_000);
 
-  test('a StatefulSet deleted with its pod comes back with both, on the same volume', async () => {
+  test('recreates a deleted StatefulSet and its pod on the same volume', async () => {
     const [volume, pod] = [await get('persistentvolumeclaim', `data-${NODE}-0`), await podUid()];
     await cluster.kubectl(['delete', 'statefulset', NODE, '-n', NAMESPACE, '--wait=true', '--timeout=240s'], {
       timeoutMs: 270_000,
@@ -190,7 +190,7 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
     expect((await get('persistentvolumeclaim', `data-${NODE}-0`))?.metadata.uid).toBe(volume!.metadata.uid);
   }, 600_000);
 
-  test('a pod that a quota rejects is reported, and the report ends with the quota', async () => {
+  test('reports a pod that a quota rejects, until the quota is removed', async () => {
     const [member, namespace] = ['bravo-member', 'demo-bravo'];
     const kubectl = (...args: string[]) => cluster.kubectl([...args, '-n', namespace, ...BREAK_GLASS]);
     const applied = async () =>
@@ -213,7 +213,7 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
     expect(await applied()).toBeUndefined();
   }, 600_000);
 
-  test('kubectl quorum status says that status is stale while no operator runs', async () => {
+  test('kubectl quorum status warns of stale status while no operator runs', async () => {
     const start = await stopOperator(cluster);
     try {
       expect((await quorum(cluster, 'status')).stdout).toMatch(/^.*stale.* Lease /);
@@ -224,7 +224,7 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
     expect((await quorum(cluster, 'status')).stdout).not.toMatch(/stale.* Lease /);
   }, 600_000);
 
-  test('a node key deleted is never made anew: the node says how to restore it, and the copy brings it back', async () => {
+  test('reports a deleted node key instead of generating another, and recovers when it is restored', async () => {
     const [key, pod] = [await get('secret', `${NODE}-nodekey`), await podUid()];
     const { name, labels } = key!.metadata;
     try {
@@ -238,7 +238,7 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
       expect(await get('secret', name)).toBeUndefined();
       expect(await podUid()).toBe(pod);
     } finally {
-      // whatever was wrong, the tests that follow need the key
+      // The following tests need the key even if this one fails.
       await applyManifests(cluster, [{ ...key, metadata: { name, namespace: NAMESPACE, labels } }]);
     }
     await ready();
@@ -246,7 +246,7 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
   }, 600_000);
 
   test.skipIf(!hasGoQuorum() || !isLocal())(
-    'real GoQuorum (GOQUORUM_BIN) on a local cluster: a validator killed under one transaction a second comes back, and nothing is lost',
+    'real GoQuorum (GOQUORUM_BIN) on a local cluster: a validator killed under load recovers, and no transaction is lost',
     async () => {
       const result = await killValidatorUnderLoad(cluster, images, issuers.get('alpha') as Issuer, 'delta');
       const { gap, sent, mined, seconds } = result;
@@ -259,7 +259,7 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
   );
 
   describe.skipIf(!hasGoQuorum() || !isLocal())(
-    'real GoQuorum (GOQUORUM_BIN) on a local cluster: a validator is deleted',
+    'real GoQuorum (GOQUORUM_BIN) on a local cluster: deleting one of four validators',
     () => {
       const namespace = 'demo-delta';
       const name = 'delta-validator';
@@ -276,7 +276,7 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
       let kept: (string | undefined)[];
       let address: string;
 
-      test('of four it stays and runs until a person confirms, and says with which words', async () => {
+      test('keeps the validator running until the removal is confirmed, and shows the command', async () => {
         kept = await keptUids();
         address = (await get('quorumnode', name, namespace))!.status.address;
         await cluster.kubectl(['delete', 'quorumnode', name, '-n', namespace, '--wait=false']);
@@ -289,7 +289,7 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
         expect(await proposals()).toEqual([{}, {}, {}]);
       });
 
-      test('confirmed, it is voted out before it stops; key and volume remain', async () => {
+      test('votes the validator out before stopping it once confirmed, and keeps its key and volume', async () => {
         await kubectl('annotate', 'quorumnode', name, '-n', namespace, `quorum-operator.io/confirm-removal=${name}`);
         await cluster.kubectl(['wait', 'quorumnode', name, '-n', namespace, '--for=delete', '--timeout=180s'], {
           timeoutMs: 200_000,
@@ -310,7 +310,7 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
         expect(events.trim()).not.toBe('');
       }, 300_000);
 
-      test('created again it has the same identity, and is voted in again', async () => {
+      test('votes the recreated validator in again with the same identity', async () => {
         await cluster.kubectl(['wait', 'pod', `${name}-0`, '-n', namespace, '--for=delete', '--timeout=240s'], {
           timeoutMs: 260_000,
         });
@@ -326,7 +326,7 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
   );
 
   describe.skipIf(!hasGoQuorum() || !isLocal())(
-    'real GoQuorum (GOQUORUM_BIN) on a local cluster: a fifth validator comes and goes',
+    'real GoQuorum (GOQUORUM_BIN) on a local cluster: adding and removing a fifth validator',
     () => {
       const name = 'charlie-second';
       const annotateVoters = async (word: string) => {
@@ -335,7 +335,7 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
           await kubectl('annotate', 'quorumnode', `${voter}-validator`, '-n', `demo-${voter}`, annotation);
       };
 
-      test('declared, it is voted in as soon as enough organizations consent', async () => {
+      test('votes a declared validator in once enough organizations consent', async () => {
         const node = (await get('quorumnode', NODE))!;
         const metadata = { name, namespace: NAMESPACE };
         await applyManifests(cluster, [{ apiVersion: node.apiVersion, kind: node.kind, metadata, spec: node.spec }]);
@@ -347,14 +347,14 @@ describe.skipIf(!hasCluster())('what is broken by hand or by accident heals', ()
         await kubectl('patch', 'consortium', 'demo', '--type=json', '-p', patch);
         await becomes(name, NAMESPACE, 'VotesMissing');
         expect((await reasonOf(name)).message).toMatch(/\b2 .*\(charlie, delta\).* 3 .*alpha, bravo/);
-        await sleep(10_000); // several blocks: what two of four want does not happen
+        await sleep(10_000); // Wait several blocks: two of four votes must not be enough.
         expect(await validators()).toHaveLength(4);
         await annotateVoters('-');
         await ready(120);
         expect(await validators()).toHaveLength(5);
       }, 480_000);
 
-      test('deleted, it is voted out without a word, since four remain', async () => {
+      test('votes a deleted validator out without confirmation when four remain', async () => {
         const consortium = (await get('consortium', 'demo'))!;
         const index = (consortium.spec.validators as { node: string }[]).findIndex(({ node }) => node === name);
         const patch = JSON.stringify([{ op: 'remove', path: `/spec/validators/${index}` }]);

@@ -1,4 +1,7 @@
-/** A signer whose module needs a daemon, from the first check to a signed transaction. p11-kit and SoftHSM stand in for the vendor. */
+/**
+ * Tests a signer whose PKCS#11 module needs a daemon, from the first check to a signed transaction. p11-kit and SoftHSM
+ * stand in for the vendor's software.
+ */
 import { readFile } from 'node:fs/promises';
 import { type CheckReport, HOLD_KEYS_ANNOTATION } from '@quorum-operator/common/contracts/signer-check.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
@@ -86,7 +89,7 @@ describe.skipIf(!hasCluster() || process.env.QUORUM_NIGHTLY !== '1')('an HSM wit
     await removePayloadDatabase(cluster);
   });
 
-  test('the check says what to change, tries a wrong PIN once, and then passes', async () => {
+  test('the signer check suggests fixes, tries a wrong PIN only once, and passes after the fixes', async () => {
     expect(await check()).toMatchObject({
       code: 1,
       stdout: expect.stringMatching(/FAIL +pod .*libmisspelled.so.*\n +To do: .*spec.module.libraries/),

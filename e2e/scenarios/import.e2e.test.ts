@@ -23,12 +23,15 @@ const namespace = namespaceOf(MOVED);
 const FORKS = ['homestead', 'eip150', 'eip155', 'eip158', 'byzantium', 'constantinople'];
 const forks = Object.fromEntries(FORKS.map((fork) => [`${fork}Block`, 0]));
 const header = { difficulty: '0x1', mixHash: ISTANBUL_MIX_HASH, alloc: {} };
-/** Seconds, in both networks. */
+/** Request timeout of both networks, in seconds. */
 const ROUND = 5;
-/** The chart's empty block period is 60 seconds, three times its request timeout. */
+/** Empty block period. Quorum's Helm chart uses 60 s, three times its request timeout. */
 const EMPTY = 3 * ROUND;
 
-/** Network ID unlike the chain ID, keys that GoQuorum ignores, and GoQuorum's default recommit interval. */
+/**
+ * Has a network ID that differs from the chain ID, genesis keys that GoQuorum ignores, and the default recommit
+ * interval.
+ */
 const likeTheChart: NetworkShape = {
   chainId: 1337,
   flags: ['--networkid', '10', '--istanbul.blockperiod', '5', '--miner.gasprice', '0', '--emitcheckpoints', '--nousb'],
@@ -40,7 +43,7 @@ const likeTheChart: NetworkShape = {
   },
 };
 
-/** Timing and gas limit by flags, and a genesis of more than 1 MiB. */
+/** Sets timing and gas limit by flags, and has a genesis larger than 1 MiB. */
 const legacy: NetworkShape = {
   chainId: 10,
   flags: [
@@ -84,7 +87,7 @@ describe.skipIf(!hasTime() || !isLocal() || !hasGoQuorum()).each([
     await expect.poll(() => old.head(), { timeout: 90_000, interval: 1_000 }).toBeGreaterThan(from + count);
   };
 
-  /** The user has imported the wrong file, learns it from the first node, and corrects the ConfigMap. */
+  /** Imports a wrong genesis, waits for the first node to report it, then corrects the ConfigMap. */
   async function withWrongGenesis(node: string, move: () => Promise<unknown>): Promise<void> {
     const right = await readFile(old.member.genesisFile, 'utf8');
     const wrong = JSON.stringify({ ...JSON.parse(right), timestamp: '0x1' });
@@ -104,7 +107,10 @@ describe.skipIf(!hasTime() || !isLocal() || !hasGoQuorum()).each([
     await setSource(right);
   }
 
-  /** A new member joins while the block period is not declared. Its status names the cause, and it follows once the field is back. */
+  /**
+   * Adds a member while the block period is undeclared. Its status must show the cause, and it must sync once the field
+   * is restored.
+   */
   async function withoutBlockPeriod(declare: () => Promise<unknown>): Promise<void> {
     await cluster.kubectl([
       'patch',
@@ -134,7 +140,7 @@ describe.skipIf(!hasTime() || !isLocal() || !hasGoQuorum()).each([
     await outside?.close();
   });
 
-  test('moves one validator at a time under load; the chain does not halt, and nothing is lost', async () => {
+  test('moves one validator at a time under load without halting the chain or losing a transaction', async () => {
     await expect.poll(() => old.head(), { timeout: 60_000, interval: 1_000 }).toBeGreaterThanOrEqual(0);
     const stopLoad = old.load(shape.chainId);
     await blocksPass(12);
@@ -210,10 +216,10 @@ describe.skipIf(!hasTime() || !isLocal() || !hasGoQuorum()).each([
     await cluster.kubectl(matches);
   }, 1_200_000);
 
-  test('a user then sends a transaction that is signed in the HSM', async () => {
+  test('the imported network mines a transaction signed in the HSM', async () => {
     const issuer = await issuerOf(MOVED.name, MOVED.organization, await createLoginKey());
     await applyManifests(cluster, [namespaceManifest(CLIENT_NAMESPACE), usersOf(issuer)]);
-    // A name per network: users are enrolled once per signer name.
+    // One signer name per network, because users are enrolled once per signer name.
     const name = `signer-${shape.chainId}`;
     await applyManifests(cluster, [{ ...ownSigner, metadata: { name, namespace } }]);
     await cluster.kubectl(['wait', `hsmsigner/${name}`, '-n', namespace, '--for=condition=Ready', '--timeout=300s'], {

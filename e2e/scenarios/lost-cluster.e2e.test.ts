@@ -24,10 +24,10 @@ import { hasCluster, hasGoQuorum, isLocal, openStage } from '../src/scenario/sta
 
 const possible = hasCluster() && isLocal() && hasGoQuorum() && process.env.QUORUM_NIGHTLY === '1';
 const MEMBER = 'alpha-member';
-/** They are no quorum of four, so that they can but fetch the chain. */
+/** Two of four validators are no quorum, so they can only sync the chain and cannot extend it. */
 const HALF = ['alpha', 'bravo'] as const;
 
-describe.skipIf(!possible)('a whole cluster is lost (QUORUM_NIGHTLY=1, GOQUORUM_BIN, a local cluster)', () => {
+describe.skipIf(!possible)('loss of a whole cluster (QUORUM_NIGHTLY=1, GOQUORUM_BIN, a local cluster)', () => {
   let cluster: Cluster;
   let another: Cluster | undefined;
   let images: Images;
@@ -46,7 +46,7 @@ describe.skipIf(!possible)('a whole cluster is lost (QUORUM_NIGHTLY=1, GOQUORUM_
     if (cluster) await removeNetworks(cluster);
   });
 
-  test('in another one the network goes on from its copy, by the steps of docs/RESTORE.md', async () => {
+  test('the network continues in another cluster after the steps of docs/RESTORE.md', async () => {
     const alpha = places.get('alpha')!;
     const pay = (at: Cluster) =>
       sendTransactions(at, images, issuers.get('alpha')!, [{ user: 'keeper', node: MEMBER, count: 2 }]);
@@ -59,7 +59,7 @@ describe.skipIf(!possible)('a whole cluster is lost (QUORUM_NIGHTLY=1, GOQUORUM_
     await Promise.all(
       [...places].map(([name, place]) => place.make(`${name}-weekly`, 500, name === 'alpha' ? { chainData } : {})),
     );
-    // In no block of the copy, but in the next backup of the signer's database.
+    // This transaction is missing from the chain copy, but is in the next backup of the signer database.
     const later = (await pay(cluster)).at(-1)!;
     await alpha.make('alpha-nightly', 300);
     const stored = new Map<string, string>();
@@ -73,7 +73,7 @@ describe.skipIf(!possible)('a whole cluster is lost (QUORUM_NIGHTLY=1, GOQUORUM_
     await removeNetworks(cluster);
     another = await openAnother(cluster, `${cluster.name}-another`, images, parts);
 
-    // Keys, authorities and the chain, before there is a Consortium.
+    // Restore keys, CAs and the chain before the Consortium exists.
     const restored = (name: string) => join(places.get(name)!.folder, 'restored');
     for (const [name, place] of places) {
       const namespace = organizationNamespace(name);
@@ -90,7 +90,7 @@ describe.skipIf(!possible)('a whole cluster is lost (QUORUM_NIGHTLY=1, GOQUORUM_
     await declareEmergency(another, 'the database of a signer is restored');
     await loadSignerDatabase(another, images, restored('alpha'));
 
-    // The node with the copy and half of the validators, until these have the chain; then the others.
+    // Start the node with the chain copy and half of the validators. Start the rest once those have synced.
     const first = HALF.map((name) => `${name}-validator`);
     const adopt = { [MEMBER]: { adopt: ADOPTED } };
     for (const name of HALF) {
@@ -105,7 +105,7 @@ describe.skipIf(!possible)('a whole cluster is lost (QUORUM_NIGHTLY=1, GOQUORUM_
 
     expect(await identities(another)).toEqual(before);
     expect((await block(another, copied.block)).hash).toBe(hash);
-    // What was in blocks that no copy has is sent again as it was signed, and the password of before signs what follows.
+    // Transactions missing from the chain copy are resent as signed, and the old password still signs new ones.
     const next = (await pay(another))[0]!;
     expect(next).toMatchObject({ from: later.from, nonce: later.nonce + 1 });
     const again = await ask<{ status: string } | null>(another, 'eth_getTransactionReceipt', [later.hash]);
@@ -123,7 +123,7 @@ interface Node {
   status?: { lastBlock?: { number: number }; adoption?: { block: number } };
 }
 
-/** Those that have not told yet that they have all blocks of the copy. */
+/** Names of the nodes that have not yet reported all blocks of the chain copy. */
 async function behind(at: Cluster, names: readonly string[]): Promise<string[]> {
   const { items } = JSON.parse((await at.kubectl(['get', 'quorumnodes', '-A', '-o', 'json'])).stdout) as {
     items: Node[];

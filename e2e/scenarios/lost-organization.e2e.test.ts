@@ -25,7 +25,7 @@ const MEMBER = 'alpha-member';
 const VALIDATOR = 'alpha-validator';
 
 describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
-  'real GoQuorum (GOQUORUM_BIN): an organization is lost with all that it had',
+  "real GoQuorum (GOQUORUM_BIN): loss of an organization's namespace and volumes",
   () => {
     let cluster: Cluster;
     let images: Images;
@@ -44,7 +44,7 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       if (cluster) await removeNetworks(cluster);
     });
 
-    test('it comes back from its backup as who it was, by the steps of docs/RESTORE.md', async () => {
+    test('restores the organization with the same identity by the steps of docs/RESTORE.md', async () => {
       const pay = () => sendTransactions(cluster, images, issuer, [{ user: 'keeper', node: MEMBER, count: 2 }]);
       const paid = await pay();
       const before = await identityOf(cluster, 'alpha');
@@ -73,7 +73,7 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       expect(await identityOf(cluster, 'alpha')).toEqual(before);
       const address = before.members[VALIDATOR]!.address!.toLowerCase();
       await expect.poll(lastProposer, { timeout: 120_000, interval: 500 }).toBe(address);
-      // The password of before opens the account of before, and its nonces go on.
+      // The old password unlocks the same account, and its nonces continue.
       const [first] = await pay();
       expect(first).toMatchObject({ from: paid[0]!.from, nonce: paid.at(-1)!.nonce + 1 });
     }, 1_200_000);

@@ -18,7 +18,7 @@ const MEMBER = 'bravo-member';
 
 const possible = hasCluster() && isLocal() && process.env.QUORUM_NIGHTLY === '1';
 
-describe.skipIf(!possible)('an organization with an HSM and databases of its own is lost (QUORUM_NIGHTLY=1)', () => {
+describe.skipIf(!possible)('loss of an organization with an external HSM and databases (QUORUM_NIGHTLY=1)', () => {
   let cluster: Cluster;
   let images: Images;
   let issuer: Issuer;
@@ -38,7 +38,7 @@ describe.skipIf(!possible)('an organization with an HSM and databases of its own
     if (cluster) await removeNetworks(cluster);
   });
 
-  test('its databases too: it comes back from its backup as who it was, by the steps of docs/RESTORE.md', async () => {
+  test('restores the organization and its databases with the same identity by the steps of docs/RESTORE.md', async () => {
     const pay = () => sendTransactions(cluster, images, issuer, [{ user: 'keeper', node: MEMBER, count: 2 }]);
     const keeper = { cluster, images, issuer, user: 'keeper', node: MEMBER };
     const paid = await pay();
@@ -61,10 +61,10 @@ describe.skipIf(!possible)('an organization with an HSM and databases of its own
     await waitReady(cluster, consoleOutput(), 300);
 
     expect(await identityOf(cluster, 'bravo')).toEqual(before);
-    // The password of before opens the account of before, in the same HSM, and its nonces go on.
+    // The old password unlocks the same account in the same HSM, and its nonces continue.
     const [first] = await pay();
     expect(first).toMatchObject({ from: own.account, nonce: paid.at(-1)!.nonce + 2 });
-    // Of the database, with the key that the HSM unseals.
+    // The payload comes from the restored database and is decrypted with the key that the HSM unseals.
     expect(await readPayloads(keeper, [digest])).toEqual([sent]);
   }, 900_000);
 });

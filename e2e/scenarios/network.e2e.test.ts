@@ -32,7 +32,7 @@ import { writesSince } from '../src/scenario/writes.ts';
 
 const OPERATOR_USER = `system:serviceaccount:${OPERATOR_NAMESPACE}:quorum-operator`;
 
-/** Names and restart counts of all pods of the consortium, to see that nothing was replaced or restarted. */
+/** Names, UIDs and restart counts of the consortium's pods, to detect replacements and restarts. */
 async function podIdentities(cluster: Cluster): Promise<string[]> {
   const { stdout } = await cluster.kubectl([
     'get',
@@ -77,7 +77,7 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
     expect(await readiness(cluster)).toHaveLength(11);
   });
 
-  test('three users of one organization transact at once from its one HSM account through two nodes', async () => {
+  test('three users send concurrently from one HSM account through two nodes with consecutive nonces', async () => {
     const receipts = await sendTransactions(cluster, images, issuers.get('alpha') as Issuer, [
       { user: 'alice', node: 'alpha-validator', count: 3 },
       { user: 'anton', node: 'alpha-member', count: 3 },
@@ -90,14 +90,14 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
     expect(nonces).toEqual(nonces.map((_, index) => (nonces[0] as number) + index));
   });
 
-  describe('from a workstation, through the route that each command sets up', () => {
+  describe('CLI commands from a workstation', () => {
     let desk: Desk;
     beforeAll(async () => {
       desk = await Desk.open(cluster, issuers.get('alpha') as Issuer, 'alpha-member');
     });
     afterAll(() => desk?.close());
 
-    test('a signer command and the proxy work, a deleted relay is replaced, and nothing is left', async () => {
+    test('a signer command and the proxy work, replace a deleted relay and clean up', async () => {
       const relays = ['-n', 'quorum-clients', '-l', 'app.kubernetes.io/name=quorum-relay'];
       const { organization } = desk;
       const access = ['--kubeconfig', cluster.kubeconfig, ...(cluster.context ? ['--context', cluster.context] : [])];
@@ -120,7 +120,7 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
       await expect.poll(() => kubectl('get', 'pods', ...relays, '-o', 'name'), { timeout: 120_000 }).toBe('');
     }, 600_000);
 
-    test('who is in the network, and its genesis', async () => {
+    test('exports the validators, permissions and genesis', async () => {
       await desk.export('--to', '0');
       await desk.verify();
       expect((await desk.read<{ validators: string[] }>('validators.json')).validators).toHaveLength(4);
@@ -129,7 +129,7 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
     });
 
     test.skipIf(!process.env.GOQUORUM_BIN)(
-      'real GoQuorum (GOQUORUM_BIN): the chain, then what came since with its private payload; a fresh geth makes the same head of it',
+      'real GoQuorum (GOQUORUM_BIN): exports the chain incrementally with a private payload, and a fresh geth imports it to the same head',
       async () => {
         const chain = ({ files }: Manifest) => files.filter(({ name }) => /^blocks-.*\.jsonl$/.test(name));
         await desk.export();
@@ -161,7 +161,7 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
     );
   });
 
-  // The next four tests run at once: two of them mostly wait for something not to happen.
+  // The next four tests run concurrently, because two of them mostly wait to see that nothing happens.
   test.concurrent("the demo's printed proxy and curl commands, and the quick start's, send transactions that are mined", async () => {
     const directory = await mkdtemp(join(tmpdir(), 'demo-'));
     try {
@@ -180,7 +180,7 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
     }
   });
 
-  test.concurrent('what must be refused is refused: no token, foreign token, unlisted pod, exec and its kin', async () => {
+  test.concurrent('refuses a missing token, a foreign token, an unlisted pod, and exec and similar access', async () => {
     const refusals = await tryRefused(cluster, images, 'alpha', 'alpha-member');
     expect(refusals).toHaveLength(8);
     expect(refusals.filter(({ refused }) => !refused)).toEqual([]);
@@ -189,7 +189,7 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
   test
     .skipIf(!isLocal())
     .concurrent(
-      'inside the containers of a local cluster: own uid, no capability, seccomp, read-only root, no core dumps',
+      'containers in a local cluster run with their own UID, no capabilities, seccomp, a read-only root and no core dumps',
       async () => {
         const uids: Record<string, number> = {
           geth: 10001,
@@ -212,7 +212,7 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
           coredumpFilter: '00000000',
           rootWritable: false,
         });
-        // the kubelet's own probe of the database is a process of the container for a moment, with the limits of the machine
+        // Retry, because the kubelet's database probe briefly runs in the container with the host's limits.
         await vi.waitFor(
           async () => {
             const facts = (await Promise.all(pods.map((pod) => podFacts(cluster, 'demo-alpha', pod)))).flat();
@@ -227,18 +227,18 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
   test
     .skipIf(!isLocal())
     .concurrent(
-      'applied a second time, and the operator restarted, by the audit log of a local cluster: no write to a child, no pod restarted',
+      'reapplying the example and restarting the operator writes no child object and restarts no pod',
       async () => {
         const pods = await podIdentities(cluster);
         const since = new Date();
         await cluster.kubectl(['apply', '--server-side', '--field-manager=demo', '-f', EXAMPLE]);
         await kubectl('rollout', 'restart', 'deployment/quorum-operator', '-n', OPERATOR_NAMESPACE);
         await kubectl('rollout', 'status', 'deployment/quorum-operator', '-n', OPERATOR_NAMESPACE, '--timeout=120s');
-        await sleep(20_000); // the new leader's first round over everything; there is no event that says "nothing happened"
+        await sleep(20_000); // Time for the new leader to reconcile everything. No event signals that nothing happened.
         const writes = await writesSince(cluster.auditLog as string, OPERATOR_USER, since);
         const bookkeeping = (resource: string) =>
           resource.endsWith('/status') || ['events', 'leases', 'checklistreports'].includes(resource);
-        // A new leader tries the connections that nobody listed, from a pod beside it.
+        // A new leader runs the ingress probe Job in its own namespace.
         const outsider = (resource: string, namespace?: string) =>
           resource === 'jobs' && namespace === OPERATOR_NAMESPACE;
         const children = writes.filter(
@@ -249,7 +249,7 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
       },
     );
 
-  test('a child deleted or edited by hand is put back', async () => {
+  test('restores a child object that was deleted or edited by hand', async () => {
     const ns = ['-n', 'demo-charlie'];
     const refused = await cluster.kubectl(['delete', 'networkpolicy', 'charlie-validator', ...ns], {
       allowFailure: true,
@@ -270,7 +270,7 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
       .toEqual({ policy: 'charlie-validator', organization: 'charlie' });
   });
 
-  test('deleted: keys, authority, namespaces and volumes remain; then, applied one manifest at a time in reverse, the same network', async () => {
+  test('deletion keeps keys, CAs, namespaces and volumes, and manifests applied in reverse order give the same network', async () => {
     const children = await childrenOf(cluster, 'demo');
     const kept = await survivors(cluster);
     await deleteConsortium(cluster);
@@ -281,7 +281,7 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
     const seen = await applyInReverse(cluster, 'demo', 'reversed', issuer);
     expect(seen).toMatch(/Consortium.*(not|missing|reversed)/i);
     await waitReady(cluster, consoleOutput(), 420);
-    // Not the lists themselves: what a failure says has room for a few names.
+    // Compare only the differences, because a failure message has room for few names.
     const differences = async () => {
       const now = await childrenOf(cluster, 'reversed');
       return {
@@ -292,7 +292,7 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
     await expect.poll(differences, { timeout: 120_000, interval: 1_000 }).toEqual({ missing: [], more: [] });
   }, 900_000);
 
-  test('keys in use are marked and cannot be deleted; with consent their namespaces go completely', async () => {
+  test('protects keys in use from deletion and pruning, and deletes their namespaces after confirmation', async () => {
     const place = ['-n', 'reversed-alpha'];
     const kept = [
       'secret/alpha-validator-nodekey',

@@ -29,7 +29,7 @@ const alpha = organizationNamespace('alpha');
 const bravo = organizationNamespace('bravo');
 const charlie = organizationNamespace('charlie');
 
-/** Labels as the operator gives them to pods of this kind. */
+/** The labels that the operator gives to such a pod. */
 const as = (
   program: 'goquorum' | 'tessera' | 'hsm-signer' | 'postgres',
   component: 'node' | 'tessera' | 'signer-token' | 'postgres',
@@ -38,7 +38,7 @@ const as = (
   signer?: string,
 ) => childLabels({ program, component, organization, instance, consortium: CONSORTIUM, signer });
 
-/** What a user of the cluster could write on a pod to pass for one of ours, without passing for a certain one. */
+/** Labels that any cluster user could set to imitate an operator-managed pod, without naming an instance. */
 const borrowed = {
   [labels.managedBy]: MANAGED_BY,
   [labels.consortium]: CONSORTIUM,
@@ -46,9 +46,9 @@ const borrowed = {
   [labels.component]: 'node',
 };
 
-/** Who tries, and all that he may reach. Nobody imitates a pod that is also a target. */
+/** The probing pods and the targets that each may reach. No prober imitates a pod that is also a target. */
 const probers: Prober[] = [
-  // Namespaces without any policy: what they reach outside shows that there is something to be reached.
+  // These namespaces have no NetworkPolicy. They prove that the outside targets are reachable.
   { name: 'client', namespace: CLIENT_NAMESPACE, allowed: ['door', 'doorOfCharlie', 'api', 'machine', 'world', 'web'] },
   { name: 'stranger', namespace: STRANGER_NAMESPACE, allowed: ['api', 'machine', 'world', 'web'] },
   {
@@ -84,7 +84,7 @@ const probers: Prober[] = [
     allowed: [],
   },
   {
-    // The token is made; the way to the API server that its Job had is closed.
+    // The token is already initialized, so the Job's access to the API server has been revoked.
     name: 'token-job',
     namespace: alpha,
     labels: as('hsm-signer', 'signer-token', 'alpha', 'alpha-signer'),
@@ -94,7 +94,7 @@ const probers: Prober[] = [
     name: 'operator',
     namespace: OPERATOR_NAMESPACE,
     labels: { [labels.name]: 'quorum-operator', 'app.kubernetes.io/component': 'operator' },
-    // Port 443 leads anywhere unless the chart is told the API server's addresses (networkPolicy.apiServer.cidrs).
+    // Egress to port 443 is unrestricted unless networkPolicy.apiServer.cidrs is set in the chart.
     allowed: ['ops', 'companion', 'api', 'web'],
   },
   {
@@ -104,10 +104,10 @@ const probers: Prober[] = [
   },
 ];
 
-describe.skipIf(!hasTime())('who reaches whom (QUORUM_NIGHTLY=1, or its file is named)', () => {
+describe.skipIf(!hasTime())('network reachability (QUORUM_NIGHTLY=1, or its file is named)', () => {
   let cluster: Cluster;
   let image: string;
-  /** Hosts outside the cluster, which only a local one lets be made. */
+  /** Hosts outside the cluster. Only available with a local cluster. */
   let outside: Outside | undefined;
 
   const podAddress = async (ns: string, ...selection: string[]) =>
@@ -125,18 +125,17 @@ describe.skipIf(!hasTime())('who reaches whom (QUORUM_NIGHTLY=1, or its file is 
     if (isLocal()) outside = await openOutside(cluster, [443, 8443, 30303]);
     await applyManifests(cluster, [namespace(STRANGER_NAMESPACE)]);
     await onlyExample(cluster);
-    // should a run before this one have been cut off
+    // Clean up after an interrupted earlier run.
     await remote.leave(cluster);
     await remote.leaveWithManager(cluster);
   });
 
   afterAll(() => outside?.close());
 
-  test('every listed connection is made, and every other one between these times out', async () => {
+  test('allowed connections succeed, and all others time out', async () => {
     const node = await podAddress(alpha, 'alpha-validator-0');
     const operator = await podAddress(OPERATOR_NAMESPACE, '-l', 'app.kubernetes.io/component=operator');
-    // Names wherever there is one: they are resolved first, so all of these also say that DNS answers. The dot at the end spares the
-    // search list.
+    // Use DNS names where possible, which also tests DNS. The trailing dot skips the search list.
     const targets = {
       door: `alpha-validator.${alpha}.svc.cluster.local.:8443`,
       doorOfCharlie: `charlie-validator.${charlie}.svc.cluster.local.:8443`,
@@ -157,26 +156,23 @@ describe.skipIf(!hasTime())('who reaches whom (QUORUM_NIGHTLY=1, or its file is 
     expect(await probeAll(cluster, image, probers, targets)).toEqual(expectedAnswers(probers, targets));
   });
 
-  test.skipIf(!isLocal())(
-    'from outside a local cluster nobody reaches a node, a transaction manager or a database',
-    async () => {
-      const pods = await Promise.all(
-        [
-          ['alpha-validator-0', 30303],
-          ['alpha-validator-0', 8443],
-          ['alpha-validator-0', 9443],
-          ['alpha-tessera-0', 9101],
-          ['alpha-tessera-0', 9000],
-          ['alpha-signer-postgres-0', 5432],
-        ].map(async ([pod, port]) => [await podAddress(alpha, `${pod}`), Number(port)] as const),
-      );
-      const answers = await Promise.all(pods.map(([host, port]) => outside!.reach(OUTSIDE.member, host, port)));
-      expect(answers).toEqual(pods.map(() => ({ connected: false, error: 'timeout' })));
-    },
-  );
+  test.skipIf(!isLocal())('a host outside a local cluster cannot reach a node, Tessera or a database', async () => {
+    const pods = await Promise.all(
+      [
+        ['alpha-validator-0', 30303],
+        ['alpha-validator-0', 8443],
+        ['alpha-validator-0', 9443],
+        ['alpha-tessera-0', 9101],
+        ['alpha-tessera-0', 9000],
+        ['alpha-signer-postgres-0', 5432],
+      ].map(async ([pod, port]) => [await podAddress(alpha, `${pod}`), Number(port)] as const),
+    );
+    const answers = await Promise.all(pods.map(([host, port]) => outside!.reach(OUTSIDE.member, host, port)));
+    expect(answers).toEqual(pods.map(() => ({ connected: false, error: 'timeout' })));
+  });
 
   test.skipIf(!isLocal())(
-    'a remote member outside a local cluster reaches an exposed node from its address range and is reached at its enode, nobody else',
+    "only a remote member's address range reaches an exposed node, and the node reaches only the member's enode",
     async () => {
       const exposed = await remote.join(cluster, await machineAddress());
       try {
@@ -189,7 +185,7 @@ describe.skipIf(!hasTime())('who reaches whom (QUORUM_NIGHTLY=1, or its file is 
         const door = await podAddress(charlie, `${exposed.node}-0`);
         expect(await outside!.reach(OUTSIDE.member, door, 8443)).toEqual(refused);
 
-        // A transaction manager that is not exposed lets nobody in from elsewhere, remote members included.
+        // An unexposed Tessera accepts no outside connection, even from a remote member.
         const manager = await podAddress(alpha, 'alpha-tessera-0');
         for (const port of [9000, 9101]) {
           expect(await outside!.reach(OUTSIDE.member, manager, port)).toEqual(refused);
@@ -208,7 +204,7 @@ describe.skipIf(!hasTime())('who reaches whom (QUORUM_NIGHTLY=1, or its file is 
         ];
         expect(await probeAll(cluster, image, pods, targets)).toEqual(expectedAnswers(pods, targets));
 
-        // The other two ways in, for the same ranges.
+        // The other two exposure types, LoadBalancer and Address, allow the same ranges.
         const reached = (from: string, { host, port }: remote.ExposedNode) =>
           expect.poll(() => outside!.reach(from, host, port), { timeout: 60_000, interval: 1_000 });
         const balanced = await remote.balance(cluster);
@@ -229,7 +225,7 @@ describe.skipIf(!hasTime())('who reaches whom (QUORUM_NIGHTLY=1, or its file is 
   );
 
   test.skipIf(!isLocal())(
-    'a remote member outside a local cluster reaches an exposed transaction manager by mutual TLS and is reached by it, nobody else',
+    'only a remote member reaches an exposed Tessera, with mutual TLS, and Tessera reaches only that member',
     async () => {
       const machine = await machineAddress();
       try {
@@ -241,7 +237,7 @@ describe.skipIf(!hasTime())('who reaches whom (QUORUM_NIGHTLY=1, or its file is 
             ca,
             ...(shown && { cert: shown.certificatePem, key: shown.keyPem }),
           });
-        // When it has restarted it goes by its new name, and trusts the authority of the new member.
+        // After its restart, Tessera serves its new host name and trusts the new member's CA.
         const answer = () => ask(OUTSIDE.member, certificate);
         await expect.poll(answer, { timeout: 420_000, interval: 1_000 }).toEqual({ status: 200 });
         await waitReady(cluster, consoleOutput(), 420);

@@ -22,7 +22,7 @@ import { hasCluster, hasTime, isLocal, openStage } from '../src/scenario/stage.t
 const NAME = OWN_SIGNER;
 const namespace = organizationNamespace('alpha');
 
-describe.skipIf(!hasCluster())('a signer with pods of its own', () => {
+describe.skipIf(!hasCluster())('a signer with placement Deployment', () => {
   let cluster: Cluster;
   let images: Images;
   let issuers: Map<string, Issuer>;
@@ -42,7 +42,7 @@ describe.skipIf(!hasCluster())('a signer with pods of its own', () => {
     await kubectl('delete', 'hsmsigner', NAME, '--ignore-not-found', '--timeout=120s');
   });
 
-  test('has two pods, and no node carries anything of it', async () => {
+  test('has two pods, and node pods do not refer to it', async () => {
     expect(await pods()).toHaveLength(2);
     const node = JSON.parse(await kubectl('get', 'pod', 'alpha-member-0', '-o', 'json'));
     expect(JSON.stringify(node)).not.toContain(NAME);
@@ -50,7 +50,7 @@ describe.skipIf(!hasCluster())('a signer with pods of its own', () => {
     expect(await kubectl('get', 'hsmsigner', NAME, '-o', condition)).toBe('SignersServing');
   });
 
-  test('users transact through it, also while one of its pods is taken away', async () => {
+  test('keeps signing while one of its pods is deleted', async () => {
     const send = (user: string, count: number, everyMs?: number) =>
       sendTransactions(cluster, images, issuers.get('alpha') as Issuer, [
         { user, node: NAME, signer: NAME, count, ...(everyMs === undefined ? {} : { everyMs }) },
@@ -71,7 +71,7 @@ describe.skipIf(!hasCluster())('a signer with pods of its own', () => {
     ['its own pods', NAME, pods],
     ['the pod of a node', 'alpha-signer', async () => ['pod/alpha-member-0']],
   ])(
-    'no request through the Service of a signer fails during a restart of %s',
+    "no request through the signer's Service fails during a restart of %s",
     async (_, signer, restarted) => {
       const readyEndpoints = async () => {
         const path = 'jsonpath={.items[*].endpoints[*].conditions.ready}';
@@ -100,7 +100,7 @@ describe.skipIf(!hasCluster())('a signer with pods of its own', () => {
     600_000,
   );
 
-  test('gateways take a change of the policies without a restart', async () => {
+  test('gateways load changed policies without a restart', async () => {
     const uids = async () =>
       kubectl('get', 'pods', '-l', `quorum-operator.io/signer=${NAME}`, '-o', 'jsonpath={.items[*].metadata.uid}');
     const running = await uids();
@@ -114,7 +114,11 @@ describe.skipIf(!hasCluster())('a signer with pods of its own', () => {
     expect(await uids()).toBe(running);
   }, 600_000);
 
-  test('an account is rotated: the new key signs and the old one no more', () => rotate('default', 'second'), 600_000);
+  test(
+    'after an account rotation the new key signs and the old one is retired',
+    () => rotate('default', 'second'),
+    600_000,
+  );
 
   test.skipIf(!hasTime())(
     'an account is rotated after a PIN rotation (QUORUM_NIGHTLY=1, or its file is named)',
@@ -132,7 +136,7 @@ describe.skipIf(!hasCluster())('a signer with pods of its own', () => {
   );
 
   test.skipIf(!isLocal())(
-    'in a local cluster: no password and no PIN in any log, file, environment or argument of the pods; what is planted is found',
+    "no password or PIN appears in the pods' logs, files, environment or arguments, and the search finds a planted value",
     async () => {
       const passwords = Object.values(JSON.parse(await secret(CLIENT_NAMESPACE, 'passwords-alpha', 'passwords')));
       const pins = [await secret(namespace, `${NAME}-pin`, 'account-pin')];
@@ -145,7 +149,7 @@ describe.skipIf(!hasCluster())('a signer with pods of its own', () => {
       expect(search.processes).toBeGreaterThan(10);
       expect(search.databaseFiles).toBeGreaterThan(100);
 
-      // a user whose name is as random as a password: the log, the audit log and the database have it
+      // Control for the search: a random user name must be found in the log, the audit log and the database.
       const planted = `planted-${randomBytes(9).toString('hex')}`;
       const sender = { user: planted, node: NAME, signer: NAME, count: 1 };
       await sendTransactions(cluster, images, issuers.get('alpha') as Issuer, [sender]);
@@ -174,7 +178,7 @@ describe.skipIf(!hasCluster())('a signer with pods of its own', () => {
     return ['--signer', NAME, '-n', namespace, '--kubeconfig', cluster.kubeconfig, ...context];
   }
 
-  /** Follows `kubectl quorum rotate account` to its end, and sends from the new account. */
+  /** Runs every step of `kubectl quorum rotate account`, then sends from the new account. */
   async function rotate(from: string, to: string): Promise<void> {
     const names = [from, '--to', to];
     const send = (count: number) =>
@@ -200,7 +204,7 @@ describe.skipIf(!hasCluster())('a signer with pods of its own', () => {
     ]);
   }
 
-  /** `kubectl quorum rotate account`, as somebody with the rights of the kubeconfig. */
+  /** Runs `kubectl quorum rotate account` with the kubeconfig's permissions. */
   async function rotation(args: string[]): Promise<{ complete: boolean; steps: { id: string; state: string }[] }> {
     let text = '';
     const write = vi.spyOn(process.stdout, 'write').mockImplementation((part) => {
@@ -215,7 +219,7 @@ describe.skipIf(!hasCluster())('a signer with pods of its own', () => {
     }
   }
 
-  /** All pods are of the present template, and those before are gone. */
+  /** Waits until all pods use the current template and the old pods are gone. */
   async function rolledOut(): Promise<void> {
     await kubectl('rollout', 'status', `deployment/${NAME}`, '--timeout=240s');
     await vi.waitFor(async () => expect(await pods()).toHaveLength(2), patience);
@@ -227,7 +231,10 @@ describe.skipIf(!hasCluster())('a signer with pods of its own', () => {
       expect(steps.find(({ state }) => state === 'now')).toMatchObject({ id });
     }, patience);
 
-  /** Declares the step's change. While the signer is not Ready, as for a moment after a roll-out, `--apply` changes nothing: it is said again then. */
+  /**
+   * Applies the step's change. Retries, because `--apply` changes nothing while the signer is not Ready, as just after
+   * a rollout.
+   */
   const declared = (args: string[], id: string) =>
     vi.waitFor(async () => {
       const { steps } = await rotation([...args, '--apply']);

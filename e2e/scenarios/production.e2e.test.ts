@@ -1,6 +1,6 @@
 /**
- * Follows docs/production.md with examples/production on a separate cluster: no row of the checklist fails.
- * Then rows that need several machines, or what Production asks for, are broken and repaired.
+ * Follows docs/production.md with examples/production on a separate cluster, and expects no failing control.
+ * Then breaks and repairs the controls that need several Kubernetes nodes or Production settings.
  */
 import { existsSync } from 'node:fs';
 import { appendFile, readFile, rm, writeFile } from 'node:fs/promises';
@@ -35,7 +35,7 @@ const possible =
   QUORUM_NIGHTLY === '1' && Boolean(GOQUORUM_BIN) && localObstacle() === undefined && existsSync(SOFTHSM_MODULE);
 const CLUSTER_NAME = QUORUM_E2E_CLUSTER ?? 'production';
 const podOf = (node: string, organization: string) => [`${node}-0`, '-n', organizationNamespace(organization)];
-/** Whatever has pods of its own. */
+/** Resources that have their own pods. */
 const WITH_PODS = ['alpha-member', ...ORGANIZATIONS.map((name) => `${name}-validator`), TESSERA, ...SIGNERS_APART];
 
 describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_BIN, SoftHSM, root on Linux)', () => {
@@ -43,7 +43,7 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
 
   const kubectl = async (...args: string[]) => (await cluster.kubectl(args)).stdout;
   const report = () => liveReport(cluster, CONSORTIUM);
-  /** @param since when it was broken, where the verdict has to turn within a minute */
+  /** @param since Unix time of the fault in milliseconds. If given, the verdict must change within a minute. */
   const becomes = async (wanted: readonly Wanted[], since?: number) => {
     await expect.poll(async () => unmet(await report(), wanted), { timeout: 120_000, interval: 2_000 }).toEqual([]);
     if (since !== undefined) expect(late(await report(), wanted, since)).toEqual([]);
@@ -61,8 +61,8 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
   }, 1_500_000);
   afterAll(remove);
 
-  test('no row fails', async () => {
-    // a report that lacks an object has no failing row of it either
+  test('no checklist control fails', async () => {
+    // An object that is missing from the report has no failing row either, so check that all are present.
     const there = WITH_PODS.map((name) => ({ id: 'host.hids', name, verdict: 'Pass' }) as const);
     const faults = async () => {
       const now = await report();
@@ -72,7 +72,7 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
     await runStep(cluster, '9. Read the checklist');
   }, 700_000);
 
-  test('the collectors have the logs of the operator and of every door whole, also after they were killed', async () => {
+  test("the collectors deliver the operator's and gateways' logs without gaps, even after being killed", async () => {
     const keys = await kubectl('get', 'hsmsigners', '-A', '-o', 'jsonpath={.items[*].status.service.publicKey}');
     const lastLines = async () => {
       const doors = ORGANIZATIONS.map((name) => [...podOf(`${name}-validator`, name), '-c', 'door']);
@@ -103,14 +103,14 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
     const publicKeys = keys.split(' ').flatMap((key) => ['--public-key', key]);
     const verified = async () =>
       JSON.parse((await quorum(undefined, 'logs', 'verify', ...files, ...publicKeys, '-o', 'json')).stdout);
-    // lines are proven by the next checkpoint of their door, which it makes every five minutes
+    // A line is verifiable only after its gateway's next checkpoint, which comes every five minutes.
     await expect.poll(verified, { timeout: 330_000, interval: 5_000 }).toMatchObject({ ok: true, faults: [] });
     const { writers: found } = await verified();
     const writers = found.map(({ writer }: { writer: string }) => writer.split('/')[1]);
     expect(new Set(writers)).toEqual(new Set(ORGANIZATIONS));
   }, 800_000);
 
-  test('the sensor of a machine tells of a file that somebody puts there, and of its change', async () => {
+  test("a Kubernetes node's intrusion sensor reports a new file and a change to it", async () => {
     const { node, kubelet } = layout(cluster.name);
     const place = ['-n', SENSORS.namespace];
     const there = ['-l', SENSORS.selector, '--field-selector', `spec.nodeName=${node}`];
@@ -135,10 +135,10 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
     }
   }, 260_000);
 
-  describe('faults that need several machines, or what Production asks for', () => {
+  describe('faults that need several Kubernetes nodes or Production settings', () => {
     const machineOf = (...pod: string[]) => kubectl('get', 'pod', ...pod, '-o', 'jsonpath={.spec.nodeName}');
 
-    /** Sends away what organizations have on a machine that takes no more pods, but for one. */
+    /** Deletes the organizations' pods, except one, from a tainted Kubernetes node. */
     const clear = async (machine: string, butFor: string) => {
       for (const organization of ORGANIZATIONS) {
         const place = ['-n', organizationNamespace(organization)];
@@ -149,7 +149,7 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
       }
     };
 
-    test('consortium.bft: validators in one zone turn it, and zones of their own turn it back', async () => {
+    test('consortium.bft fails while two validators share a zone, and recovers afterwards', async () => {
       const one = await machineOf(...podOf('alpha-validator', 'alpha'));
       const other = await machineOf(...podOf('bravo-validator', 'bravo'));
       const zone = ['-o', 'jsonpath={.metadata.labels.topology\\.kubernetes\\.io/zone}'];
@@ -174,7 +174,7 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
       await becomes([{ id: 'consortium.bft', verdict: 'Pass' }]);
     }, 300_000);
 
-    /** @param wanted while no machine has them */
+    /** @param wanted expected results while no Kubernetes node runs the DaemonSet */
     const leaveAndReturn = async (watchers: Watchers, wanted: readonly Wanted[]) => {
       await moveWatchers(cluster, watchers, 'nowhere');
       try {
@@ -185,20 +185,20 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
       }
     };
 
-    test('host.hids: machines without a sensor turn it, and sensors turn it back', async () => {
+    test('host.hids fails while Kubernetes nodes have no sensor, and recovers afterwards', async () => {
       const reason = /^no .*sensor runs/;
       await leaveAndReturn(SENSORS, [{ id: 'host.hids', verdict: 'Fail', reason }]);
       await becomes([{ id: 'host.hids', verdict: 'Pass' }]);
     }, 300_000);
 
-    test('logs.centralized, tessera.logs: machines without a collector turn them, and collectors turn them back', async () => {
+    test('logs.centralized and tessera.logs fail while Kubernetes nodes have no collector, and recover afterwards', async () => {
       const reason = /^no .*collector runs/;
       await leaveAndReturn(COLLECTORS, [
         { id: 'logs.centralized', verdict: 'Fail', reason },
         { id: 'tessera.logs', verdict: 'Fail', reason },
       ]);
       await becomes([
-        // that lines arrive, people say
+        // Log delivery cannot be observed, so it is attested.
         { id: 'logs.centralized', verdict: 'Attested' },
         { id: 'tessera.logs', verdict: 'Attested' },
       ]);
@@ -208,11 +208,14 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
       (await kubectl('get', 'nodes', '-o', 'jsonpath={.items[*].metadata.name}')).split(' ');
     const close = (machines: readonly string[]) => kubectl('taint', 'nodes', ...machines, 'e2e=closed:NoSchedule');
     const open = async (machines: readonly string[]) => {
-      // of one that is open it is an error
+      // Removing the taint fails on a node that does not have it.
       for (const name of machines) await kubectl('taint', 'nodes', name, 'e2e-').catch(() => undefined);
     };
 
-    /** Does for a pod what the scheduler would never do: it lets no two of an organization's parts share a machine. */
+    /**
+     * Binds a pod directly, bypassing the anti-affinity that keeps an organization's components on separate Kubernetes
+     * nodes.
+     */
     const bind = async (machine: string, pod: string, namespace: string) => {
       const path = ['-n', namespace, '--ignore-not-found', '-o', 'jsonpath={.status.phase}{.spec.nodeName}'];
       await expect.poll(() => kubectl('get', 'pod', pod, ...path), { timeout: 60_000, interval: 500 }).toBe('Pending');
@@ -222,14 +225,14 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
       await cluster.kubectl(['create', '--raw', uri, '-f', '-'], { input: JSON.stringify(binding) });
     };
 
-    test('host.isolation: a transaction manager on the machine of its node turns it, and one of its own turns it back', async () => {
+    test('host.isolation fails while Tessera shares a Kubernetes node with geth, and recovers afterwards', async () => {
       const tessera = podOf(TESSERA, 'alpha');
       const machine = await machineOf(...podOf('alpha-member', 'alpha'));
       const machines = await machineNames();
       const move = () => kubectl('delete', 'pod', ...tessera, '--timeout=120s');
       await close(machines);
       try {
-        // beside its node there is room for the transaction manager alone
+        // The Kubernetes node has capacity for only the member and Tessera.
         await clear(machine, 'alpha-member-0');
         await move();
         await bind(machine, tessera[0]!, organizationNamespace('alpha'));
@@ -249,11 +252,11 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
         await open(machines);
         await move();
       }
-      // where somebody else's database is, people say
+      // The location of an external database cannot be observed, so it is attested.
       await becomes([{ id: 'host.isolation', name: 'alpha-member', verdict: 'Attested' }]);
     }, 400_000);
 
-    test('a transaction manager keeps off the machine of its own Cluster of CloudNativePG: where no other has room it waits and says why, and it comes when one has', async () => {
+    test('Tessera reports PodUnschedulable instead of sharing a Kubernetes node with its CloudNativePG Cluster, and starts once another is free', async () => {
       const manager = { name: TESSERA, namespace: organizationNamespace('alpha') };
       const tessera = podOf(TESSERA, 'alpha');
       const place = ['-n', manager.namespace];
@@ -267,7 +270,7 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
       };
       const { postgres } = JSON.parse(await kubectl('get', 'tesseranode', TESSERA, ...place, '-o', 'json')).spec
         .database;
-      // Where it runs there is room for it, so nothing but its database keeps it from coming back.
+      // Tessera fits on its current Kubernetes node, so only the database's anti-affinity can keep it off.
       const machine = await machineOf(...tessera);
       const others = (await machineNames()).filter((name) => name !== machine);
       try {
@@ -280,7 +283,7 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
         await open(others);
         await ready();
         expect(await machineOf(...tessera)).not.toBe(machine);
-        // its companion is asked a moment after the pod is Ready
+        // The operator queries the Tessera sidecar shortly after the pod becomes Ready.
         await expect
           .poll(() => conditionOf(cluster, manager, 'DatabaseReachable'), { timeout: 30_000, interval: 500 })
           .toMatch(/^True .* at payloads-rw\./);
@@ -292,10 +295,10 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
       }
     }, 900_000);
 
-    test('no pod of a database by host name, found by its labels, comes to the machine of its transaction manager', async () => {
+    test("an external database pod that matches podLabels cannot be scheduled on Tessera's Kubernetes node", async () => {
       const place = ['-n', DATABASE_NAMESPACE];
       const name = 'beside-its-manager';
-      // it never starts, so any image will do
+      // The pod never starts, so any image will do.
       const containers = [{ name: 'postgres', image: 'registry.example/none:1', securityContext: restrictedContainer }];
       const nodeSelector = { 'kubernetes.io/hostname': await machineOf(...podOf(TESSERA, 'alpha')) };
       const why = () =>
@@ -317,7 +320,7 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
       }
     }, 180_000);
 
-    test('tessera.immutable-upgrades: a pod that is changed in place turns it, and a new one turns it back', async () => {
+    test('tessera.immutable-upgrades fails for a pod changed in place, and recovers with a new pod', async () => {
       const pod = podOf(TESSERA, 'alpha');
       const image = await kubectl(
         'get',
@@ -348,7 +351,7 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
       await becomes([{ id: 'tessera.immutable-upgrades', name: TESSERA, verdict: 'Pass' }]);
     }, 300_000);
 
-    test('user.key-backup, tessera.key-backup, logs.backup: an organization without a backup turns them, and a new one turns them back', async () => {
+    test('user.key-backup, tessera.key-backup and logs.backup fail without a QuorumBackup, and recover with a new one', async () => {
       const place = ['-n', organizationNamespace('alpha')];
       const backup = JSON.parse(await kubectl('get', 'quorumbackup', 'nightly', ...place, '-o', 'json'));
       await kubectl('delete', 'quorumbackup', 'nightly', ...place, '--timeout=60s');

@@ -1,4 +1,4 @@
-/** docs/quick-start.md from its first command to its last on a workstation, with a demo of its own beside the user's. */
+/** Runs every command of docs/quick-start.md. Uses its own demo name, so that a user's demo is untouched. */
 import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -29,7 +29,7 @@ function quickStart(provider: 'local' | 'kind'): void {
   const files = filesOf(workstation.directory);
   let printed: string;
 
-  /** The page's `npm run demo`, with another name. */
+  /** Runs the page's `npm run demo` command with the test's demo name. */
   const demo = (heading: string, env: NodeJS.ProcessEnv = {}) =>
     shell(pageCommands(heading).replace(/^npm run demo( --(?= ))?/, `npm run demo -- --name ${NAME}`), {
       ...process.env,
@@ -52,7 +52,7 @@ function quickStart(provider: 'local' | 'kind'): void {
     expect(printed.match(/Ready: .*/g)).toEqual([expect.stringMatching(/ 11\/11$/)]);
   });
 
-  test('the commands at the end of its output send a transaction', async () => {
+  test('the commands that the demo prints send a transaction', async () => {
     const [proxy, , curl] = printed.trim().split(/\n+/).slice(-3) as [string, string, string];
     await withProxy(proxy, async (url) => {
       await expectMined(curl, url);
@@ -64,7 +64,7 @@ function quickStart(provider: 'local' | 'kind'): void {
     await withProxy(pageCommands('Start the proxy', workstation), (url) => expectPageSends(url, workstation));
   });
 
-  test("the demo's token runs examples of the manual that need further scopes", async () => {
+  test("the demo's token has the scopes for the manual's other examples", async () => {
     const run = (...commands: string[]) =>
       shell(
         [`DEMO=${workstation.directory}`, pageCommands('Use the rest of the manual', workstation), ...commands].join(
@@ -89,7 +89,7 @@ function quickStart(provider: 'local' | 'kind'): void {
     expect(await installedImages(cluster)).toEqual(before);
   });
 
-  test('its commands show the network, and then remove it', async () => {
+  test("the page's commands show the network and then remove it", async () => {
     const script = [
       `DEMO=${workstation.directory}`,
       ...['Look around', 'Remove the network'].map((heading) => pageCommands(heading, workstation)),

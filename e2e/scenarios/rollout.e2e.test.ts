@@ -29,10 +29,13 @@ import {
 } from '../src/scenario/roll-out.ts';
 import { hasGoQuorum, hasTime, isLocal, openStage } from '../src/scenario/stage.ts';
 
-/** Three block periods and a time-out, which is as much as two time-outs in a row, 3 s and 6 s; times of blocks are whole seconds. */
+/**
+ * Limit in seconds: three block periods plus one request timeout, which equals two consecutive timeouts (3 s and 6 s).
+ * One second is added because block timestamps are whole seconds.
+ */
 const LONGEST_GAP = 3 * consensusDefaults.blockPeriodSeconds + consensusDefaults.requestTimeoutSeconds + 1;
 
-describe.skipIf(!hasTime())('what restarts nodes (QUORUM_NIGHTLY=1, or its file is named)', () => {
+describe.skipIf(!hasTime())('rollouts, evictions and restarts (QUORUM_NIGHTLY=1, or its file is named)', () => {
   let cluster: Cluster;
   let images: Images;
   let issuers: Map<string, Issuer>;
@@ -56,16 +59,19 @@ describe.skipIf(!hasTime())('what restarts nodes (QUORUM_NIGHTLY=1, or its file 
   });
 
   const headNow = async () => (hasGoQuorum() ? head(cluster, 'alpha') : 0);
-  /** What hit something, until that serves again, and the blocks from before to after. */
+  /** Runs a fault, and returns its recovery time and the block range that it spanned. */
   const follow = async (id: string, hit: () => Promise<number>) => {
     const from = await headNow();
     const recovery = await hit();
     return { id, recovery, from, to: await headNow() };
   };
-  /** Prints what a fault cost, of real blocks alone. @returns the longest gap between two of them, seconds */
+  /**
+   * Prints a fault's impact. Does nothing without real GoQuorum.
+   * @returns the longest gap between two blocks, in seconds
+   */
   const tell = async ({ id, recovery, from, to }: Awaited<ReturnType<typeof follow>>, lost: number) => {
     if (!hasGoQuorum()) return 0;
-    // The next one has come by now; until then a gap is open.
+    // Include the next block, which closes the last gap.
     const gap = await longestGapBetween(cluster, 'alpha', from, to + 1);
     console.log(faultLine({ id, gap, lost, recovery }));
     return gap;
@@ -76,14 +82,15 @@ describe.skipIf(!hasTime())('what restarts nodes (QUORUM_NIGHTLY=1, or its file 
       .map(({ status }) => status?.rollout?.phase);
 
   /**
-   * A change of all validators, under load, with a fault while the first one is away: they go one at a time, and nothing is lost.
-   * @param verbosity another one than before
-   * @param fault returns how many seconds later what it hit serves again
+   * Rolls out a change to all validators under load, and injects a fault while the first is down. Expects one restart
+   * at a time and no lost transaction.
+   * @param verbosity must differ from the current value
+   * @param fault returns its recovery time in seconds
    */
   async function rollOutWith(id: string, verbosity: number, fault: () => Promise<number>): Promise<void> {
     const { result, sent, receipts } = await sendWhile(cluster, images, issuers.get('alpha') as Issuer, async () => {
       const watched = watchReplacement(cluster, 400);
-      watched.catch(() => {}); // awaited below, also when the fault fails
+      watched.catch(() => {}); // Avoids an unhandled rejection if the fault fails. Awaited below.
       const cost = await follow(id, async () => {
         await setVerbosity(cluster, verbosity);
         await expect
@@ -106,7 +113,7 @@ describe.skipIf(!hasTime())('what restarts nodes (QUORUM_NIGHTLY=1, or its file 
     expect(await phases()).toEqual(Array(4).fill('Complete'));
     if (!hasGoQuorum()) return;
     expect(gap).toBeLessThanOrEqual(LONGEST_GAP);
-    // nobody saw how one ended that stopped while no operator worked: it has to have shown its blocks
+    // If a validator stopped while no operator ran, its exit was not observed, so its head must have been verified.
     const validators = (await quorumNodes(cluster)).filter(({ spec }) => spec.role === 'Validator');
     const isSound = ({ status }: (typeof validators)[number]) =>
       status?.lastStop?.graceful ?? status?.lastStop?.headVerified;
@@ -114,24 +121,24 @@ describe.skipIf(!hasTime())('what restarts nodes (QUORUM_NIGHTLY=1, or its file 
   }
 
   test(
-    'a change of all validators reaches one at a time, also when the operator is killed in between; nothing is lost',
+    'restarts one validator at a time and loses no transaction when the operator is killed',
     () => rollOutWith('operator-killed', 2, () => killOperatorUntilLed(cluster)),
     600_000,
   );
 
   test.skipIf(!isLocal())(
-    'the same on a local cluster when the operator does not reach the API server for a minute',
+    'restarts one validator at a time when the operator loses the API server for a minute',
     () => rollOutWith('api-server-away', 1, () => cutOffOperator(cluster, 60)),
     600_000,
   );
 
   test.skipIf(!isLocal())(
-    'the same on a local cluster when two processes of the operator believe to be the one',
+    'restarts one validator at a time when two operator processes both believe they are the leader',
     () => rollOutWith('two-operators', 2, () => wakeFormerLeader(cluster)),
     600_000,
   );
 
-  test('a pod of another kind is killed at each step of a roll-out: it goes to its end, and nothing is lost', async () => {
+  test('completes a rollout and loses no transaction when another kind of pod is killed at each step', async () => {
     const { namespace } = ownSigner.metadata;
     const remove = ['delete', 'hsmsigner', OWN_SIGNER, '-n', namespace, '--ignore-not-found', '--timeout=120s'];
     onTestFinished(async () => void (await cluster.kubectl(remove, { timeoutMs: 150_000 })));
@@ -140,7 +147,7 @@ describe.skipIf(!hasTime())('what restarts nodes (QUORUM_NIGHTLY=1, or its file 
     await cluster.kubectl(serves, { timeoutMs: 330_000 });
     const pod = (where: string, name: string) => () => killUntilReplaced(cluster, where, name);
     const signers = `quorum-operator.io/signer=${OWN_SIGNER}`;
-    /** By the number of validators that were replaced. */
+    /** Faults to inject after the first, second, third and fourth validator is replaced. */
     const killed: readonly Record<string, () => Promise<number>>[] = [
       {
         'signer-database-killed': pod('demo-alpha', 'alpha-signer-postgres-0'),
@@ -148,7 +155,7 @@ describe.skipIf(!hasTime())('what restarts nodes (QUORUM_NIGHTLY=1, or its file 
       },
       { 'transaction-manager-killed': pod('demo-alpha', 'alpha-tessera-0') },
       { 'member-killed': pod('demo-bravo', 'bravo-member-0') },
-      // one that has had its turn, while the last one may be away for its own
+      // An already updated validator, while the last one may be restarting.
       { 'validator-killed-in-roll-out': pod('demo-alpha', 'alpha-validator-0') },
     ];
     const { result, sent, receipts } = await sendWhile(cluster, images, issuers.get('alpha') as Issuer, async () => {
@@ -156,7 +163,7 @@ describe.skipIf(!hasTime())('what restarts nodes (QUORUM_NIGHTLY=1, or its file 
       const watched = watchReplacement(cluster, 480, async (replaced) => {
         for (const [id, kill] of Object.entries(killed[replaced - 1]!)) {
           const cost = follow(id, kill);
-          cost.catch(() => {}); // awaited below, also when the roll-out fails
+          cost.catch(() => {}); // Avoids an unhandled rejection if the rollout fails. Awaited below.
           followed.push(cost);
         }
         await killOperator(cluster);
@@ -176,7 +183,7 @@ describe.skipIf(!hasTime())('what restarts nodes (QUORUM_NIGHTLY=1, or its file 
     expect(await sendTransactions(cluster, images, issuers.get('alpha') as Issuer, [throughSigner])).toHaveLength(2);
   }, 1_200_000);
 
-  test('an image that does not start stops at the first node, which says so and is rolled back where that is asked for', async () => {
+  test('a broken image stops the rollout at the first node, which is rolled back with onFailure RollBack', async () => {
     const before = await validatorPods(cluster);
     const bad = { image: 'quorum-operator.local/none:1', rollout: { onFailure: 'RollBack' } };
     await patchNode('bravo-member', 'demo-bravo', bad);
@@ -188,7 +195,7 @@ describe.skipIf(!hasTime())('what restarts nodes (QUORUM_NIGHTLY=1, or its file 
       .poll(async () => (await conditionOf('alpha-validator', 'Ready'))?.message, { timeout: 60_000, interval: 1_000 })
       .toMatch(/bravo-member failed/);
     expect(await validatorPods(cluster)).toEqual(before);
-    // once the pod is back with the template of before
+    // Stalled is set once the pod runs the previous template again.
     await expect
       .poll(async () => (await conditionOf('bravo-member', 'Stalled'))?.status, { timeout: 120_000, interval: 1_000 })
       .toBe('True');
@@ -198,7 +205,7 @@ describe.skipIf(!hasTime())('what restarts nodes (QUORUM_NIGHTLY=1, or its file 
     expect(await validatorPods(cluster)).toEqual(before);
   }, 600_000);
 
-  test('a pod that is lost before its turn comes back with the image that served', async () => {
+  test('a pod deleted before its turn in the rollout returns with the previous image', async () => {
     const before = (await validatorPods(cluster)).get('alpha')!;
     const bad = { image: 'quorum-operator.local/none:1', rollout: { paused: true } };
     await patchNode('alpha-validator', 'demo-alpha', bad);
@@ -213,7 +220,7 @@ describe.skipIf(!hasTime())('what restarts nodes (QUORUM_NIGHTLY=1, or its file 
     await ready();
   }, 480_000);
 
-  test('two drains at once: one validator is let go, the other one when the first seals again', async () => {
+  test('two simultaneous drains evict one validator, and the other only after the first seals again', async () => {
     const evictions = () =>
       Promise.all(
         ['charlie', 'delta'].map((organization) =>
@@ -235,7 +242,7 @@ describe.skipIf(!hasTime())('what restarts nodes (QUORUM_NIGHTLY=1, or its file 
     const other = gone[0] ? 'delta' : 'charlie';
     for (let look = 0; look < 10; look++) {
       expect(await evict(cluster, `demo-${other}`, `${other}-validator-0`)).toBe(false);
-      await sleep(1_000); // a budget that opened too early would be open by now
+      await sleep(1_000); // Time for a wrongly opened PodDisruptionBudget to show.
     }
     await cluster.kubectl(['uncordon', await machine()]);
     await ready();
@@ -248,7 +255,7 @@ describe.skipIf(!hasTime())('what restarts nodes (QUORUM_NIGHTLY=1, or its file 
   }, 600_000);
 
   test.skipIf(!hasGoQuorum())(
-    'real GoQuorum (GOQUORUM_BIN): a halt is told, and ends soon after enough validators are back',
+    'real GoQuorum (GOQUORUM_BIN): reports a halt, and resumes soon after enough validators return',
     async () => {
       const progress = async () => {
         const { stdout } = await cluster.kubectl(['get', 'consortium', 'demo', '-o', 'json']);
@@ -263,11 +270,12 @@ describe.skipIf(!hasTime())('what restarts nodes (QUORUM_NIGHTLY=1, or its file 
         .poll(async () => (await progress())?.reason, { timeout: 120_000, interval: 1_000 })
         .toBe('ValidatorsMissing');
       expect((await progress())?.message).toContain('charlie-validator of charlie, delta-validator of delta');
-      await sleep(30_000); // rounds whose time-outs have grown to the cap: without a restart the next ones take as long
+      await sleep(30_000); // Lets the round timeouts grow to their cap. Without a restart, later rounds stay that long.
       await cluster.kubectl(['uncordon', await machine()]);
       await expect.poll(async () => (await progress())?.status, { timeout: 120_000, interval: 1_000 }).toBe('True');
       await ready();
-      // Before it is deleted the pod may have started another geth, which may end well; if it did not, it has proved its head by now.
+      // Before its deletion the pod may have restarted geth, which may have exited cleanly. Otherwise the head must be
+      // verified by now.
       const killed = (await quorumNodes(cluster)).filter(({ metadata }) => /charlie|delta/.test(metadata.name));
       for (const { status } of killed) {
         expect(status?.lastStop?.graceful || status?.lastStop?.headVerified, JSON.stringify(status?.lastStop)).toBe(

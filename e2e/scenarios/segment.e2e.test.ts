@@ -39,28 +39,29 @@ import { declareSegment, segmentProbers, segmentTargets } from '../src/scenario/
 import { hasTessera, hasTime, openStage } from '../src/scenario/stage.ts';
 import { guardVault, LOGIN, removeVault, startVault, VAULT_TIMEOUT_MS, type Vault } from '../src/scenario/vault.ts';
 
-/** Of this run, so that a cluster that was kept says nothing of this one. */
+/** Random per run, so that data in a reused cluster cannot satisfy an assertion. */
 const RUN = randomBytes(4).toString('hex');
-/** Two pods, sealed keys, a database by certificate. */
+/** Has two pods, HSM-sealed keys and certificate authentication to its database. */
 const alpha: Manager = { name: ALPHA_NAME, namespace: ALPHA };
-/** One pod in a namespace of its own, a key in a vault, a database by password. */
+/** Has one pod in a separate namespace, a key in Vault and password authentication to its database. */
 const bravo: Manager = { name: BRAVO_NAME, namespace: SEGMENT };
-/** Those of the example, each with one pod. */
+/** The example's Tesseras, with one pod each. */
 const others: readonly Manager[] = [
   { name: 'alpha-tessera', namespace: ALPHA },
   { name: 'bravo-tessera', namespace: BRAVO },
 ];
 const PATIENCE = { timeout: 150_000, interval: 1_000 };
 
-// It takes many minutes. Where Tessera is the official one it runs by itself: nothing else shows what that says of each fault.
+// Takes many minutes. Always runs with the official Tessera, because no other test checks its messages for these
+// faults.
 describe.skipIf(!hasTime() && !hasTessera())(
-  'transaction managers, one in a namespace of its own, with what can go wrong around them (QUORUM_NIGHTLY=1, or its file is named)',
+  'Tessera faults, with one Tessera in a separate namespace (QUORUM_NIGHTLY=1, or its file is named)',
   () => {
     let cluster: Cluster;
     let images: Images;
     let issuers: Map<string, Issuer>;
     let vault: Vault | undefined;
-    /** When the two managers were declared, in ms. */
+    /** Unix time at which the two Tesseras were applied, in milliseconds. */
     let declared: number;
     const password = randomBytes(16).toString('hex');
     const sent: SentPayload[] = [];
@@ -91,13 +92,13 @@ describe.skipIf(!hasTime() && !hasTessera())(
     const send = async (text: string) => {
       sent.push(...(await sendPayloads(alice(), [`${RUN} ${text}`], await bravoKeys())));
     };
-    /** What was sent before is read at either end. */
+    /** Checks that `reader` can read every payload sent so far. */
     const nothingIsLost = async (reader: ReturnType<typeof who>) => {
       if (sent.length === 0) await send('after a failed test');
       const digests = sent.map(({ digest }) => digest);
       expect(await readPayloads(reader, digests)).toEqual(sent.map((payload) => payload.sent));
     };
-    /** Waits until a condition says this. */
+    /** Waits until a condition matches the pattern. */
     const told = (manager: Manager, type: string, words: RegExp) =>
       expect.poll(() => conditionOf(cluster, manager, type), PATIENCE).toMatch(words);
 
@@ -137,7 +138,7 @@ describe.skipIf(!hasTime() && !hasTessera())(
       await removePayloadDatabase(cluster);
     });
 
-    test('new managers are made known to the others, which restart for it one after the other, as events tell', async () => {
+    test('existing Tesseras restart one after the other to learn of new peers, and emit events', async () => {
       const words = /configuration.*(No other|not Ready)/;
       for (const one of others) await expect.poll(() => restartsOf(cluster, one, declared), PATIENCE).toMatch(words);
       await allReady();
@@ -146,7 +147,7 @@ describe.skipIf(!hasTime() && !hasTessera())(
       expect(second?.made).toBeGreaterThanOrEqual(first!.ready);
     });
 
-    test('serves its node with a key out of a vault: a payload reaches it and is read', async () => {
+    test('receives and decrypts a payload with a key out of a vault', async () => {
       const { keys } = await statusOf(cluster, bravo);
       expect(keys).toMatchObject([{ source: vault ? 'vault' : 'hsmSealed', current: true }]);
       await send('into the segment');
@@ -161,7 +162,7 @@ describe.skipIf(!hasTime() && !hasTessera())(
       expect(answers).toEqual(expectedAnswers(probers, targets));
     });
 
-    test('tessera.vault-isolated: a vault whose policy is deleted turns it within a minute, and its return turns it back', async ({
+    test("tessera.vault-isolated fails within a minute of deleting the vault's NetworkPolicy, and recovers with it", async ({
       skip,
     }) => {
       if (vault === undefined) return skip('no vault');
@@ -185,7 +186,7 @@ describe.skipIf(!hasTime() && !hasTessera())(
       }
     }, 500_000);
 
-    test('two sources for one key are refused at admission, and told of where two entries name it; what runs goes on', async () => {
+    test('refuses two sources in one key entry, reports one key in two entries, and keeps serving', async () => {
       const { keys } = alphaManager('').spec;
       const twice = [{ ...keys[0], secretRef: { name: 'another' } }];
       await expect(patch('tesseranode', alpha, { keys: twice })).rejects.toThrow(/spec\.keys\[0\].*source/);
@@ -215,7 +216,7 @@ describe.skipIf(!hasTime() && !hasTessera())(
       expect(await restartsOf(cluster, alpha, since)).toBe('');
     });
 
-    test('a Secret whose key was exchanged for another is told of with both keys; what runs goes on', async () => {
+    test('reports a Secret whose key was replaced, names both keys and keeps serving', async () => {
       const [key] = (await statusOf(cluster, alpha)).keys!;
       const before = JSON.parse(await kubectl('get', 'secret', key!.secretName!, '-n', ALPHA, '-o', 'json'));
       const { name, namespace, labels, annotations } = before.metadata;
@@ -240,7 +241,7 @@ describe.skipIf(!hasTime() && !hasTessera())(
       await allReady();
     });
 
-    test('an expired certificate for the database is told of by its Secret, and no pod is restarted for it', async () => {
+    test('reports an expired database certificate with its Secret, and restarts no pod', async () => {
       const [day, now] = [86_400_000, Date.now()];
       const authority = await createAuthority({ commonName: 'somebody', now: new Date(now - 3 * day), days: 30 });
       const subject = { commonName: databaseSpec.user, usages: ['client'] } as const;
@@ -265,10 +266,10 @@ describe.skipIf(!hasTime() && !hasTessera())(
       expect(await restartsOf(cluster, alpha, now)).toBe('');
     });
 
-    test('a full disk of the database is told of: what is new is refused, what is there is read', async () => {
+    test('reports a full database disk, refuses new payloads and still serves reads', async () => {
       try {
         await setDiskFull(cluster, true);
-        // one that starts tries it at once, the others every ten minutes
+        // A starting pod tests writes at once. Running pods do so every ten minutes.
         await kubectl('delete', 'pod', `${ALPHA_NAME}-1`, '-n', ALPHA, '--wait=false');
         await told(alpha, 'DatabaseReachable', /^False DatabaseUnreachable: .*writes.*disk/);
         await told(alpha, 'Ready', /^False DatabaseNotWritable: /);
@@ -283,7 +284,7 @@ describe.skipIf(!hasTime() && !hasTessera())(
       await send('room again');
     });
 
-    test('a vault that refuses is told of with its words, the place of the key and whose credentials', async ({
+    test("reports a vault that refuses the login, with its error, the key's path and the credentials Secret", async ({
       skip,
     }) => {
       if (vault === undefined) return skip('no vault');
@@ -302,7 +303,7 @@ describe.skipIf(!hasTime() && !hasTessera())(
       await nothingIsLost(bob());
     });
 
-    test('one whose database lets nobody in is not Ready, is not started again for it, and serves when that is back', async () => {
+    test('Tessera is not Ready while its database refuses connections, and recovers without a restart', async () => {
       const pod = [`pod/${BRAVO_NAME}-0`, '-n', SEGMENT];
       const runs = () =>
         kubectl('get', ...pod, '-o', 'jsonpath={.metadata.uid} {.status.containerStatuses[*].restartCount}');
@@ -320,7 +321,7 @@ describe.skipIf(!hasTime() && !hasTessera())(
       await nothingIsLost(bob());
     });
 
-    test('a wrong password of the database is told of in its words; the pod that runs serves on, and other managers restart', async () => {
+    test('reports a wrong database password while the running pod keeps serving and other Tesseras still restart', async () => {
       const since = Date.now();
       const [other] = others as [Manager];
       try {

@@ -38,7 +38,7 @@ describe.skipIf(!possible)(
       await driver?.close();
     });
 
-    test('a member that lost its volume goes on from its snapshot, by the steps of docs/RESTORE.md', async () => {
+    test("restores a member's lost volume from its snapshot by the steps of docs/RESTORE.md", async () => {
       const before = await identityOf(cluster, 'alpha');
       const reached = await head(cluster, 'alpha');
       const chainData = { nodeRef: { name: MEMBER }, method: 'VolumeSnapshot' };
@@ -77,7 +77,7 @@ describe.skipIf(!possible)(
       await applyRestored(cluster, restored, (_kind, name) => name === MEMBER, adopt);
       await waitReady(cluster, consoleOutput(), 400);
 
-      // Read from the volume before geth started on it, so nothing of it came from peers.
+      // The adoption block is read from the volume before geth starts, so it cannot have come from peers.
       const proof = 'jsonpath={.status.adoption.block}';
       const { stdout: had } = await cluster.kubectl(['get', 'quorumnode', MEMBER, '-n', NAMESPACE, '-o', proof]);
       expect(Number(had)).toBeGreaterThanOrEqual(opened);

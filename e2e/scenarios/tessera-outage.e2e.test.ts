@@ -21,7 +21,7 @@ describe.skipIf(!hasTime())('planned Tessera outages (QUORUM_NIGHTLY=1, or its f
   const podUid = (member: string, namespace: string): Promise<string> =>
     get(`pod/${member}-0`, namespace, '.metadata.uid');
 
-  /** Whether the organization's member has another pod than `before`, and is Ready together with its Tessera. */
+  /** Whether the member's pod has replaced the one with UID `before`, and both the member and its Tessera are Ready. */
   async function isBack(organization: string, before: string): Promise<boolean> {
     const [member, namespace] = [`${organization}-member`, organizationNamespace(organization)];
     if ([before, ''].includes(await podUid(member, namespace))) return false;
@@ -66,7 +66,7 @@ describe.skipIf(!hasTime())('planned Tessera outages (QUORUM_NIGHTLY=1, or its f
       spec: { keys: [{ name: 'second', secretRef: { name: 'charlie-tessera-second', generate: true } }] },
     });
     await cluster.kubectl(['patch', 'tesseranode', 'charlie-tessera', '-n', CHARLIE, '--type=merge', '-p', change]);
-    // geth asks its Tessera about every private transaction, also about those of others.
+    // geth queries its Tessera for every private transaction, including those of other parties.
     for (const deadline = Date.now() + 300_000; !(await isBack('charlie', before)); ) {
       expect(Date.now()).toBeLessThan(deadline);
       await sendPayloads(alice, ['during the outage'], bravo);
