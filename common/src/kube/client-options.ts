@@ -4,7 +4,7 @@ import type { KubeObject } from './types.ts';
 
 export interface RequestOptions {
   signal?: AbortSignal;
-  /** Deadline of one attempt. Default 15 s. */
+  /** Timeout per attempt. Defaults to 15 s. */
   timeoutMs?: number;
 }
 
@@ -12,7 +12,7 @@ export interface ListOptions extends RequestOptions {
   namespace?: string;
   labelSelector?: string;
   fieldSelector?: string;
-  /** Page size; the answer's metadata.continue asks for the next one. */
+  /** Page size. Pass the response's `metadata.continue` to get the next page. */
   limit?: number;
   continue?: string;
   resourceVersion?: string;
@@ -25,7 +25,7 @@ export interface WatchOptions {
   resourceVersion: string;
   /** The server ends the watch after this time. */
   timeoutSeconds: number;
-  /** Without a byte for this time the watch is given up (KubeConnectionError). Default: never. */
+  /** Closes the watch when no data arrives for this long. Unlimited by default. */
   idleMs?: number;
   signal?: AbortSignal;
 }
@@ -37,7 +37,7 @@ export interface WatchEvent<T extends KubeObject = KubeObject> {
 
 export interface ApplyOptions extends RequestOptions {
   fieldManager: string;
-  /** Default true: a controller owns what it declares. */
+  /** Takes ownership of conflicting fields. Defaults to true. */
   force?: boolean;
   dryRun?: boolean;
 }
@@ -48,7 +48,7 @@ export interface CreateOptions extends RequestOptions {
 }
 
 export interface DeleteOptions extends RequestOptions {
-  /** Deletes only this very object; 409 when another of the same name took its place. */
+  /** Precondition: the deletion fails with 409 if the object was replaced by another of the same name. */
   uid?: string;
   propagationPolicy?: 'Background' | 'Foreground' | 'Orphan';
   gracePeriodSeconds?: number;
@@ -56,20 +56,20 @@ export interface DeleteOptions extends RequestOptions {
 
 export interface ClientOptions {
   metrics?: KubeMetrics;
-  /** Connections for requests other than watches. Default 16. */
+  /** Connection pool size for requests other than watches. Defaults to 16. */
   connections?: number;
   userAgent?: string;
 }
 
 export type JsonPatch = readonly { op: 'add' | 'remove' | 'replace' | 'test'; path: string; value?: unknown }[];
 
-/** Any request, by its path. */
+/** A raw request to the API server. */
 export interface Call extends RequestOptions {
   method: Method;
   path: string;
   query?: Record<string, string | number | boolean | undefined>;
   body?: unknown;
   contentType?: string;
-  /** Default `application/json`. */
+  /** Defaults to `application/json`. */
   accept?: string;
 }

@@ -32,7 +32,7 @@ const map = (namespace: string, name: string) => ({
 });
 
 describe('KubeClient', () => {
-  it('gets, lists, patches and deletes; what is not there is undefined or false', async () => {
+  it('gets, lists, patches and deletes objects, and returns undefined or false for missing ones', async () => {
     const client = testClient(apiServer().kubeconfig);
     const namespace = await testNamespace(client);
     const key = { namespace, name: 'a' };
@@ -48,7 +48,7 @@ describe('KubeClient', () => {
     expect(await client.delete(CONFIGMAPS, key, { uid: made.metadata.uid! })).toBe(true);
   });
 
-  it("says what the API server refused, where and why, and names the field's cause", async () => {
+  it('includes the request, reason and field cause in an API error', async () => {
     const client = testClient(apiServer().kubeconfig);
     const error = await client
       .create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'Not A Name' } })
@@ -59,7 +59,7 @@ describe('KubeClient', () => {
     expect((error as KubeApiError).details?.causes?.[0]?.field).toBe('metadata.name');
   });
 
-  it('tells a programming mistake at once', async () => {
+  it('rejects a request for a namespaced object without a namespace', async () => {
     const client = testClient(apiServer().kubeconfig);
     await expect(client.get(CONFIGMAPS, { name: 'a' })).rejects.toThrow(/ConfigMap 'a'.*namespace/);
   });
@@ -68,13 +68,13 @@ describe('KubeClient', () => {
     ['429', { kind: 'answer', status: 429, reason: 'TooManyRequests' }],
     ['503 with Retry-After', { kind: 'answer', status: 503, headers: { 'retry-after': '0' } }],
     ['a reset connection', { kind: 'reset' }],
-  ])('tries again after %s', async (_, fault) => {
+  ])('retries after %s', async (_, fault) => {
     const { client, proxy } = await faulty((count) => (count < 2 ? fault : undefined));
     await client.list(NAMESPACES);
     expect(proxy.seen).toHaveLength(3);
   });
 
-  it('does not send a POST twice when the connection broke, and gives up in the end', async () => {
+  it('retries a GET up to five times after a connection reset, but never a POST', async () => {
     const { client, proxy } = await faulty(() => ({ kind: 'reset' }));
     await expect(client.create(CONFIGMAPS, map('default', 'x'))).rejects.toBeInstanceOf(KubeConnectionError);
     expect(proxy.seen).toHaveLength(1);
@@ -82,13 +82,13 @@ describe('KubeClient', () => {
     expect(proxy.seen).toHaveLength(6);
   });
 
-  it('gives a plain 500 back at once', async () => {
+  it('does not retry a 500 without Retry-After', async () => {
     const { client, proxy } = await faulty(() => ({ kind: 'answer', status: 500 }));
     await expect(client.list(NAMESPACES)).rejects.toMatchObject({ code: 500 });
     expect(proxy.seen).toHaveLength(1);
   });
 
-  it('keeps its deadline, and ends when the caller does', async () => {
+  it('aborts a request at its timeout or when the caller aborts', async () => {
     const { client } = await faulty(() => ({ kind: 'hang' }));
     const key = { name: 'default' };
     await expect(client.get(NAMESPACES, key, { timeoutMs: 200 })).rejects.toMatchObject({
@@ -100,7 +100,7 @@ describe('KubeClient', () => {
     await expect(client.get(NAMESPACES, key, { signal: abortAfter(100, reason) })).rejects.toBe(reason);
   });
 
-  it('uses at most sixteen connections, however much is asked at once, and counts requests', async () => {
+  it('uses at most 16 connections for concurrent requests, and counts the requests', async () => {
     const sockets = new Set<Socket>();
     const server = createServer((_, response) => {
       setTimeout(() => response.end('{}'), 5);
@@ -120,8 +120,8 @@ describe('KubeClient', () => {
   });
 });
 
-describe('Access', () => {
-  /** A ServiceAccount's files as the kubelet mounts them, with a token that the test rotates. */
+describe('API server credentials', () => {
+  /** Writes ServiceAccount files as the kubelet mounts them. `rotate` replaces the token. */
   async function serviceAccount() {
     const admin = testClient(apiServer().kubeconfig);
     const namespace = await testNamespace(admin);
@@ -149,12 +149,11 @@ describe('Access', () => {
     return review.status.userInfo.username;
   };
 
-  it("in a pod is the ServiceAccount's, and a token refused is read anew at once", async () => {
+  it("uses the pod's ServiceAccount, and rereads a rejected token", async () => {
     const { access, directory, rotate } = await serviceAccount();
     const client = new KubeClient(access);
     onTestFinished(() => client.close());
     expect(await whoAmI(client)).toMatch(/^system:serviceaccount:t-.*:operator$/);
-    // Refused: Forbidden is told by its word.
     await expect(client.list(SECRETS)).rejects.toMatchObject({ isForbidden: true, reason: 'Forbidden' });
 
     const good = readFileSync(join(directory, 'token'), 'utf8');
@@ -167,7 +166,7 @@ describe('Access', () => {
     expect(readFileSync(join(directory, 'token'), 'utf8')).not.toBe(good);
   });
 
-  it('follows a CA that is replaced, for new connections', async () => {
+  it('uses a replaced CA for new connections', async () => {
     const { access, directory } = await serviceAccount();
     const client = new KubeClient(access);
     onTestFinished(() => client.close());
@@ -198,7 +197,7 @@ describe('Access', () => {
     expect(await whoAmI(client)).toContain(':operator');
   });
 
-  it('by a kubeconfig is by its client certificate, as text or as a file', async () => {
+  it('uses the client certificate of a kubeconfig given as text or as a path', async () => {
     const byFile = connect({ kubeconfig: apiServer().kubeconfig });
     const byText = connect({ kubeconfig: readFileSync(apiServer().kubeconfig, 'utf8') });
     onTestFinished(async () => {
@@ -209,13 +208,13 @@ describe('Access', () => {
     await eventually(() => byFile.get(CLUSTERROLES, { name: 'cluster-admin' }), 'the default roles');
   });
 
-  it('says which contexts there are when one is asked for that is not', async () => {
+  it('lists the available contexts when the requested one is missing', async () => {
     const client = connect({ kubeconfig: apiServer().kubeconfig, context: 'nope' });
     onTestFinished(() => client.close());
     await expect(client.list(NAMESPACES)).rejects.toThrow(/context 'nope'.*: \S/);
   });
 
-  it('outside of a pod says what is missing', () => {
+  it('names the missing environment variable outside a pod', () => {
     expect(() => inClusterAccess({})).toThrow('KUBERNETES_SERVICE_HOST');
   });
 });

@@ -25,19 +25,18 @@ import { readWatch } from './watch-stream.ts';
 export type * from './client-options.ts';
 export { KubeApiError, KubeConnectionError } from './errors.ts';
 
-/** Deadline of one attempt, in ms. */
 const DEFAULT_TIMEOUT_MS = 15_000;
 
 const PAGE_SIZE = 500;
 
 /**
- * Talks raw JSON with one API server over a bounded pool of connections. Requests have deadlines; throttling and broken
- * connections are retried a few times where that is safe. Failures are KubeApiError (the server refused) or
- * KubeConnectionError (no answer).
+ * JSON client for one API server, with a bounded connection pool. Requests time out, and are retried after throttling
+ * or a broken connection where that is safe. Throws KubeApiError for an error response and KubeConnectionError when
+ * there is no response.
  */
 export class KubeClient {
   readonly metrics: KubeMetrics;
-  /** The time, corrected by the API server's responses. */
+  /** Local clock, corrected by the API server's responses. */
   readonly clock: ServerClock;
   readonly #transport: Transport;
 
@@ -47,7 +46,7 @@ export class KubeClient {
     this.clock = this.#transport.clock;
   }
 
-  /** The object, or undefined when there is none. */
+  /** Returns undefined if the object does not exist. */
   async get<T extends KubeObject = KubeObject>(
     type: ResourceType,
     key: Key,
@@ -56,7 +55,7 @@ export class KubeClient {
     return unlessNotFound(this.send<T>({ method: 'GET', path: objectPath(type, key), ...options }));
   }
 
-  /** One page, or everything without a limit. */
+  /** Lists one page, or all objects if no limit is set. */
   async list<T extends KubeObject = KubeObject>(type: ResourceType, options: ListOptions = {}): Promise<KubeList<T>> {
     const { namespace, labelSelector, fieldSelector, limit, resourceVersion, continue: next, ...request } = options;
     const list = await this.send<KubeList<T>>({
@@ -70,7 +69,7 @@ export class KubeClient {
     return { metadata: list.metadata, items: (list.items ?? []).map((item) => ({ ...identity, ...item })) };
   }
 
-  /** Everything, read in pages. When the pages' snapshot expires on the way it starts again, in one page. */
+  /** Lists all objects page by page. If the snapshot expires between pages, lists again without paging. */
   async listAll<T extends KubeObject = KubeObject>(
     type: ResourceType,
     options: Omit<ListOptions, 'continue'> = {},
@@ -123,8 +122,8 @@ export class KubeClient {
   }
 
   /**
-   * JSON merge patch; put `metadata.resourceVersion` into it to guard against a lost update. A list is a JSON patch (RFC
-   * 6902), whose `test` operations guard it: `isInvalid` when one fails.
+   * Sends a JSON merge patch, or a JSON patch (RFC 6902) if `patch` is an array. To prevent lost updates, include
+   * `metadata.resourceVersion` in a merge patch. A failed `test` operation of a JSON patch throws an `isInvalid` error.
    */
   patch<T extends KubeObject = KubeObject>(
     type: ResourceType,
@@ -143,7 +142,7 @@ export class KubeClient {
     });
   }
 
-  /** False when there was nothing to delete. */
+  /** Returns false if the object did not exist. */
   async delete(type: ResourceType, key: Key, options: DeleteOptions = {}): Promise<boolean> {
     const { uid, propagationPolicy, gracePeriodSeconds, ...request } = options;
     const deletion = this.send({
@@ -162,8 +161,9 @@ export class KubeClient {
   }
 
   /**
-   * One bounded watch with bookmarks. Ends when the server ends it, and when nothing was heard for `idleMs`; throws
-   * KubeApiError (410: list again) or KubeConnectionError (no answer, cut). Leaving the loop closes the connection.
+   * Runs one watch with bookmarks, until the server ends it or no data arrives for `idleMs`. Leaving the loop closes
+   * the stream.
+   * @throws KubeApiError (relist after 410), or KubeConnectionError if there is no response or the stream breaks
    */
   async *watch<T extends KubeObject = KubeObject>(
     type: ResourceType,
@@ -185,11 +185,12 @@ export class KubeClient {
       }
       opening.clear();
       life.touch();
-      // From here only the caller's signal and silence end it.
+      // From here on, only the caller's signal and the idle timeout abort the watch.
       try {
         yield* readWatch<T>(response.body, name, { heard: () => life.touch(), signal });
       } catch (error) {
-        // No fault by itself: a server sends no bookmark for a kind in which nothing happens. The next one tells.
+        // An idle timeout is no error: the server may send no bookmarks for an inactive kind. A real failure shows when
+        // the next watch opens.
         if (!life.expired) {
           throw error;
         }
@@ -201,8 +202,8 @@ export class KubeClient {
   }
 
   /**
-   * Any request: `{ method: 'GET', path: '/version' }`.
-   * @returns the parsed JSON body, undefined for an empty one
+   * Sends a raw request, such as `{ method: 'GET', path: '/version' }`.
+   * @returns the parsed JSON body, or undefined if the body is empty
    */
   async send<T = unknown>(call: Call): Promise<T> {
     for (let attempt = 1; ; attempt += 1) {
@@ -219,7 +220,7 @@ export class KubeClient {
     }
   }
 
-  /** Closes all connections; what is under way fails. */
+  /** Closes all connections. Requests in flight fail. */
   close(): Promise<void> {
     return this.#transport.close();
   }
@@ -234,7 +235,7 @@ export class KubeClient {
         fieldManager,
         force: force ?? true,
         dryRun: dryRun === true ? 'All' : undefined,
-        // An unknown field would be dropped in silence and look like drift for ever.
+        // Otherwise an unknown field would be dropped silently and appear as permanent drift.
         fieldValidation: 'Strict',
       },
       body: { ...object, metadata },
@@ -298,10 +299,10 @@ function unlessNotFound<T>(answer: Promise<T>): Promise<T | undefined> {
 }
 
 /**
- * A client for the cluster the process runs in, or for a kubeconfig. Nothing is read or sent before the first request.
- * @param options.kubeconfig path of a kubeconfig file, or its text. Without it: the pod's ServiceAccount when in a
- * cluster, else KUBECONFIG or ~/.kube/config.
- * @param options.context context of the kubeconfig. Default: its current one.
+ * Creates a client. Credentials are not read until the first request.
+ * @param options.kubeconfig path or text of a kubeconfig. Defaults to the pod's ServiceAccount in a cluster, and to
+ * KUBECONFIG or ~/.kube/config elsewhere.
+ * @param options.context kubeconfig context. Defaults to the current context.
  */
 export function connect(options: ClientOptions & { kubeconfig?: string; context?: string } = {}): KubeClient {
   const { kubeconfig, context, ...rest } = options;

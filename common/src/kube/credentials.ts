@@ -5,13 +5,13 @@ import type { ApiServerAccess } from './types.ts';
 
 export type { ApiServerAccess };
 
-/** Asked before each request, so it nearly always answers from memory. */
+/** Provides credentials. Called before each request, so implementations cache their result. */
 export interface AccessSource {
-  /** @param fresh read the files again: the last credentials were rejected */
+  /** @param fresh bypasses the cache, because the last credentials were rejected */
   current(fresh?: boolean): Promise<ApiServerAccess>;
 }
 
-/** A rotated token or CA is in use within this time. */
+/** Maximum delay before a rotated token or CA is used. */
 const RECHECK_MS = 10_000;
 
 const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
@@ -19,7 +19,7 @@ const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
 /** Loaded on first use: unbundled, the library is hundreds of files, and many commands need no cluster. */
 const library = () => import('./kubeconfig.ts');
 
-/** Access with the pod's ServiceAccount. */
+/** Uses the pod's ServiceAccount. */
 export function inClusterAccess(
   env: Record<string, string | undefined> = process.env,
   directory = SERVICE_ACCOUNT,
@@ -37,7 +37,7 @@ export function kubeconfigAccess(config?: string, context?: string): AccessSourc
   return cached(async () => (await library()).kubeconfigLogin(config, context));
 }
 
-/** The pod's ServiceAccount, unless the process runs outside a cluster or was given a kubeconfig or context. */
+/** Uses the pod's ServiceAccount, unless the process runs outside a cluster or was given a kubeconfig or context. */
 export function clusterAccess(kubeconfig?: string, context?: string): AccessSource {
   const { KUBECONFIG, KUBERNETES_SERVICE_HOST } = process.env;
   const inCluster = (kubeconfig ?? context) === undefined && !KUBECONFIG && KUBERNETES_SERVICE_HOST !== undefined;
@@ -54,7 +54,8 @@ function cached(read: () => Promise<Login>): AccessSource {
         readAt = Date.now();
         reading = read().catch((error: unknown) => {
           readAt = 0;
-          // The kubelet replaces the files by renaming a directory; the previous token outlasts that.
+          // The files can be unreadable while the kubelet swaps their directory. The previous token is still valid
+          // then.
           if (last === undefined) throw error;
           return last;
         });

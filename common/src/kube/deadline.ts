@@ -1,11 +1,11 @@
-/** A signal that aborts after a time or with a parent; `clear` releases timer and listener. */
+/** An AbortSignal that fires at a timeout or with its parent signal. `clear` releases the timer and listener. */
 export interface Deadline {
   readonly signal: AbortSignal;
-  /** True when the time passed, rather than the parent aborted. */
+  /** Whether the timeout caused the abort, rather than the parent signal. */
   readonly expired: boolean;
-  /** Starts the time anew. */
+  /** Restarts the timer. */
   touch(): void;
-  /** Does not expire while `work` is pending, and starts the time anew after it. */
+  /** Pauses the timer while `work` is pending, then restarts it. */
   suspend<T>(work: Promise<T>): Promise<T>;
   clear(): void;
 }
@@ -45,7 +45,7 @@ export function deadline(milliseconds: number, parent?: AbortSignal): Deadline {
   };
 }
 
-/** Resolves after the time, or at once when the signal aborts. Never rejects. */
+/** Resolves after the delay, or as soon as the signal aborts. Never rejects. */
 export function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     if (signal?.aborted === true) {

@@ -1,4 +1,4 @@
-/** Body of a failed API request, as metav1.Status has it. */
+/** `details` of a metav1.Status. */
 export interface StatusDetails {
   name?: string;
   group?: string;
@@ -13,9 +13,9 @@ export interface KubeApiErrorFields {
   reason: string;
   message: string;
   details?: StatusDetails;
-  /** `PATCH /apis/apps/v1/namespaces/a/statefulsets/b`, without query. */
+  /** Method and path without the query, such as `PATCH /apis/apps/v1/namespaces/a/statefulsets/b`. */
   request: string;
-  /** Name of the object that was sent; the path of a POST does not have it. */
+  /** Name of the submitted object. The path of a POST does not contain it. */
   objectName?: string | undefined;
   retryAfterSeconds?: number;
 }
@@ -24,8 +24,8 @@ const DENIED =
   /admission webhook ".*" denied the request|failed calling webhook|ValidatingAdmissionPolicy '.*denied request/;
 
 /**
- * The API server refused a request. `code` is the HTTP status, `reason` the machine-readable word of metav1.Status
- * (`NotFound`, `Conflict`, `Invalid`, `Forbidden`, …; `Unknown` when the body was not a Status).
+ * An error response from the API server. `code` is the HTTP status. `reason` comes from metav1.Status (`NotFound`,
+ * `Conflict`, `Invalid`, …), and is `Unknown` if the body was not a Status.
  */
 export class KubeApiError extends Error {
   override readonly name = 'KubeApiError';
@@ -49,7 +49,10 @@ export class KubeApiError extends Error {
     this.retryAfterSeconds = fields.retryAfterSeconds;
   }
 
-  /** An admission webhook or policy stopped the request. A webhook chooses its own code, so only the message shows this. */
+  /**
+   * Whether an admission webhook or policy denied the request. Webhooks choose their own status code, so this matches
+   * the message.
+   */
   get isDenied(): boolean {
     return DENIED.test(this.serverMessage);
   }
@@ -62,7 +65,7 @@ export class KubeApiError extends Error {
     return this.code === 409 && this.reason === 'AlreadyExists' && !this.isDenied;
   }
 
-  /** Somebody else changed the object first; read again and decide again. */
+  /** Whether the object was modified concurrently. The caller should read it again. */
   get isConflict(): boolean {
     return this.code === 409 && this.reason !== 'AlreadyExists' && !this.isDenied;
   }
@@ -71,12 +74,12 @@ export class KubeApiError extends Error {
     return this.code === 403;
   }
 
-  /** The API server's validation refused the object; repeating the request does not help. */
+  /** Whether the object failed validation. Retrying does not help. */
   get isInvalid(): boolean {
     return this.code === 422 || (this.code === 400 && this.reason === 'BadRequest');
   }
 
-  /** The resource version asked for is no longer kept: list again. */
+  /** Whether the requested resource version was compacted. The caller must relist. */
   get isExpired(): boolean {
     return this.code === 410 || this.reason === 'Expired' || this.reason === 'Gone';
   }
@@ -86,7 +89,7 @@ export class KubeApiError extends Error {
   }
 }
 
-/** A request got no answer: the connection failed, was cut, or the deadline passed. */
+/** A request received no response: the connection failed or broke, or the request timed out. */
 export class KubeConnectionError extends Error {
   override readonly name = 'KubeConnectionError';
   readonly request: string;

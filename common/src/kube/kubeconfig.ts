@@ -16,7 +16,7 @@ export interface Login {
 
 const fromTokenFile = (tokenFile: string): User['authProvider'] => ({ name: 'tokenFile', config: { tokenFile } });
 
-/** Not `loadFromCluster`: that chooses plain HTTP when the port is 80, 8080 or 8001. */
+/** Avoids `loadFromCluster`, which uses plain HTTP when the port is 80, 8080 or 8001. */
 export function serviceAccountLogin(server: string, directory: string): Promise<Login> {
   return login(
     { name: 'in-cluster', server, caFile: join(directory, 'ca.crt'), skipTLSVerify: false },

@@ -1,6 +1,6 @@
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
 
-/** Durations in seconds, controller-runtime's buckets for reconciles. */
+/** controller-runtime's buckets for reconcile durations, in seconds. */
 const RECONCILE_BUCKETS = [
   0.005, 0.01, 0.025, 0.05, 0.1, 0.15, 0.2, 0.25, 0.3, 0.35, 0.4, 0.45, 0.5, 0.6, 0.7, 0.8, 0.9, 1, 1.25, 1.5, 1.75, 2,
   2.5, 3, 3.5, 4, 4.5, 5, 6, 7, 8, 9, 10, 15, 20, 25, 30, 40, 50, 60,
@@ -11,7 +11,7 @@ const QUEUE_BUCKETS = [1e-8, 1e-7, 1e-6, 1e-5, 1e-4, 1e-3, 0.01, 0.1, 1, 10, 100
 
 const REQUEST_BUCKETS = [0.005, 0.025, 0.1, 0.25, 0.5, 1, 2, 4, 8, 15, 30, 60];
 
-/** Metrics under the names that controller-runtime and client-go use, so that dashboards and alerts made for those work. */
+/** Metrics named as in controller-runtime and client-go, so that existing dashboards and alerts work. */
 export class KubeMetrics {
   readonly registry: Registry;
   readonly reconcileTotal: Counter<'controller' | 'result'>;
@@ -74,7 +74,7 @@ export class KubeMetrics {
     this.activeWorkers = gauge(`${reconcile}active_workers`, 'Workers that are currently reconciling', ['controller']);
 
     const queue: ('name' | 'controller')[] = ['name', 'controller'];
-    // The first of the metrics known by looking, so the others are set before they are read.
+    // This is the first gauge that is computed on scrape, so its `collect` also updates the later ones.
     this.queueDepth = new Gauge({
       name: 'workqueue_depth',
       help: 'Items waiting in the work queue',
@@ -130,13 +130,13 @@ export class KubeMetrics {
     this.cacheObjects = gauge('informer_objects', 'Objects in the cache', ['resource']);
     this.cacheSyncSeconds = gauge('informer_sync_seconds', 'Duration of the initial list in seconds', ['resource']);
   }
-  /** Calls back whenever the metrics are read, for values that are known by looking. Returns the way to stop that. */
+  /** Registers a callback that updates gauges on each scrape. Returns a function that unregisters it. */
   onScrape(callback: () => void): () => void {
     this.#scrapes.add(callback);
     return () => this.#scrapes.delete(callback);
   }
 
-  /** Adds the process' own: memory, CPU, handles, event-loop lag (nodejs_eventloop_lag_*). Once a process. */
+  /** Adds process metrics: memory, CPU, handles and event loop lag. Call it once per process. */
   collectProcessMetrics(): void {
     collectDefaultMetrics({ register: this.registry });
   }

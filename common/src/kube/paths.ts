@@ -1,6 +1,6 @@
 import { type Key, type ResourceType, typeName } from './types.ts';
 
-/** Path of a collection: of one namespace, or of the whole cluster. */
+/** Returns the URL path of a collection in one namespace, or cluster-wide. */
 export function collectionPath(type: ResourceType, namespace: string | undefined): string {
   const root = type.group === '' ? `/api/${type.version}` : `/apis/${type.group}/${type.version}`;
   return namespace === undefined || !type.namespaced
@@ -16,7 +16,7 @@ export function objectPath(type: ResourceType, key: Key): string {
   return `${collectionPath(type, needNamespace(type, key))}/${encodeURIComponent(key.name)}`;
 }
 
-/** @throws Error when the type is namespaced and the key names none */
+/** @throws Error when the type is namespaced and the key has no namespace */
 export function needNamespace(type: ResourceType, key: { name: string; namespace?: string }): string | undefined {
   if (type.namespaced && !key.namespace) {
     throw new Error(`${type.kind} '${key.name}' needs a namespace: ${typeName(type)} are namespaced.`);
@@ -24,7 +24,7 @@ export function needNamespace(type: ResourceType, key: { name: string; namespace
   return type.namespaced ? key.namespace : undefined;
 }
 
-/** Undefined and empty parameters are left out. */
+/** Omits undefined and empty parameters. */
 export function withQuery(path: string, query: Record<string, string | number | boolean | undefined>): string {
   const parameters = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) {

@@ -7,9 +7,9 @@ const MIN_LENGTH = 4;
 const ENCODED = /[A-Za-z0-9+/]{6,}={1,2}(?![\w"])|[A-Za-z0-9+/]{22,}={1,2}|(?=[A-Za-z+/]*\d)[A-Za-z0-9+/]{24,}/g;
 
 /**
- * Removes the values of a Secret from the API server's answer about it. Validation and policy engines may quote the object.
- * The values of the stored Secret are not in a patch or a deletion, so text that looks encoded is removed as well.
- * @param sent the body of the request
+ * Redacts Secret values from an API server message, because validation and policy engines may quote the object. Patches
+ * and deletions do not contain the stored values, so anything that looks encoded is redacted too.
+ * @param sent the request body
  */
 export function withoutSecretValues(message: string, sent: unknown): string {
   const { data, stringData } = (sent ?? {}) as Partial<Record<'data' | 'stringData', Record<string, unknown>>>;

@@ -5,8 +5,8 @@ import { type Answer, textOf } from './transport.ts';
 const SECRET_WRITE = /^(POST|PUT|PATCH|DELETE) \/api\/v1\/namespaces\/[^/]+\/secrets(\/|$)/;
 
 /**
- * The error for a failed response, with the message of the API server or of a proxy in front of it. It holds no value of a Secret.
- * @param sent the body of the request
+ * Builds the error for a failed response from the API server or a proxy, with Secret values redacted.
+ * @param sent the request body
  */
 export async function apiError(response: Answer, request: string, sent?: unknown): Promise<KubeApiError> {
   const code = response.statusCode;
@@ -32,7 +32,7 @@ export async function apiError(response: Answer, request: string, sent?: unknown
       });
     }
   } catch {
-    // Not the API server's own words, a proxy's perhaps: shown as they are.
+    // The body is not a Status and may come from a proxy. It is reported as plain text below.
   }
   return new KubeApiError({ code, reason: 'Unknown', message: safe(text).slice(0, 500).trim(), request, ...rest });
 }

@@ -1,7 +1,5 @@
 import type { ResourceType } from './types.ts';
 
-/** The built-in resources that an operator usually touches. */
-
 function resource(group: string, version: string, plural: string, kind: string, namespaced = true): ResourceType {
   return Object.freeze({ group, version, plural, kind, namespaced });
 }
@@ -28,7 +26,7 @@ export const ROLEBINDINGS = resource('rbac.authorization.k8s.io', 'v1', 'rolebin
 export const CLUSTERROLES = resource('rbac.authorization.k8s.io', 'v1', 'clusterroles', 'ClusterRole', false);
 export const STORAGECLASSES = resource('storage.k8s.io', 'v1', 'storageclasses', 'StorageClass', false);
 export const LEASES = resource('coordination.k8s.io', 'v1', 'leases', 'Lease');
-/** The same events in the form in which the workload controllers write them. */
+/** Events in the core API group, which the workload controllers write to. */
 export const CORE_EVENTS = resource('', 'v1', 'events', 'Event');
 export const EVENTS = resource('events.k8s.io', 'v1', 'events', 'Event');
 export const CUSTOMRESOURCEDEFINITIONS = resource(

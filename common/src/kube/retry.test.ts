@@ -14,13 +14,13 @@ const broken = (code: string) => new KubeConnectionError('GET /', Object.assign(
 const even = () => 0.5;
 
 describe('retryDelay', () => {
-  it('obeys Retry-After, within limits', () => {
+  it('honors Retry-After up to a limit', () => {
     expect(retryDelay(refused(429, 2), 'POST', 1, even)).toBe(2_100);
     expect(retryDelay(refused(503, 3600), 'GET', 1, even)).toBe(10_100);
     expect(retryDelay(refused(429), 'GET', 3, even)).toBe(400);
   });
 
-  it('gives up on what repeating does not help', () => {
+  it('does not retry permanent errors or after the last attempt', () => {
     for (const code of [400, 401, 403, 404, 409, 410, 422, 500, 503]) {
       expect(retryDelay(refused(code), 'GET', 1)).toBeUndefined();
     }
@@ -28,7 +28,7 @@ describe('retryDelay', () => {
     expect(retryDelay(refused(429), 'GET', MAX_ATTEMPTS)).toBeUndefined();
   });
 
-  it('repeats after a broken connection only what may be sent twice', () => {
+  it('retries a POST only if the connection was never established', () => {
     expect(retryDelay(broken('ECONNRESET'), 'PATCH', 1)).toBeDefined();
     expect(retryDelay(broken('ECONNRESET'), 'POST', 1)).toBeUndefined();
     expect(retryDelay(broken('ECONNREFUSED'), 'POST', 1)).toBeDefined();

@@ -3,20 +3,21 @@ import type { Method } from './transport.ts';
 
 export const MAX_ATTEMPTS = 5;
 
-/** Longest time that a server's Retry-After is obeyed within one call, in ms; a controller's own backoff is better after. */
+/** Upper bound for Retry-After within one call. Longer waits are left to the controller's backoff. */
 const MAX_RETRY_AFTER_MS = 10_000;
 
-/** The connection was never made, so the request cannot have had an effect. */
+/** The connection was never established, so the request had no effect. */
 const NOT_SENT = new Set(['ECONNREFUSED', 'UND_ERR_CONNECT_TIMEOUT', 'ENOTFOUND', 'EAI_AGAIN', 'EHOSTUNREACH']);
 
 /** The connection broke; whether the request had an effect is unknown. */
 const BROKEN = new Set(['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET', 'UND_ERR_CLOSED']);
 
 /**
- * How long to wait before the same request is sent again, in ms, or undefined when it must not be.
- * 429, and 5xx with Retry-After: the server did not act, so any method. Broken connections: only requests that may
- * safely be sent twice; a POST that got through would fail the second time.
- * @param attempt how many attempts have failed, from 1
+ * Returns the delay in ms before a retry, or undefined if the request must not be retried.
+ *
+ * Any method is retried after 429, or 5xx with Retry-After, because the server did not act. A POST is not retried after
+ * a broken connection: if it had arrived, the retry would fail.
+ * @param attempt number of failed attempts, starting at 1
  */
 export function retryDelay(error: unknown, method: Method, attempt: number, random = Math.random): number | undefined {
   if (attempt >= MAX_ATTEMPTS) {
@@ -39,7 +40,7 @@ export function retryDelay(error: unknown, method: Method, attempt: number, rand
   return undefined;
 }
 
-/** The system's or undici's word for what happened, looked for through causes and aggregates. */
+/** Finds the system or undici error code, following causes and aggregate errors. */
 function errorCode(error: unknown): string {
   if (error instanceof AggregateError && error.errors.length > 0) {
     return errorCode(error.errors[0]);

@@ -17,22 +17,19 @@ function simulated(skew: number) {
   return { time, clock, changes, respond, error: () => clock.now().getTime() - START - time.elapsed };
 }
 
-it.each([DAY, -DAY, 60_000, -60_000])(
-  'a clock that is %i ms off is corrected, and time never runs backwards',
-  (skew) => {
-    const { time, clock, changes, respond, error } = simulated(skew);
-    let last = 0;
-    for (; time.elapsed < 20_000; time.elapsed += 1_300) {
-      respond();
-      expect(Math.abs(error())).toBeLessThan(1_100);
-      expect(clock.now().getTime()).toBeGreaterThan(last);
-      last = clock.now().getTime();
-    }
-    expect(changes).toHaveLength(1);
-  },
-);
+it.each([DAY, -DAY, 60_000, -60_000])('corrects a skew of %i ms without running backwards', (skew) => {
+  const { time, clock, changes, respond, error } = simulated(skew);
+  let last = 0;
+  for (; time.elapsed < 20_000; time.elapsed += 1_300) {
+    respond();
+    expect(Math.abs(error())).toBeLessThan(1_100);
+    expect(clock.now().getTime()).toBeGreaterThan(last);
+    last = clock.now().getTime();
+  }
+  expect(changes).toHaveLength(1);
+});
 
-it('a clock that is nearly right is used as it is, also after a slow response or an unreadable header', () => {
+it('uses the local clock if the skew is small, even after a slow response or an invalid Date header', () => {
   const { clock, changes, respond, error } = simulated(3_000);
   expect(error()).toBe(3_000);
   respond();
@@ -43,14 +40,14 @@ it('a clock that is nearly right is used as it is, also after a slow response or
   expect(changes).toEqual([]);
 });
 
-it('a clock that jumps between two responses is corrected at once, until it is right again', () => {
+it('corrects a jump of the local clock without waiting for the next response', () => {
   const { time, changes, respond, error } = simulated(0);
   respond();
   for (time.skew of [DAY, 20_000, 0]) expect(error()).toBe(0);
   expect(changes).toEqual([86_400, undefined]);
 });
 
-it('the client takes the time from the responses of the API server', async () => {
+it('KubeClient takes the time from the Date header of responses', async () => {
   const server = createServer((_, response) => response.writeHead(200, { date: new Date(0).toUTCString() }).end('{}'));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const access = { server: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, headers: {}, tls: {} };

@@ -1,39 +1,44 @@
-/** The local clock is used while it is this close to the API server's. */
+/** Maximum skew from the API server at which the local clock is used. */
 const TOLERANCE_MS = 30_000;
-/** Once it was further off, it must come this close again, so that the source does not alternate. */
+/** Skew at which a corrected clock returns to local time. Lower than the tolerance to prevent flapping. */
 const RETURN_MS = 5_000;
-/** Timestamps written by different clocks may be this far ahead without being wrong. */
+/** Allowed skew for timestamps that another clock wrote. */
 const FUTURE_MS = 60_000;
 
 interface Clocks {
-  /** Milliseconds since 1970. */
+  /** Milliseconds since the Unix epoch. */
   wall(): number;
   /** Milliseconds; unaffected when the wall clock is set. */
   monotonic(): number;
 }
 
-/**
- * The time by which the operator dates certificates and status: its own, unless the `Date` header of the API server shows that to be wrong.
- */
+/** Clock for certificates and status. Uses local time unless the API server's `Date` header shows that it is skewed. */
 export class ServerClock {
   readonly #clocks: Clocks;
   /** The API server's time minus the monotonic clock. */
   #offset: number | undefined;
   #corrected = false;
-  /** Called when the source changes, with the seconds by which the local clock is ahead; undefined when it is right again. */
+  /**
+   * Called when correction starts, with the seconds by which the local clock is ahead, and with undefined when it
+   * stops.
+   */
   onChange: ((aheadSeconds: number | undefined) => void) | undefined;
 
   constructor(clocks: Clocks = { wall: () => Date.now(), monotonic: () => performance.now() }) {
     this.#clocks = clocks;
   }
 
-  /** Takes the `Date` header of a response that has just arrived. @param elapsedMs since its request was sent */
+  /**
+   * Records the `Date` header of a response that has just arrived.
+   * @param elapsedMs time since the request was sent
+   */
   observe(header: string | string[] | undefined, elapsedMs: number): void {
     const date = typeof header === 'string' ? Date.parse(header) : Number.NaN;
     if (Number.isNaN(date)) return;
     const monotonic = this.#clocks.monotonic();
     const expected = this.#offset === undefined ? this.#clocks.wall() : this.#offset + monotonic;
-    // The header has whole seconds and was written at some point during the request. An estimate that fits it stays, so time does not jitter.
+    // The header has whole seconds and was written at some point during the request. Keep an estimate that is
+    // consistent with it, so that the time does not jitter.
     this.#offset = Math.min(Math.max(expected, date), date + 1_000 + elapsedMs) - monotonic;
   }
 

@@ -9,28 +9,28 @@ export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
 
 export interface SendOptions {
   method: Method;
-  /** Path and query, from the slash on. */
+  /** Path and query, with the leading slash. */
   path: string;
   body?: string;
   contentType?: string;
   accept?: string | undefined;
-  /** A response that never ends: apart from the bounded pool. */
+  /** Marks a long-lived response, which does not use the bounded connection pool. */
   streaming?: boolean;
   signal: AbortSignal;
   /** Exempts the wait for credentials from the caller's deadline: a plugin may be prompting the user. */
   untimed?<T>(work: Promise<T>): Promise<T>;
 }
 
-/** What came back: all that is needed of undici's answers and of HTTP/2 streams alike. */
+/** The fields that undici responses and HTTP/2 streams have in common. */
 export interface Answer {
   readonly statusCode: number;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly body: Readable;
 }
 
-/** The rest of an answer as text. */
+/** Reads the remaining response body as text. */
 export function textOf({ body }: Answer): Promise<string> {
-  // undici's own way takes half the time of the general one.
+  // undici's `text()` is twice as fast as the generic stream consumer.
   return 'text' in body && typeof body.text === 'function' ? body.text() : text(body);
 }
 
@@ -38,13 +38,13 @@ interface Pool {
   fingerprint: string;
   requests: Dispatcher;
   watches: WatchSessions;
-  /** For watches where HTTP/2 is not spoken: a connection each. */
+  /** Opens one connection per watch when HTTP/2 is unavailable. */
   singles: Dispatcher;
 }
 
 /**
- * The connections to one API server, made anew when the CA or a client certificate changes: a bounded pool for requests,
- * and for watches, each of which lasts for minutes, a few that they share.
+ * Connections to one API server: a bounded pool for requests, and a few shared HTTP/2 connections for watches. All are
+ * replaced when the CA or the client certificate changes.
  */
 export class Transport {
   readonly clock = new ServerClock();
@@ -135,7 +135,7 @@ export class Transport {
       watches: new WatchSessions(access),
       singles: dispatcher(access, undefined),
     };
-    // Lets what is under way finish. Failures of the old pool's connections belong to those requests.
+    // Close gracefully. Requests in flight finish and report their own errors.
     void old?.requests.close().catch(() => {});
     void old?.singles.close().catch(() => {});
     old?.watches.close();
@@ -147,10 +147,10 @@ function dispatcher(access: ApiServerAccess, connections: number | undefined): D
   const tls = Object.fromEntries(Object.entries(access.tls).filter(([, value]) => value !== undefined));
   const common = {
     ...(connections === undefined ? {} : { connections }),
-    // Requests are short and many: over one connection they would wait for each other.
+    // Requests are short and numerous, and would block each other on a single HTTP/2 connection.
     allowH2: false,
     keepAliveTimeout: 30_000,
-    // The caller's signal is the deadline; watches have none.
+    // The caller's signal enforces the timeout. Watches have none.
     headersTimeout: 0,
     bodyTimeout: 0,
   };

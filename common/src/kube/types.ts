@@ -1,4 +1,4 @@
-/** A resource of the Kubernetes API, all that is needed to form its URLs. `group` is '' for the core group. */
+/** Identifies a Kubernetes API resource for building URLs. `group` is '' for the core group. */
 export interface ResourceType {
   readonly group: string;
   readonly version: string;
@@ -26,7 +26,7 @@ export interface ObjectMeta {
   annotations?: Record<string, string>;
   ownerReferences?: OwnerReference[];
   finalizers?: string[];
-  /** RFC 3339, as the API server wrote it. */
+  /** RFC 3339. */
   creationTimestamp?: string;
   deletionTimestamp?: string;
   managedFields?: unknown[];
@@ -41,7 +41,7 @@ export interface KubeObject {
   [field: string]: any;
 }
 
-/** A list as the API server sent it, with apiVersion and kind filled into each item. */
+/** A list response, with apiVersion and kind filled into each item. */
 export interface KubeList<T extends KubeObject = KubeObject> {
   metadata: { resourceVersion: string; continue?: string; remainingItemCount?: number };
   items: T[];
@@ -53,7 +53,7 @@ export interface Key {
   name: string;
 }
 
-/** A condition as metav1.Condition has it. */
+/** metav1.Condition. */
 export interface Condition {
   type: string;
   status: 'True' | 'False' | 'Unknown';
@@ -79,17 +79,17 @@ export function parseKey(text: string): Key {
   return slash < 0 ? { name: text } : { namespace: text.slice(0, slash), name: text.slice(slash + 1) };
 }
 
-/** `group/version` as objects carry it (`v1` for the core group). */
+/** Returns the `apiVersion` of the type's objects: `group/version`, or `v1` for the core group. */
 export function apiVersionOf(type: ResourceType): string {
   return type.group === '' ? type.version : `${type.group}/${type.version}`;
 }
 
-/** The form people write: `secrets`, `statefulsets.apps`. */
+/** Returns the name that kubectl accepts, such as `secrets` or `statefulsets.apps`. */
 export function typeName(type: ResourceType): string {
   return type.group === '' ? type.plural : `${type.plural}.${type.group}`;
 }
 
-/** Reference by which `owner` is the controlling owner of a child (garbage-collected with it). */
+/** Returns the controller owner reference for a child of `owner`, which is garbage-collected with it. */
 export function controllerReference(owner: KubeObject): OwnerReference {
   if (owner.metadata.uid === undefined) {
     throw new Error(
@@ -106,9 +106,9 @@ export function controllerReference(owner: KubeObject): OwnerReference {
   };
 }
 
-/** Address, credentials and TLS settings of one API server at this moment. */
+/** Current address, credentials and TLS settings of an API server. */
 export interface ApiServerAccess {
-  /** `https://host:port`, perhaps with a path. */
+  /** `https://host:port`, optionally with a path. */
   server: string;
   headers: Record<string, string>;
   tls: {

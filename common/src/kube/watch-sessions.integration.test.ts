@@ -25,7 +25,7 @@ beforeAll(() => {
 
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** An API server that answers each watch and then says only what the test lets it say. */
+/** Starts a stand-in API server that accepts every watch and sends only what the test writes. */
 async function server(maxConcurrentStreams = 250) {
   const sessions = new Set<ServerHttp2Session>();
   const streams: ServerHttp2Stream[] = [];
@@ -68,8 +68,8 @@ const never = new AbortController().signal;
 const open = (sessions: WatchSessions, count: number) =>
   Promise.all(Array.from({ length: count }, () => sessions.open('/api', {}, never)));
 
-describe('watches by HTTP/2', () => {
-  it('share a connection, a hundred at most, however many are opened at once', async () => {
+describe('WatchSessions', () => {
+  it('multiplexes at most 100 watches per connection', async () => {
     const { access, sessions } = await server();
     const opened = watches(access);
     const answers = await open(opened, 250);
@@ -77,7 +77,7 @@ describe('watches by HTTP/2', () => {
     expect([sessions.size, opened.connections]).toEqual([3, 3]);
   });
 
-  it('take no more of a connection than the server allows, and use the room of those that ended', async () => {
+  it("respects the server's stream limit, and reuses the slots of closed watches", async () => {
     const { access, sessions, streams } = await server(4);
     const opened = watches(access);
     const answers = await open(opened, 8);
@@ -88,7 +88,7 @@ describe('watches by HTTP/2', () => {
     expect(sessions.size).toBe(2);
   });
 
-  it('go over a new connection once theirs is gone, or is to go', async () => {
+  it('opens a new connection after the old one closed or received GOAWAY', async () => {
     const { access, sessions } = await server();
     const opened = watches(access);
     const [first] = await open(opened, 1);
@@ -99,16 +99,16 @@ describe('watches by HTTP/2', () => {
     await open(opened, 1);
     for (const session of sessions) {
       session.goaway(0);
-      // an answer comes after what was sent before the question was read
+      // The ping reply shows that the client has processed the GOAWAY.
       await new Promise((resolve) => session.ping(resolve));
     }
     const [after] = await open(opened, 1);
     expect(after?.statusCode).toBe(200);
-    // The one that is to go keeps the watch that it has.
+    // The old connection stays open for its existing watch.
     expect(sessions.size).toBe(2);
   });
 
-  it('end with their signal, also before the answer', async () => {
+  it('closes a watch when its signal aborts, even before the response', async () => {
     const { access, streams } = await server();
     const opened = watches(access);
     const stop = new AbortController();
@@ -121,7 +121,7 @@ describe('watches by HTTP/2', () => {
     expect(opened.connections).toBe(1);
   });
 
-  it('are left to others where HTTP/2 is not spoken', async () => {
+  it('returns undefined if the server does not support HTTP/2', async () => {
     const http = createHttpsServer(pair, (_, response) => response.end());
     await new Promise<void>((resolve) => http.listen(0, '127.0.0.1', resolve));
     onTestFinished(() => void http.close());
@@ -130,7 +130,7 @@ describe('watches by HTTP/2', () => {
     expect(await watches(plain).open('/api', {}, never)).toBeUndefined();
   });
 
-  it('fail where the server is not who it should be', async () => {
+  it('rejects a server with an untrusted certificate', async () => {
     const { access } = await server();
     await expect(watches({ ...access, tls: { ca: Buffer.from('') } }).open('/api', {}, never)).rejects.toThrow();
   });
@@ -151,7 +151,7 @@ describe('KubeClient over HTTP/2', () => {
     return { streams, watch };
   }
 
-  it('yields events as they come, in whatever pieces', async () => {
+  it('yields events that are split across chunks', async () => {
     const { streams, watch } = await setup();
     const events = watch('a');
     const next = events.next();
@@ -168,7 +168,7 @@ describe('KubeClient over HTTP/2', () => {
     expect((await events.next()).done).toBe(true);
   });
 
-  it('says what the server refused, and ends a watch on which nothing is heard', async () => {
+  it('throws an error response, and closes an idle watch', async () => {
     const { streams, watch } = await setup();
     await expect(watch('refused').next()).rejects.toMatchObject({ code: 403, reason: 'Forbidden' });
     expect(await watch('quiet', 1_000).next()).toEqual({ done: true, value: undefined });
@@ -178,7 +178,7 @@ describe('KubeClient over HTTP/2', () => {
   it.each([
     ['the session', (stream: ServerHttp2Stream) => stream.session!.destroy()],
     ['the connection', (stream: ServerHttp2Stream) => stream.session!.socket.destroy()],
-  ])('is over with %s, so that the reflector opens the next one from where it was', async (_, cut) => {
+  ])('ends a watch when %s is destroyed, and can open another', async (_, cut) => {
     const { streams, watch } = await setup();
     const next = watch('a').next();
     await eventually(() => streams.length > 0, 'the watch arrives');

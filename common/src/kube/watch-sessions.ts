@@ -2,20 +2,20 @@ import http2, { type ClientHttp2Session, type ClientHttp2Stream, type IncomingHt
 import tls, { type TLSSocket } from 'node:tls';
 import type { ApiServerAccess } from './credentials.ts';
 
-/** Watches on one connection at most: what one that breaks takes along is opened again by the reflectors. */
+/** Limits the number of watches that must be reopened when a connection breaks. */
 const WATCHES_PER_CONNECTION = 100;
 
 const CONNECT_MS = 10_000;
 
-/** As client-go: a connection that is silent this long is asked for a sign of life, and given up without one. */
+/** Health check interval and timeout for a connection, as in client-go. */
 const PING_EVERY_MS = 30_000;
 const PING_TIMEOUT_MS = 15_000;
 
-/** What a watch and the whole connection may have under way, in bytes. */
+/** HTTP/2 flow control windows per stream and per connection, in bytes. */
 const STREAM_WINDOW = 256 * 1024;
 const CONNECTION_WINDOW = 8 * 1024 * 1024;
 
-/** An answer whose body goes on. */
+/** A response whose body is still streaming. */
 export interface StreamingAnswer {
   readonly statusCode: number;
   readonly headers: Readonly<IncomingHttpHeaders>;
@@ -29,8 +29,8 @@ interface Session {
 }
 
 /**
- * Watches over few connections, by HTTP/2: a TLS connection for each would cost 150 kB of memory, and an operator has
- * hundreds. What cannot be had so is left to others: `open` answers undefined.
+ * Multiplexes watches over a few HTTP/2 connections. An operator has hundreds of watches, and a TLS connection for each
+ * would cost 150 kB. Without HTTP/2, `open` returns undefined and the caller falls back.
  */
 export class WatchSessions {
   readonly #access: ApiServerAccess;
@@ -43,14 +43,14 @@ export class WatchSessions {
     this.#unavailable = access.proxyUrl !== undefined || !access.server.startsWith('https:');
   }
 
-  /** Connections that are open now. */
+  /** Number of open connections. */
   get connections(): number {
     return this.#sessions.length;
   }
 
   /**
    * Sends a GET.
-   * @returns undefined when this server, or what stands before it, does not speak HTTP/2
+   * @returns undefined if the server or its proxy does not support HTTP/2
    */
   async open(
     path: string,
@@ -82,21 +82,21 @@ export class WatchSessions {
     });
   }
 
-  /** Ends everything at once. */
+  /** Closes all connections and their watches immediately. */
   destroy(): void {
     for (const { http } of this.#sessions) {
       http.destroy();
     }
   }
 
-  /** Takes no more watches; a connection goes with its last. */
+  /** Accepts no more watches. Each connection closes when its last watch ends. */
   close(): void {
     for (const { http } of this.#sessions) {
       http.close();
     }
   }
 
-  /** A connection with room, where one more watch is counted already: others ask at the same time. */
+  /** Reserves a stream on a connection with a free slot. Counts it at once because callers run concurrently. */
   async #place(): Promise<Session | undefined> {
     for (;;) {
       if (this.#unavailable) {
@@ -127,7 +127,7 @@ export class WatchSessions {
       settings: { enablePush: false, initialWindowSize: STREAM_WINDOW },
     });
     const session: Session = { http, streams: 0 };
-    // Each stream tells its own error.
+    // Each stream reports its own error.
     http.on('error', () => {});
     http.once('goaway', () => http.close());
     await greeted(http);
@@ -142,7 +142,7 @@ export class WatchSessions {
   }
 }
 
-/** Waits for the server's settings: only they tell how many streams it takes, and more would wait without an end. */
+/** Waits for the server's settings, which contain its stream limit. Streams beyond the limit would hang. */
 function greeted(http: ClientHttp2Session): Promise<void> {
   return new Promise((resolve, reject) => {
     const late = setTimeout(() => http.destroy(), CONNECT_MS);

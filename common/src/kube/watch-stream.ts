@@ -11,10 +11,10 @@ interface StatusObject {
 }
 
 /**
- * Events of a watch's body, one JSON object a line. The body is destroyed when the signal aborts, and when nobody reads on.
- * @param options.heard called for each chunk, so that a watchdog knows the connection is alive
- * @throws KubeApiError for an ERROR event, KubeConnectionError for a cut stream or a line that is not JSON: an event that
- * cannot be read must not be skipped, the cache would be wrong ever after
+ * Parses a watch response with one JSON event per line. Destroys the body when the signal aborts or iteration stops.
+ * @param options.onData called for each chunk, to reset the idle timeout
+ * @throws KubeApiError for an ERROR event, and KubeConnectionError for a broken stream or invalid JSON. Skipping an
+ * unreadable event would leave the cache permanently wrong.
  */
 export async function* readWatch<T extends KubeObject>(
   body: Readable,
@@ -57,7 +57,7 @@ async function* lines(body: AsyncIterable<Buffer>, request: string, heard: () =>
       ? error
       : new KubeConnectionError(request, error);
   }
-  // The rest of a line that never ended is of a cut stream: its event comes again from the last resource version.
+  // Drop an incomplete last line. The next watch resumes from the last resource version and receives the event again.
 }
 
 function parseEvent<T extends KubeObject>(line: string, request: string): WatchEvent<T> | undefined {

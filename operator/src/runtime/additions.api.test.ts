@@ -69,7 +69,7 @@ const samples: Record<string, (namespace: string) => [ResourceType, KubeObject]>
   ],
 };
 
-/** Edits as people make them: what they add, and where it would stand. */
+/** Manual edits: the kind, a label for the addition, and its JSON patch. */
 const edits: [string, string, object[]][] = [
   ['Service', 'a port', [{ op: 'add', path: '/spec/ports/-', value: { name: 'spy', port: 9999, protocol: 'TCP' } }]],
   ['Service', 'an external address', [{ op: 'add', path: '/spec/externalIPs', value: ['192.0.2.1'] }]],
@@ -121,12 +121,12 @@ const edits: [string, string, object[]][] = [
 ];
 
 const applierOf = (client: KubeClient) => new Applier(client, { fieldManager: OWN, removeAdditions: true });
-/** As the cache has it. */
+/** Applies the informer cache's transform. */
 const cached = keepForeignFields(OWN);
 const declared = ({ spec, data }: KubeObject) => JSON.parse(JSON.stringify({ spec, data }));
 
-describe('additions by hand', () => {
-  it.each(edits)('%s: %s is taken away, and then nothing is written', async (kind, _, patch) => {
+describe('fields added by other field managers', () => {
+  it.each(edits)('%s: removes %s, and makes no request afterwards', async (kind, _, patch) => {
     const client = testClient(apiServer().kubeconfig);
     const [type, desired] = samples[kind]!(await testNamespace(client));
     const first = await client.get(type, keyOf((await applierOf(client).apply(type, desired, null)).object));
@@ -141,7 +141,7 @@ describe('additions by hand', () => {
     expect(await countRequests(client)).toBe(before);
   });
 
-  it.each(['Service', 'StatefulSet', 'ConfigMap'])('%s: by server-side apply are taken away as well', async (kind) => {
+  it.each(['Service', 'StatefulSet', 'ConfigMap'])('%s: removes additions made by server-side apply', async (kind) => {
     const client = testClient(apiServer().kubeconfig);
     const [type, desired] = samples[kind]!(await testNamespace(client));
     const first = (await applierOf(client).apply(type, desired, null)).object;
@@ -153,7 +153,7 @@ describe('additions by hand', () => {
     expect(declared((await client.get(type, keyOf(desired)))!)).toEqual(declared(first));
   });
 
-  it('stay where nobody asked for their removal, and what a controller keeps there stays in any case', async () => {
+  it('keeps additions unless removal is enabled, and always keeps those of Kubernetes controllers', async () => {
     const client = testClient(apiServer().kubeconfig);
     const [type, desired] = samples.ConfigMap!(await testNamespace(client));
     await applierOf(client).apply(type, desired, null);
@@ -166,7 +166,7 @@ describe('additions by hand', () => {
     expect((await client.get(type, key))?.data).toEqual({ own: '1', kcm: '3' });
   });
 
-  it('that come back again and again are no quarrel', async () => {
+  it('rate-limits removal when a field is added repeatedly', async () => {
     const client = testClient(apiServer().kubeconfig);
     const [type, desired] = samples.ConfigMap!(await testNamespace(client));
     const applier = applierOf(client);
@@ -179,7 +179,7 @@ describe('additions by hand', () => {
     expect(await countWrites(client)).toBe(before + 5 + 1);
   });
 
-  it('are taken from the object as it is, where the cache is behind: a controller wrote its status meanwhile', async () => {
+  it('retries on the current object if the cached one is stale', async () => {
     const client = testClient(apiServer().kubeconfig);
     const [type, desired] = samples.StatefulSet!(await testNamespace(client));
     await applierOf(client).apply(type, desired, null);
@@ -188,7 +188,7 @@ describe('additions by hand', () => {
     const edited = await client.patch(type, key, [spy], { fieldManager: 'kubectl-edit' });
     const status = { replicas: 0, observedGeneration: edited.metadata.generation };
     await client.patch(type, key, { status }, { subresource: 'status', fieldManager: 'kube-controller-manager' });
-    // By patches alone: whoever may apply need not be allowed to read.
+    // Only patches are sent, because the operator may lack permission to read the object.
     const reads = async () => (await countRequests(client)) - (await countWrites(client));
     const before = await reads();
     const { changed, object } = await applierOf(client).apply(type, desired, cached(edited));
@@ -198,7 +198,7 @@ describe('additions by hand', () => {
     expect((await client.get(type, key))?.spec.template.spec.containers).toHaveLength(1);
   });
 
-  it('that are gone already, unseen by the cache, are not looked for long', async () => {
+  it('stops retrying if the addition or the object is already gone', async () => {
     const client = testClient(apiServer().kubeconfig);
     const [type, desired] = samples.ConfigMap!(await testNamespace(client));
     await applierOf(client).apply(type, desired, null);

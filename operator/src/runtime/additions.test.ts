@@ -33,8 +33,8 @@ function service(managedFields: unknown[], change: object = {}): KubeObject {
 
 const ours = entry(OWN, spec({ 'f:ports': ports(1), 'f:selector': {} }));
 
-describe('what others added', () => {
-  it('is taken away, bound to the version that was seen: an item of a list, a field, a set', () => {
+describe('removalOfAdditions', () => {
+  it('removes added list items, fields and set members, guarded by the resource version', () => {
     const theirs = entry('kubectl-edit', spec({ 'f:ports': ports(2), 'f:externalIPs': {}, 'f:tags': { 'v:"y"': {} } }));
     const own = entry(OWN, spec({ 'f:ports': ports(1), 'f:tags': { 'v:"x"': {} } }));
     const live = service([own, theirs], { externalIPs: ['192.0.2.1'], tags: ['x', 'y'] });
@@ -44,14 +44,14 @@ describe('what others added', () => {
     });
   });
 
-  it('stays where it is ours as well, or of nobody: a default of the API server', () => {
+  it('keeps shared fields and API server defaults', () => {
     const both = entry('kubectl-edit', spec({ 'f:ports': ports(1), 'f:selector': {} }));
     expect(removalOfAdditions(service([ours, both]), OWN)).toBeUndefined();
     expect(removalOfAdditions(service([ours]), OWN)).toBeUndefined();
     expect(removalOfAdditions(service([]), OWN)).toBeUndefined();
   });
 
-  it('goes whole, with what the API server put into it', () => {
+  it('removes an added item together with its defaulted fields', () => {
     const env = entry('kubectl', { 'f:spec': { 'f:template': { 'f:sidecars': { 'k:{"name":"spy"}': { '.': {} } } } } });
     const own = entry(OWN, { 'f:spec': { 'f:template': { 'f:sidecars': { 'k:{"name":"door"}': {} } } } });
     const live = service([own, env], {
@@ -60,7 +60,7 @@ describe('what others added', () => {
     expect(removalOfAdditions(live, OWN)).toMatchObject({ spec: { template: { sidecars: [{ name: 'door' }] } } });
   });
 
-  it('is a key of a ConfigMap, too', () => {
+  it('removes a key added to a ConfigMap', () => {
     const live: KubeObject = {
       ...service([entry(OWN, { 'f:data': { 'f:a': {} } }), entry('curl', { 'f:data': { '.': {}, 'f:b': {} } })]),
       data: { a: '1', b: '2' },
@@ -69,23 +69,23 @@ describe('what others added', () => {
   });
 
   it.each([
-    ['a controller of Kubernetes', entry('kube-controller-manager', spec({ 'f:ports': ports(2) }))],
-    ['a cloud', entry('acme-cloud-controller-manager', spec({ 'f:ports': ports(2) }))],
+    ['a Kubernetes controller', entry('kube-controller-manager', spec({ 'f:ports': ports(2) }))],
+    ['a cloud controller manager', entry('acme-cloud-controller-manager', spec({ 'f:ports': ports(2) }))],
     ['a volume driver', entry('csi-provisioner', spec({ 'f:ports': ports(2) }))],
     ['OpenShift', entry('openshift-controller-manager', spec({ 'f:ports': ports(2) }))],
     [
       'OpenShift pull Secrets',
       entry('openshift.io/image-registry-pull-secrets_service-account-controller', spec({ 'f:ports': ports(2) })),
     ],
-    ['our own status', entry(`${OWN}-status`, { 'f:status': {} })],
+    ["the operator's status manager", entry(`${OWN}-status`, { 'f:status': {} })],
     ['a subresource', entry('autoscaler', spec({ 'f:replicas': {} }), 'scale')],
     ['labels, annotations, status', entry('argocd', { 'f:metadata': { 'f:labels': {} }, 'f:status': {} })],
-  ])('is no addition by hand: %s', (_, theirs) => {
+  ])('ignores managed fields of: %s', (_, theirs) => {
     expect(removalOfAdditions(service([ours, theirs], { replicas: 2 }), OWN)).toBeUndefined();
     expect(keepForeignFields(OWN)(service([ours, theirs])).metadata.managedFields).toBeUndefined();
   });
 
-  it('is all that a cache keeps managedFields for', () => {
+  it('keepForeignFields caches managedFields only for objects with additions', () => {
     const theirs = entry('kubectl-edit', spec({ 'f:ports': ports(2) }));
     expect(keepForeignFields(OWN)(service([ours, theirs])).metadata.managedFields).toHaveLength(2);
     expect(keepForeignFields(OWN)(service([ours])).metadata).toEqual({
@@ -96,8 +96,8 @@ describe('what others added', () => {
   });
 });
 
-describe('the pace of removals', () => {
-  it('slows down while somebody adds again and again, and begins anew after an hour of peace', () => {
+describe('RemovalPace', () => {
+  it('doubles the delay between removals, and resets it after an hour without additions', () => {
     let now = 0;
     const pace = new RemovalPace(() => now);
     const taken: number[] = [];
@@ -110,7 +110,7 @@ describe('the pace of removals', () => {
     expect(pace.take('a')).toBe(true);
   });
 
-  it('stays at one an hour once that is reached, for as long as somebody adds', () => {
+  it('stays at one removal per hour while additions continue', () => {
     let now = 0;
     const pace = new RemovalPace(() => now);
     for (; now < 7_200_000; now += 1_000) pace.take('a');

@@ -3,8 +3,9 @@ import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 
 /**
- * What others added to an object by hand. Server-side apply leaves it there: an extra port, container, rule or key belongs to whoever wrote it. The
- * API server tells in `metadata.managedFields` who that is, which tells additions from its own defaults and from what controllers keep there.
+ * Removes fields that users added to an object, such as a port, container, rule or key. Server-side apply keeps them
+ * because they belong to another field manager. `metadata.managedFields` distinguishes them from API server defaults
+ * and from fields that controllers own.
  */
 
 /** One entry of `metadata.managedFields`. */
@@ -14,16 +15,25 @@ interface Manager {
   readonly fieldsV1?: Fields;
 }
 
-/** Fields by path: `f:name` of an object, `k:{…}` of a list by keys, `v:…` of a set; `.` is the thing itself. */
+/**
+ * FieldsV1 tree. Keys are `f:name` for a field, `k:{…}` for a list item, `v:…` for a set member and `.` for the node
+ * itself.
+ */
 interface Fields {
   readonly [path: string]: Fields;
 }
 
-/** Controllers whose job is to write to others' objects: Kubernetes, volume drivers, clouds, and OpenShift (pull Secrets of ServiceAccounts). */
+/**
+ * Field managers that legitimately write to the operator's objects: Kubernetes, volume drivers, cloud providers, and
+ * OpenShift (pull Secrets of ServiceAccounts).
+ */
 const CONTROLLERS =
   /^(kube-(controller-manager|apiserver|scheduler)|kubelet|csi-.+|.+-provisioner|(.+-)?cloud-controller-manager|openshift-controller-manager|openshift\.io\/.+)$/;
 
-/** Labels, annotations and finalizers are anybody's, and status is no part of what is declared. */
+/**
+ * Additions to these fields are kept: any client may add labels, annotations and finalizers, and status is not
+ * declared.
+ */
 const NOT_DECLARED = new Set(['apiVersion', 'kind', 'metadata', 'status']);
 
 function managersOf(object: KubeObject): readonly Manager[] {
@@ -36,7 +46,8 @@ function isForeign({ manager = '', subresource = '', fieldsV1 }: Manager, own: s
 }
 
 /**
- * For a cache: drops `metadata.managedFields`, which is half of many objects, unless somebody else owns a part of what is declared.
+ * Returns a cache transform that drops `metadata.managedFields`, which is half the size of many objects, unless another
+ * field manager owns a declared field.
  * @param own field manager of this process
  */
 export function keepForeignFields(own: string): <T extends KubeObject>(object: T) => T {
@@ -48,9 +59,9 @@ export function keepForeignFields(own: string): <T extends KubeObject>(object: T
 }
 
 /**
- * The change that takes away what others added, as a JSON merge patch bound to the version it was read from.
- * @param own field manager whose fields stay, and those of controllers
- * @returns undefined when there is nothing to take away
+ * Returns a JSON merge patch that removes the additions, guarded by the object's resource version.
+ * @param own field manager whose fields are kept, along with those of controllers
+ * @returns undefined if there are no additions
  */
 export function removalOfAdditions(object: KubeObject, own: string): object | undefined {
   const managers = managersOf(object);
@@ -81,7 +92,7 @@ function prune(value: unknown, theirs: Fields, ours: Fields): unknown {
   return isMap(value) ? pruneMap(value, theirs, ours) : value;
 }
 
-/** A field that nobody of ours has goes with all that is in it; in one that we have, too, it is looked further. */
+/** Drops fields that only foreign managers own, and recurses into shared fields. */
 function pruneMap(map: Record<string, unknown>, theirs: Fields, ours: Fields): Record<string, unknown> {
   return Object.fromEntries(
     Object.entries(map).flatMap(([name, value]) => {
@@ -106,7 +117,7 @@ function identifies(path: string, item: unknown): boolean {
   return isMap(value) && isMap(item) && Object.entries(value).every(([key, expected]) => item[key] === expected);
 }
 
-/** Merge patch from one to the other, which has nothing more: null for what is gone, lists as a whole. */
+/** Computes the merge patch from `from` to its subset `to`: null for removed fields, and changed lists in full. */
 function difference(from: Record<string, unknown>, to: Record<string, unknown>): Record<string, unknown> | undefined {
   const changes = Object.entries(from).flatMap(([name, value]): [string, unknown][] => {
     const next = to[name];
@@ -124,7 +135,9 @@ function isMap(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** How long to wait before the next removal from the same object: whoever adds again and again is no hand, and nobody wins. */
+/**
+ * Delay between removals from one object. Repeated additions come from another controller, and fighting it is futile.
+ */
 const FIRST_WAIT_MS = 2_000;
 const LONGEST_WAIT_MS = 3_600_000;
 
@@ -132,10 +145,10 @@ function isConflict(error: unknown): boolean {
   return error instanceof KubeApiError && error.isConflict;
 }
 
-/** Of a removal, each from the object as it is then. */
+/** Attempts per removal. Each retry uses the current object. */
 const ATTEMPTS = 5;
 
-/** Keeps removals from becoming a quarrel: the wait doubles with each, and begins anew after an hour of peace beyond it. */
+/** Rate-limits removals per object. The delay doubles each time, and resets an hour after it has elapsed. */
 export class RemovalPace {
   readonly #last = new Map<string, { at: number; waitMs: number }>();
   readonly #now: () => number;
@@ -144,7 +157,7 @@ export class RemovalPace {
     this.#now = now;
   }
 
-  /** @returns true when it is time for a removal from this object; the next has to wait longer. */
+  /** Returns whether a removal from the object is allowed now. If so, increases the delay before the next one. */
   take(key: string): boolean {
     const now = this.#now();
     const last = this.#last.get(key);
@@ -155,7 +168,7 @@ export class RemovalPace {
   }
 }
 
-/** Takes away additions from live objects. */
+/** Removes additions from live objects. */
 export class Additions {
   readonly #client: Pick<KubeClient, 'patch'>;
   readonly #fieldManager: string;
@@ -167,8 +180,8 @@ export class Additions {
   }
 
   /**
-   * @param key names the object among all of this process
-   * @returns the object afterwards; undefined when nothing was taken away: there was nothing, it is too soon, or the API server does not let go
+   * @param key identifies the object within this process
+   * @returns the updated object, or undefined if there were no additions, or the removal was rate-limited or rejected
    */
   async remove(type: ResourceType, object: KubeObject, key: string): Promise<KubeObject | undefined> {
     if (object.metadata.managedFields === undefined) return undefined;
@@ -180,14 +193,14 @@ export class Additions {
       try {
         return await this.#client.patch(type, keyOf(object), change, { fieldManager: this.#fieldManager });
       } catch (error) {
-        // A controller that writes status follows each edit on its heels.
+        // Conflicts are common, because a controller writes the status right after each edit.
         live = attempt < ATTEMPTS && isConflict(error) ? await this.#read(type, object) : this.#giveUp(error);
       }
     }
     return undefined;
   }
 
-  /** The object as it is: a patch that changes nothing needs no other right than the patch that removes. */
+  /** Reads the current object with an empty patch, which needs no `get` permission. */
   async #read(type: ResourceType, object: KubeObject): Promise<KubeObject | undefined> {
     try {
       return await this.#client.patch(type, keyOf(object), {}, { fieldManager: this.#fieldManager });
@@ -196,7 +209,10 @@ export class Additions {
     }
   }
 
-  /** What cannot be removed stays, and is no reason to fail: it is gone, immutable, or admission does not let it pass. */
+  /**
+   * Ignores errors that mean the addition cannot be removed: the object is gone, the field is immutable, or admission
+   * denies it.
+   */
   #giveUp(error: unknown): undefined {
     const stays =
       error instanceof KubeApiError &&

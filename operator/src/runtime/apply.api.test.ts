@@ -84,7 +84,7 @@ function podSpec() {
   };
 }
 
-/** One of each kind that an operator applies, with every construct that the API server adds defaults to. */
+/** One sample per kind that the operator applies, with every construct that the API server adds defaults to. */
 const samples: Record<string, (namespace: string) => [ResourceType, KubeObject]> = {
   StatefulSet: (namespace) => [
     STATEFULSETS,
@@ -255,7 +255,7 @@ const samples: Record<string, (namespace: string) => [ResourceType, KubeObject]>
   ],
 };
 
-/** An Applier as after a restart of the operator. */
+/** Creates an Applier without state, as after an operator restart. */
 const freshApplier = (client: KubeClient) => new Applier(client, { fieldManager: 'test-operator' });
 
 describe('Applier', () => {
@@ -287,7 +287,7 @@ describe('Applier', () => {
       (live: KubeObject) => live.metadata.labels?.app === 'sample',
     ],
     [
-      "the selector's extra label",
+      'an extra selector label',
       'Service',
       { spec: { selector: { extra: 'x' } } },
       (live: KubeObject) => live.spec.selector.extra === undefined,
@@ -305,7 +305,7 @@ describe('Applier', () => {
       (live: KubeObject) => Object.keys(live.spec.podSelector).length === 0,
     ],
     [
-      'a hole in a policy',
+      'an allow-all egress rule',
       'NetworkPolicy',
       { spec: { egress: [{}] } },
       (live: KubeObject) => (live.spec.egress ?? []).length === 0,
@@ -317,13 +317,13 @@ describe('Applier', () => {
       (live: KubeObject) => live.data['door.json'] !== 'e30=',
     ],
     [
-      'a right',
+      'an RBAC rule',
       'Role',
       { rules: [{ apiGroups: [''], resources: ['*'], verbs: ['*'] }] },
       (live: KubeObject) => live.rules[0].verbs.length === 2,
     ],
     [
-      'a budget',
+      'a disruption budget',
       'PodDisruptionBudget',
       { spec: { maxUnavailable: 1 } },
       (live: KubeObject) => live.spec.maxUnavailable === 0,
@@ -334,7 +334,7 @@ describe('Applier', () => {
       { spec: { hard: { pods: '51' } } },
       (live: KubeObject) => live.spec.hard.pods === '50',
     ],
-  ])('puts back %s edited by hand (%s)', async (_, sample, edit, repaired) => {
+  ])('reverts %s after a manual edit (%s)', async (_, sample, edit, repaired) => {
     const client = testClient(apiServer().kubeconfig);
     const [type, desired] = samples[sample]!(await testNamespace(client));
     await freshApplier(client).apply(type, desired);
@@ -380,7 +380,7 @@ describe('Applier', () => {
     expect(object.data).toEqual({ a: '1' });
   });
 
-  it('takes over what it created once, whoever else owns fields of it, and writes once from then on', async () => {
+  it('takes ownership of the fields it created in the first apply, and needs one write afterwards', async () => {
     const client = testClient(apiServer().kubeconfig);
     const [type, desired] = samples.ConfigMap!(await testNamespace(client));
     const made = (await freshApplier(client).apply(type, { ...desired, data: { a: '1', b: '2' } })).object;
@@ -399,7 +399,7 @@ describe('Applier', () => {
     expect(made.data).toEqual({ a: '1', b: '2' });
   });
 
-  it('removes fields also when its mark on the object is gone, or the cache has not seen the object', async () => {
+  it('removes fields even if the hash annotation is gone or the object is not cached', async () => {
     const client = testClient(apiServer().kubeconfig);
     const [type, desired] = samples.ConfigMap!(await testNamespace(client));
     const both = { ...desired, data: { a: '1', b: '2' } };
@@ -413,7 +413,7 @@ describe('Applier', () => {
     expect(unseen.object.data).toEqual({ b: '2' });
   });
 
-  it('makes an object that was deleted again', async () => {
+  it('recreates a deleted object', async () => {
     const client = testClient(apiServer().kubeconfig);
     const [type, desired] = samples.Role!(await testNamespace(client));
     await freshApplier(client).apply(type, desired);
@@ -422,10 +422,10 @@ describe('Applier', () => {
     expect(await client.get(type, keyOf(desired))).toBeDefined();
   });
 
-  it('asks once, not for ever, where it cannot see that the server holds what is desired', async () => {
+  it('applies only once if the server stores a value in another form', async () => {
     const client = testClient(apiServer().kubeconfig);
     const [type, desired] = samples.Service!(await testNamespace(client));
-    // As if the server kept this value in another form, which the comparison does not know.
+    // Simulate a server that normalizes this value in a way that the comparison does not know.
     const odd = { ...desired, spec: { ...desired.spec, type: 'LoadBalancer', allocateLoadBalancerNodePorts: true } };
     await freshApplier(client).apply(type, desired);
     const live = (await freshApplier(client).apply(type, odd)).object;
@@ -437,7 +437,7 @@ describe('Applier', () => {
     expect(await countRequests(client)).toBe(before + 1);
   });
 
-  it('does not write the same again while the cache has not seen its last write', async () => {
+  it('does not repeat a write while the cache is stale', async () => {
     const client = testClient(apiServer().kubeconfig);
     const [type, desired] = samples.ConfigMap!(await testNamespace(client));
     const applier = freshApplier(client);
@@ -448,15 +448,15 @@ describe('Applier', () => {
     expect((await applier.apply(type, next, stale)).changed).toBe(false);
     expect(await countRequests(client)).toBe(before);
     expect((await applier.apply(type, { ...desired, data: { a: '3' } }, stale)).changed).toBe(true);
-    // Back to what the cache still shows: that is a change all the same.
+    // Reverting to the cached value still needs a write.
     expect((await applier.apply(type, desired, stale)).changed).toBe(true);
     expect((await client.get(type, keyOf(desired)))?.data.a).toBe('1');
     expect((await applier.apply(type, { ...desired, data: { a: '3' } }, stale)).changed).toBe(true);
-    // Not seen at all yet: the server is asked, and the answer is known to be our own.
+    // The object is not cached yet, so the Applier reads it and recognizes its own write.
     expect((await applier.apply(type, { ...desired, data: { a: '3' } }, null)).changed).toBe(false);
   });
 
-  it('refuses a field that the API server does not know instead of losing it in silence', async () => {
+  it('fails on a field that the API server does not know', async () => {
     const client = testClient(apiServer().kubeconfig);
     const [type, desired] = samples.ConfigMap!(await testNamespace(client));
     await expect(freshApplier(client).apply(type, { ...desired, dada: {} })).rejects.toThrow(/dada/);
@@ -464,13 +464,13 @@ describe('Applier', () => {
 });
 
 describe('Applier.createOnly', () => {
-  it('creates once and never overwrites, whoever is first', async () => {
+  it('creates an object once and never overwrites it', async () => {
     const client = testClient(apiServer().kubeconfig);
     const [type, desired] = samples['Secret with data']!(await testNamespace(client));
     const applier = freshApplier(client);
     expect((await applier.createOnly(type, desired)).created).toBe(true);
     const other = { ...desired, data: { key: 'Yg==' } };
-    // null: the cache does not know it yet.
+    // null means that the object is not cached yet.
     for (const live of [undefined, null]) {
       const { object, created } = await applier.createOnly(type, other, live);
       expect(created).toBe(false);

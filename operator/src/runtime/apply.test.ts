@@ -13,7 +13,7 @@ const binding = (subjects: object[]): KubeObject => ({
   subjects,
 });
 
-/** An API server whose admission takes a binding of exactly one subject and no other. */
+/** Stand-in API server whose admission accepts only a RoleBinding with exactly one subject. */
 class Server {
   live: KubeObject | undefined;
   requests: string[] = [];
@@ -35,13 +35,13 @@ class Server {
     return this.live;
   }
 
-  /** What somebody did to it by hand. */
+  /** Simulates a manual edit. */
   edit(change: object): KubeObject {
     return this.#store('edit', { ...this.live!, ...change });
   }
 }
 
-it('puts right what admission does not let pass as it stands: a binding without its subject', async () => {
+it('repairs a RoleBinding whose current state admission rejects', async () => {
   const server = new Server();
   const applier = new Applier(server.client, { fieldManager: 'test-operator' });
   const desired = binding([{ kind: 'User', name: 'me' }]);
@@ -50,7 +50,7 @@ it('puts right what admission does not let pass as it stands: a binding without 
   expect(changed).toBe(true);
   expect(object.subjects).toEqual(desired.subjects);
   expect(server.requests).toEqual(['create', 'edit', 'patch', 'apply']);
-  // Nothing more while it holds; the next change owns its fields first.
+  // No request is made while the object matches. The next change retries the ownership patch first.
   expect((await applier.apply(ROLEBINDINGS, desired, server.live)).changed).toBe(false);
   await applier.apply(ROLEBINDINGS, binding([{ kind: 'User', name: 'you' }]), server.live);
   expect(server.requests.slice(4)).toEqual(['patch', 'apply']);

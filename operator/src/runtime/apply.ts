@@ -8,27 +8,27 @@ import { holds } from './holds.ts';
 import { OwnWrites } from './own-writes.ts';
 
 export interface ApplierOptions {
-  /** Owner of the fields; never rename it, the old owner's fields would stay for ever. */
+  /** Never rename the field manager: fields owned by the old name would never be removed. */
   fieldManager: string;
-  /** Annotation that carries the hash of what was last applied. Default `<field manager>.io/applied`. */
+  /** Annotation with the hash of the last applied manifest. Defaults to `<field manager>.io/applied`. */
   hashAnnotation?: string;
-  /** Take away what others added by hand. Default: it stays, as server-side apply has it. */
+  /** Removes fields that users added. By default they stay, as with plain server-side apply. */
   removeAdditions?: boolean;
 }
 
-/** Behind the hash of an object that was created and never applied since: its fields are owned by operation Update. */
+/** Hash suffix for an object that was created but never applied, so its fields are owned by operation Update. */
 const CREATED = '-created';
 
-/** Entries of managedFields that are looked at for ours; it is the oldest of operation Update. */
+/** Number of managedFields entries to search for the operator's. It is the oldest entry with operation Update. */
 const ENTRIES = 4;
 
 /**
- * Server-side apply that makes no request at all when the live object already holds what is desired. Two things must
- * agree for that: an annotation with the hash of the last desired object (so a field no longer declared is removed) and
- * the desired values in the live object (so an edit by hand is put back). Both survive a restart of the process.
+ * Server-side apply that makes no request if the live object already matches. Two checks decide that, and both survive
+ * a restart. A hash annotation detects fields that are no longer declared, and a comparison of values detects manual
+ * edits.
  *
- * What does not exist is made by a plain create, which costs the API server a quarter less than an apply. The first apply
- * to such an object takes over the ownership of its fields, without which those no longer declared would stay.
+ * Missing objects are created with a plain create, which costs the API server a quarter less than an apply. The first
+ * later apply takes ownership of the fields, so that undeclared ones can be removed.
  */
 export class Applier {
   readonly #client: KubeClient;
@@ -45,9 +45,9 @@ export class Applier {
   }
 
   /**
-   * Makes the live object hold `desired`: repairs fields edited by others, removes fields no longer declared.
-   * @param desired only the fields to own, deterministic for the same input
-   * @param live the object from a cache; undefined fetches it, null says that it is known to be absent
+   * Updates the live object to match `desired`: reverts edits and removes fields that are no longer declared.
+   * @param desired only the fields to own; must be deterministic
+   * @param live the cached object; undefined fetches it, and null means that it does not exist
    * @throws KubeApiError; `isInvalid` when an immutable field would have to change
    */
   async apply<T extends KubeObject = KubeObject>(
@@ -66,7 +66,7 @@ export class Applier {
         return made as { object: T; changed: boolean };
       }
     } else {
-      // What the cache shows from before our last write proves nothing.
+      // Ignore a cached object that is older than the last write.
       const current = last === undefined || last.version === version;
       const same = this.#appliedHash(existing) === wanted && holds(desired, existing);
       if (last?.value === wanted || (current && same)) {
@@ -82,7 +82,7 @@ export class Applier {
     return this.#withoutAdditions(type, object, key, wanted, written !== version && written !== last?.version);
   }
 
-  /** The object once what others added is gone, where that is asked for and something is there. */
+  /** Removes additions if that is enabled, and returns the resulting object. */
   async #withoutAdditions<T extends KubeObject>(
     type: ResourceType,
     object: T,
@@ -99,8 +99,8 @@ export class Applier {
   }
 
   /**
-   * Creates an object that is never overwritten, a key for example; an existing one is returned as it is.
-   * @param live the object from a cache; undefined asks the API server first
+   * Creates an object that is never overwritten, such as a key. Returns an existing object unchanged.
+   * @param live the cached object; undefined fetches it
    */
   async createOnly<T extends KubeObject = KubeObject>(
     type: ResourceType,
@@ -118,7 +118,7 @@ export class Applier {
       if (!(error instanceof KubeApiError && error.isAlreadyExists)) {
         throw error;
       }
-      // The cache was behind, or another process was first: what it made counts.
+      // The cache was stale, or another process created the object first. Use the existing one.
       const made = await this.#client.get<T>(type, keyOf(desired));
       if (made === undefined) {
         throw error;
@@ -127,7 +127,7 @@ export class Applier {
     }
   }
 
-  /** Creates; undefined when there is such an object, which is to be changed. */
+  /** Creates the object. Returns undefined if it already exists and needs an apply. */
   async #create(
     type: ResourceType,
     desired: KubeObject,
@@ -146,15 +146,15 @@ export class Applier {
     if (!isOurs) {
       return undefined;
     }
-    // We made it a moment ago and the cache has not seen it. A patch of nothing reads it with the rights that a write has.
+    // This process has just created the object, and the cache lags. An empty patch reads it without `get` permission.
     const object = await this.#client.patch(type, keyOf(desired), {}, { fieldManager });
     return this.#appliedHash(object) === hash && holds(desired, object) ? { object, changed: false } : undefined;
   }
 
   /**
-   * Makes the fields that a create left to operation Update those of operation Apply, in one guarded step. Only then does
-   * an apply remove what it does not name.
-   * @returns false when admission refuses the object as it stands, which the apply puts right; the next one tries again
+   * Changes the operator's managedFields entry from operation Update to Apply, in one guarded patch. Until then, an
+   * apply does not remove fields that it omits.
+   * @returns false if admission rejects the object's current state. The apply repairs it, and the next apply retries.
    */
   async #takeOver(type: ResourceType, desired: KubeObject): Promise<boolean> {
     for (let entry = 0; entry < ENTRIES; entry += 1) {
@@ -169,7 +169,7 @@ export class Applier {
         if (error instanceof KubeApiError && (error.isForbidden || error.isDenied)) {
           return false;
         }
-        // This entry is another's, or there are no more.
+        // The entry belongs to another field manager or does not exist.
         if (!(error instanceof KubeApiError && error.isInvalid)) {
           throw error;
         }
@@ -178,7 +178,7 @@ export class Applier {
     return true;
   }
 
-  /** The hash of what was last written, by whichever way. */
+  /** Returns the hash of the last created or applied manifest. */
   #appliedHash(object: KubeObject): string | undefined {
     const text = object.metadata.annotations?.[this.#hashAnnotation];
     return text?.endsWith(CREATED) === true ? text.slice(0, -CREATED.length) : text;

@@ -25,7 +25,7 @@ describe('setCondition', () => {
     expect(changed[0]!.lastTransitionTime).toBe('2026-01-01T00:01:00Z');
   });
 
-  it('keeps the order and does not touch the list it was given', () => {
+  it('keeps the order and does not mutate its input', () => {
     const list = Object.freeze(setCondition(setCondition([], base, T0), { ...base, type: 'Sealing' }, T0));
     const next = setCondition(list, { ...base, status: 'Unknown' }, T1);
     expect(next.map(({ type }) => type)).toEqual(['PeersConnected', 'Sealing']);
@@ -34,7 +34,7 @@ describe('setCondition', () => {
 });
 
 describe('readyFrom', () => {
-  it('marks a new generation Reconciling until a verdict on it is final', () => {
+  it('sets Reconciling for a new generation until its verdict is final', () => {
     const waiting = readyFrom(
       { observedGeneration: -1 },
       { kind: 'progressing', reason: 'Waits', message: 'm' },
@@ -50,26 +50,26 @@ describe('readyFrom', () => {
     expect(ready.observedGeneration).toBe(1);
   });
 
-  it('tells a retried failure from waiting', () => {
+  it('uses reason ProgressingWithRetry for a failure', () => {
     const failing = readyFrom(undefined, { kind: 'failing', reason: 'ApiError', message: 'm' }, 1, T0);
     expect(getCondition(failing.conditions, 'Reconciling')?.reason).toBe('ProgressingWithRetry');
   });
 
-  it('is Ready=False alone when a ready resource loses it at the same generation', () => {
+  it('sets only Ready=False when readiness is lost at the same generation', () => {
     const ready = readyFrom(undefined, { kind: 'ready', message: 'm' }, 3, T0);
     const lost = readyFrom(ready, { kind: 'progressing', reason: 'PodStarting', message: 'm' }, 3, T1);
     expect(lost.conditions.map(({ type, status }) => `${type}=${status}`)).toEqual(['Ready=False']);
     expect(lost.observedGeneration).toBe(3);
   });
 
-  it('is Ready=False alone when it is suspended, and says so of the newest generation', () => {
+  it('sets only Ready=False and advances observedGeneration when suspended', () => {
     const ready = readyFrom(undefined, { kind: 'ready', message: 'm' }, 1, T0);
     const suspended = readyFrom(ready, { kind: 'suspended', reason: 'Suspended', message: 'm' }, 2, T1);
     expect(suspended.conditions.map(({ type, status }) => `${type}=${status}`)).toEqual(['Ready=False']);
     expect(suspended.observedGeneration).toBe(2);
   });
 
-  it('forgets that it stalled when it only fails', () => {
+  it('removes Stalled when the verdict is a retryable failure', () => {
     const stalled = readyFrom(undefined, { kind: 'stalled', reason: 'KeyLost', message: 'm' }, 1, T0);
     expect(isTrue(stalled.conditions, 'Stalled')).toBe(true);
     const failing = readyFrom(stalled, { kind: 'failing', reason: 'ApiError', message: 'm' }, 2, T1);
@@ -77,7 +77,7 @@ describe('readyFrom', () => {
   });
 });
 
-/** The checks of fluxcd/pkg runtime/conditions/check/fail.go, said anew. Empty when all hold. */
+/** Returns the violated checks of fluxcd/pkg runtime/conditions/check/fail.go. */
 function violations(
   conditions: readonly Condition[],
   observedGeneration: number,
@@ -111,11 +111,11 @@ describe("Flux's invariants", () => {
     .tuple(fc.constantFrom('ready', 'progressing', 'failing', 'stalled', 'suspended'), fc.constantFrom('A', 'B'))
     .map(([kind, reason]) => ({ kind, reason, message: 'm' }) as Verdict);
 
-  it('hold after each step of any history of specs, verdicts and other conditions', () => {
+  it('hold after any sequence of spec changes, verdicts and other conditions', () => {
     const step = fc.record({
       verdict,
       newGeneration: fc.boolean(),
-      /** Conditions that the controller looked at in this pass. */
+      /** Conditions that the controller sets in this reconcile. */
       looked: fc.subarray(['PeersConnected', 'Sealing', 'TesseraReachable']),
       status: fc.constantFrom('True', 'False', 'Unknown' as const),
     });
@@ -155,7 +155,7 @@ describe("Flux's invariants", () => {
     );
   });
 
-  it('hold from any status that another program left behind', () => {
+  it('hold for any initial status', () => {
     const condition = fc.record({
       type: fc.constantFrom('Ready', 'Reconciling', 'Stalled', 'Other'),
       status: fc.constantFrom<Condition['status'][]>('True', 'False', 'Unknown'),

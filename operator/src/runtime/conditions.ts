@@ -6,23 +6,23 @@ export interface NewCondition {
   /** CamelCase. */
   reason: string;
   message: string;
-  /** Generation of the resource that was looked at. */
+  /** Generation of the resource that the condition describes. */
   observedGeneration: number;
 }
 
-/** What a reconcile found, in the terms of kstatus. Reasons are CamelCase. */
+/** Result of a reconcile, in kstatus terms. Reasons are CamelCase. */
 export type Verdict =
   | { kind: 'ready'; reason?: string; message: string }
-  /** On its way; waits for something that comes without a change of the resource. */
+  /** Waiting for something that needs no change to the resource. */
   | { kind: 'progressing'; reason: string; message: string }
-  /** A failure that is tried again. */
+  /** A failure that is retried. */
   | { kind: 'failing'; reason: string; message: string }
-  /** Only a change of the resource or its surroundings helps. */
+  /** Needs a change to the resource or its environment. */
   | { kind: 'stalled'; reason: string; message: string }
-  /** Nothing is done, because the resource asks for that; how it is, nobody looks at. */
+  /** The spec suspends reconciliation, so the resource's health is not checked. */
   | { kind: 'suspended'; reason: string; message: string };
 
-/** The part of a status that says how a resource is. */
+/** The status fields that report a resource's health. */
 export interface Readiness {
   conditions: Condition[];
   observedGeneration: number;
@@ -32,12 +32,12 @@ const READY = 'Ready';
 const RECONCILING = 'Reconciling';
 const STALLED = 'Stalled';
 
-/** Longest message that metav1.Condition admits. */
+/** Maximum message length of metav1.Condition. */
 const MAX_MESSAGE = 32_768;
 
 /**
- * Returns the list with the condition set, new ones at the end. lastTransitionTime moves only when the status changes.
- * @param now cut to whole seconds, as metav1.Time is
+ * Returns a copy of the list with the condition replaced or appended. lastTransitionTime changes only with the status.
+ * @param now truncated to whole seconds, like metav1.Time
  */
 export function setCondition(
   conditions: readonly Condition[] | undefined,
@@ -72,13 +72,13 @@ export function isTrue(conditions: readonly Condition[] | undefined, type: strin
 }
 
 /**
- * Sets Ready, sets or removes Reconciling and Stalled, and tells the status' observedGeneration, so that kstatus (Flux,
- * Helm's waiting), `kubectl wait` and Flux's published invariants FAIL0001 to FAIL0010 agree about the resource.
+ * Computes Ready, Reconciling, Stalled and observedGeneration so that kstatus (Flux, Helm), `kubectl wait` and Flux's
+ * invariants FAIL0001 to FAIL0010 agree about the resource.
  *
- * - observedGeneration advances only when the verdict on that generation is final: ready, stalled or suspended.
- * - Reconciling stands only while the generation has not been observed (FAIL0010). A resource that was ready and lost it
- *   at the same generation is Ready=False alone, which kstatus also calls in progress.
- * - Of a ready resource, conditions that were not looked at for this generation are left out (FAIL0008, FAIL0009).
+ * - observedGeneration advances only when the verdict is final: ready, stalled or suspended.
+ * - Reconciling is set only while the generation has not been observed (FAIL0010). A resource that loses readiness at
+ *   the same generation has only Ready=False, which kstatus also treats as in progress.
+ * - A ready resource drops conditions from older generations (FAIL0008, FAIL0009).
  *
  * Source: fluxcd/pkg runtime/conditions/check/fail.go, cli-utils pkg/kstatus/status/generic.go.
  * @param status the resource's status, with the other conditions already set for this generation
@@ -118,7 +118,7 @@ function observedGeneration(verdict: Verdict, generation: number, previous: numb
   if (verdict.kind === 'ready' || verdict.kind === 'stalled' || verdict.kind === 'suspended') {
     return generation;
   }
-  // A resource restored from a backup starts again at generation 1 and must not claim to have seen later ones.
+  // A resource restored from a backup restarts at generation 1, and must not report a later one as observed.
   return Math.min(previous ?? -1, generation);
 }
 

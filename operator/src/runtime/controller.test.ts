@@ -9,7 +9,7 @@ import { Controller, type ControllerOptions, ownerKeys } from './controller.ts';
 import type { ChangeEvent, ChangeHandler, InformerView } from './informer.ts';
 import { Store } from './store.ts';
 
-/** An informer that follows nothing but what the test says. */
+/** Stand-in informer whose events the test triggers. */
 class ScriptedInformer implements InformerView {
   readonly type = { group: '', version: 'v1', plural: 'things', kind: 'Thing', namespaced: true };
   readonly metrics = new KubeMetrics(new Registry());
@@ -89,7 +89,7 @@ function setup(options: Partial<ControllerOptions> & Pick<ControllerOptions, 're
 }
 
 describe('Controller', () => {
-  it('reconciles each key once for many changes, with a log that carries the key and an id', async () => {
+  it('coalesces changes per key, and logs the key and a reconcile ID', async () => {
     const seen: string[] = [];
     const { primary, controller, stop, lines } = setup({
       reconcile: async (key, { log, now }) => {
@@ -117,7 +117,7 @@ describe('Controller', () => {
     expect(primary.handlers).toBe(0);
   });
 
-  it('waits for every cache before it starts, and works first on what changed since', async () => {
+  it('waits for all caches to sync, and reconciles changed objects before the initial list', async () => {
     const late = new ScriptedInformer(false);
     const seen: string[] = [];
     const { primary, controller, stop } = setup({
@@ -137,7 +137,7 @@ describe('Controller', () => {
     expect(seen).toEqual(['new', 'old']);
   });
 
-  it('maps a watched object to its owner of before and of now', async () => {
+  it('enqueues both the old and the new owner of a watched object', async () => {
     const children = new ScriptedInformer();
     const seen: string[] = [];
     const { controller, stop } = setup({
@@ -163,7 +163,7 @@ describe('Controller', () => {
     expect(seen.sort()).toEqual(['n/a', 'n/a', 'n/b']);
   });
 
-  it('tries a failure again with growing delays, and starts over after a success', async () => {
+  it('retries a failed reconcile with exponential backoff', async () => {
     const times: number[] = [];
     const { primary, controller, stop, metric, lines } = setup({
       reconcile: async () => {
@@ -190,13 +190,13 @@ describe('Controller', () => {
     ]);
   });
 
-  it('survives programming errors and tells them apart', async () => {
+  it('retries after a programming error and counts it as a panic', async () => {
     let runs = 0;
     const { primary, controller, stop, metric, lines } = setup({
       reconcile: (() => {
         runs += 1;
         if (runs === 1) {
-          // Not even a promise.
+          // Throw synchronously.
           throw new TypeError('bug');
         }
         return Promise.resolve({ kind: 'done' });
@@ -209,7 +209,7 @@ describe('Controller', () => {
     expect(lines.some(({ msg }) => msg === 'Reconcile failed because of a programming error')).toBe(true);
   });
 
-  it('looks again after the time asked for, at once when something changes', async () => {
+  it('requeues after the requested delay, and immediately after a change', async () => {
     const times: number[] = [];
     const { primary, controller, stop, metric } = setup({
       reconcile: async () => {
@@ -226,7 +226,7 @@ describe('Controller', () => {
     expect(await metric('controller_runtime_reconcile_total')).toMatchObject({ requeue_after: 3, error: 0 });
   });
 
-  it('does not let a change wait for all that is looked at again at the same time', async () => {
+  it('reconciles a change before pending requeues', async () => {
     const seen: string[] = [];
     const names = ['idle-0', 'idle-1', 'idle-2', 'idle-3'];
     let release!: () => void;
@@ -244,7 +244,7 @@ describe('Controller', () => {
     void controller.run(stop.signal);
     for (const name of names) primary.put(thing(name));
     await eventually(() => seen.length > names.length, 'the second look at the first of them');
-    // Now the others are due, too.
+    // Wait until the other requeues are due.
     await new Promise((resolve) => setTimeout(resolve, 100));
     primary.put(thing('changed'));
     release();
@@ -252,7 +252,7 @@ describe('Controller', () => {
     expect(seen.slice(names.length)).toEqual(['idle-0', 'changed', 'idle-1', 'idle-2', 'idle-3']);
   });
 
-  it('leaves turns of the event loop between reconciles that wait for nothing', async () => {
+  it('yields to the event loop between reconciles that do no I/O', async () => {
     let reconciles = 0;
     let before = 0;
     const { primary, controller, stop } = setup({
@@ -268,7 +268,7 @@ describe('Controller', () => {
     expect(before).toBeLessThan(5);
   });
 
-  it('does not try again what has stalled, until something changes', async () => {
+  it('does not retry a stalled resource until it changes', async () => {
     let runs = 0;
     const { primary, controller, stop, metric } = setup({
       reconcile: async () => {
@@ -286,7 +286,7 @@ describe('Controller', () => {
     await eventually(() => runs === 2, 'the second run');
   });
 
-  it('looks at each resource again after the resync period, and never at one that is gone', async () => {
+  it('resyncs existing resources periodically, but not deleted ones', async () => {
     const seen: string[] = [];
     const { primary, controller, stop } = setup({
       reconcile: async ({ name }) => {
@@ -302,7 +302,7 @@ describe('Controller', () => {
     expect(seen.filter((name) => name === 'gone')).toHaveLength(1);
   });
 
-  it('works on several keys at a time, never twice on one, and shows it in its metrics', async () => {
+  it('reconciles different keys concurrently, never one key twice at once, and reports metrics', async () => {
     let active = 0;
     let most = 0;
     const busy = new Set<string>();
@@ -340,7 +340,7 @@ describe('Controller', () => {
     expect(most).toBe(3);
   });
 
-  it('tells of a reconcile that takes too long', async () => {
+  it('logs and counts a reconcile that exceeds the timeout', async () => {
     let release!: () => void;
     const { primary, controller, stop, metric, lines } = setup({
       timeoutMs: 20,
@@ -356,7 +356,7 @@ describe('Controller', () => {
     release();
   });
 
-  it('ends the reconciles under way before it stops, and begins no other', async () => {
+  it('finishes running reconciles on shutdown and starts no new ones', async () => {
     const seen: string[] = [];
     let ended = false;
     const { primary, controller, stop } = setup({
@@ -378,7 +378,7 @@ describe('Controller', () => {
     expect(seen).toEqual(['a']);
   });
 
-  it('has all its series from the start', async () => {
+  it('initializes all metric series to zero', async () => {
     const { metrics } = setup({ reconcile: async () => ({ kind: 'done' }) });
     const text = await metrics.registry.metrics();
     for (const result of ['success', 'error', 'requeue', 'requeue_after']) {
@@ -390,8 +390,8 @@ describe('Controller', () => {
   });
 });
 
-describe('a time of rest', () => {
-  it('makes one reconcile of a burst of changes of what is watched, and delays no single one', async () => {
+describe('debouncing with restMs', () => {
+  it('coalesces a burst of watch events without delaying a single event', async () => {
     const watched = new ScriptedInformer();
     const at: number[] = [];
     const { primary, controller, stop } = setup({

@@ -9,8 +9,8 @@ import type { ChangeEvent, InformerView } from './informer.ts';
 import { LOW_PRIORITY, REVISIT_PRIORITY, type Taken, WorkQueue } from './queue.ts';
 
 /**
- * How a reconcile ended. `done`: nothing to do until something changes. `requeue`: look again after that time.
- * `stalled`: only a change of the resource or its surroundings helps, so no retry. A transient failure is thrown.
+ * Result of a reconcile. `done` waits for the next change. `requeue` reconciles again after a delay. `stalled` is not
+ * retried, because it needs a change to the resource or its environment. Transient failures are thrown instead.
  */
 export type Outcome =
   | { kind: 'done' }
@@ -18,54 +18,54 @@ export type Outcome =
   | { kind: 'stalled'; reason: string; message: string };
 
 export interface ReconcileContext {
-  /** Carries controller, namespace, name and reconcileID. */
+  /** Logger with the fields controller, namespace, name and reconcileID. */
   log: Logger;
   /** Aborts when the process stops. */
   signal: AbortSignal;
   now(): Date;
 }
 
-/** Maps a change of another resource to the keys to reconcile; asked for the old and the new object. */
+/** Maps a change of another resource to the keys to reconcile. `keys` is called for both the old and the new object. */
 export interface Watch {
-  // biome-ignore lint/suspicious/noExplicitAny: informers of different types stand in one list
+  // biome-ignore lint/suspicious/noExplicitAny: one list holds informers of different types
   informer: InformerView<any>;
-  // biome-ignore lint/suspicious/noExplicitAny: see above
+  // biome-ignore lint/suspicious/noExplicitAny: the type depends on the informer
   keys(object: any): Key[];
 }
 
 export interface ControllerOptions {
   name: string;
-  // biome-ignore lint/suspicious/noExplicitAny: the type of the primary resource is of no matter here
+  // biome-ignore lint/suspicious/noExplicitAny: the controller reads only the metadata of the primary resource
   primary: InformerView<any>;
-  /** Workers. Default 1. */
+  /** Number of workers. Defaults to 1. */
   concurrency?: number;
   reconcile(key: Key, context: ReconcileContext): Promise<Outcome>;
   watches?: readonly Watch[];
   log: Logger;
-  /** Default: those of the primary informer. */
+  /** Defaults to the metrics of the primary informer. */
   metrics?: KubeMetrics;
   now?: () => Date;
-  /** Retry delays of a key whose reconcile threw. Default 5 ms doubling to 1000 s. */
+  /** Retry delays after a reconcile throws. By default they start at 5 ms and double up to 1000 s. */
   backoff?: { baseMs: number; maxMs: number };
-  /** A reconcile that takes longer is logged and counted; it is not stopped. Default 60 s. */
+  /** A reconcile that takes longer is logged and counted, but not aborted. Defaults to 60 s. */
   timeoutMs?: number;
-  /** A key is looked at again at least this often (± 10 %), whatever the watches say. Default 10 h. */
+  /** Maximum interval between reconciles of a key, with 10% jitter. Defaults to 10 h. */
   resyncSeconds?: number;
   /**
-   * A change of what is watched leads to a reconcile of a key no sooner than this after its last one, so that a burst of
-   * changes is one reconcile and a single change waits for nothing. Default 0.
+   * Minimum time from a key's last reconcile to one triggered by a watch. Coalesces bursts without delaying a single
+   * change. Defaults to 0.
    */
   restMs?: number;
-  /** How long `run` waits for reconciles under way when it stops. Default 30 s. */
+  /** Time that `run` waits for running reconciles on shutdown. Defaults to 30 s. */
   graceMs?: number;
 }
 
 const RESULTS = ['success', 'error', 'requeue', 'requeue_after'] as const;
 
-/** Thrown by mistakes in the program rather than by its surroundings. */
+/** Error types that indicate a bug rather than an external failure. */
 const PROGRAMMING_ERRORS = [TypeError, ReferenceError, RangeError, SyntaxError];
 
-/** Runs one reconcile a key at a time, for each change of the primary resource or of what is watched. */
+/** Reconciles a key whenever its resource or a watched object changes. A key is never reconciled twice at once. */
 export class Controller {
   readonly name: string;
   readonly #options: ControllerOptions;
@@ -73,9 +73,9 @@ export class Controller {
   readonly #metrics: KubeMetrics;
   readonly #log: Logger;
   readonly #now: () => Date;
-  /** Since when each worker has been at its key, ms. */
+  /** Start time of each running reconcile, in ms. */
   readonly #running = new Map<string, number>();
-  /** When the last reconcile of a key began, ms; kept only with `restMs`. */
+  /** Start time of each key's last reconcile, in ms. Recorded only if `restMs` is set. */
   readonly #began = new Map<string, number>();
 
   constructor(options: ControllerOptions) {
@@ -88,12 +88,15 @@ export class Controller {
     this.#initialiseMetrics();
   }
 
-  /** Asks for a reconcile of a key, at once or after a time. */
+  /** Requests a reconcile of the key, immediately or after a delay. */
   enqueue(key: Key, afterSeconds = 0): void {
     this.#add(key, 0, afterSeconds);
   }
 
-  /** Waits for the caches, then works until the signal; resolves when the reconciles under way have ended. */
+  /**
+   * Waits for the caches to sync, then reconciles until the signal aborts. Resolves when running reconciles have
+   * finished.
+   */
   async run(signal: AbortSignal): Promise<void> {
     const { primary, watches = [], concurrency = 1, restMs = 0, graceMs = 30_000 } = this.#options;
     const unregister = [
@@ -126,7 +129,7 @@ export class Controller {
   #changed(event: ChangeEvent, keys: (object: KubeObject) => Key[], restMs: number): void {
     const priority = event.initial ? LOW_PRIORITY : 0;
     const found = new Map<string, Key>();
-    // An object that changed hands concerns its owner of before, too.
+    // If the owner changed, reconcile the previous owner too.
     for (const object of event.old === undefined ? [event.object] : [event.old, event.object]) {
       for (const key of keys(object)) {
         found.set(keyString(key), key);
@@ -164,7 +167,7 @@ export class Controller {
         this.#metrics.workDuration.observe(this.#queueLabels(), (performance.now() - started) / 1000);
         this.#queue.done(taken.key);
       }
-      // A reconcile that finds all in order asks nobody, so a thousand of them would be one turn of the event loop, in which no change is heard of.
+      // A reconcile without changes does no I/O. Yield, or thousands of them would block the delivery of watch events.
       await nextTurn();
     }
   }
@@ -227,7 +230,7 @@ export class Controller {
     log[level]({ err: error, retryMs }, panic ? 'Reconcile failed because of a programming error' : 'Reconcile failed');
   }
 
-  /** Against changes that no watch tells. Keys whose resource is gone are not kept. */
+  /** Schedules the periodic resync, which catches changes that no watch reports. Skips deleted resources. */
   #resync(key: string): void {
     if (this.#options.primary.get(parseKey(key)) === undefined) {
       this.#began.delete(key);
@@ -273,7 +276,9 @@ export class Controller {
   }
 }
 
-/** For `watches`: the keys of the controlling owners of that kind (and group, if given). */
+/**
+ * Returns a `Watch.keys` function that maps an object to its controlling owner of the given kind and optional group.
+ */
 export function ownerKeys(kind: string, group?: string): (object: KubeObject) => Key[] {
   return (object) => {
     const { namespace, ownerReferences = [] } = object.metadata;

@@ -1,16 +1,15 @@
-/** When and how urgently a key is due, whichever it is. */
+/** Priority and due time of a queued key. */
 export interface Pending {
   priority: number;
-  /** When it became due, or will. */
+  /** Due time, in ms of the queue's clock. */
   at: number;
 }
 
-/** A key that is due at a time, ms of the queue's clock. */
 export interface Delayed extends Pending {
   key: string;
 }
 
-/** Binary heap by time, with each key at most once. Replaced entries stay until they surface. */
+/** Binary min-heap by due time, with one live entry per key. Replaced entries are dropped when they reach the top. */
 export class DelayHeap {
   readonly #heap: Delayed[] = [];
   readonly #current = new Map<string, Delayed>();
@@ -45,7 +44,7 @@ export class DelayHeap {
     return this.#heap[0];
   }
 
-  /** Keys are re-added far more often than delays run out, so dead entries must not pile up. */
+  /** Drops replaced entries. Keys are re-added far more often than delays expire, so they would accumulate. */
   #compact(): void {
     if (this.#heap.length > 64 && this.#heap.length > 2 * this.#current.size) {
       const live = this.#heap.filter((entry) => this.#current.get(entry.key) === entry);

@@ -16,7 +16,7 @@ function setup() {
 }
 
 describe('EventCorrelator', () => {
-  it('admits a burst of 25 an object and reason, then one in five minutes', () => {
+  it('allows a burst of 25 events per object and reason, then one every five minutes', () => {
     const { record, wait } = setup();
     const admitted = Array.from({ length: 40 }, () => record('same')).filter((event) => event !== undefined);
     expect(admitted).toHaveLength(25);
@@ -29,7 +29,7 @@ describe('EventCorrelator', () => {
     expect(record('same')).toBeUndefined();
   });
 
-  it('forgets similar messages after ten quiet minutes', () => {
+  it('stops combining similar messages after ten minutes without events', () => {
     const { record, wait } = setup();
     for (let time = 0; time < 11; time += 1) {
       record(`m${time}`);

@@ -10,10 +10,10 @@ const COMBINED = '(combined from similar events): ';
 
 export interface Recorded {
   message: string;
-  /** How often this event happened, itself included. */
+  /** Number of occurrences, including this one. */
   count: number;
   at: Date;
-  /** The event as sent; its name is filled in once it exists, and a repetition patches that one. */
+  /** The Event's name is set after it is created, so that repetitions can patch it. */
   event: { name?: string };
 }
 
@@ -33,10 +33,9 @@ interface Repeated {
 }
 
 /**
- * Decides what becomes of an event: a repetition counts up the earlier one; more than ten messages that differ only in
- * their text within ten minutes become one combined event; an object that causes more than 25 events of one kind at once and
- * one in five minutes afterwards is ignored. client-go counts those of all kinds together: in a bad hour the many that say that
- * a pod is starting would then hide the one that says why.
+ * Deduplicates and rate-limits events. A repetition increments the earlier event's count. More than ten different
+ * messages with the same reason within ten minutes are combined. Each object and reason may burst 25 events, then one
+ * every five minutes. client-go limits per object only, so frequent pod start events could hide the one with the cause.
  */
 export class EventCorrelator {
   readonly #now: () => Date;
@@ -48,7 +47,7 @@ export class EventCorrelator {
     this.#now = now;
   }
 
-  /** What to send, or undefined to drop the event. */
+  /** Returns the event to send, or undefined to drop it. */
   record(
     object: KubeObject,
     note: { type: string; reason: string; message: string; action?: string },
@@ -90,7 +89,7 @@ export class EventCorrelator {
   }
 }
 
-/** A map that forgets what was not used for longest. */
+/** Map that evicts the least recently used entry. */
 class Lru<V> {
   readonly #entries = new Map<string, V>();
   readonly #size: number;

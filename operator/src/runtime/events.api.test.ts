@@ -17,7 +17,7 @@ async function setup() {
   return { client, namespace, object, recorder, events };
 }
 
-it('records an event that says what happened to which object', async () => {
+it('records an event with its reason, message and object', async () => {
   const { object, recorder, events } = await setup();
   recorder.event(object, { type: 'Warning', reason: 'KeyLost', message: 'the key is gone' });
   await recorder.flush();
@@ -34,7 +34,7 @@ it('records an event that says what happened to which object', async () => {
   ]);
 });
 
-it('counts a repetition up instead of recording it again, and starts anew when the event has expired', async () => {
+it('counts repetitions in one event, and creates a new event after that one has expired', async () => {
   const { client, object, recorder, events, namespace } = await setup();
   const note = { type: 'Normal', reason: 'Created', message: 'made it' } as const;
   for (let time = 0; time < 3; time += 1) {
@@ -63,7 +63,7 @@ it('combines more than ten similar messages into one event', async () => {
   expect(combined).toMatchObject([{ series: { count: 10 }, note: '(combined from similar events): attempt 10' }]);
 });
 
-it('records about cluster-scoped objects in namespace default, cuts long messages, and never throws', async () => {
+it('uses namespace default for cluster-scoped objects, truncates long messages, and never throws', async () => {
   const { client, namespace, recorder } = await setup();
   const cluster = (await client.get(NAMESPACES, { name: namespace }))!;
   recorder.event(cluster, { type: 'Normal', reason: 'Long', message: 'ü'.repeat(2_000) });

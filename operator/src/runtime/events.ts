@@ -8,27 +8,27 @@ import { microTime } from './micro-time.ts';
 
 export interface EventNote {
   type: 'Normal' | 'Warning';
-  /** CamelCase, the same word as in condition and log. */
+  /** CamelCase. Matches the reason in the condition and the log. */
   reason: string;
-  /** Cut at 1 kB. */
+  /** Truncated to 1 kB. */
   message: string;
-  /** What the controller did. Default `Reconcile`. */
+  /** Action that the controller took. Defaults to `Reconcile`. */
   action?: string;
 }
 
 export interface EventRecorderOptions {
   /** Qualified name of the reporting controller, such as `example.com/operator`. */
   controller: string;
-  /** Name of the reporting process, its pod. At most 128 characters. */
+  /** Pod name of the reporting process. At most 128 characters. */
   instance: string;
   log?: Logger;
   now?: () => Date;
 }
 
-/** Bytes of an event's note that the API server admits. */
+/** The API server's limit for an event's note, in bytes. */
 const MAX_NOTE = 1024;
 
-/** Events waiting to be sent; more are dropped, as events are for people and not for programs. */
+/** Maximum queue length. Further events are dropped, because events are only informational. */
 const MAX_WAITING = 1000;
 
 /** Records events of events.k8s.io/v1, aggregated and rate-limited as client-go does. Never throws. */
@@ -51,7 +51,7 @@ export class EventRecorder {
       return;
     }
     this.#waiting += 1;
-    // One after the other, so that a repetition finds the event it repeats.
+    // Send sequentially, so that a repetition can patch the event created before it.
     this.#sending = this.#sending
       .then(() => this.#send(object, note, recorded))
       .catch((error: unknown) => {
@@ -62,7 +62,7 @@ export class EventRecorder {
       });
   }
 
-  /** Waits until what was recorded has been sent. */
+  /** Waits until all recorded events are sent. */
   flush(): Promise<void> {
     return this.#sending;
   }
@@ -72,7 +72,7 @@ export class EventRecorder {
     const time = microTime(recorded.at);
     if (recorded.event.name !== undefined) {
       try {
-        // Nothing else of an event may change, so a combined one keeps the first message it stood for.
+        // The other fields of an Event are immutable, so a combined event keeps its first message.
         await this.#client.patch(
           EVENTS,
           { namespace, name: recorded.event.name },
@@ -80,7 +80,7 @@ export class EventRecorder {
         );
         return;
       } catch {
-        // Events live about an hour; a repetition after that is a new event.
+        // Events expire after about an hour. Create a new one.
       }
     }
     const { apiVersion, kind, metadata } = object;
@@ -111,6 +111,6 @@ export class EventRecorder {
 
 function cut(message: string): string {
   const bytes = Buffer.from(message, 'utf8');
-  // A character cut in half becomes U+FFFD, three bytes long.
+  // Leave room for the ellipsis and for U+FFFD, which replaces a split character. Each takes three bytes.
   return bytes.length <= MAX_NOTE ? message : `${bytes.subarray(0, MAX_NOTE - 6).toString('utf8')}…`;
 }

@@ -2,7 +2,7 @@ import { Gauge, Registry } from 'prom-client';
 import { expect, it, onTestFinished } from 'vitest';
 import { serveHealth } from './health.ts';
 
-it('serves health, readiness with the reasons against it, and metrics', async () => {
+it('serves liveness, readiness with the failing checks, and metrics', async () => {
   const registry = new Registry();
   new Gauge({ name: 'answer', help: 'h', registers: [registry] }).set(42);
   let problem: string | undefined = 'caches not filled: secrets';
@@ -41,7 +41,7 @@ it('serves health, readiness with the reasons against it, and metrics', async ()
   expect((await get(server.healthPort, '/metrics'))[0]).toBe(404);
 });
 
-it('says which port it cannot have', async () => {
+it('names the port when it is already in use', async () => {
   const options = { metricsPort: 0, host: '127.0.0.1', registry: new Registry() };
   const first = await serveHealth({ ...options, healthPort: 0 });
   onTestFinished(() => first.close());

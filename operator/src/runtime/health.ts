@@ -2,22 +2,22 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Registry } from 'prom-client';
 
-/** A named check; a text says what is wrong, undefined that all is well. */
+/** A named check. `check` returns a description of the problem, or undefined if healthy. */
 export interface HealthCheck {
   name: string;
   check(): string | undefined;
 }
 
 export interface HealthOptions {
-  /** Port of /healthz and /readyz; 0 takes a free one. */
+  /** Port for /healthz and /readyz. 0 picks a free port. */
   healthPort: number;
-  /** Port of /metrics; 0 takes a free one. */
+  /** Port for /metrics. 0 picks a free port. */
   metricsPort: number;
-  /** Address to listen on. Default: all. */
+  /** Listen address. Defaults to all interfaces. */
   host?: string;
-  /** Reasons to restart the process. That it answers shows that its event loop turns. */
+  /** Liveness checks. Even without any, a response shows that the event loop is running. */
   alive?: readonly HealthCheck[];
-  /** Reasons not to count on the process yet. Following instead of leading is none. */
+  /** Readiness checks. A replica that is not the leader is still ready. */
   ready?: readonly HealthCheck[];
   registry: Registry;
 }
@@ -30,7 +30,7 @@ export interface HealthServer {
 
 type Answer = { status: number; type: string; body: string };
 
-/** Serves /healthz, /readyz (each check with its verdict, as the API server does) and, on a port of its own, /metrics. */
+/** Serves /healthz and /readyz with one line per check, like the API server, and /metrics on a separate port. */
 export async function serveHealth(options: HealthOptions): Promise<HealthServer> {
   const verdict = (checks: readonly HealthCheck[] = []) => answerChecks(checks);
   const health = createRouter({

@@ -16,22 +16,34 @@ const check = (desired: Record<string, unknown>, live: Record<string, unknown>, 
 
 describe('holds', () => {
   it.each<[string, Record<string, unknown>, Record<string, unknown>, string?]>([
-    ["the server's defaults", { spec: { a: 1 } }, { spec: { a: 1, b: 2 }, status: {} }],
+    ['server defaults', { spec: { a: 1 } }, { spec: { a: 1, b: 2 }, status: {} }],
     ['null and undefined', { spec: { a: null, b: undefined } }, { spec: {} }],
     ['empty maps and lists that the server drops', { spec: { a: {}, b: [], c: { d: {} } } }, {}],
     [
-      'an empty map with what the server made of it',
+      'an empty map that the server filled with defaults',
       { spec: { emptyDir: {} } },
       { spec: { emptyDir: { medium: 'x' } } },
     ],
     ['zeroes that the server drops', { spec: { hostNetwork: false, minReadySeconds: 0 } }, { spec: {} }],
     ['an empty string', { env: [{ name: 'A', value: '' }] }, { env: [{ name: 'A' }] }],
-    ['quantities said otherwise', { requests: { cpu: '1000m', memory: 1 } }, { requests: { cpu: '1', memory: '1' } }],
-    ['a quantity that stands alone', { emptyDir: { sizeLimit: '1024Ki' } }, { emptyDir: { sizeLimit: '1Mi' } }],
-    ['stringData', { stringData: { a: 'x' }, data: { b: 'Yg==' } }, { data: { a: 'eA==', b: 'Yg==' } }, 'Secret'],
-    ["another's container", { containers: [{ name: 'a' }] }, { containers: [{ name: 'mesh' }, { name: 'a', x: 1 }] }],
     [
-      'ports told apart by protocol',
+      'equal quantities in different notations',
+      { requests: { cpu: '1000m', memory: 1 } },
+      { requests: { cpu: '1', memory: '1' } },
+    ],
+    [
+      'a single quantity in a different notation',
+      { emptyDir: { sizeLimit: '1024Ki' } },
+      { emptyDir: { sizeLimit: '1Mi' } },
+    ],
+    ['stringData', { stringData: { a: 'x' }, data: { b: 'Yg==' } }, { data: { a: 'eA==', b: 'Yg==' } }, 'Secret'],
+    [
+      'a container added by another manager',
+      { containers: [{ name: 'a' }] },
+      { containers: [{ name: 'mesh' }, { name: 'a', x: 1 }] },
+    ],
+    [
+      'ports that differ only in protocol',
       {
         ports: [
           { port: 1, protocol: 'UDP', name: 'u' },
@@ -47,44 +59,48 @@ describe('holds', () => {
       'Service',
     ],
     [
-      "another's finalizer",
+      'a finalizer added by another manager',
       { metadata: { name: 'a', finalizers: ['x'] } },
       { metadata: { name: 'a', finalizers: ['y', 'x'] } },
     ],
     [
-      "a reference to a role with the server's group",
+      'a roleRef with a defaulted apiGroup',
       { roleRef: { kind: 'Role', name: 'r' } },
       { roleRef: { kind: 'Role', name: 'r', apiGroup: 'rbac.authorization.k8s.io' } },
     ],
-  ])('is satisfied by %s', (_, desired, live, kind) => {
+  ])('tolerates %s', (_, desired, live, kind) => {
     expect(check(desired, live, kind)).toBe(true);
   });
 
   it.each<[string, Record<string, unknown>, Record<string, unknown>, string?]>([
     ['another value', { spec: { a: 1 } }, { spec: { a: 2 } }],
     ['a missing value', { spec: { a: 1 } }, { spec: {} }],
-    ['a missing false, which elsewhere means true', { spec: { automountServiceAccountToken: false } }, { spec: {} }],
-    ['a port by name in place of its number', { spec: { targetPort: 80 } }, { spec: { targetPort: '80' } }],
+    [
+      'a missing false for a field that defaults to true',
+      { spec: { automountServiceAccountToken: false } },
+      { spec: {} },
+    ],
+    ['a port as a string instead of a number', { spec: { targetPort: 80 } }, { spec: { targetPort: '80' } }],
     ['a longer list', { args: ['a'] }, { args: ['a', 'b'] }],
     ['a shorter list', { args: ['a', 'b'] }, { args: ['a'] }],
-    ['another order of a plain list', { args: ['a', 'b'] }, { args: ['b', 'a'] }],
-    ['something in a list that should be empty', { egress: [] }, { egress: [{}] }],
-    ['a selector with more in it', { selector: { app: 'a' } }, { selector: { app: 'a', x: 'y' } }],
-    ['an all-embracing selector made narrow', { podSelector: {} }, { podSelector: { matchLabels: { a: 'b' } } }],
-    ['an all-embracing selector removed', { from: [{ podSelector: {} }] }, { from: [{}] }],
+    ['a reordered list', { args: ['a', 'b'] }, { args: ['b', 'a'] }],
+    ['an item in a list that should be empty', { egress: [] }, { egress: [{}] }],
+    ['an extra selector label', { selector: { app: 'a' } }, { selector: { app: 'a', x: 'y' } }],
+    ['a narrowed match-all selector', { podSelector: {} }, { podSelector: { matchLabels: { a: 'b' } } }],
+    ['a removed match-all selector', { from: [{ podSelector: {} }] }, { from: [{}] }],
     ['a port added to a policy', { ports: [{ port: 1 }] }, { ports: [{ port: 1 }, { port: 2 }] }, 'NetworkPolicy'],
     ['another quantity', { requests: { cpu: '1000m' } }, { requests: { cpu: '1001m' } }],
     ['a changed secret', { stringData: { a: 'x' } }, { data: { a: 'eQ==' } }, 'Secret'],
     ['a missing container', { containers: [{ name: 'a' }] }, { containers: [{ name: 'b' }] }],
-    ['a default storage class where none was asked for', { storageClassName: '' }, {}],
+    ['a missing empty storageClassName', { storageClassName: '' }, {}],
     ['a removed label', { metadata: { name: 'a', labels: { x: 'y' } } }, { metadata: { name: 'a' } }],
     [
       'another owner',
       { metadata: { name: 'a', ownerReferences: [{ uid: '1' }] } },
       { metadata: { name: 'a', ownerReferences: [{ uid: '2' }] } },
     ],
-    ['another kind of value', { spec: { a: { b: 1 } } }, { spec: { a: [] } }],
-  ])('sees %s', (_, desired, live, kind) => {
+    ['a value of another type', { spec: { a: { b: 1 } } }, { spec: { a: [] } }],
+  ])('detects %s', (_, desired, live, kind) => {
     expect(check(desired, live, kind)).toBe(false);
   });
 
@@ -96,7 +112,7 @@ describe('holds', () => {
   }));
   const map = json.map as fc.Arbitrary<Record<string, unknown>>;
 
-  it('every object holds itself, and still does when fields are added to its maps', () => {
+  it('accepts an identical object, also with fields added to its maps', () => {
     const grow = (value: unknown): unknown =>
       Array.isArray(value)
         ? value.map(grow)
@@ -111,7 +127,7 @@ describe('holds', () => {
     );
   });
 
-  it('sees any changed scalar, wherever it is', () => {
+  it('detects a changed scalar at any depth', () => {
     const leaves = (value: unknown, path: (string | number)[] = []): (string | number)[][] =>
       typeof value === 'object' && value !== null
         ? Object.entries(value).flatMap(([name, nested]) => leaves(nested, [...path, name]))
@@ -145,12 +161,12 @@ describe('parseQuantity', () => {
     ['.5', '500m'],
     ['5.', '5'],
     ['-1', '-1000m'],
-  ])('takes %s for %s', (a, b) => {
+  ])('parses %s and %s as equal', (a, b) => {
     expect(parseQuantity(a)).toBe(parseQuantity(b));
     expect(parseQuantity(a)).toBeDefined();
   });
 
-  it.each(['', 'm', '1 Gi', '1gi', 'x', '1.2.3', true, null, {}])('knows that %j is none', (value) => {
+  it.each(['', 'm', '1 Gi', '1gi', 'x', '1.2.3', true, null, {}])('returns undefined for %j', (value) => {
     expect(parseQuantity(value)).toBeUndefined();
   });
 });

@@ -2,8 +2,8 @@ import { parseQuantity } from '@quorum-operator/common/kube/quantity.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 
 /**
- * Tells whether a live object holds everything that is desired of it, so that no write is needed. The API server's
- * defaults and other managers' fields in the live object are no difference; a field of ours that is gone or changed is.
+ * Whether the live object already contains everything in `desired`, so that no write is needed. Ignores API server
+ * defaults and fields of other managers. A desired field that is missing or changed is a difference.
  */
 export function holds(desired: KubeObject, live: KubeObject): boolean {
   if (desired.kind !== live.kind || desired.apiVersion !== live.apiVersion) {
@@ -22,7 +22,7 @@ interface Rules {
   kind: string;
 }
 
-/** Fields that Kubernetes treats as one value: what is not desired must not be there. */
+/** Maps that Kubernetes treats as atomic, so extra keys are a difference. */
 const ATOMIC_MAPS = new Set([
   'podSelector',
   'namespaceSelector',
@@ -33,7 +33,7 @@ const ATOMIC_MAPS = new Set([
   'roleRef',
 ]);
 
-/** Lists of which others may own items, and what identifies an item. All other lists are one value. */
+/** Merge keys of the lists in which other managers may own items. All other lists are atomic. */
 const LIST_KEYS: Record<string, readonly string[]> = {
   containers: ['name'],
   initContainers: ['name'],
@@ -49,7 +49,7 @@ const LIST_KEYS: Record<string, readonly string[]> = {
   resourceClaims: ['name'],
 };
 
-/** Maps (or single values) whose values are quantities: "1000m" is "1", 1 is "1". */
+/** Fields that hold a quantity or a map of quantities. Compared by value: "1000m", "1" and 1 are equal. */
 const QUANTITIES = new Set([
   'requests',
   'limits',
@@ -64,7 +64,7 @@ const QUANTITIES = new Set([
   'divisor',
 ]);
 
-/** Plain false or 0 of these is not kept by the API server. Other fields tell false from absent. */
+/** Fields that the API server omits when they are false or 0. For other fields, false differs from absent. */
 const DROPPED_WHEN_ZERO = new Set([
   'hostNetwork',
   'hostPID',
@@ -79,7 +79,7 @@ const DROPPED_WHEN_ZERO = new Set([
   'allowPrivilegedPorts',
 ]);
 
-/** An empty string of these is something else than none. */
+/** Fields for which an empty string differs from absent. */
 const KEPT_WHEN_EMPTY = new Set(['storageClassName']);
 
 function within(desired: unknown, live: unknown, field: string, rules: Rules): boolean {
@@ -98,7 +98,7 @@ function within(desired: unknown, live: unknown, field: string, rules: Rules): b
   return desired === live || (QUANTITIES.has(field) && sameQuantity(desired, live));
 }
 
-/** Values that the API server does not keep, so that their absence is what was desired. */
+/** Whether the API server omits this value, so that a missing live field matches it. */
 function meansNothing(desired: unknown, field: string): boolean {
   if (desired === undefined || desired === null) {
     return true;
@@ -125,7 +125,7 @@ function mapWithin(
   field: string,
   rules: Rules,
 ): boolean {
-  // Of a map of quantities each value is one, whatever its name.
+  // Every value in a map of quantities is a quantity, whatever its key.
   const nameFor = (name: string) => (QUANTITIES.has(field) ? field : name);
   if (ATOMIC_MAPS.has(field) && Object.keys(live).some((name) => desired[name] === undefined)) {
     return isDefaulted(field, desired, live);
@@ -133,7 +133,7 @@ function mapWithin(
   return Object.entries(desired).every(([name, value]) => within(value, live[name], nameFor(name), rules));
 }
 
-/** The one atomic map to which the API server adds something: roleRef's apiGroup. */
+/** The only default that the API server adds to an atomic map is `roleRef.apiGroup`. */
 function isDefaulted(field: string, desired: Record<string, unknown>, live: Record<string, unknown>): boolean {
   return field === 'roleRef' && desired.kind === live.kind && desired.name === live.name;
 }
@@ -155,7 +155,7 @@ function listWithin(desired: unknown[], live: unknown[], field: string, rules: R
   });
 }
 
-/** LimitRange's limits is a list whose items hold quantities deeper down; the item itself is no quantity. */
+/** A LimitRange's `limits` is a list whose items contain quantities, but are not quantities themselves. */
 function elementOf(field: string): string {
   return QUANTITIES.has(field) || ATOMIC_MAPS.has(field) ? '' : field;
 }
@@ -185,7 +185,7 @@ function sameQuantity(desired: unknown, live: unknown): boolean {
   return a !== undefined && b !== undefined && a === b;
 }
 
-/** stringData as the API server keeps it: base64 in data, winning over data. */
+/** Converts `stringData` as the API server does: base64-encoded into `data`, overriding existing keys. */
 function withEncodedStrings(secret: KubeObject): KubeObject {
   const { stringData, ...rest } = secret;
   if (stringData === undefined || stringData === null) {

@@ -9,7 +9,7 @@ import { type ChangeEvent, Informer, type InformerOptions } from './informer.ts'
 
 const FAST = { backoffMs: 20, maxBackoffMs: 200, idleMs: 60_000 };
 
-/** A direct client, a proxy that can break things, and an informer behind it. */
+/** Creates an informer behind a fault-injecting proxy, and a client that bypasses the proxy. */
 async function setup(options: InformerOptions = {}) {
   const direct = testClient(apiServer().kubeconfig);
   const namespace = await testNamespace(direct);
@@ -69,7 +69,7 @@ describe('Informer', () => {
     expect(events.slice(0, 5).every(({ initial }) => initial)).toBe(true);
   });
 
-  it('goes on from where a cut stream ended, without a new list', async () => {
+  it('resumes a broken watch without relisting', async () => {
     const { proxy, put, value, start, relists } = await setup();
     await start();
     await put('a');
@@ -83,34 +83,37 @@ describe('Informer', () => {
     expect(await relists()).toEqual({ first: 1 });
   });
 
-  it.each(['as an answer', 'as an event'])('lists again after 410 %s, and tells what went meanwhile', async (how) => {
-    const { proxy, events, put, remove, value, start, relists } = await setup();
-    await put('a');
-    await put('b');
-    await start();
-    let gone = how === 'as an answer';
-    proxy.fault = ({ isWatch }) =>
-      isWatch && (gone || how === 'as an event') ? { kind: 'answer', status: 410, reason: 'Expired' } : undefined;
-    if (how === 'as an event') {
-      const status = { kind: 'Status', apiVersion: 'v1', code: 410, reason: 'Expired', message: 'too old' };
-      proxy.injectIntoWatches(`${JSON.stringify({ type: 'ERROR', object: status })}\n`);
-      proxy.fault = () => undefined;
-    } else {
-      proxy.cutWatches();
+  it.each(['as an answer', 'as an event'])(
+    'relists after a 410 %s, and reports objects deleted in the meantime',
+    async (how) => {
+      const { proxy, events, put, remove, value, start, relists } = await setup();
+      await put('a');
+      await put('b');
+      await start();
+      let gone = how === 'as an answer';
+      proxy.fault = ({ isWatch }) =>
+        isWatch && (gone || how === 'as an event') ? { kind: 'answer', status: 410, reason: 'Expired' } : undefined;
+      if (how === 'as an event') {
+        const status = { kind: 'Status', apiVersion: 'v1', code: 410, reason: 'Expired', message: 'too old' };
+        proxy.injectIntoWatches(`${JSON.stringify({ type: 'ERROR', object: status })}\n`);
+        proxy.fault = () => undefined;
+      } else {
+        proxy.cutWatches();
+        await remove('b');
+        await eventually(async () => ((await relists()).expired ?? 0) > 0, 'a new list');
+        gone = false;
+      }
       await remove('b');
-      await eventually(async () => ((await relists()).expired ?? 0) > 0, 'a new list');
-      gone = false;
-    }
-    await remove('b');
-    await put('c');
-    await eventually(() => value('c') && value('b') === undefined, 'the state after the gap');
-    expect((await relists()).expired).toBeGreaterThan(0);
-    expect(proxy.lists.length).toBeGreaterThan(1);
-    expect(told(events)).toContain('deleted b');
-    expect(told(events).filter((event) => event.includes(' a'))).toEqual(['added a initial']);
-  });
+      await put('c');
+      await eventually(() => value('c') && value('b') === undefined, 'the state after the gap');
+      expect((await relists()).expired).toBeGreaterThan(0);
+      expect(proxy.lists.length).toBeGreaterThan(1);
+      expect(told(events)).toContain('deleted b');
+      expect(told(events).filter((event) => event.includes(' a'))).toEqual(['added a initial']);
+    },
+  );
 
-  it('starts the list over when its snapshot expires between pages', async () => {
+  it('restarts the list when its snapshot expires between pages', async () => {
     const { informer, proxy, put, start } = await setup({ pageSize: 2 });
     for (const name of ['a', 'b', 'c']) {
       await put(name);
@@ -121,7 +124,7 @@ describe('Informer', () => {
     expect(informer.list()).toHaveLength(3);
   });
 
-  it('waits as long as a 429 says', async () => {
+  it('honors the Retry-After of a 429', async () => {
     const { proxy, client, informer, start } = await setup();
     const times: number[] = [];
     proxy.fault = () => {
@@ -137,7 +140,7 @@ describe('Informer', () => {
     expect((await client.metrics.requests.get()).values.find(({ labels }) => labels.code === '429')?.value).toBe(2);
   });
 
-  it('does not take a 429 of a watch for a reason to list again', async () => {
+  it('does not relist after a watch gets a 429', async () => {
     const { proxy, put, value, start, relists } = await setup();
     await start();
     let refusals = 0;
@@ -150,7 +153,7 @@ describe('Informer', () => {
     expect(await relists()).toEqual({ first: 1 });
   });
 
-  it('replaces a watch that fell silent', async () => {
+  it('replaces an idle watch', async () => {
     const { proxy, put, value, start, relists } = await setup({ times: { ...FAST, idleMs: 300 } });
     await start();
     proxy.silenceWatches();
@@ -160,7 +163,7 @@ describe('Informer', () => {
     expect(await relists()).toEqual({ first: 1 });
   });
 
-  it('keeps a watch on which something is heard', async () => {
+  it('keeps a watch that receives events', async () => {
     const { proxy, put, value, start } = await setup({ times: { ...FAST, idleMs: 8_000 } });
     await start();
     for (let round = 0; round < 20; round += 1) {
@@ -171,13 +174,13 @@ describe('Informer', () => {
     expect(proxy.watches).toHaveLength(1);
   });
 
-  it('tells delete and add when an object was made anew while it was away', async () => {
+  it('reports a deletion and an addition for an object recreated during an outage', async () => {
     const { proxy, events, put, remove, value, start } = await setup();
     await put('a', 'old');
     await start();
     let away = true;
     proxy.fault = ({ isWatch }) => (isWatch && away ? { kind: 'answer', status: 410, reason: 'Expired' } : undefined);
-    // Both the list and the watch are away, so that only the uid can tell.
+    // Fail both list and watch, so that only the UID reveals the recreation.
     const first = proxy.fault;
     proxy.fault = (request) => (away ? { kind: 'answer', status: 500 } : first(request));
     proxy.cutWatches();
@@ -196,7 +199,7 @@ describe('Informer', () => {
     expect(events[2]!.object.metadata.uid).not.toBe(events[0]!.object.metadata.uid);
   });
 
-  it('outlives handlers, transforms and indexers that throw, and tells the others', async () => {
+  it('keeps notifying other handlers when a handler, transform or indexer throws', async () => {
     const { informer, events, put, value, start, client } = await setup({
       transform: (object) => {
         if (object.metadata.name === 'poison') {
@@ -224,21 +227,21 @@ describe('Informer', () => {
     expect(errors).toBe(5);
   });
 
-  it('advances by bookmarks while nothing of its own changes', async () => {
+  it('advances its resource version from bookmarks', async () => {
     const { direct, namespace, proxy, start } = await setup({ times: { ...FAST, watchSeconds: [3, 3] } });
     await start();
     const listed = Number(proxy.watches[0]!.query.get('resourceVersion'));
     expect(proxy.watches[0]!.query.get('allowWatchBookmarks')).toBe('true');
     const noise = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace, name: 'noise' } };
     await direct.create(CONFIGMAPS, noise);
-    // a bookmark comes shortly before a watch ends, and tells of what was there by then
+    // The server sends a bookmark with the current resource version shortly before a watch ends.
     await eventually(
       () => proxy.watches.some(({ query }) => Number(query.get('resourceVersion')) > listed),
       'a watch from a later version',
     );
   });
 
-  it('does not spin on a server that ends each watch at once', async () => {
+  it('backs off when the server closes every watch immediately', async () => {
     const { proxy, start } = await setup({ times: { ...FAST, backoffMs: 100, maxBackoffMs: 10_000 } });
     await start();
     const before = proxy.watches.length;
@@ -248,7 +251,7 @@ describe('Informer', () => {
     expect(proxy.watches.length - before).toBeLessThanOrEqual(5);
   });
 
-  it('keeps what it knows and comes back when the API server does', async () => {
+  it('keeps its cache during an API server outage and recovers afterwards', async () => {
     const { proxy, informer, put, value, start } = await setup();
     await put('a');
     await start();
@@ -262,7 +265,7 @@ describe('Informer', () => {
     await eventually(() => value('a') === '2', 'the update');
   });
 
-  it('leaves no watch behind when it stops, also when it stops during the list', async () => {
+  it('closes all watches on stop, also when stopped during the list', async () => {
     const { proxy, stop, start, client, namespace } = await setup();
     await start();
     const early = new AbortController();
@@ -277,13 +280,13 @@ describe('Informer', () => {
     expect(proxy.watches.length).toBe(seen);
   });
 
-  it('holds what the API server holds after any mixture of changes and faults', async () => {
+  it("converges to the API server's state after random changes and faults", async () => {
     const { direct, namespace, proxy, informer, put, remove, start, events } = await setup({
       pageSize: 3,
       times: { ...FAST, backoffMs: 5, maxBackoffMs: 50 },
     });
     await start();
-    // Deterministic noise, so that a failure can be repeated.
+    // Seeded generator, so that a failure is reproducible.
     let seed = 42;
     const random = () => {
       seed = (seed * 1_103_515_245 + 12_345) % 2 ** 31;
@@ -312,7 +315,7 @@ describe('Informer', () => {
       () => JSON.stringify(versions(informer.list())) === JSON.stringify(versions(truth.items)),
       'the cache to equal the API server',
     );
-    // What the handlers were told adds up to the same: each object added once, deleted at most once.
+    // Replaying the events must give the same state: each object is added once and deleted at most once.
     const alive = new Map<string, string>();
     for (const { type, object } of events) {
       const { name, uid } = object.metadata;

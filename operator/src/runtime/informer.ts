@@ -18,36 +18,36 @@ import { type Indexer, Store, type StoreReader } from './store.ts';
 export interface ChangeEvent<T extends KubeObject = KubeObject> {
   type: 'added' | 'updated' | 'deleted';
   object: T;
-  /** The object before, of an update. */
+  /** Previous state, for an update. */
   old?: T;
-  /** From the first list, so nobody waits for it. */
+  /** Whether the event comes from the initial list, which makes it low priority. */
   initial: boolean;
 }
 
 export type ChangeHandler<T extends KubeObject = KubeObject> = (event: ChangeEvent<T>) => void;
 
-/** A cache that follows the API server, as its users see it. */
+/** Read-only interface of an informer. */
 export interface InformerView<T extends KubeObject = KubeObject> extends StoreReader<T> {
   readonly type: ResourceType;
   readonly metrics: KubeMetrics;
   readonly store: StoreReader<T>;
-  /** Resolves when the first list is in the store and was told to the handlers. */
+  /** Resolves when the initial list is in the store and the handlers were notified. */
   readonly synced: Promise<void>;
   readonly hasSynced: boolean;
-  /** Registers a handler; objects already in the store are told to it as `added`. Returns the way to unregister. */
+  /** Registers a handler and replays cached objects to it as `added`. Returns a function that unregisters it. */
   onChange(handler: ChangeHandler<T>): () => void;
-  /** Adds an index (idempotent by name); objects already in the store are indexed at once. */
+  /** Adds an index and fills it from the store. Does nothing if the name is already registered. */
   addIndexer(name: string, indexer: Indexer<T>): void;
 }
 
 export interface InformerOptions<T extends KubeObject = KubeObject> extends ReflectorOptions {
-  /** Applied before an object is cached. Default: drops metadata.managedFields. */
+  /** Applied before an object is cached. By default, drops `metadata.managedFields`. */
   transform?: (object: T) => T;
   indexers?: Record<string, Indexer<T>>;
   log?: Logger;
 }
 
-/** Keeps a Store equal to what the API server has, and tells handlers about changes. */
+/** Keeps a Store in sync with the API server and notifies handlers of changes. */
 export class Informer<T extends KubeObject = KubeObject> implements InformerView<T> {
   readonly type: ResourceType;
   readonly metrics: KubeMetrics;
@@ -84,18 +84,18 @@ export class Informer<T extends KubeObject = KubeObject> implements InformerView
     return this.#hasSynced;
   }
 
-  /** Why the last list or watch failed; undefined once it works. */
+  /** Error of the last failed list or watch. Cleared by a successful list. */
   get lastError(): unknown {
     return this.#lastError;
   }
 
-  /** Follows the API server until the signal; the promise resolves after that and never rejects. */
+  /** Lists and watches until the signal aborts. Never rejects. */
   start(signal: AbortSignal): Promise<void> {
     this.#started = Date.now();
     return this.#reflector.run(signal);
   }
 
-  /** Tries again now, if it waits after a failure. */
+  /** Skips the current backoff and retries now. */
   kick(): void {
     this.#reflector.kick();
   }
@@ -124,7 +124,7 @@ export class Informer<T extends KubeObject = KubeObject> implements InformerView
     this.store.addIndexer(name, indexer);
   }
 
-  /** Empties the metrics of an informer that is no longer used. */
+  /** Subtracts a discarded informer's objects from the cache size metric. */
   forget(): void {
     this.#count(-this.store.size);
   }
@@ -146,7 +146,7 @@ export class Informer<T extends KubeObject = KubeObject> implements InformerView
     }
   }
 
-  /** A transform or indexer that throws costs that object its place in the cache, not the cache its connection. */
+  /** If a transform or indexer throws, only that object is skipped and the watch continues. */
   #take(object: T, deleted: boolean): void {
     try {
       if (deleted) {
@@ -167,7 +167,7 @@ export class Informer<T extends KubeObject = KubeObject> implements InformerView
       this.store.set(object);
       this.#tell({ type: 'added', object, initial: !this.#hasSynced });
     } else if (old.metadata.uid !== object.metadata.uid) {
-      // Deleted and made again while we were away: two things happened to two objects.
+      // The object was deleted and recreated while the watch was down. Report both events.
       this.#drop(old);
       this.#put(object);
     } else if (old.metadata.resourceVersion !== object.metadata.resourceVersion) {
@@ -182,7 +182,8 @@ export class Informer<T extends KubeObject = KubeObject> implements InformerView
       return;
     }
     this.#count(-1);
-    // The event has the last state, the store perhaps an earlier one; of another uid only the store's is about ours.
+    // The event has a later state than the store. If the UIDs differ, though, only the stored object is the deleted
+    // one.
     const last = known.metadata.uid === object.metadata.uid ? this.#transform(object) : known;
     this.#tell({ type: 'deleted', object: last, initial: false });
   }
@@ -195,7 +196,7 @@ export class Informer<T extends KubeObject = KubeObject> implements InformerView
 
   #call(handler: ChangeHandler<T>, event: ChangeEvent<T>): void {
     try {
-      // A handler declared async returns a promise all the same, and its rejection would end the process.
+      // An async handler returns a promise, and an unhandled rejection would crash the process.
       const result: unknown = handler(event);
       if (result instanceof Promise) {
         result.catch((error: unknown) => this.#handlerFailed(error, event.object));
@@ -215,7 +216,8 @@ export class Informer<T extends KubeObject = KubeObject> implements InformerView
 
   #failed(error: unknown, retryMs: number): void {
     this.#lastError = error;
-    // Forbidden is expected while a RoleBinding settles; it is told when it prevents the first sync for long.
+    // Forbidden is expected before the first sync, while a new RoleBinding propagates. A lasting failure is reported
+    // separately.
     const expected = error instanceof KubeApiError && error.isForbidden && !this.#hasSynced;
     this.#log?.[expected ? 'debug' : 'warn'](
       { err: error, resource: typeName(this.type), retryMs: Math.round(retryMs) },
@@ -228,7 +230,7 @@ export class Informer<T extends KubeObject = KubeObject> implements InformerView
   }
 }
 
-/** managedFields is about half of many objects and nobody here reads it. */
+/** Drops `managedFields`, which is about half the size of many objects. */
 export function withoutManagedFields<T extends KubeObject>(object: T): T {
   const { managedFields: _, ...metadata } = object.metadata;
   return { ...object, metadata };
@@ -236,7 +238,7 @@ export function withoutManagedFields<T extends KubeObject>(object: T): T {
 
 const sharedStrings = new SharedStrings();
 
-/** The object, with the long texts of its data shared with others that hold the same. */
+/** Deduplicates the long strings in `data` across cached objects. */
 function withSharedTexts<T extends KubeObject>(object: T): T {
   const { data } = object;
   const shared = typeof data === 'object' && data !== null ? sharedStrings.shareValues(data) : data;

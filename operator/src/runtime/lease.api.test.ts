@@ -7,7 +7,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { LeaderElector, type LeaseOptions } from './lease.ts';
 
 const QUICK = { leaseMs: 3_000, renewDeadlineMs: 2_000, retryMs: 300 };
-/** Outlives pauses of a busy machine. */
+/** Long enough to survive pauses on a busy host. */
 const PATIENT = { leaseMs: 8_000, renewDeadlineMs: 7_000, retryMs: 300 };
 /** Cannot expire during a test. */
 const ENDLESS = { leaseMs: 3_600_000, renewDeadlineMs: 1_800_000, retryMs: 300 };
@@ -35,7 +35,7 @@ async function setup() {
   return { direct, namespace, elector, lease };
 }
 
-/** A client whose connection to the API server can be taken away. */
+/** Creates a client behind a fault-injecting proxy. */
 async function breakable() {
   const proxy = await FaultProxy.start(apiServer().kubeconfig);
   const client = new KubeClient({ current: async () => ({ server: proxy.url, headers: {}, tls: {} }) });
@@ -46,7 +46,7 @@ async function breakable() {
   return { proxy, client };
 }
 
-it('lets one of two lead, and hands over when it releases, long before the lease ends', async () => {
+it('elects one leader, and hands over on release without waiting for the lease to expire', async () => {
   const { elector, lease } = await setup();
   const a = elector('a', undefined, ENDLESS);
   const b = elector('b', undefined, {});
@@ -62,7 +62,7 @@ it('lets one of two lead, and hands over when it releases, long before the lease
   expect((await lease())?.spec).toMatchObject({ holderIdentity: 'b', leaseDurationSeconds: 15, leaseTransitions: 1 });
 });
 
-it('renews, so that nobody else takes over, and writes times with microseconds', async () => {
+it('keeps the lease by renewing it, and writes times with microseconds', async () => {
   const { elector, lease } = await setup();
   const a = elector('a', undefined, PATIENT);
   const b = elector('b', undefined, PATIENT);
@@ -79,11 +79,11 @@ it('renews, so that nobody else takes over, and writes times with microseconds',
   b.abort.abort();
 });
 
-it('hands over after the lease when the leader crashes, and the leader that only lost touch steps down first', async () => {
+it('takes over after the lease expires, by which time the disconnected leader has stepped down', async () => {
   const { elector, lease } = await setup();
   const { proxy, client } = await breakable();
   const a = elector('a', client);
-  // Only the duration that the holder wrote into the lease can explain the takeover.
+  // This elector's own lease duration is an hour, so a takeover must use the duration that the holder wrote.
   const b = elector('b', undefined, ENDLESS);
   await a.acquire();
   const waiting = b.acquire();
@@ -91,21 +91,21 @@ it('hands over after the lease when the leader crashes, and the leader that only
   proxy.fault = () => ({ kind: 'hang' });
   const { renewTime } = (await lease())!.spec;
   expect(await waiting).toBe(true);
-  // The old one has stepped down before anything else is waited for.
+  // Checked before any further wait: the old leader has already stepped down.
   expect(a.lost).toEqual(['a']);
-  // the lease runs from the last renewal, which may be a while before the crash
+  // The lease runs from the last renewal, which can precede the outage.
   const { acquireTime } = (await lease())!.spec;
   expect(Date.parse(acquireTime) - Date.parse(renewTime)).toBeGreaterThan(QUICK.leaseMs - QUICK.retryMs);
   expect(a.elector.isLeader).toBe(false);
 });
 
-it('does not care about the clocks of others', async () => {
+it("ignores the holder's clock when deciding whether a lease has expired", async () => {
   const { direct, namespace, elector } = await setup();
   await direct.create(LEASES, {
     apiVersion: 'coordination.k8s.io/v1',
     kind: 'Lease',
     metadata: { namespace, name: 'operator' },
-    // A holder whose clock is a day behind, so that its renewal looks long past.
+    // The holder's clock is far behind, so its renewal looks expired.
     spec: { holderIdentity: 'x', leaseDurationSeconds: 3, renewTime: '2020-01-01T00:00:00.000000Z' },
   });
   const a = elector('a');
@@ -114,7 +114,7 @@ it('does not care about the clocks of others', async () => {
   expect(performance.now() - started).toBeGreaterThanOrEqual(3_000);
 });
 
-it('steps down at once when somebody else took its lease', async () => {
+it('steps down immediately when another process takes the lease', async () => {
   const { direct, namespace, elector } = await setup();
   const a = elector('a');
   await a.acquire();
@@ -124,7 +124,7 @@ it('steps down at once when somebody else took its lease', async () => {
   expect(a.elector.isLeader).toBe(false);
 });
 
-it('survives a lease that is deleted', async () => {
+it('recreates a deleted lease and stays leader', async () => {
   const { direct, namespace, elector, lease } = await setup();
   const a = elector('a', undefined, PATIENT);
   await a.acquire();
@@ -133,7 +133,7 @@ it('survives a lease that is deleted', async () => {
   expect(a.lost).toEqual([]);
 });
 
-it('refuses times that cannot work', () => {
+it('rejects inconsistent timings', () => {
   const client = new KubeClient({ current: () => Promise.reject(new Error('unused')) });
   const options = { namespace: 'n', name: 'l', onLost: () => {} };
   expect(() => new LeaderElector(client, { ...options, leaseMs: 1_000 })).toThrow(/lease.* 1000,/);

@@ -5,7 +5,7 @@ import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { expect, it } from 'vitest';
 import { LeaderElector } from './lease.ts';
 
-/** An API server that has room for the first request alone, and asks to come back later for ever after. */
+/** Stand-in for an overloaded API server that creates the lease and never answers a renewal. */
 function overloaded(): KubeClient {
   const later = (_type: object, _key: object, _patch: object, { signal }: RequestOptions) =>
     new Promise<KubeObject>((_, reject) => signal?.addEventListener('abort', () => reject(signal.reason)));
@@ -17,7 +17,7 @@ function overloaded(): KubeClient {
   } as unknown as KubeClient;
 }
 
-it('steps down before the lease ends when the API server puts a renewal off', async () => {
+it('steps down before the lease expires when a renewal hangs', async () => {
   const times = { leaseMs: 600, renewDeadlineMs: 300, retryMs: 50 };
   const lost = Promise.withResolvers<string>();
   const elector = new LeaderElector(overloaded(), {
@@ -27,7 +27,7 @@ it('steps down before the lease ends when the API server puts a renewal off', as
     onLost: () => lost.resolve('lost'),
   });
   expect(await elector.acquire(new AbortController().signal)).toBe(true);
-  // Far more than the lease, for a busy machine; without an end of its own the renewal would never come back.
+  // Much longer than the lease, to allow for a busy host. Without its own deadline the renewal would hang forever.
   const never = new Promise((resolve) => setTimeout(resolve, 3_000, 'still leading'));
   expect(await Promise.race([lost.promise, never])).toBe('lost');
   expect(elector.isLeader).toBe(false);

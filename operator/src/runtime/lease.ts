@@ -11,15 +11,18 @@ import { microTime } from './micro-time.ts';
 export interface LeaseOptions {
   namespace: string;
   name: string;
-  /** Unique to the process. Default host name and a random UUID. */
+  /** Unique per process. Defaults to the host name and a random UUID. */
   identity?: string;
-  /** Others may take the lease when they saw no renewal for this time. Default 15 s. */
+  /** Time without an observed renewal after which another process may take the lease. Defaults to 15 s. */
   leaseMs?: number;
-  /** The holder gives up when it could not renew for this time. Default 10 s. */
+  /** The leader steps down if it cannot renew for this long. Defaults to 10 s. */
   renewDeadlineMs?: number;
-  /** Between attempts. Default 2 s. */
+  /** Delay between attempts. Defaults to 2 s. */
   retryMs?: number;
-  /** The lease was lost: the process must stop acting at once, best by exiting. Not called after `release`. */
+  /**
+   * Called when the lease is lost. The process must stop acting immediately, preferably by exiting. Not called after
+   * `release`.
+   */
   onLost(): void;
   log?: Logger;
   now?: () => Date;
@@ -34,19 +37,19 @@ interface LeaseSpec {
 }
 
 /**
- * Leader election by a Lease, as client-go does it: who sees the lease unrenewed for its whole duration, by its own
- * monotonic clock, takes it; so clocks of different machines need not agree.
+ * Leader election with a Lease, as in client-go. A candidate takes the lease after observing no renewal for its whole
+ * duration on the local monotonic clock, so host clocks need not agree.
  */
 export class LeaderElector {
   readonly identity: string;
   readonly #client: KubeClient;
   readonly #options: Required<Pick<LeaseOptions, 'leaseMs' | 'renewDeadlineMs' | 'retryMs'>> & LeaseOptions;
-  /** What was last seen of the lease, and when by our clock. */
+  /** Last observed state of the lease, and the local time at which that state was first seen. */
   #observed: { state: string; at: number; lease: KubeObject } | undefined;
   #renewedAt = 0;
   /**
-   * Ends an attempt to renew with the deadline. One attempt is several requests, and each is sent again after as long as an overloaded API server asks
-   * for: longer than the lease lasts, so that two would lead.
+   * Aborts a renewal at the renew deadline. A renewal is several requests, each retried after Retry-After, so on an
+   * overloaded API server it could outlast the lease and leave two leaders.
    */
   #until: AbortSignal | undefined;
   #leading = false;
@@ -71,13 +74,13 @@ export class LeaderElector {
     return this.#leading;
   }
 
-  /** False when this process believes to lead although its lease ran out long ago: it hangs and must be restarted. */
+  /** False if this process still acts as leader long after its lease expired. It is then hung and must be restarted. */
   get isHealthy(): boolean {
     const { leaseMs } = this.#options;
     return !this.#leading || performance.now() - this.#renewedAt < leaseMs + 20_000;
   }
 
-  /** Resolves with true when this process leads, with false when the signal aborted before. */
+  /** Resolves to true once this process is the leader, or to false if the signal aborts first. */
   async acquire(signal: AbortSignal): Promise<boolean> {
     this.#stopped = new AbortController();
     while (!signal.aborted) {
@@ -90,7 +93,7 @@ export class LeaderElector {
     return false;
   }
 
-  /** Stops renewing and lets the next one in at once. Call it when everything that acts has stopped. */
+  /** Stops renewing and frees the lease for the next candidate. Call it after all controllers have stopped. */
   async release(): Promise<void> {
     this.#stopped.abort();
     await this.#renewing;
@@ -131,7 +134,7 @@ export class LeaderElector {
       if (stopped.aborted) {
         return;
       }
-      // After a stall longer than the deadline somebody else may lead: no attempt is made to win it back unseen.
+      // After a stall beyond the deadline, another process may have led. Step down instead of renewing.
       const late = performance.now() - this.#renewedAt > renewDeadlineMs;
       const renewed = !late && (await this.#attempt());
       if (stopped.aborted) {
@@ -147,7 +150,7 @@ export class LeaderElector {
     }
   }
 
-  /** One attempt to take or renew the lease. */
+  /** Makes one attempt to take or renew the lease. */
   async #attempt(): Promise<boolean> {
     const started = performance.now();
     this.#until = this.#leading
@@ -176,7 +179,9 @@ export class LeaderElector {
     }
   }
 
-  /** Renews by what is known of the lease, which saves reading it. False on any sign that somebody else wrote it. */
+  /**
+   * Renews from the last observed lease, which saves a read. Returns false if another process changed or deleted it.
+   */
   async #renewFast(lease: KubeObject): Promise<boolean> {
     try {
       await this.#write(lease, { ...specOf(lease), renewTime: this.#time() });
@@ -220,7 +225,7 @@ export class LeaderElector {
     return true;
   }
 
-  /** By our own clock, from when we first saw the lease in its present state. */
+  /** Measured on the local clock, from when the lease's current state was first observed. */
   #isExpired(spec: LeaseSpec): boolean {
     const durationMs = (spec.leaseDurationSeconds ?? this.#options.leaseMs / 1000) * 1000;
     return performance.now() - this.#observed!.at >= durationMs;

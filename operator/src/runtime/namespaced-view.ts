@@ -4,8 +4,8 @@ import type { ChangeHandler, Informer, InformerView } from './informer.ts';
 import type { Indexer, StoreReader } from './store.ts';
 
 /**
- * One view over the informers of several namespaces, which come and go. Handlers and indexers registered here hold for
- * namespaces added later, too. Namespaces that nobody added are empty: that says nothing about what is in them.
+ * Combines the informers of a changing set of namespaces. Handlers and indexers also apply to namespaces added later. A
+ * namespace that was not added appears empty, whatever it contains.
  */
 export class NamespacedView<T extends KubeObject = KubeObject> implements InformerView<T> {
   readonly type: ResourceType;
@@ -23,7 +23,7 @@ export class NamespacedView<T extends KubeObject = KubeObject> implements Inform
     return this;
   }
 
-  /** Resolves when the namespaces known at the moment of asking are in the cache. */
+  /** Resolves when the informers of all currently added namespaces have synced. */
   get synced(): Promise<void> {
     return Promise.all([...this.#informers.values()].map(({ synced }) => synced)).then(() => undefined);
   }
@@ -72,7 +72,7 @@ export class NamespacedView<T extends KubeObject = KubeObject> implements Inform
     }
   }
 
-  /** Takes in the informer of a namespace, before it is started. */
+  /** Adds a namespace's informer. Call this before starting the informer. */
   add(namespace: string, informer: Informer<T>): void {
     this.#informers.set(namespace, informer);
     for (const [name, indexer] of this.#indexers) {
@@ -83,7 +83,7 @@ export class NamespacedView<T extends KubeObject = KubeObject> implements Inform
     }
   }
 
-  /** Forgets a namespace; its objects are not told as deleted, because they are not. */
+  /** Removes a namespace's informer. Emits no delete events, because the objects still exist. */
   remove(namespace: string): void {
     const informer = this.#informers.get(namespace);
     if (informer === undefined) {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { OwnWrites } from './own-writes.ts';
 
-it('forgets a write after some minutes, also when the live version is lower: etcd was restored from a backup', () => {
+it('forgets a write after five minutes even if the live version is lower, as after an etcd restore', () => {
   let now = 0;
   const writes = new OwnWrites<string>(() => now);
   writes.remember('a', '900', 'x');

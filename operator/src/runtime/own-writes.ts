@@ -1,12 +1,15 @@
-/** Writes remembered at most; forgetting one costs a needless request. */
+/** Maximum number of remembered writes. An evicted entry only costs a redundant request. */
 const MAX_REMEMBERED = 10_000;
 
-/** No cache is behind for longer. Once etcd is restored from a backup, live versions are lower than those of writes that are gone with the rest. */
+/**
+ * Longer than any cache lag. Entries must expire because, after an etcd restore, live versions are lower than those of
+ * the lost writes.
+ */
 const REMEMBERED_MS = 300_000;
 
 /**
- * What this process wrote last, valid for some minutes or until somebody else's change is seen. So a reconcile that comes before the cache's
- * event does not write the same again, nor does one whose comparison knows less than the API server.
+ * Remembers this process's last write per object, until it expires or a newer version is observed. Prevents a repeated
+ * write when the cache lags, or when the API server normalizes a value in a way that the comparison misses.
  */
 export class OwnWrites<V> {
   readonly #writes = new Map<string, { version: string; value: V; at: number }>();
@@ -16,7 +19,7 @@ export class OwnWrites<V> {
     this.#now = now;
   }
 
-  /** @param version the resource version that the write led to */
+  /** @param version the resource version that the write produced */
   remember(key: string, version: string | undefined, value: V): void {
     if (version !== undefined) {
       this.#writes.delete(key);
@@ -27,7 +30,7 @@ export class OwnWrites<V> {
     }
   }
 
-  /** The last write, unless it is long ago or the version at hand is a later one. */
+  /** Returns the last write, unless it has expired or `version` is newer. */
   since(key: string, version: string | undefined): { version: string; value: V } | undefined {
     const write = this.#writes.get(key);
     if (write === undefined) return undefined;
@@ -40,7 +43,7 @@ export class OwnWrites<V> {
   }
 }
 
-/** Resource versions of one resource are decimal numbers that grow (KEP-5504); of unequal length the longer is newer. */
+/** Resource versions of one resource type are increasing decimal numbers (KEP-5504), so a longer one is newer. */
 function isNewer(version: string, than: string): boolean {
   return version.length === than.length ? version > than : version.length > than.length;
 }

@@ -28,7 +28,7 @@ function manifest({ kind }: ResourceType, name: string, spec: object): KubeObjec
   return { ...testMember('demo', kind, name, { ...SPECS[kind], ...spec }), metadata: { name, namespace } };
 }
 
-/** The API server's message, or `accepted`. */
+/** Returns the API server's error message, or `accepted`. */
 const outcome = (write: Promise<unknown>): Promise<string> =>
   write.then(
     () => 'accepted',

@@ -35,7 +35,7 @@ function setup() {
   const clock = new ManualClock();
   const queue = new WorkQueue({ clock });
   const taken: Taken[] = [];
-  /** Takes everything that is due now, without giving it back. */
+  /** Takes all keys that are due, without calling `done`. */
   const drain = async () => {
     const keys: string[] = [];
     while ([...queue.depths().values()].some((depth) => depth > 0)) {
@@ -49,7 +49,7 @@ function setup() {
 }
 
 describe('WorkQueue', () => {
-  it('holds a key once however often it is added', async () => {
+  it('deduplicates a key that is added repeatedly', async () => {
     const { queue, drain } = setup();
     for (const key of ['a', 'b', 'a', 'a']) {
       queue.add(key);
@@ -84,7 +84,7 @@ describe('WorkQueue', () => {
     expect(await drain()).toEqual([]);
   });
 
-  it('lets an immediate add overtake a delayed one, and a key queued already make a delayed add void', async () => {
+  it('drops a delayed add when the key is added immediately or is already queued', async () => {
     const { queue, clock, drain } = setup();
     queue.add('a', { afterMs: 1000 });
     queue.add('a');
@@ -95,7 +95,7 @@ describe('WorkQueue', () => {
     expect(await drain()).toEqual([]);
   });
 
-  it('lets what changes now overtake what was known at start-up', async () => {
+  it('serves changes before low-priority keys from the initial list', async () => {
     const { queue, drain } = setup();
     for (const key of ['a', 'b', 'c']) {
       queue.add(key, { priority: LOW_PRIORITY });
@@ -124,7 +124,7 @@ describe('WorkQueue', () => {
     expect(queue.addRateLimited('a')).toBe(5);
   });
 
-  it('lets those who wait go when it is closed, and takes in nothing more', async () => {
+  it('releases waiting workers on close and ignores further adds', async () => {
     const { queue } = setup();
     const waiting = queue.take();
     queue.close();
@@ -134,7 +134,7 @@ describe('WorkQueue', () => {
     expect(queue.size).toBe(0);
   });
 
-  it('tells how long a key waited after it was due', async () => {
+  it('reports how long a key waited after it was due', async () => {
     const { queue, clock, drain, taken } = setup();
     queue.add('a', { afterMs: 100 });
     clock.advance(250);
@@ -142,7 +142,7 @@ describe('WorkQueue', () => {
     expect(taken[0]!.waitedMs).toBe(150);
   });
 
-  it('does not grow with keys that are delayed again and again', () => {
+  it('does not grow when a key is delayed repeatedly', () => {
     const { queue, clock } = setup();
     for (let round = 0; round < 5_000; round += 1) {
       queue.add('a', { afterMs: 1_000_000 - round });
@@ -152,7 +152,7 @@ describe('WorkQueue', () => {
   });
 });
 
-/** What the queue should do, said in the simplest way: each key's earliest time and highest priority. */
+/** Reference model of the queue: the earliest due time and highest priority of each key. */
 type Model = Map<string, { at: number; priority: number }>;
 
 describe('WorkQueue under any sequence of calls', () => {
@@ -221,7 +221,7 @@ describe('WorkQueue under any sequence of calls', () => {
           expect(depth()).toBe([...wanted.keys()].filter(isDue).length);
         }
 
-        // Nothing is lost: with time and free workers every key comes out.
+        // No key is lost: after enough time, free workers receive every key.
         clock.advance(1_000);
         for (let rounds = 0; wanted.size > 0 && rounds < 100; rounds += 1) {
           for (const key of [...processing]) {
@@ -239,7 +239,7 @@ describe('WorkQueue under any sequence of calls', () => {
     );
   });
 
-  it('serves workers that wait in the order of keys and never gives one key to two of them', async () => {
+  it('serves waiting workers and never gives one key to two of them at once', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(keys, { minLength: 1, maxLength: 40 }),

@@ -1,31 +1,34 @@
 import { type Delayed, DelayHeap, type Pending } from './delay-heap.ts';
 
-/** Time as the queue sees it, so that tests own it. Milliseconds. */
+/** Injectable clock, in milliseconds. */
 export interface Clock {
   now(): number;
-  /** Calls back after a time; returns the way to cancel. */
+  /** Schedules a callback. Returns a function that cancels it. */
   after(milliseconds: number, callback: () => void): () => void;
 }
 
 export const systemClock: Clock = {
   now: () => performance.now(),
   after: (milliseconds, callback) => {
-    // Longer than setTimeout can: wakes early and looks again.
+    // setTimeout cannot wait longer. The queue then wakes early and sets a new timer.
     const timer = setTimeout(callback, Math.min(milliseconds, 2 ** 31 - 1));
     return () => clearTimeout(timer);
   },
 };
 
-/** What was known at start-up must not stand in the way of what changes now. */
+/** Priority of the initial list and of resyncs, so that they do not delay current changes. */
 export const LOW_PRIORITY = -100;
 
-/** Neither must looking again after a time; it comes before what start-up left, since somebody may wait for its next step. */
+/**
+ * Priority of timed requeues: below changes, but above the initial list, because a user may be waiting for the next
+ * step.
+ */
 export const REVISIT_PRIORITY = -10;
 
 export interface AddOptions {
-  /** Higher first; within one priority first in, first out. Default 0. */
+  /** Higher priorities are served first, and equal ones in FIFO order. Defaults to 0. */
   priority?: number;
-  /** Not before this time has passed. */
+  /** Delay before the key becomes due. */
   afterMs?: number;
 }
 
@@ -37,32 +40,33 @@ export interface Taken {
 }
 
 export interface QueueOptions {
-  /** Delays of addRateLimited: base × 2^failures, at most max. Default 5 ms and 1000 s. */
+  /** Delays of `addRateLimited`: baseMs × 2^failures, capped at maxMs. Defaults to 5 ms and 1000 s. */
   backoff?: { baseMs: number; maxMs: number };
   clock?: Clock;
 }
 
-/** Keys of one priority in the order in which they came; entries that were moved or taken are skipped. */
+/** FIFO list of the keys with one priority. Entries that were moved or taken are skipped. */
 interface Level {
   readonly priority: number;
   entries: Delayed[];
   head: number;
 }
 
-/** Taken entries are cut off in pieces of this size, so that taking costs the same however long the queue is. */
+/** Taken entries are trimmed in batches of this size, to keep the cost of `take` independent of the queue length. */
 const CUT = 1024;
 
 /**
- * Keys waiting to be processed. Invariants, as in controller-runtime's priority queue:
- * a key is held once however often it is added (earliest time and highest priority win); it is never handed out again
- * before `done`; added meanwhile, it is handed out once more afterwards; every added key is handed out eventually.
+ * Queue of keys to process, with the invariants of controller-runtime's priority queue:
+ * - A key is held once. Its earliest due time and highest priority win.
+ * - A key is not handed out again before `done`. If it was added meanwhile, it is handed out once more.
+ * - Every added key is handed out eventually.
  */
 export class WorkQueue {
   readonly #clock: Clock;
   readonly #backoff: { baseMs: number; maxMs: number };
-  /** By priority, highest first. */
+  /** Sorted by priority, highest first. */
   readonly #levels: Level[] = [];
-  /** Of each key that is due and not taken, the entry that counts. */
+  /** Current entry of each key that is due and not taken. */
   readonly #due = new Map<string, Delayed>();
   readonly #delayed = new DelayHeap();
   readonly #processing = new Set<string>();
@@ -78,7 +82,7 @@ export class WorkQueue {
     this.#backoff = options.backoff ?? { baseMs: 5, maxMs: 1_000_000 };
   }
 
-  /** Keys that are due and not taken, by priority. */
+  /** Counts the keys that are due and not taken, by priority. */
   depths(): Map<number, number> {
     const depths = new Map(this.#levels.map(({ priority }) => [priority, 0]));
     for (const { priority } of this.#due.values()) {
@@ -87,7 +91,7 @@ export class WorkQueue {
     return depths;
   }
 
-  /** Keys that are due or will be. */
+  /** Number of due and delayed keys. */
   get size(): number {
     return this.#due.size + this.#delayed.size + this.#dirty.size;
   }
@@ -130,12 +134,12 @@ export class WorkQueue {
     this.#failures.delete(key);
   }
 
-  /** Calls of addRateLimited since the last forget. */
+  /** Returns the number of `addRateLimited` calls since the last `forget`. */
   retries(key: string): number {
     return this.#failures.get(key) ?? 0;
   }
 
-  /** The next key, when there is one; undefined once the queue is closed. Every key taken must be given back by `done`. */
+  /** Waits for the next key. Returns undefined once the queue is closed. Call `done` for every key taken. */
   take(): Promise<Taken | undefined> {
     if (this.#closed) {
       return Promise.resolve(undefined);
@@ -155,7 +159,7 @@ export class WorkQueue {
     }
   }
 
-  /** Hands out nothing more. What was waiting is dropped: the next process finds it by listing. */
+  /** Stops handing out keys. Queued keys are dropped; the next process finds them in its initial list. */
   close(): void {
     this.#closed = true;
     this.#cancelTimer?.();
@@ -164,7 +168,7 @@ export class WorkQueue {
     }
   }
 
-  /** Makes a key due: queued, or marked to run again if it is being processed. */
+  /** Queues a key, or marks it dirty if it is being processed. */
   #enqueue(key: string, priority: number, at: number): void {
     if (this.#raise(key, priority)) {
       return;
@@ -177,7 +181,7 @@ export class WorkQueue {
     this.#serve();
   }
 
-  /** Gives a key that is already due (or dirty) at least this priority; false when it is not. */
+  /** Raises the priority of a due or dirty key. Returns false if the key is neither. */
   #raise(key: string, priority: number): boolean {
     const dirty = this.#dirty.get(key);
     if (dirty !== undefined) {
@@ -194,7 +198,7 @@ export class WorkQueue {
     return true;
   }
 
-  /** Puts an entry at the end of its level; it supersedes the key's earlier one. */
+  /** Appends an entry to its priority level, superseding the key's earlier entry. */
   #line(entry: Delayed): void {
     this.#due.set(entry.key, entry);
     const level = this.#levels.find(({ priority }) => priority === entry.priority);

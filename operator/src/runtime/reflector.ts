@@ -4,19 +4,19 @@ import { aborted, sleep } from '@quorum-operator/common/kube/deadline.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { type KubeObject, type ResourceType, typeName } from '@quorum-operator/common/kube/types.ts';
 
-/** Times in ms; the defaults are client-go's, except idleMs. */
+/** Times in ms. The defaults are client-go's, except for `idleMs`. */
 export interface ReflectorTimes {
-  /** First wait after a failure; doubles up to maxBackoffMs. Default 800. */
+  /** Initial backoff after a failure. Doubles up to `maxBackoffMs`. Defaults to 800. */
   backoffMs: number;
   maxBackoffMs: number;
-  /** A watch that lived this long, or delivered something, starts the backoff over. */
+  /** A watch that lasted this long, or delivered an event, resets the backoff. */
   healthyMs: number;
   /**
-   * A watch without a byte for this time is replaced, in case that it leads nowhere. API servers send a bookmark about
-   * each minute, but for a kind in which nothing has happened yet. Default 3 min.
+   * A watch that receives no data for this long is replaced, in case its connection is dead. API servers send a
+   * bookmark about once a minute, except for a kind that has had no changes yet. Defaults to 3 min.
    */
   idleMs: number;
-  /** Bounds of the life of a watch, in seconds. */
+  /** Range of the random watch timeout, in seconds. */
   watchSeconds: readonly [number, number];
 }
 
@@ -28,7 +28,7 @@ const DEFAULT_TIMES: ReflectorTimes = {
   watchSeconds: [300, 600],
 };
 
-/** A watch that ends sooner than this without an event is a failure in disguise. */
+/** A watch that ends sooner than this without an event counts as a failure. */
 const SHORT_WATCH_MS = 1_000;
 
 export interface ReflectorOptions {
@@ -40,16 +40,18 @@ export interface ReflectorOptions {
   random?: () => number;
 }
 
-/** Where a reflector puts what it learns. Neither call may throw. */
+/** Receives a reflector's results. No method may throw. */
 export interface ReflectorSink<T extends KubeObject> {
-  /** The whole truth; whatever is not in it is gone. */
+  /** Replaces the whole state. Objects that are not in the list were deleted. */
   replace(objects: T[]): void;
   change(type: 'ADDED' | 'MODIFIED' | 'DELETED', object: T): void;
-  /** A list or watch failed and is tried again in a while. */
+  /** Reports a failed list or watch, which is retried after `retryMs`. */
   failed(error: unknown, retryMs: number): void;
 }
 
-/** Lists once, then watches from the last resource version seen; lists again only when the API server has forgotten it. */
+/**
+ * Lists once, then watches from the last resource version. Relists only if the API server no longer has that version.
+ */
 export class Reflector<T extends KubeObject = KubeObject> {
   readonly #client: KubeClient;
   readonly #type: ResourceType;
@@ -71,7 +73,7 @@ export class Reflector<T extends KubeObject = KubeObject> {
     this.#random = options.random ?? Math.random;
   }
 
-  /** Follows until the signal aborts; never rejects. */
+  /** Lists and watches until the signal aborts. Never rejects. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       try {
@@ -88,7 +90,7 @@ export class Reflector<T extends KubeObject = KubeObject> {
     }
   }
 
-  /** Ends a wait after failures at once: there is reason to believe that it works now. */
+  /** Skips the current backoff, for a caller that knows the cause of the failure is gone. */
   kick(): void {
     this.#wake?.();
   }
@@ -151,7 +153,7 @@ export class Reflector<T extends KubeObject = KubeObject> {
     if (event.type !== 'BOOKMARK') {
       this.#sink.change(event.type, event.object);
     }
-    // After the sink: an event is not done with before it is in the store.
+    // Advance the version only after the sink has stored the event.
     if (version !== undefined) {
       this.#version = version;
     }
@@ -161,7 +163,7 @@ export class Reflector<T extends KubeObject = KubeObject> {
     if (error instanceof KubeApiError && mustRelist(error)) {
       this.#version = undefined;
       this.#countRelist(error.isExpired ? 'expired' : 'version');
-      // One list at once; a server that keeps saying 410 meets the backoff.
+      // Relist immediately the first time, and back off if the server keeps returning 410.
       this.#failures += 1;
       if (this.#failures === 1) {
         return;
@@ -186,7 +188,7 @@ export class Reflector<T extends KubeObject = KubeObject> {
   }
 }
 
-/** The resource version is unknown to the server: too old, or, after a restore of etcd, too new. */
+/** Whether the server does not know the resource version: it is too old or, after an etcd restore, too new. */
 function mustRelist(error: KubeApiError): boolean {
   return (
     error.isExpired ||

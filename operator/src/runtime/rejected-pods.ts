@@ -8,7 +8,7 @@ export interface WorkloadCaches {
   of(type: ResourceType): Pick<InformerView, 'get' | 'list'>;
 }
 
-/** A workload that has fewer pods than it asks for. */
+/** A workload with fewer pods than desired. */
 export interface ShortWorkload {
   readonly type: ResourceType;
   readonly object: KubeObject;
@@ -17,7 +17,7 @@ export interface ShortWorkload {
 /** FailedCreate also reports timeouts and pods that already exist. */
 const REJECTED = /forbidden|denied|is invalid|failed calling webhook/i;
 
-/** The StatefulSets, Jobs and Deployments of a resource that lack a pod, according to the caches. */
+/** Returns the owner's StatefulSets, Jobs and Deployments that lack a pod, according to the caches. */
 export function shortWorkloads(caches: WorkloadCaches, owner: KubeObject): ShortWorkload[] {
   const { namespace, uid } = owner.metadata;
   if (namespace === undefined) return [];
@@ -40,8 +40,8 @@ export function shortWorkloads(caches: WorkloadCaches, owner: KubeObject): Short
 }
 
 /**
- * Why a workload's pod was rejected. A Deployment reports that in a condition. A StatefulSet or Job reports it only in events,
- * of which the latest about a creation counts.
+ * Returns the reason why a workload's pod was rejected. A Deployment reports it in a condition. A StatefulSet or Job
+ * reports it only in events, so the latest creation event is used.
  */
 export async function rejectedPod(client: KubeClient, { type, object }: ShortWorkload): Promise<Rejection | undefined> {
   const failure = type === DEPLOYMENTS ? trueCondition(object, 'ReplicaFailure') : await lastCreation(client, object);
@@ -66,7 +66,7 @@ async function lastCreation(client: KubeClient, { metadata }: KubeObject): Promi
     fieldSelector: `involvedObject.uid=${metadata.uid}`,
   });
   const time = ({ lastTimestamp, eventTime }: CoreEvent): number => Date.parse(lastTimestamp ?? eventTime ?? '') || 0;
-  // Times are whole seconds, and a claim is created in the same second in which its pod is rejected.
+  // Break ties by version: times are whole seconds, and a PVC is created in the same second as its pod is rejected.
   const version = (event: CoreEvent): number => Number(event.metadata.resourceVersion);
   return items
     .filter(({ reason }) => reason === 'FailedCreate' || reason === 'SuccessfulCreate')

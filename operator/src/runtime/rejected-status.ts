@@ -2,16 +2,18 @@ import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.t
 import { getCondition, readyFrom, removeCondition, setCondition, type Verdict } from './conditions.ts';
 import type { Rejection } from './rejection.ts';
 
-/** Condition that is present, and False, while something is rejected. */
+/** Condition type that is present, with status False, only while a write is rejected. */
 export const APPLIED = 'Applied';
 
 /**
- * How long a message stands. Messages may differ between attempts (a Job's name holds the time, parallel writes fail in any order),
- * and each status write causes another attempt.
+ * Minimum time between message changes. Messages can differ between attempts (Job names contain the time, parallel
+ * writes fail in any order), and each status write triggers another attempt.
  */
 const HOLD_MS = 15_000;
 
-/** The conditions with one of `type` for the rejection, or without one. Its lastTransitionTime is when the message last changed. */
+/**
+ * Sets or removes the condition `type` for a rejection. Its lastTransitionTime is the time of the last message change.
+ */
 export function withRejection(
   conditions: readonly Condition[] | undefined,
   type: string,
@@ -30,15 +32,19 @@ export function withRejection(
   return setCondition(others, { type, status: 'False', reason, message, observedGeneration: generation }, now);
 }
 
-/** Whether Ready keeps the reason of this verdict despite a rejection. Other verdicts only wait for what was rejected. */
+/**
+ * Whether Ready keeps this verdict's reason despite a rejection. A progressing verdict only waits for the rejected
+ * object.
+ */
 export function outranksRejection({ kind }: Verdict): boolean {
   return kind !== 'ready' && kind !== 'progressing';
 }
 
 /**
- * Makes a status not Ready because of condition Applied. The other conditions, which the rollout reads, stay as observed.
+ * Computes the readiness fields for a resource with a rejection. Other conditions stay as observed, because the rollout
+ * reads them.
  * @param object the resource with its stored status
- * @param health the verdict without the rejection; undefined where the reconcile ended before it had one
+ * @param health the verdict without the rejection; undefined if the reconcile ended before reaching one
  */
 export function notReady(
   object: KubeObject,

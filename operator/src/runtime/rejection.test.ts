@@ -7,7 +7,7 @@ import { rejectionOf } from './rejection.ts';
 const request = 'PATCH /apis/apps/v1/namespaces/a/statefulsets/b';
 const error = (code: number, message: string) => new KubeApiError({ code, reason: '', message, request });
 
-it.each([400, 401, 403, 404, 409, 429, 500, 503])('a denial by a webhook with code %i is a rejection', (code) => {
+it.each([400, 401, 403, 404, 409, 429, 500, 503])('treats a webhook denial with code %i as a rejection', (code) => {
   const denial = error(code, 'admission webhook "policy.example" denied the request:\n\nno.');
   expect(rejectionOf(denial)).toEqual({
     reason: 'WriteRejected',
@@ -29,7 +29,7 @@ it.each([
   expect(rejectionOf(thrown) !== undefined).toBe(isRejection);
 });
 
-it('the values of a Secret are removed in plain and encoded form, and names stay', () => {
+it('redacts Secret values in plain and encoded form, and keeps names', () => {
   const sent = { data: { pin: btoa('open sesame') }, stringData: { key: 'first line\nsecond line' } };
   const stored = 'c0ffee'.repeat(10);
   const kept = "ValidatingAdmissionPolicy 'p1' on alpha-validator-1-nodekey, requested: secrets=1";

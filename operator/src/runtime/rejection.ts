@@ -1,7 +1,7 @@
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import * as builtIn from '@quorum-operator/common/kube/resources.ts';
 
-/** Something that the cluster does not let the operator, or a workload controller, write. */
+/** A write by the operator or a workload controller that the cluster rejected. */
 export interface Rejection {
   /** CamelCase. */
   readonly reason: string;
@@ -9,13 +9,13 @@ export interface Rejection {
   readonly message: string;
 }
 
-/** Reasons that every kind has. */
+/** Condition reasons shared by all kinds. */
 export const rejectionReasons = {
   /** The API server rejected a write of the operator. */
   WriteRejected: 'WriteRejected',
-  /** A workload was accepted, and its pod or claim was rejected. */
+  /** A workload was accepted, but its pod or PVC was rejected. */
   PodRejected: 'PodRejected',
-  /** A reconcile cannot go on, for example without the permission to read. */
+  /** A reconcile cannot continue, for example because a read is forbidden. */
   ReconcileFailed: 'ReconcileFailed',
 } as const;
 
@@ -24,13 +24,13 @@ const REJECTING_CODES: ReadonlySet<number> = new Set([400, 403, 413, 422]);
 
 const VERBS: Readonly<Record<string, string>> = { GET: 'read', POST: 'create', DELETE: 'delete' };
 
-/** Characters of the server's message that are kept. An event holds 1024 bytes. */
+/** Maximum length of the quoted server message. An event's note holds 1024 bytes. */
 const MAX_QUOTE = 800;
 
 const PATH =
   /^\/(?:api|apis\/[^/]+)\/[^/]+(?:\/namespaces\/(?<namespace>[^/]+)(?=\/))?\/(?<plural>[^/]+)(?:\/(?<name>.+))?$/;
 
-/** @returns undefined for an error that a retry resolves: a conflict, throttling, an overloaded or unreachable API server */
+/** Returns undefined for a transient error: a conflict, throttling, or an overloaded or unreachable API server. */
 export function rejectionOf(error: unknown): Rejection | undefined {
   if (!(error instanceof KubeApiError && (error.isDenied || REJECTING_CODES.has(error.code)))) return undefined;
   const [method = '', path = ''] = error.request.split(' ');
@@ -43,7 +43,7 @@ export function rejectionOf(error: unknown): Rejection | undefined {
   };
 }
 
-/** A message of the API server on one line, and of bounded length. */
+/** Collapses an API server message to one line of bounded length. */
 export function quote(message: string): string {
   const line = message.replace(/\s+/g, ' ').trim().replace(/\.$/, '');
   return line.length > MAX_QUOTE ? `${line.slice(0, MAX_QUOTE)}…` : `${line}.`;

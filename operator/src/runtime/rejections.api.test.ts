@@ -67,7 +67,7 @@ const setStatus = (type: ResourceType, name: string, status: object) =>
   client.patch(type, keyOf(type, name), { status }, { subresource: 'status' });
 const condition = (object: KubeObject, type: string) => getCondition(object.status?.conditions as Condition[], type);
 
-/** Causes a reconcile, so that the test does not wait for the retry. */
+/** Triggers a reconcile, so that the test does not wait for the retry. */
 const touch = (type: ResourceType, name: string) =>
   client.patch(type, keyOf(type, name), { metadata: { annotations: { touched: String(performance.now()) } } });
 
@@ -155,13 +155,13 @@ describe('a serving QuorumNode', () => {
     expect(condition(node, 'Applied')).toBeUndefined();
   });
 
-  it('reports a rejected StatefulSet, goes on observing health, and recovers without a change', async () => {
+  it('reports a rejected StatefulSet, keeps observing health, and recovers without a spec change', async () => {
     const allow = await deny(client, namespace, STATEFULSETS);
     await resize(2 ** 30);
     const node = await expectRejected(QUORUMNODES, name, 'WriteRejected', /StatefulSet \S+\/member: .*not on a Friday/);
     expect(node.status.observedGeneration).toBeLessThan(node.metadata.generation!);
     expect(node.status.rollout.phase).toBe('Waiting');
-    // The rollout of other nodes counts on this condition.
+    // Rollouts of other nodes depend on this condition.
     expect(condition(node, 'Sealing')).toMatchObject({ status: 'True', observedGeneration: node.metadata.generation });
 
     const unschedulable = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message: 'no room' };
@@ -238,7 +238,7 @@ describe('a Consortium', () => {
   const summarizes = (text: string) =>
     eventually(async () => (await exists(CONSORTIUMS, consortium)).status.summary.includes(text), text);
 
-  it('reports a rejected member directory and goes on counting its nodes', async () => {
+  it('reports a rejected member directory and keeps counting its nodes', async () => {
     const allow = await deny(client, namespace, CONFIGMAPS);
     await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', 'second', { role: 'Member' }));
     const found = await expectRejected(CONSORTIUMS, consortium, 'WriteRejected', /ConfigMap .*not on a Friday/);
@@ -249,7 +249,7 @@ describe('a Consortium', () => {
     await expectCleared(CONSORTIUMS, consortium);
   });
 
-  it('reports a rejected ChecklistReport, and still gets the verdict of the checklist', async () => {
+  it('reports a rejected ChecklistReport and still sets the Secure condition', async () => {
     const checklist = new Checklist(operator.deps);
     const look = async () => {
       const { status, ...rest } = operator.deps.informers.consortiums.get({ name: consortium })!;

@@ -18,15 +18,16 @@ export interface RejectionDeps {
   now(): Date;
 }
 
-/** No watch reports that a quota or policy has changed, or that a pod was rejected. */
+/** Polling is needed because no watch reports a changed quota or policy, or a rejected pod. */
 const RETRY_SECONDS = 10;
 
-/** A new workload normally has its pod within this time; its events are not read before. */
+/** A new workload normally has its pod within this time, so its events are not read earlier. */
 const FIRST_POD_MS = 3_000;
 
 /**
- * What was rejected in one reconcile of one resource. Writes go through `attempt`, so that the reconcile goes on to observe health,
- * and the status goes through `report`. Nothing may be written after `report`: Ready would alternate between True and False.
+ * Collects the rejected writes of one reconcile. Wrap writes in `attempt`, so that the reconcile continues to observe
+ * health, and write the status with `report`. Write nothing after `report`, or Ready would alternate between True and
+ * False.
  */
 export class Rejections {
   readonly #deps: RejectionDeps;
@@ -43,7 +44,7 @@ export class Rejections {
     this.#object = object;
   }
 
-  /** An attempt ended early, so steps that depend on it must be skipped. */
+  /** Whether an attempt was rejected, so that dependent steps must be skipped. */
   get interrupted(): boolean {
     return this.#interrupted;
   }
@@ -53,7 +54,7 @@ export class Rejections {
     return this.#found.find(({ leavesReady }) => !leavesReady);
   }
 
-  /** Runs a reconcile. A rejection that no `attempt` caught is reported on top of the stored status. */
+  /** Runs a reconcile. A rejection that no `attempt` caught is added to the stored status. */
   async during(reconcile: () => Promise<Outcome>, fallback?: Verdict): Promise<Outcome> {
     const outcome = await this.attempt(reconcile);
     if (outcome === undefined && !this.#reported) await this.report(this.#object.status ?? {}, fallback);
@@ -62,7 +63,7 @@ export class Rejections {
     return { kind: 'requeue', afterSeconds: Math.min(planned, RETRY_SECONDS) };
   }
 
-  /** @returns undefined when the API server rejected a request of the step; other errors are thrown */
+  /** Runs a step. Returns undefined if the API server rejected one of its requests, and rethrows other errors. */
   async attempt<T>(step: () => Promise<T>): Promise<T | undefined> {
     try {
       return await step();
@@ -75,15 +76,19 @@ export class Rejections {
     }
   }
 
-  /** Records a rejection on which no other step depends. @param leavesReady only condition Applied reports it, and Ready is left as it is */
+  /**
+   * Records a rejection that no other step depends on.
+   * @param leavesReady reports it only in condition Applied, without changing Ready
+   */
   add(rejection: Rejection, leavesReady = false): void {
     this.#found.push({ ...rejection, leavesReady });
   }
 
   /**
-   * Writes the status with what was rejected, including pods of the resource's workloads, and records a Warning event when that changes.
+   * Writes the status with all rejections, including rejected pods of the resource's workloads. Records a Warning event
+   * when they change.
    * @param health the verdict from which `status` was built
-   * @returns false when a rejection has replaced the reason of `health` in condition Ready
+   * @returns false if a rejection replaced the reason of `health` in condition Ready
    */
   async report(status: object, health: Verdict | undefined): Promise<boolean> {
     await this.#findRejectedPods();

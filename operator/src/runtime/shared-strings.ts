@@ -1,20 +1,20 @@
-/** Shorter texts are not worth a look. */
+/** Shorter strings are not worth deduplicating. */
 const WORTHWHILE = 2_048;
 
 /**
- * Long texts that many objects hold alike: each is kept once. Texts from different answers of the API server are different
- * strings in memory however equal they are. The texts met last are remembered, so nothing piles up.
+ * Interns long strings that many cached objects have in common. Equal strings from different API responses are
+ * otherwise separate copies in memory. Only the most recently used strings are kept.
  */
 export class SharedStrings {
   readonly #texts = new Map<string, string>();
   readonly #limit: number;
 
-  /** @param limit texts that are remembered */
+  /** @param limit maximum number of interned strings */
   constructor(limit = 256) {
     this.#limit = limit;
   }
 
-  /** An equal text, perhaps the very one that others hold. */
+  /** Returns the interned copy of a long string, and a short string unchanged. */
   share(text: string): string {
     if (text.length < WORTHWHILE) {
       return text;
@@ -28,7 +28,7 @@ export class SharedStrings {
     return known;
   }
 
-  /** The values of a map, each shared; what is no text stays as it is. */
+  /** Interns the string values of a map. Other values are unchanged. */
   shareValues<T extends object>(values: T): T {
     const entries = Object.entries(values);
     return entries.some(([, value]) => typeof value === 'string' && value.length >= WORTHWHILE)

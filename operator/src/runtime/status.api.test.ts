@@ -14,7 +14,7 @@ const WIDGETS: ResourceType = {
   namespaced: true,
 };
 
-/** A custom resource with a status as ours have it: defaulted observedGeneration and conditions as a map by type. */
+/** Installs a CRD whose status is like the operator's: a defaulted observedGeneration, and conditions keyed by type. */
 async function setup() {
   const client = testClient(apiServer().kubeconfig);
   const { group, plural, kind } = WIDGETS;
@@ -86,7 +86,7 @@ const create = (client: KubeClient, namespace: string) =>
 
 const condition = (type: string) => ({ type, status: 'True', reason: 'R', lastTransitionTime: '2026-01-01T00:00:00Z' });
 
-it('writes once, then not until something differs', async () => {
+it('skips the write when the status is unchanged', async () => {
   const { client, widget, writer } = await setup();
   expect(widget.status).toEqual({ observedGeneration: -1 });
   const status = { observedGeneration: 1, conditions: [condition('Ready')] };
@@ -102,17 +102,17 @@ it('writes once, then not until something differs', async () => {
   expect(await countRequests(client)).toBe(before);
 });
 
-it('does not write the same again while the cache has not seen its last write', async () => {
+it('does not repeat a write while the cache is stale', async () => {
   const { client, widget, writer } = await setup();
   await writer.write(WIDGETS, widget, { observedGeneration: 1 });
   const before = await countRequests(client);
   expect((await writer.write(WIDGETS, widget, { observedGeneration: 1 })).changed).toBe(false);
   expect(await countRequests(client)).toBe(before);
-  // Back to what the cache still shows: that is a change all the same.
+  // Reverting to the cached value still needs a write.
   expect((await writer.write(WIDGETS, widget, { observedGeneration: -1 })).changed).toBe(true);
 });
 
-it('gives an object of a cache that is behind the status of its last write, until somebody else has changed it', async () => {
+it('withLatest overlays the last written status on a stale object, but not on a newer one', async () => {
   const { client, namespace, widget, writer } = await setup();
   expect(writer.withLatest(WIDGETS, widget)).toBe(widget);
   await writer.write(WIDGETS, widget, { observedGeneration: 1, block: 7 });
@@ -126,7 +126,7 @@ it('gives an object of a cache that is behind the status of its last write, unti
   expect(writer.withLatest(WIDGETS, later)).toBe(later);
 });
 
-it('does not mind the order of conditions', async () => {
+it('ignores the order of conditions', async () => {
   const { client, widget, writer } = await setup();
   const [a, b] = [condition('A'), condition('B')];
   const { object } = await writer.write(WIDGETS, widget, { observedGeneration: 1, conditions: [a, b] });
@@ -136,7 +136,7 @@ it('does not mind the order of conditions', async () => {
   expect(await countRequests(client)).toBe(before);
 });
 
-it('removes conditions and fields that are no longer said', async () => {
+it('removes conditions and fields that the new status omits', async () => {
   const { widget, writer } = await setup();
   const both = [condition('Ready'), condition('Reconciling')];
   const first = await writer.write(WIDGETS, widget, { observedGeneration: 1, block: 7, conditions: both });
@@ -156,7 +156,7 @@ it('does not write for differences that the comparator ignores', async () => {
   );
 });
 
-it('writes by an object that was read before somebody else changed its metadata, but not its spec', async () => {
+it('writes from a stale object if only its metadata changed, but not if its spec changed', async () => {
   const { client, namespace, widget, writer } = await setup();
   const key = { namespace, name: 'a' };
   await client.patch(WIDGETS, key, { metadata: { labels: { touched: 'yes' } } });
@@ -166,7 +166,7 @@ it('writes by an object that was read before somebody else changed its metadata,
   expect((await client.get(WIDGETS, key))?.status).toEqual({ observedGeneration: 1 });
 });
 
-it('does not write the status of one object to another that took its name, nor fail when it is gone', async () => {
+it('skips the write if the object was deleted or recreated', async () => {
   const { client, namespace, widget, writer } = await setup();
   const key = { namespace, name: 'a' };
   await client.delete(WIDGETS, key);

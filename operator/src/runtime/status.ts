@@ -5,13 +5,13 @@ import { type KubeObject, keyOf, type ResourceType, typeName } from '@quorum-ope
 import { OwnWrites } from './own-writes.ts';
 
 export interface StatusWriterOptions {
-  /** Owner of the status; never rename it. */
+  /** Never rename the field manager: fields owned by the old name would never be removed. */
   fieldManager: string;
-  /** Fields that every status gets. */
+  /** Fields added to every status. */
   constant?: object;
 }
 
-/** Writes the status subresource by one server-side apply, only when it differs from what is live. */
+/** Writes the status subresource with server-side apply, and only if it differs from the live status. */
 export class StatusWriter {
   readonly #client: KubeClient;
   readonly #fieldManager: string;
@@ -25,11 +25,11 @@ export class StatusWriter {
   }
 
   /**
-   * A resource that is gone by now, or was replaced by another of its name, is no error: nobody waits for its status.
-   * @param object the resource as read; its status is what is compared against. One read a moment too early is fine.
+   * Writes the status. Does nothing if the resource was deleted or replaced by another of the same name.
+   * @param object the resource as read, whose status is compared. It may be slightly stale.
    * @param own the whole status that this field manager owns
-   * @param equal tells whether two statuses are the same to readers (times aside, say). Default: deep equality,
-   * in which the order of conditions does not matter.
+   * @param equal compares two statuses, for example ignoring timestamps. Defaults to deep equality that ignores the
+   * order of conditions.
    */
   async write<T extends KubeObject = KubeObject>(
     type: ResourceType,
@@ -54,14 +54,14 @@ export class StatusWriter {
       }
     }
     const live = await this.#client.get<T>(type, keyOf(object));
-    // Of a replaced object or an older spec the status is of no use; the change that was missed leads to a new one.
+    // The status describes a replaced object or an older spec. Drop it; that change triggers a new reconcile.
     if (live?.metadata.uid !== object.metadata.uid || live?.metadata.generation !== object.metadata.generation) {
       return { object: object as T, changed: false };
     }
     return this.#apply<T>(type, live as T, status);
   }
 
-  /** The object with the status that this writer gave it last, where the object was read before that: a cache may be a moment behind. */
+  /** Returns the object with the status that this writer last wrote, if the cached object is older than that write. */
   withLatest<T extends KubeObject>(type: ResourceType, object: T): T {
     const write = this.#writes.since(`${typeName(type)}/${object.metadata.uid}`, object.metadata.resourceVersion);
     return write === undefined ? object : { ...object, status: write.value };
@@ -73,7 +73,7 @@ export class StatusWriter {
     status: object,
   ): Promise<{ object: T; changed: boolean }> {
     const { apiVersion, kind } = object;
-    // The API server ignores a uid in a status, so the resource version has to tell this object from its successor.
+    // The API server ignores the UID in a status write, so the resource version guards against a recreated object.
     const { resourceVersion } = object.metadata;
     const metadata = { ...keyOf(object), ...(resourceVersion === undefined ? {} : { resourceVersion }) };
     const written = await this.#client.applyStatus<T>(
@@ -91,7 +91,7 @@ function sameStatus(live: unknown, next: unknown): boolean {
   return sameJson(withSortedConditions(live), withSortedConditions(next));
 }
 
-/** Conditions are a map by type to the API server, which keeps an order of its own. */
+/** The API server treats conditions as a map by type and keeps its own order. */
 function withSortedConditions(status: unknown): unknown {
   const { conditions } = status as { conditions?: { type: string }[] };
   return Array.isArray(conditions)
@@ -99,12 +99,15 @@ function withSortedConditions(status: unknown): unknown {
     : status;
 }
 
-/** Equal as JSON: order of keys and undefined values do not matter, order of lists does. */
+/** Compares as JSON, ignoring key order and undefined values. List order matters. */
 export function sameJson(a: unknown, b: unknown): boolean {
   return sortedJson(a) === sortedJson(b);
 }
 
-/** Equal but for the fields of these names at any depth, for values that move all the time: `ignoring('time', 'lastBlock')`. */
+/**
+ * Returns a comparator that ignores the named fields at any depth, for values that change constantly: `ignoring('time',
+ * 'lastBlock')`.
+ */
 export function ignoring(...fields: string[]): (live: unknown, next: unknown) => boolean {
   const names = new Set(fields);
   const strip = (value: unknown): unknown =>

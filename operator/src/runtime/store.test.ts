@@ -24,7 +24,7 @@ describe('Store', () => {
     expect(() => store.byIndex('size', '1')).toThrow("index 'size'");
   });
 
-  it('keeps indexes equal to a search through everything, whatever happens, also those added late', () => {
+  it('keeps indexes consistent with a full scan after any changes, including indexes added later', () => {
     const change = fc.record({
       namespace: fc.constantFrom('n', 'm'),
       name: fc.constantFrom('a', 'b', 'c'),

@@ -1,12 +1,12 @@
 import { type Key, type KubeObject, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
 
-/** Values under which an object is found by `byIndex`. */
+/** Returns the values under which `byIndex` finds an object. */
 export type Indexer<T extends KubeObject = KubeObject> = (object: T) => readonly string[];
 
-/** What readers of a cache may do. Objects are shared: never change one in place. */
+/** Read-only interface of a cache. Objects are shared and must not be mutated. */
 export interface StoreReader<T extends KubeObject = KubeObject> {
   get(key: Key): T | undefined;
-  /** All objects, or those of one namespace. */
+  /** Lists all objects, or those in one namespace. */
   list(namespace?: string): T[];
   /** @throws Error when there is no index of that name. */
   byIndex(name: string, value: string): T[];
@@ -17,7 +17,7 @@ interface Index<T extends KubeObject> {
   readonly keys: Map<string, Set<string>>;
 }
 
-/** Name of the index that every store has. */
+/** Name of the built-in namespace index. */
 const NAMESPACE_INDEX = ' namespace';
 
 /** A cache of objects by key with secondary indexes. */
@@ -52,7 +52,7 @@ export class Store<T extends KubeObject = KubeObject> implements StoreReader<T> 
     return Array.from(index.keys.get(value) ?? [], (key) => this.#objects.get(key)!);
   }
 
-  /** Adds an index and fills it; the same name twice is taken as the same index. */
+  /** Adds an index and fills it. Does nothing if the name is already registered. */
   addIndexer(name: string, values: Indexer<T>): void {
     if (this.#indexes.has(name)) {
       return;
