@@ -1,6 +1,6 @@
 /**
- * Makes checkpoints: every so many entries, or every so many seconds when there is something new, one sidecar (the one
- * that gets the lock) has the ends of all chains signed in the HSM, stores that, and writes it to its log.
+ * Creates audit checkpoints, after a number of entries or seconds. The gateway that gets the lock signs the heads of
+ * all chains in the HSM, stores the checkpoint and logs it.
  */
 
 import { canonicalJson } from '@quorum-operator/common/base/canonical-json.ts';
@@ -22,18 +22,18 @@ import { signatureHex, signDigest } from '../accounts/sign.ts';
 import { auditEntry, ownOrigin } from './entry.ts';
 import type { AuditLog } from './log.ts';
 
-/** Any number; the same at every sidecar, so that only one makes a checkpoint at a time. */
+/** Advisory lock ID. Arbitrary, but shared by all gateways, so that only one creates a checkpoint at a time. */
 const LOCK = 7_202_612;
 const LANE = 'checkpoints';
 
 export interface CheckpointOptions {
-  /** New entries after which one is due. */
+  /** Number of new entries that makes a checkpoint due. */
   everyEntries: number;
-  /** Entries after which the first one is due. Defaults to 1. */
+  /** Number of entries that makes the first checkpoint due. Defaults to 1. */
   firstEntries?: number;
-  /** Age of the last one after which the next is due, if there are new entries. Seconds. */
+  /** Age of the last checkpoint, in seconds, at which any new entry makes the next one due. */
   everySeconds: number;
-  /** Between two looks, milliseconds. */
+  /** Polling interval, in milliseconds. */
   lookMs: number;
 }
 
@@ -41,12 +41,12 @@ export const defaultCheckpoints: CheckpointOptions = { everyEntries: 1_000, ever
 
 /** The key that signs checkpoints. */
 export interface CheckpointKey {
-  /** Undefined while the HSM has not been logged in to. */
+  /** Returns undefined until the gateway has logged in to the HSM. */
   name(): CheckpointKeyName | undefined;
   sign(digest: Uint8Array): Promise<HsmSignature>;
 }
 
-/** The key of the service token, in a process of its own that is always logged in; it signs nothing else. */
+/** Signs with the service token's key, which has its own, always logged-in HSM process and signs nothing else. */
 export function serviceCheckpointKey(hsm: HsmClient, keyId: string): CheckpointKey {
   const find = () => hsm.keys().find(({ id }) => id.toLowerCase() === keyId.toLowerCase());
   return {
@@ -58,7 +58,7 @@ export function serviceCheckpointKey(hsm: HsmClient, keyId: string): CheckpointK
   };
 }
 
-/** An account's own key, where there is no service token. */
+/** Signs with an account key. Used when there is no service token. */
 export function accountCheckpointKey(hsm: HsmClient, account: Account): CheckpointKey {
   return {
     name: () => {
@@ -78,12 +78,12 @@ export interface CheckpointerParts {
   chainId: number;
   log: Logger;
   options: CheckpointOptions;
-  /** The last one there is, whoever made it. Seconds since 1970. */
+  /** Receives the Unix time, in seconds, of the latest checkpoint by any gateway. */
   onLast?: (seconds: number) => void;
   onFailure?: () => void;
 }
 
-/** `busy`: another sidecar is at it. `none`: nothing is due. */
+/** `busy`: another gateway holds the lock. `none`: no checkpoint is due. */
 type Look = { kind: 'none' | 'busy' } | { kind: 'made'; signed: SignedCheckpoint };
 
 interface State {
@@ -103,7 +103,7 @@ export class Checkpointer {
     this.#parts = parts;
   }
 
-  /** Looks now, and again and again until stop(). */
+  /** Polls immediately, then every `pollMs` until `stop()`. */
   start(): void {
     const turn = () => {
       this.#running = this.#turn().finally(() => {
@@ -132,7 +132,7 @@ export class Checkpointer {
     }
   }
 
-  /** One look; makes a checkpoint when one is due. */
+  /** Creates a checkpoint if one is due. */
   async look(): Promise<Look> {
     const { store, log, onLast } = this.#parts;
     const state = await readState(store);
@@ -146,7 +146,7 @@ export class Checkpointer {
       return { kind: 'made', signed: await this.#make(queries, now) };
     });
     if (look.kind === 'made') {
-      // the log goes elsewhere than the database: whoever cuts the one cannot cut the other
+      // Logs are stored outside the database, so this line reveals a later truncation of the audit tables.
       log.info(look.signed, 'audit checkpoint');
       onLast?.(Date.now() / 1000);
     }
@@ -179,7 +179,7 @@ export class Checkpointer {
     };
     const digest = Buffer.from(checkpointDigest(checkpoint).slice(2), 'hex');
     const purpose = { kind: 'checkpoint' as const, number: checkpoint.number };
-    // its own signature has an entry first, too, which the next checkpoint covers
+    // The checkpoint's signature also needs an audit entry first. The next checkpoint covers that entry.
     const origin = ownOrigin(audit.node, 'checkpoint', 'schedule of checkpoints');
     await audit.commit([auditEntry(origin, signedBy, digest, purpose)], LANE, queries.apart);
     const signature = signatureHex(await key.sign(digest));
@@ -195,7 +195,7 @@ export class Checkpointer {
   }
 }
 
-/** Heads of one moment, and the last checkpoint. Chains of checkpoints alone make nothing due. */
+/** Reads the last checkpoint and a snapshot of the heads. `entries` excludes the checkpoint chains. */
 async function readState(queries: Queries): Promise<State> {
   const [last] = await queries.query<Record<string, string | number>>(
     `SELECT number, hash, checkpoint, extract(epoch FROM now() - created_at) AS age,

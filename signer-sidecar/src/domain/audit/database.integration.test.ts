@@ -1,4 +1,4 @@
-/** The audit log in a database: before every signature, in chains that verify, with checkpoints of the HSM. */
+/** Tests the audit log against a database: entries before signatures, hash chains and HSM-signed checkpoints. */
 
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -43,7 +43,7 @@ const typed = {
   message: { amount: '424242' },
 };
 
-/** A node that takes everything. */
+/** Stand-in node that accepts every call. */
 const chain: ChainClient = {
   call: async (method) => (method === 'eth_getBlockByNumber' ? { gasLimit: '0x3938700' } : '0x0'),
   batch: async (calls): Promise<UpstreamAnswer[]> => calls.map(() => ({ result: null })),
@@ -102,7 +102,7 @@ function checkpointer(store: Store, hsm: Keyed, node = 'n1', changes: object = {
   });
 }
 
-/** A look that is not turned away: the signer of the test's sidecar makes its first checkpoint by itself meanwhile. */
+/** Retries while the lock is busy: the test's signer creates its own first checkpoint concurrently. */
 async function lookInTurn(maker: Checkpointer): ReturnType<Checkpointer['look']> {
   for (let attempt = 1; ; attempt++) {
     const look = await maker.look();
@@ -127,7 +127,7 @@ const entriesOf = (all: string[]) => all.map((line) => JSON.parse(line).entry).f
 const count = async (store: Store) =>
   Number((await store.query<{ n: string }>('SELECT count(*) AS n FROM audit'))[0]!.n);
 
-/** An entry in the form of the first version, as its sidecars go on writing it while they are replaced. */
+/** Appends a format 1 entry, as old gateways still do during a rolling upgrade. */
 async function formerEntry(
   query: (sql: string, parameters: unknown[]) => Promise<unknown>,
   sequence: number,
@@ -150,7 +150,7 @@ async function formerEntry(
   return hash;
 }
 
-/** The same on both databases. One log for all tests, as it is in life: every test adds to it, and at the end it verifies. */
+/** Tests shared by both databases. As in production there is one log: every test appends to it, and it must verify. */
 function behaviour(open: () => Promise<{ store: Store; former: string }>): void {
   let store: Store;
   let former: string;
@@ -167,7 +167,7 @@ function behaviour(open: () => Promise<{ store: Store; former: string }>): void 
     await store?.close();
   });
 
-  test('a database of the version before is brought up: its chains go on, and verify with the new', async () => {
+  test('migrates a version 1 database, whose chains continue and verify with the new ones', async () => {
     expect(await store.query('SELECT sequence FROM audit WHERE format = 1')).toHaveLength(2);
     await formerEntry((sql, parameters) => store.query(sql, parameters), 3, former);
     await one.ask('personal_sign', ['0x68', hsm.account.address]);
@@ -178,7 +178,7 @@ function behaviour(open: () => Promise<{ store: Store; former: string }>): void 
     });
   });
 
-  test('entries say who, what for, with what right; neither message nor data', async () => {
+  test('records the caller, purpose and rules, but no message or call data', async () => {
     const before = new Set(await lines(store));
     const secret = Buffer.from('the secret message').toString('hex');
     await one.ask('personal_sign', [`0x${secret}`, hsm.account.address]);
@@ -214,7 +214,7 @@ function behaviour(open: () => Promise<{ store: Store; former: string }>): void 
     expect(all.join()).not.toMatch(new RegExp(`the secret|${secret}|424242|a9059cbb00`));
   });
 
-  test('the entry is there before the signature is asked for', async () => {
+  test('commits the entry before requesting the signature', async () => {
     const seen: number[] = [];
     const before = await count(store);
     hsm.before = async (digest) => {
@@ -229,7 +229,7 @@ function behaviour(open: () => Promise<{ store: Store; former: string }>): void 
     expect(await count(store)).toBe(before + 2);
   });
 
-  test('when the entry cannot be written, nothing is signed, and the error can be retried', async () => {
+  test('signs nothing and returns a retryable error when the entry cannot be written', async () => {
     const signed = hsm.signed;
     const before = await count(store);
     await store.query('ALTER TABLE audit ADD CONSTRAINT full_disk CHECK (sequence < 0) NOT VALID');
@@ -254,7 +254,7 @@ function behaviour(open: () => Promise<{ store: Store; former: string }>): void 
     expect(hsm.signed).toBe(signed + 1);
   });
 
-  test('the HSM signs nothing that the log does not tell, also when the transactions around it are not committed', async () => {
+  test('records every HSM signature even if the surrounding database transaction fails to commit', async () => {
     const digests: string[] = [];
     hsm.before = async (digest) => void digests.push(`0x${Buffer.from(digest).toString('hex')}`);
     const before = new Set(await lines(store));
@@ -286,7 +286,7 @@ function behaviour(open: () => Promise<{ store: Store; former: string }>): void 
     expect((await verifyAudit(all, { publicKey })).faults).toEqual([]);
   });
 
-  test('a signature that the HSM refuses leaves its entry; nothing is signed without one', async () => {
+  test('keeps the entry when the HSM refuses to sign', async () => {
     const before = await count(store);
     hsm.before = async () => {
       throw Object.assign(new Error('lost'), { code: 'SESSION_LOST', retryable: true });
@@ -296,7 +296,7 @@ function behaviour(open: () => Promise<{ store: Store; former: string }>): void 
     expect(await count(store)).toBe(before + 1);
   });
 
-  test('two sidecars of one database, many users at once: all chains verify', async () => {
+  test('keeps all chains valid with two gateways and many concurrent users', async () => {
     const two = await sidecar(store, hsm, 'n2');
     const signed = hsm.signed;
     const before = await count(store);
@@ -317,7 +317,7 @@ function behaviour(open: () => Promise<{ store: Store; former: string }>): void 
     );
   });
 
-  test('two processes that write one chain by mistake wait for each other', async () => {
+  test('keeps a chain valid when two processes write to it by mistake', async () => {
     const twin = await sidecar(store, hsm, 'n1');
     await Promise.all(
       Array.from({ length: 20 }, (_, index) =>
@@ -329,7 +329,7 @@ function behaviour(open: () => Promise<{ store: Store; former: string }>): void 
     expect((await verifyAudit(await lines(store), { publicKey })).faults).toEqual([]);
   });
 
-  test('replicas that come and go take over each other’s chains, and those that work at once have their own', async () => {
+  test('reuses chains across replaced replicas and gives concurrent replicas separate chains', async () => {
     const digest = Buffer.alloc(32);
     const replica = (name: string) => {
       const audit = new AuditLog({ store, node: name, replicaOf: 'shared', organization: 'alpha' });
@@ -347,7 +347,7 @@ function behaviour(open: () => Promise<{ store: Store; former: string }>): void 
     const replicas = Array.from({ length: 30 }, (_, pod) => replica(`pod-${pod}`));
     for (const { commit } of replicas) await commit();
     expect(await chains()).toHaveLength(8);
-    // the last that took over the first one's chain: both are still there
+    // Replica 24 was the last to take over replica 0's chain, and both are still running.
     const [first, second] = [replicas[0]!, replicas[24]!];
     await first.commit();
     await second.commit();
@@ -359,7 +359,7 @@ function behaviour(open: () => Promise<{ store: Store; former: string }>): void 
     expect((await verifyAudit(await lines(store), { publicKey })).faults).toEqual([]);
   });
 
-  test('checkpoints: by number of entries or by age, by one sidecar at a time, never without something new', async () => {
+  test('creates checkpoints by entry count or age, one gateway at a time, and only for new entries', async () => {
     const busy = checkpointer(store, hsm, 'n1');
     const other = checkpointer(store, hsm, 'n2');
     await one.send();
@@ -377,7 +377,7 @@ function behaviour(open: () => Promise<{ store: Store; former: string }>): void 
     expect((await after(1e6, 0).look()).kind).toBe('made');
   });
 
-  test('an HSM that does not sign makes no checkpoint; the next look does', async () => {
+  test('retries a checkpoint that the HSM failed to sign', async () => {
     await one.send();
     const said: string[] = [];
     const spy = pino({ level: 'info' }, { write: (line: string) => void said.push(line) });
@@ -396,7 +396,7 @@ function behaviour(open: () => Promise<{ store: Store; former: string }>): void 
     hsm.before = undefined;
     await until(() => said.some((line) => line.includes('"audit checkpoint"')));
     await maker.stop();
-    // the line in the log is enough to find an end that was cut off
+    // The log line alone is enough to detect truncation.
     const { checkpoint, hash, signature } = JSON.parse(said.find((line) => line.includes('"audit checkpoint"'))!);
     const report = await verifyAudit(await lines(store), {
       publicKey,
@@ -406,7 +406,7 @@ function behaviour(open: () => Promise<{ store: Store; former: string }>): void 
     expect(events.at(-1)).toBeCloseTo(Date.now() / 1000, -2);
   });
 
-  test('pages go on at a checkpoint, and joined they are the whole', async () => {
+  test('exports pages that end at checkpoints and concatenate to the full export', async () => {
     const whole = await lines(store, {});
     const pages: string[] = [];
     for (let after = 0; ; ) {
@@ -444,7 +444,7 @@ function behaviour(open: () => Promise<{ store: Store; former: string }>): void 
     expect(await lines(store)).toEqual(before);
   });
 
-  test('what the owner of the database changes in spite of that is found', async () => {
+  test('detects an entry that the database owner changed with the trigger disabled', async () => {
     const before = await lines(store);
     const [row] = await store.query<{ sequence: string; entry: string }>(
       "SELECT sequence, entry FROM audit WHERE writer = 'n1' ORDER BY sequence LIMIT 1",
@@ -464,7 +464,7 @@ function behaviour(open: () => Promise<{ store: Store; former: string }>): void 
   });
 }
 
-describe('embedded', () => {
+describe('embedded database', () => {
   const directory = mkdtempSync(join(tmpdir(), 'quorum-audit-'));
   afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
@@ -501,7 +501,7 @@ describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
     return { store: new PostgresStore(postgres.config, log, { checkMs: 100 }), former };
   });
 
-  test('the server goes away: nothing is signed and the error can be retried; then it goes on, and verifies', async () => {
+  test('returns a retryable error and signs nothing while the server is down, then resumes with a valid log', async () => {
     const hsm = new MemoryHsm(78);
     const store = new PostgresStore(postgres.config, log, { checkMs: 100 });
     const { signer, ask, send } = await sidecar(store, hsm, 'lost');
@@ -527,7 +527,7 @@ describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
     await store.close();
   });
 
-  test('checkpoints are made while another sidecar builds indexes, which takes minutes on a large table', async () => {
+  test('creates checkpoints while another gateway builds indexes', async () => {
     const hsm = new MemoryHsm(79);
     const store = new PostgresStore(postgres.config, log, { checkMs: 100 });
     const { signer, send } = await sidecar(store, hsm, 'going-on');
@@ -536,7 +536,7 @@ describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
     let other: PostgresStore | undefined;
     try {
       await store.transaction(async ({ query }) => {
-        await query('LOCK TABLE transactions IN ROW EXCLUSIVE MODE'); // as who writes has it: building waits for him
+        await query('LOCK TABLE transactions IN ROW EXCLUSIVE MODE'); // A writer's lock, which blocks the index build.
         other = new PostgresStore(postgres.config, log, { checkMs: 100 });
         await until(async () => {
           await query('SELECT 1');
@@ -553,7 +553,7 @@ describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
   });
 });
 
-test('a checkpoint signed in a real token verifies with the public key that its Job recorded', async () => {
+test('verifies a checkpoint from a real token with the public key that the token Job recorded', async () => {
   const token = await makeTestToken();
   const record = token.record.keys[0]!;
   const client = await startHsm(token.options, log);

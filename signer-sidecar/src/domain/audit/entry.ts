@@ -1,4 +1,4 @@
-/** What an audit entry says. It names, counts and hashes; it never holds a secret, a message or the data of a call. */
+/** Builders of audit entries. An entry holds names, counts and hashes, never a secret, message or call data. */
 
 import type {
   AuditEntry,
@@ -10,20 +10,20 @@ import type {
 } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Intent, TransactionBody } from '../../base/intent.ts';
 
-/** Who asked, by which method, and why that is allowed. */
+/** The caller, method and authorization verdict of a request. */
 export interface Origin {
   who: Who;
   method: string;
   verdict: Verdict;
 }
 
-/** The same, with rules that agreed later. */
+/** Returns `origin` with further rules that allowed the request. */
 export function withRules(origin: Origin, rules: readonly string[]): Origin {
   if (rules.length === 0) return origin;
   return { ...origin, verdict: { ...origin.verdict, rules: [...origin.verdict.rules, ...rules] } };
 }
 
-/** An entry of this moment. */
+/** Builds an entry stamped with the current time. */
 export function auditEntry(
   origin: Origin,
   account: { address: string; keyId: string },
@@ -42,10 +42,10 @@ export function auditEntry(
   };
 }
 
-/** In the place of a digest, where nothing is signed. */
+/** Placeholder digest for entries that sign nothing. */
 const NO_DIGEST = new Uint8Array(32);
 
-/** A refusal: nothing was signed, so the digest is all zeros. */
+/** Builds the entry for a refused request. Its digest is all zeros, because nothing was signed. */
 export function refusalEntry(
   who: Who,
   account: { address: string; keyId: string },
@@ -56,7 +56,7 @@ export function refusalEntry(
   return auditEntry(origin, account, NO_DIGEST, refusedPurpose(intent));
 }
 
-/** Records lost entries. It concerns no key. */
+/** Builds the entry that records lost entries. It has no account or key. */
 export function gapEntry(node: string, gap: Gap): AuditEntry {
   const origin = ownOrigin(node, 'gap', 'the database lost committed entries');
   return auditEntry(origin, { address: '', keyId: '' }, NO_DIGEST, { kind: 'gap', ...gap });
@@ -97,7 +97,7 @@ const kindOf: Record<string, Intent['kind']> = {
   personal_sign: 'message',
 };
 
-/** Somebody asked for a signature of an account that is not ours, or that signs no more. */
+/** Builds the entry for a signing request whose account is unknown or no longer signs. */
 export function wrongAccountEntry(
   who: Who,
   rules: readonly string[],
@@ -110,7 +110,7 @@ export function wrongAccountEntry(
   return auditEntry(origin, account, NO_DIGEST, { kind: 'refused', what: kindOf[method] ?? 'transaction' });
 }
 
-/** What the signer signs on its own account, and why. */
+/** Builds the origin of an action that the signer starts itself. `rule` gives the reason. */
 export function ownOrigin(
   node: string,
   method: 'anchor' | 'checkpoint' | 'filler' | 'gap' | 'self-test',
@@ -125,7 +125,7 @@ export function transactionPurpose(body: TransactionBody, nonce: number): Purpos
   const dataBytes = (data.length - 2) / 2;
   const isPrivate = body.type === 0 && body.private === true;
   return {
-    // by name, see AuditLog
+    // Keys are sorted, which speeds up canonicalJson.
     chainId,
     dataBytes,
     gas: gas.toString(),

@@ -1,7 +1,7 @@
 /**
- * The audit log as lines of canonical JSON (NDJSON). Checkpoint by checkpoint: first the entries that it covers and the
- * one before did not, sorted by writer and sequence, then the checkpoint. So the end of one export, a checkpoint's
- * number, is where the next goes on, and files of both can be joined.
+ * Exports the audit log as lines of canonical JSON (NDJSON). Each checkpoint follows the entries that it newly covers,
+ * sorted by writer and sequence. An export can therefore resume after a checkpoint number, and the files can be
+ * concatenated.
  */
 
 import { canonicalJson } from '@quorum-operator/common/base/canonical-json.ts';
@@ -9,24 +9,24 @@ import { byWriter, type Checkpoint, type ExportLine, type Head } from '@quorum-o
 import type { Queries } from '../../adapters/store/store.ts';
 
 export interface ExportOptions {
-  /** Number of the last checkpoint that the reader has; 0 is the beginning. */
+  /** Number of the last checkpoint that the reader already has. 0 exports from the beginning. */
   after?: number;
-  /** Checkpoints at most. */
+  /** Maximum number of checkpoints. */
   limit?: number;
-  /** Also the entries that no checkpoint covers yet, once the last checkpoint is reached. Such a file cannot be joined. */
+  /** Whether to append the entries after the last checkpoint. Such a file cannot be concatenated with the next. */
   tail?: boolean;
-  /** So many are asked of the database in one statement; 1000 by default. */
+  /** Rows per query. Defaults to 1000. */
   rowsAtOnce?: number;
 }
 
-/** The reader names a checkpoint that is not in the database. */
+/** Thrown when `after` names a checkpoint that is not in the database. */
 export class UnknownCheckpointError extends Error {
   override name = 'UnknownCheckpointError';
 }
 
 /**
- * @param write takes one line, newline included, and is waited for
- * @returns number of the last checkpoint written, to go on `after`, and whether it is the last one there is
+ * @param write receives each line, including its newline, and is awaited
+ * @returns the last checkpoint written (the `after` of the next call), and whether it is the latest one
  * @throws UnknownCheckpointError before anything is written
  */
 export async function exportAudit(
@@ -98,7 +98,7 @@ interface Row {
   entry: string;
 }
 
-/** Entries of one writer, those after `from` up to and with `to`. What is missing in the database is missing here. */
+/** Writes one writer's entries in the range (`from`, `to`]. Missing rows are skipped without an error. */
 async function writeEntries(
   store: Queries,
   { writer, from, to, rowsAtOnce }: { writer: string; from: number; to: number; rowsAtOnce: number },

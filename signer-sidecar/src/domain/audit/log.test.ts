@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { Store } from '../../adapters/store/store.ts';
 import { AuditLog } from './log.ts';
 
-test('under load entries that come one after the other are committed together', async () => {
+test('commits consecutive entries together under load', async () => {
   const groups: number[] = [];
   const store = {
     query: async (_: string, parameters: unknown[]) => {
@@ -16,7 +16,7 @@ test('under load entries that come one after the other are committed together', 
   const entry = { kind: 'test' } as unknown as AuditEntry;
   await log.write(entry);
   expect(groups).toEqual([1]);
-  // again and again, since a pause of this process is no load
+  // Repeat, because a pause of this process makes the log look idle.
   for (let time = 0; time < 100 && !groups.includes(2); time++) {
     await log.write(entry);
     const first = log.write(entry);

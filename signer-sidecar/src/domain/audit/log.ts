@@ -1,7 +1,7 @@
 /**
- * Appends to the chains of one sidecar. It writes several chains, so that no two pieces of work wait for one row:
- * `<node>/<account>` while that account's nonces are given out, `<node>` for what is signed by itself,
- * `<node>/checkpoints`. A chain goes on over restarts.
+ * Appends to one gateway's audit chains. Separate chains keep concurrent work from waiting on one head row:
+ * `<node>/<account>` during nonce allocation, `<node>` for standalone signatures, and `<node>/checkpoints`. Chains
+ * continue across restarts.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { canonicalJson } from '@quorum-operator/common/base/canonical-json.ts';
@@ -13,22 +13,24 @@ import { gapEntry } from './entry.ts';
 
 const MAX_GROUP = 256;
 const MAX_TRIES = 5;
-/** Chains that replicas share, of each lane: more than work at a time, as one that was replaced leaves its own for an hour. */
+/**
+ * Shared chains per lane. Exceeds the number of live replicas, because a replaced replica's chain idles for an hour.
+ */
 const SHARED_CHAINS = 8;
 /**
- * Under load an entry waits so long for others to go with, milliseconds: a statement for each costs door and database twice what they
- * otherwise take a request, and at half load that was a third more latency than the wait is.
+ * Batching delay under load, in milliseconds. One statement per entry doubles the cost of a request in the gateway and
+ * the database. At half load, that added a third more latency than this delay does.
  */
 const TOGETHER_MS = 4;
-/** Load: the last group was committed less than so long ago, milliseconds. Who asks alone never waits. */
+/** The log is under load if the last commit is more recent than this, in milliseconds. A lone caller never waits. */
 const BUSY_MS = 5;
 
 export interface AuditLogOptions {
   store: Store;
   node: string;
   /**
-   * Of a replica that comes with a new name each time: what all of them are called. They take over each other's chains, since every checkpoint
-   * lists all that there ever were.
+   * Common name of replicas whose pod names change. They reuse each other's chains, because every checkpoint lists
+   * every chain that ever existed.
    */
   replicaOf?: string | undefined;
   organization: string;
@@ -37,7 +39,7 @@ export interface AuditLogOptions {
   onGap?: (gap: Gap) => void;
 }
 
-/** What was appended in a database transaction that is not committed yet. */
+/** Entries appended in a database transaction that has not committed yet. */
 export interface Appended {
   head: Head;
   entries: AuditEntry[];
@@ -52,15 +54,15 @@ interface Waiting {
 export class AuditLog {
   readonly node: string;
   readonly #options: AuditLogOptions;
-  /** The ends of the chains as they were committed last: a guess that the database checks, which saves asking it. */
+  /** Last committed head per chain. Saves a query; the insert checks that the head is still current. */
   readonly #heads = new Map<string, Head>();
-  /** Its chains by lane. */
+  /** Chain name by lane. */
   readonly #writers = new Map<string | undefined, string>();
   readonly #waiting: Waiting[] = [];
-  /** Found, and not yet recorded in the log. */
+  /** Detected gaps that are not yet recorded in the log. */
   readonly #gaps: Gap[] = [];
   #running = false;
-  /** When the last group was committed, `performance.now()`. */
+  /** `performance.now()` of the last group commit. */
   #committedAt = Number.NEGATIVE_INFINITY;
   #appendedTotal = 0;
 
@@ -69,15 +71,15 @@ export class AuditLog {
     this.#options = options;
   }
 
-  /** Entries that this sidecar committed since it started. */
+  /** Number of entries that this gateway has committed since it started. */
   get appended(): number {
     return this.#appendedTotal;
   }
 
   /**
-   * Commits an entry of its own chain, together with others that wait: one statement for up to 256.
-   * @returns when it is committed: the signature may be made
-   * @throws RpcError that can be retried; nothing may be signed
+   * Commits an entry to the gateway's default chain, in one statement with up to 256 queued entries.
+   * @returns after the commit, when signing may proceed
+   * @throws a retryable RpcError; nothing may be signed
    */
   write(entry: AuditEntry): Promise<void> {
     return new Promise((resolve, reject) => {
@@ -88,7 +90,7 @@ export class AuditLog {
 
   async #run(): Promise<void> {
     this.#running = true;
-    await Promise.resolve(); // calls of the same batch go into the same group
+    await Promise.resolve(); // Lets the calls of one batch join the same group.
     while (this.#waiting.length > 0) {
       if (performance.now() - this.#committedAt < BUSY_MS) await sleep(TOGETHER_MS);
       const group = this.#waiting.splice(0, MAX_GROUP);
@@ -105,20 +107,20 @@ export class AuditLog {
   }
 
   /**
-   * Appends, and commits: when this returns, what the entries are about may be signed.
-   * @param lane which of the sidecar's chains; undefined is its own
-   * @param apart of a database transaction that is open, which goes on after this
-   * @throws StoreUnavailableError, or RpcError: nothing may be signed
+   * Appends and commits entries. Their digests may be signed once this returns.
+   * @param lane selects the chain; undefined is the gateway's default chain
+   * @param apart commits outside the caller's open database transaction, which then continues
+   * @throws StoreUnavailableError or RpcError; nothing may be signed
    */
   async commit(entries: AuditEntry[], lane?: string, apart: Queries = this.#options.store): Promise<void> {
     this.committed(await this.append(apart, entries, lane));
   }
 
   /**
-   * Appends in the database transaction of the caller, for what is changed there and not signed; one statement as long as nobody else
-   * writes this chain. Call `committed` after COMMIT.
-   * @param lane which of the sidecar's chains; undefined is its own
-   * @throws StoreUnavailableError, or RpcError
+   * Appends within the caller's database transaction, for changes that involve no signature. Takes one statement unless
+   * another process writes the chain. Call `committed` after COMMIT.
+   * @param lane selects the chain; undefined is the gateway's default chain
+   * @throws StoreUnavailableError or RpcError
    */
   async append(queries: Queries, entries: AuditEntry[], lane?: string): Promise<Appended> {
     try {
@@ -141,8 +143,9 @@ export class AuditLog {
   }
 
   /**
-   * The chain of a lane. A replica goes on with one whose last entry is its own, else with the first that nobody has written for an hour, else
-   * with the one written longest ago. Whoever wrote that is gone, or finds out with his next entry and takes another one.
+   * Picks the chain for a lane. A replica prefers a chain whose last entry it wrote, then the first chain idle for an
+   * hour, then the least recently written. A displaced writer that is still alive notices on its next append and picks
+   * another chain.
    */
   async #chain(queries: Queries, lane?: string): Promise<string> {
     const { node, replicaOf } = this.#options;
@@ -157,7 +160,7 @@ export class AuditLog {
     for (const writer of [...this.#heads.keys()]) await this.#findGap(this.#options.store, writer);
   }
 
-  /** Records the gaps that were found. One that cannot be written stays for the next call. */
+  /** Records the detected gaps. A gap that cannot be written is kept for the next call. */
   async writeGaps(): Promise<void> {
     while (this.#gaps.length > 0) {
       await this.write(gapEntry(this.node, this.#gaps[0]!));
@@ -180,14 +183,14 @@ export class AuditLog {
     this.#options.onGap?.(gap);
   }
 
-  /** The transaction of `append` was committed. */
+  /** Updates the cached head and counters after the transaction of `append` has committed. */
   committed({ head, entries }: Appended): void {
     this.#heads.set(head.writer, head);
     this.#appendedTotal += entries.length;
     if (entries.length > 0) this.#options.onEntries?.(entries);
   }
 
-  /** @returns the new end, or undefined when the chain does not end where it was thought to */
+  /** @returns the new head, or undefined if `from` is no longer the head */
   async #insert(queries: Queries, from: Head, entries: AuditEntry[]): Promise<Head | undefined> {
     if (entries.length === 0) return from;
     const rows = chained(from, entries, this.#options);
@@ -213,7 +216,7 @@ export class AuditLog {
         rows.map((row) => row.sequence),
         rows.map((row) => row.previous),
         rows.map((row) => row.hash),
-        // JSON has no line breaks of its own; as an array each of its many quotes would be escaped, and read again
+        // JSON text contains no newlines. An array parameter would escape and reparse every quote.
         rows.map((row) => row.text).join('\n'),
       ],
       'audit-append',
@@ -227,7 +230,7 @@ function chained(from: Head, entries: AuditEntry[], { node, organization }: Audi
   return entries.map((entry) => {
     sequence += 1;
     const previous = hash;
-    // by name, as they are written: canonicalJson takes a third of the time so
+    // With keys already sorted, canonicalJson takes a third of the time.
     const full = {
       account: entry.account,
       digest: entry.digest,

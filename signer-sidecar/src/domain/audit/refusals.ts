@@ -1,6 +1,6 @@
 /**
- * Audit entries of what was refused. Nothing is signed, so they may be fewer than the refusals: a user who is refused again
- * and again must not fill the database. How many were left out stands in the next entry.
+ * Writes audit entries for refused requests, rate-limited so that repeated refusals cannot fill the database. Skipping
+ * is safe because nothing was signed. The next entry records how many were skipped.
  */
 
 import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts';
@@ -8,7 +8,7 @@ import type { Logger } from 'pino';
 import { RateLimiter } from '../../base/limits.ts';
 import type { AuditLog } from './log.ts';
 
-/** Entries of one user, and of all. */
+/** Entry rate limits, per user and in total. */
 const OF_ONE = { perSecond: 0.2, burst: 20 };
 const OF_ALL = { perSecond: 5, burst: 200 };
 const MAX_USERS = 1_000;
@@ -29,12 +29,12 @@ export class RefusalLog {
     this.#ofAll = new RateLimiter({ ...OF_ALL, ...clock, maxKeys: 1 });
   }
 
-  /** Refusals without an entry since the last one that has one. */
+  /** Number of refusals skipped since the last written entry. */
   get leftOut(): number {
     return this.#leftOut;
   }
 
-  /** Writes the entry of a refusal, or counts it. Never throws: an entry that cannot be written keeps nobody from the answer. */
+  /** Writes a refusal's entry, or counts it as skipped. Never throws, so a failed write does not block the response. */
   async write(entry: AuditEntry): Promise<void> {
     const { issuer, subject } = entry.who;
     if (this.#ofOne.take(JSON.stringify([issuer, subject])) > 0 || this.#ofAll.take('') > 0) {

@@ -9,7 +9,7 @@ import { PostgresStore } from '../../adapters/store/postgres.ts';
 import type { Queries, Store } from '../../adapters/store/store.ts';
 import { touched, verifySignatures, verifyStored } from './verify-stored.ts';
 
-/** Two chains, one of them begun by the first version, and six checkpoints. */
+/** Two chains, one of which starts with format 1 entries, and six checkpoints. */
 const log = new TestLog();
 for (let round = 0; round < 6; round += 1) {
   for (let entry = 0; entry < 4; entry += 1) {
@@ -20,26 +20,26 @@ for (let round = 0; round < 6; round += 1) {
   log.checkpoint();
 }
 
-/** What somebody does who owns the tables, and the writer and the last place at which it shows. */
+/** Ways for the table owner to tamper, each with the highest position at which verification reports it. */
 const changes: [what: string, sql: string, at: { writer?: string; sequence?: number; checkpoint?: number }][] = [
   [
-    'an old entry is changed',
+    'a changed old entry',
     `UPDATE audit SET entry = replace(entry, 'alice', 'malice') WHERE writer = 'n1' AND sequence = 6`,
     { writer: 'n1', sequence: 6 },
   ],
   [
-    'one of the first version is changed',
+    'a changed format 1 entry',
     `UPDATE audit SET entry = replace(entry, 'alice', 'malice') WHERE writer = 'n1' AND sequence = 2`,
     { writer: 'n1', sequence: 2 },
   ],
   [
-    'one is changed with its hash',
+    'a changed and rehashed entry',
     `UPDATE audit SET entry = replace(entry, 'alice', 'malice'), hash = encode(sha256(convert_to(replace(entry, 'alice', 'malice'), 'UTF8')), 'hex')
      WHERE writer = 'n2' AND sequence = 6`,
     { writer: 'n2', sequence: 6 },
   ],
   [
-    'one is changed with its hash, and the column of the next that names it',
+    'a rehashed entry whose successor has a matching `previous` column',
     `WITH changed AS (SELECT sequence, replace(entry, 'alice', 'malice') AS entry FROM audit WHERE writer = 'n2' AND sequence = 6),
        hashed AS (SELECT *, encode(sha256(convert_to(entry, 'UTF8')), 'hex') AS hash FROM changed)
      UPDATE audit AS a SET entry = CASE a.sequence WHEN 6 THEN h.entry ELSE a.entry END,
@@ -48,29 +48,29 @@ const changes: [what: string, sql: string, at: { writer?: string; sequence?: num
     { writer: 'n2', sequence: 7 },
   ],
   [
-    'one is changed with its hash, and the next names none',
+    'a rehashed entry whose successor has a null `previous` column',
     `ALTER TABLE audit ALTER COLUMN previous DROP NOT NULL; UPDATE audit SET previous = NULL WHERE writer = 'n2' AND sequence = 7; UPDATE audit SET entry = 'x', hash = encode(sha256('x'), 'hex') WHERE writer = 'n2' AND sequence = 6`,
     { writer: 'n2', sequence: 7 },
   ],
-  ['one is removed', `DELETE FROM audit WHERE writer = 'n2' AND sequence = 9`, { writer: 'n2', sequence: 8 }],
-  ['the first is removed', `DELETE FROM audit WHERE writer = 'n2' AND sequence = 1`, { writer: 'n2', sequence: 4 }],
-  ['the last is removed', `DELETE FROM audit WHERE writer = 'n2' AND sequence = 24`, { writer: 'n2', sequence: 23 }],
-  ['a chain is removed', `DELETE FROM audit WHERE writer = 'n2'`, { writer: 'n2', sequence: 24 }],
+  ['a removed entry', `DELETE FROM audit WHERE writer = 'n2' AND sequence = 9`, { writer: 'n2', sequence: 8 }],
+  ['a removed first entry', `DELETE FROM audit WHERE writer = 'n2' AND sequence = 1`, { writer: 'n2', sequence: 4 }],
+  ['a removed last entry', `DELETE FROM audit WHERE writer = 'n2' AND sequence = 24`, { writer: 'n2', sequence: 23 }],
+  ['a removed chain', `DELETE FROM audit WHERE writer = 'n2'`, { writer: 'n2', sequence: 24 }],
   [
-    'one is moved to another chain',
+    'an entry moved to another chain',
     `UPDATE audit SET writer = 'n3' WHERE writer = 'n2' AND sequence = 9`,
     { writer: 'n2', sequence: 8 },
   ],
   [
-    'two change places',
+    'two swapped entries',
     `UPDATE audit AS a SET entry = b.entry, hash = b.hash, previous = b.previous
      FROM audit AS b WHERE a.writer = 'n1' AND b.writer = 'n1' AND a.sequence + b.sequence = 25 AND a.sequence IN (12, 13)`,
     { writer: 'n1', sequence: 13 },
   ],
-  ['a checkpoint is removed', 'DELETE FROM audit_checkpoints WHERE number = 3', { checkpoint: 2 }],
-  ['the last checkpoint is removed', 'DELETE FROM audit_checkpoints WHERE number = 6', { checkpoint: 5 }],
+  ['a removed checkpoint', 'DELETE FROM audit_checkpoints WHERE number = 3', { checkpoint: 2 }],
+  ['a removed last checkpoint', 'DELETE FROM audit_checkpoints WHERE number = 6', { checkpoint: 5 }],
   [
-    'a checkpoint is changed',
+    'a changed checkpoint',
     `UPDATE audit_checkpoints SET checkpoint = replace(checkpoint, '"n2"', '"n4"') WHERE number = 3`,
     { checkpoint: 3 },
   ],
@@ -98,7 +98,7 @@ const stores: [string, () => Promise<{ store: Store; stop(): Promise<void> }>][]
   ],
 ];
 
-describe.each(stores.slice(0, postgresBinaries() === undefined ? 1 : 2))('in %s', (_, open) => {
+describe.each(stores.slice(0, postgresBinaries() === undefined ? 1 : 2))('verification in %s', (_, open) => {
   let store: Store;
   let stop = async () => {};
 
@@ -119,24 +119,24 @@ describe.each(stores.slice(0, postgresBinaries() === undefined ? 1 : 2))('in %s'
     return { faults, places };
   };
 
-  test('a whole log has no fault, however many rows are looked at together', async () => {
+  test('finds no fault in an intact log at any batch size', async () => {
     for (const rows of [1, 3, 4, 100]) expect(await verify(store, rows)).toEqual({ faults: 0, places: [] });
   });
 
-  // before the others, whose changes are counted late
-  test('rows that are changed are counted, those that are added are not', async () => {
+  // Must run before the tampering tests, whose changes reach the statistics late.
+  test('counts deleted rows as modifications, but not inserted rows', async () => {
     const before = await touched(store);
     const more = new TestLog();
     more.entry('n9');
     await restore(store, more.end());
-    // the server counts a second later at the earliest, and ten when the connection has nothing else to do
+    // Postgres updates its statistics after at least one second, or ten on an idle connection.
     await sleep(1_500);
     expect(await touched(store)).toBe(before);
     await store.query(`DELETE FROM audit WHERE writer = 'n9'`);
     await vi.waitFor(async () => expect(await touched(store)).not.toBe(before), { timeout: 20_000 });
   });
 
-  test.each(changes)('%s: it is found, and where', async (_, sql, at) => {
+  test.each(changes)('detects and locates %s', async (_, sql, at) => {
     const undone = new Error('put back');
     const work = store.transaction(async (queries) => {
       for (const statement of sql.split('; ')) await queries.query(statement);
@@ -149,7 +149,7 @@ describe.each(stores.slice(0, postgresBinaries() === undefined ? 1 : 2))('in %s'
     expect((await verify(store, 5)).faults).toBe(0);
   });
 
-  test('all that follows a changed entry is written anew, and its end is not what was signed', async () => {
+  test('detects a rewritten chain whose head differs from the signed head', async () => {
     const undone = new Error('put back');
     const forged = new TestLog();
     for (let entry = 0; entry < 24; entry += 1) forged.entry('n2', entry === 5 ? '1000' : '0');
@@ -163,7 +163,7 @@ describe.each(stores.slice(0, postgresBinaries() === undefined ? 1 : 2))('in %s'
     await expect(work).rejects.toBe(undone);
   });
 
-  test('no row of the log leaves the database', async () => {
+  test('fetches no audit entry from the database', async () => {
     const answers: object[][] = [];
     const query: Queries['query'] = async <Row extends object>(sql: string, parameters?: unknown[]) => {
       const rows = await store.query<Row>(sql, parameters);
@@ -176,7 +176,7 @@ describe.each(stores.slice(0, postgresBinaries() === undefined ? 1 : 2))('in %s'
     expect(answers.every((rows) => rows.length === 1)).toBe(true);
   });
 
-  test('a signature of another key is found when it has its turn', async () => {
+  test('detects a wrong signature only when its checkpoint is in the checked range', async () => {
     const faults = async (queries: Queries, to: number, count: number) => {
       const found = [];
       for await (const fault of verifySignatures(queries, to, count))

@@ -1,7 +1,8 @@
 /**
- * Verifies the log where it lies, from one good checkpoint back to the first entry. That names the last entry of every chain and the checkpoint
- * before it by their hashes, as each of those names the one before: one signature proves them all, whichever keys have signed since. The database
- * computes the hashes, so that no entry is sent or held.
+ * Verifies the log inside the database, from a trusted checkpoint back to the first entry. The checkpoint holds the
+ * hashes of all chain heads and of the previous checkpoint, and each of those holds its predecessor's hash. One
+ * signature therefore proves them all, even across key changes. The database computes the hashes, so no entry is
+ * transferred or held in memory.
  */
 
 import {
@@ -14,19 +15,19 @@ import type { Fault } from '@quorum-operator/common/formats/audit/verify.ts';
 import { signerOf } from '@quorum-operator/common/formats/audit/verify-keys.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 
-/** One statement's part of a chain. */
+/** Result for the range of a chain that one statement checks. */
 interface StoredPart {
-  /** So many should be there. */
+  /** Expected number of rows. */
   rows: number;
-  /** Entries or checkpoints that were changed, removed or moved. */
+  /** Number of entries or checkpoints that were changed, removed or moved. */
   faults: number;
-  /** The last of them. */
+  /** The fault with the highest sequence number. */
   fault?: Fault;
-  /** The database worked so long, milliseconds. */
+  /** Query duration, in milliseconds. */
   tookMs: number;
 }
 
-/** A chain's rows above $1, up to and with $2: what is hashed, and the hash of the row before as the text has it. */
+/** Selects chain rows in ($1, $2], with the hashed text and whether that text contains the `previous` column. */
 const ENTRIES = `
   SELECT sequence, hash, previous, format = 1 OR strpos(entry, '"previous":"' || previous || '"') > 0 AS linked,
     CASE format WHEN 1 THEN previous || chr(10) || sequence || chr(10) || entry ELSE entry END AS text
@@ -37,8 +38,8 @@ const CHECKPOINTS = `
   FROM audit_checkpoints WHERE number > $1 AND number <= $2`;
 
 /**
- * A row is good when its text has its hash, and the row after it names that hash; $3 is what names the last one's, null when that is gone. Of columns
- * that lost their NOT NULL nothing is good.
+ * A row is valid if its text matches its hash and the next row refers to that hash. $3 is the expected hash of the last
+ * row, or null if its successor is missing. A NULL in a column whose NOT NULL was dropped counts as invalid.
  */
 const check = (rows: string) => `
   SELECT count(*) AS found, count(*) FILTER (WHERE good IS NOT TRUE) AS wrong,
@@ -58,7 +59,6 @@ interface Checked {
   previous: string | null;
 }
 
-/** @param rowsAtOnce of one statement */
 export async function* verifyStored(
   store: Queries,
   { checkpoint: { number, heads }, hash }: SignedCheckpoint,
@@ -68,14 +68,14 @@ export async function* verifyStored(
   for (const head of heads) yield* verifyChain(store, head, rowsAtOnce);
 }
 
-/** From a chain's end back to its beginning. Without a writer it is that of the checkpoints. */
+/** Verifies a chain from its head backwards. Without `writer`, verifies the chain of checkpoints. */
 async function* verifyChain(
   store: Queries,
   { writer, sequence, hash }: Omit<Head, 'writer'> & { writer?: string },
   rowsAtOnce: number,
 ): AsyncGenerator<StoredPart> {
   const sql = check(writer === undefined ? CHECKPOINTS : ENTRIES);
-  // null below rows that are gone
+  // Null if the rows above the current range are missing.
   let expected: string | null = hash;
   for (let to = sequence; to > 0; to -= rowsAtOnce) {
     const from = Math.max(to - rowsAtOnce, 0);
@@ -84,7 +84,7 @@ async function* verifyChain(
     const answer: Checked[] = await store.query(sql, parameters);
     const tookMs = performance.now() - began;
     const { found, wrong, at, previous } = answer[0]!;
-    // one that is gone leaves one before it that nothing names
+    // A missing row also invalidates its predecessor, so take the maximum and not the sum.
     const rows = to - from;
     const faults = Math.max(Number(wrong), rows - Number(found));
     expected = previous;
@@ -99,8 +99,8 @@ function describe(writer: string | undefined, at: number, which: string): Fault 
 }
 
 /**
- * Signatures are in no hash. Each is looked at here, which takes 4 ms.
- * @param to number of the last one; their texts are verified
+ * Verifies checkpoint signatures, which no hash covers. Each takes 4 ms.
+ * @param to highest checkpoint number to check; the checkpoint texts must already be verified
  */
 export async function* verifySignatures(store: Queries, to: number, count: number): AsyncGenerator<Fault | undefined> {
   const rows = await store.query<{ checkpoint: string; signature: string }>(
@@ -117,8 +117,8 @@ export async function* verifySignatures(store: Queries, to: number, count: numbe
 }
 
 /**
- * Changes when somebody has changed or removed rows of the log, or put another table in its place. It says where to hurry and proves nothing: who
- * can do that can have it uncounted. The server counts some seconds later.
+ * Returns a value that changes when audit rows are updated or deleted, or a table is replaced. It is only a hint to
+ * verify sooner: a user who can tamper can also evade the statistics. Postgres updates them some seconds late.
  */
 export async function touched(store: Queries): Promise<string> {
   const [row] = await store.query<{ counts: string | null }>(

@@ -7,7 +7,7 @@ import { KEY, TestLog } from '../../../test/audit/audit-fixture.ts';
 
 const publicKey = KEY.publicKey;
 
-/** Two writers, one of which began with the first version; three checkpoints, and two entries after them. */
+/** Builds a log with two writers (one starts in format 1), three checkpoints and two entries after the last. */
 function sample(): TestLog {
   const log = new TestLog();
   log.formerEntry('n1');
@@ -26,7 +26,7 @@ function sample(): TestLog {
 
 const whats = (report: { faults: { what: string }[] }) => report.faults.map(({ what }) => what).join('; ');
 
-test('an export as it was written is good, with and without a known checkpoint', async () => {
+test('accepts an unmodified export, with or without a known checkpoint', async () => {
   const { lines, checkpoints } = sample();
   for (const lastCheckpoint of [undefined, ...checkpoints]) {
     const report = await verifyAudit(lines, { publicKey, lastCheckpoint });
@@ -41,7 +41,7 @@ test('an export as it was written is good, with and without a known checkpoint',
   }
 });
 
-test('an export that goes on after a known checkpoint is good, and joined to the one before it', async () => {
+test('accepts a partial export only with the checkpoint that precedes it', async () => {
   const { lines, checkpoints } = sample();
   const cut = lines.findIndex((line) => line.includes('"number":1,')) + 1;
   const since = checkpoints[0];
@@ -50,10 +50,10 @@ test('an export that goes on after a known checkpoint is good, and joined to the
   expect((await verifyAudit(lines.slice(cut), { publicKey })).ok).toBe(false);
 });
 
-test('any single change of a line, of its place, or of its presence is found', async () => {
+test('detects any single changed, moved, duplicated or removed line', async () => {
   const { lines, checkpoints } = sample();
   const lastCheckpoint = checkpoints.at(-1)!;
-  // the entries behind the last checkpoint are bound to nothing that comes later, so their end may be missing
+  // No checkpoint covers the last two entries, so their removal is undetectable.
   const covered = lines.length - 2;
   const at = fc.nat({ max: covered - 1 });
   const anywhere = fc.nat({ max: lines.length - 1 });
@@ -89,7 +89,7 @@ test('any single change of a line, of its place, or of its presence is found', a
   );
 }, 180_000);
 
-test('says which writer, which entry, and what', async () => {
+test('reports the writer, sequence and kind of a fault', async () => {
   const { lines } = sample();
   const index = lines.findIndex((line) => line.includes('"sequence":2,') && line.includes('"writer":"n2"'));
   const verify = (changed: string[]) => verifyAudit(changed, { publicKey });
@@ -104,7 +104,7 @@ test('says which writer, which entry, and what', async () => {
   expect(whats(await verify(swapped))).toMatch(/^missing [^;]*: 2; doubled[^;]* 3$/);
 });
 
-test('a log made anew from some entry on, all hashes right, is found by the checkpoints', async () => {
+test('detects a rewritten log with consistent hashes by its checkpoints', async () => {
   const forged = new TestLog();
   forged.entry('n1', '1000000');
   forged.entry('n1');
@@ -132,7 +132,7 @@ test('a log made anew from some entry on, all hashes right, is found by the chec
   expect(whats(known)).toMatch(/^[^;]*differs[^;]*known[^;]*$/);
 });
 
-test('an end that was cut off is found with the last checkpoint, and says what is gone', async () => {
+test('detects truncation with the last known checkpoint and reports the missing entries', async () => {
   const { lines, checkpoints } = sample();
   const cut = lines.findIndex((line) => line.includes('"number":2,'));
   const short = lines.slice(0, cut + 1);
@@ -143,7 +143,7 @@ test('an end that was cut off is found with the last checkpoint, and says what i
   ]);
 });
 
-test('the other form of a signature (high s), another key, a checkpoint that is known but forged', async () => {
+test('rejects a high-s signature, a wrong key and a forged known checkpoint', async () => {
   const { lines, checkpoints } = sample();
   const index = lines.findIndex((line) => line.includes('"number":3,'));
   const signed = checkpoints[2]!;
@@ -165,18 +165,18 @@ test('the other form of a signature (high s), another key, a checkpoint that is 
   }
 });
 
-test('nothing, and entries without any checkpoint, prove nothing', async () => {
+test('rejects an empty export and an export without a checkpoint', async () => {
   expect(whats(await verifyAudit([], { publicKey }))).toContain('no checkpoint');
   const log = new TestLog();
   log.entry('n1');
   expect(whats(await verifyAudit(log.end(), { publicKey }))).toContain('no checkpoint');
 });
 
-test('canonical JSON: one text for one value, whatever the order of its fields', () => {
+test('canonical JSON does not depend on key order', () => {
   expect(canonicalJson({ b: [1, 'é\n', null], a: { z: true, y: undefined } })).toBe(
     '{"a":{"z":true},"b":[1,"é\\n",null]}',
   );
-  // in order outside alone; and by their text, not as the numbers that JavaScript takes them for
+  // Only the outer keys are sorted here. Integer-like keys must sort as text, not in JavaScript's numeric order.
   expect(canonicalJson({ a: [{ 9: 1, 10: 2 }], b: { z: 1, y: 2 } })).toBe('{"a":[{"10":2,"9":1}],"b":{"y":2,"z":1}}');
   for (const value of [1.5, Number.NaN, -0, 2 ** 60, 1n, undefined]) expect(() => canonicalJson(value)).toThrow();
   fc.assert(

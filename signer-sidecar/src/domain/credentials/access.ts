@@ -1,6 +1,6 @@
 /**
- * Who may have something signed: whoever shows an open session of his own, or his password. What was opened is remembered
- * here without anything secret, so that a signature costs no more than a look into a map.
+ * Authorizes signing by the user's own open session or password. Grants are cached without any secret, so the check
+ * costs one map lookup per signature.
  */
 import { createHmac, randomBytes } from 'node:crypto';
 import { secretHash } from '../../adapters/sealing/sealing.ts';
@@ -13,31 +13,31 @@ import type { Organization } from './organization.ts';
 import { sessionInvalid, sessionRequired, toRefusal } from './refusals.ts';
 import { stillGood } from './session-rows.ts';
 
-/** A password that was shown with a request opens the credential for so long. */
+/** Lifetime of the grant for a password sent with a request. */
 const PASSWORD_GRANT_MS = 60_000;
-/** So long the token stays logged in to for it: whoever shows his password now and then does not make a login each time. As a session lasts. */
+/** Time that a password keeps the token logged in, so that occasional use avoids a login. As long as a session. */
 const PASSWORD_HOLD_MS = 900_000;
-/** How soon a revocation elsewhere is noticed. */
+/** Interval of the check for revocations by other gateways. */
 const CHECK_MS = 2_000;
-/** So long a grant is good without word from the database. */
+/** Maximum time that a grant is accepted without a successful database check. */
 const MAX_UNCHECKED_MS = 10_000;
 const MAX_GRANTS = 10_000;
 
-/** Says that somebody's credential is open in the HSM process. */
+/** Record that a user's credential is unlocked in the HSM process. */
 export interface Grant {
   readonly user: string;
   readonly role: UserRole;
-  /** Of the session; absent for a password. */
+  /** Session ID. Absent for a password grant. */
   readonly session?: string;
-  /** For the audit log. */
+  /** Rules recorded in the audit log. */
   readonly rules: string[];
-  /** `identityKey` of whose it is. */
+  /** `identityKey` of the owner. */
   readonly identity: string;
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly expiresAt: number;
-  /** Of the HSM process when it was opened there. */
+  /** Epoch of the HSM process in which the credential was unlocked. */
   readonly epoch: number;
-  /** Of the key under the password, which each has its own of. */
+  /** Salt of the password-sealed key. Unique per password, so it reveals a password change. */
   readonly salt?: string;
 }
 
@@ -53,12 +53,12 @@ export class Access implements Authorizer {
     this.#organization = organization;
   }
 
-  /** What is open here now. */
+  /** Number of cached grants. */
   get size(): number {
     return this.#grants.size;
   }
 
-  /** Looks after revocations until `stop`. */
+  /** Polls for revocations until `stop`. */
   start(): void {
     this.#timer = setInterval(() => void this.check().catch(() => undefined), CHECK_MS).unref();
   }
@@ -72,7 +72,7 @@ export class Access implements Authorizer {
     return grant instanceof Promise ? grant.then(({ rules }) => rules) : grant.rules;
   }
 
-  /** @throws RpcError session_required, session_invalid, wrong_password, or why it cannot be opened now */
+  /** @throws RpcError session_required, session_invalid, wrong_password, or the reason that unlocking failed */
   open(caller: Caller): Grant | Promise<Grant> {
     const { access, identity } = caller;
     if (access === undefined) throw sessionRequired();
@@ -87,7 +87,7 @@ export class Access implements Authorizer {
     return this.#once(key, caller, access);
   }
 
-  /** Names a proof without keeping it: the hash of a session's secret, a keyed hash of a password. */
+  /** Derives a cache key that does not retain the proof: a hash of the session secret, or an HMAC of the password. */
   #keyOf(access: AccessProof, { identity }: Caller): string {
     if (access.kind === 'session') return secretHash('session', access.secret);
     return createHmac('sha256', this.#passwordKey).update(identityKey(identity)).update(access.password).digest('hex');
@@ -104,7 +104,7 @@ export class Access implements Authorizer {
     return grant;
   }
 
-  /** Requests that come with the same proof at once open it once. */
+  /** Shares one unlock among concurrent requests with the same proof. */
   #once(key: string, caller: Caller, access: AccessProof): Promise<Grant> {
     const waiting = this.#opening.get(key);
     if (waiting !== undefined) return waiting.then((grant) => own(grant, caller));
@@ -146,7 +146,7 @@ export class Access implements Authorizer {
       return proof.session;
     };
     const session = await attempt().catch((error) => {
-      // the PIN was changed between the reading of the row and its opening
+      // The PIN changed between reading the row and decrypting it.
       if (error instanceof CredentialError && error.code === 'PIN_MISMATCH') return attempt();
       throw error;
     });
@@ -195,7 +195,7 @@ export class Access implements Authorizer {
     if (oldest !== undefined) this.#grants.delete(oldest);
   }
 
-  /** Asks the database which grants are still good. @throws StoreUnavailableError and the like; then nothing is forgotten */
+  /** Drops expired and revoked grants. @throws StoreUnavailableError or similar; unexpired grants are then kept */
   async check(): Promise<void> {
     const { store, now } = this.#organization;
     const at = now();
@@ -219,7 +219,7 @@ export class Access implements Authorizer {
     this.#organization.hsm.release(session ?? `password/${user}`);
   }
 
-  /** Forgets what was opened by a session, or by a user, at once; other sidecars notice within seconds. */
+  /** Drops a session's or user's grants immediately. Other gateways notice within seconds. */
   revoke(what: { session: string } | { user: string }): void {
     for (const [key, grant] of this.#grants) {
       const hit = 'session' in what ? grant.session === what.session : grant.user === what.user;

@@ -1,6 +1,6 @@
 /**
- * A password and a PIN of which nothing may be left anywhere: two doors as they run in pods, a whole life of users, then a
- * search through logs, database, files, environments and arguments. The search has to find what is planted for it.
+ * Checks that passwords and PINs leak nowhere. Runs two gateway processes through a user's whole lifecycle, then
+ * searches logs, the database, files, environments and arguments. Planted secrets prove that the search works.
  */
 
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
@@ -25,17 +25,17 @@ const PIN = `pin-${random()}`;
 const NEXT_PIN = `nip-${random()}`;
 const secrets = [PASSWORD, NEXT_PASSWORD, ADMIN_PASSWORD, PIN, NEXT_PIN];
 
-describe.skipIf(postgresBinaries() === undefined)('canaries', () => {
+describe.skipIf(postgresBinaries() === undefined)('secret leaks', () => {
   let pki: TestPki;
   let postgres: TestPostgres;
   let chain: TestChain;
   let token: TestToken;
   let issuer: Awaited<ReturnType<typeof makeIssuer>>;
   const doors: { port: number; process: ChildProcess }[] = [];
-  /** Whatever the doors write without being told where. */
+  /** Working, home and temporary directory of the gateways. Catches files written to default locations. */
   let home: string;
   let output = '';
-  /** Secrets that the client holds: they may be nowhere at the sidecars, either. */
+  /** Session secrets and invitation codes issued to the client. The gateways must not retain them either. */
   const held: string[] = [];
 
   beforeAll(async () => {
@@ -47,7 +47,7 @@ describe.skipIf(postgresBinaries() === undefined)('canaries', () => {
       makeTestToken(['default'], PIN),
       makeIssuer(),
     ]);
-    unlinkSync(token.pinFile); // the one place where the fixture writes it
+    unlinkSync(token.pinFile); // The fixture writes the PIN only to this file.
     for (const name of ['alpha-validator', 'alpha-member']) doors.push(await startDoorProcess(name));
   });
 
@@ -99,7 +99,7 @@ describe.skipIf(postgresBinaries() === undefined)('canaries', () => {
     return ask(user, at, 'POST', '/', rpc('eth_sendTransaction', [fields]), headers);
   };
 
-  test('a whole life of users', async () => {
+  test('serves enrollment, signing, a transfer, a PIN change and a password change', async () => {
     await until(async () => {
       const begun = await ask('admin', 0, 'POST', '/v1/bootstrap', { pin: PIN, password: ADMIN_PASSWORD }).catch(
         () => undefined,
@@ -125,13 +125,13 @@ describe.skipIf(postgresBinaries() === undefined)('canaries', () => {
     await chain.rpc('anvil_setBalance', [token.record.keys[0]!.address, '0x1']);
     const transfer = { amount: '1', receiver: `0x${'33'.repeat(20)}`, password: PASSWORD };
     let transferred: Awaited<ReturnType<typeof ask>> | undefined;
-    // a busy machine may say 503: with the same key it is the same transfer
+    // A busy host may return 503. The idempotency key makes the retry safe.
     await until(async () => {
       transferred = await ask('alice', 0, 'POST', '/v1/transfers', transfer, { 'idempotency-key': 'once' });
       return transferred.status !== 503;
     });
     expect(transferred?.body).toMatchObject({ amount: '1' });
-    // a slip: somebody else's password, one in the wrong field, one that is no JSON
+    // Failure paths: another user's password, a misspelt field and malformed JSON.
     expect((await ask('bob', 1, 'POST', '/v1/sessions', { password: PASSWORD })).status).toBe(401);
     expect((await ask('alice', 0, 'POST', '/v1/sessions', { pasword: PASSWORD })).status).toBe(400);
     const broken = await post(doors[0]!.port, pki, `{"password":"${PASSWORD}"`, {
@@ -149,13 +149,13 @@ describe.skipIf(postgresBinaries() === undefined)('canaries', () => {
     expect((await ask('alice', 0, 'POST', '/v1/sessions', { password: NEXT_PASSWORD })).status).toBe(201);
   });
 
-  test('nothing of them is anywhere, and a planted one is found', async () => {
+  test('leaves no secret in logs, the database, files or processes, and finds planted secrets', async () => {
     const all = [...secrets, ...held];
     const folders = [pki.directory, token.directory, postgres.directory, home];
     const dump = () => pgDump(postgres);
     const clean = await searchEverywhere(all, folders, dump, () => output);
     expect(clean.found).toEqual([]);
-    // it has looked at something
+    // Make sure that the search covered real content.
     expect(clean.files.reduce((sum, count) => sum + count)).toBeGreaterThan(100);
     expect(folders.filter((folder, index) => folder !== home && clean.files[index] === 0)).toEqual([]);
     expect(clean.processes).toBeGreaterThan(2);
@@ -211,7 +211,6 @@ function connection({ config }: TestPostgres) {
   return { args: ['-h', host, '-p', String(port), '-U', user, '-d', database], env };
 }
 
-/** Everything in the database, as its own tool writes it out. */
 function pgDump(postgres: TestPostgres): Buffer {
   const { args, env } = connection(postgres);
   return execFileSync(join(postgresBinaries()!, 'pg_dump'), args, { env, maxBuffer: 256 * 1024 * 1024 });
@@ -222,7 +221,7 @@ function psql(postgres: TestPostgres, sql: string): void {
   execFileSync(join(postgresBinaries()!, 'psql'), [...args, '-q', '-c', sql], { env });
 }
 
-test('the search knows a secret in any of its forms', () => {
+test('the search finds a secret in plain, hex, URL, JSON and base64 encodings', () => {
   const secret = 'canary é/+?';
   const bytes = Buffer.from(secret);
   for (const text of [

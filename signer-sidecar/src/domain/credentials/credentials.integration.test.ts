@@ -1,4 +1,4 @@
-/** Users, sessions and the PIN against a real token, a real HSM process and real databases. */
+/** Tests users, sessions and the PIN against a real token, HSM process and databases. */
 import { randomBytes, randomUUID } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -51,7 +51,7 @@ if (postgresBinaries() !== undefined) {
   });
 }
 
-describe.each(kinds)('an organization in $name', ({ open }) => {
+describe.each(kinds)('credentials in $name', ({ open }) => {
   let world: TestOrganization;
   let sidecar: TestSidecar;
   let closeDatabase: (() => Promise<void>) | undefined;
@@ -98,14 +98,14 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     );
   const idle = (at: TestSidecar) => vi.waitFor(() => expect(at.hsm.idle()).toBe(true), 30_000);
 
-  it('begins once, with the PIN', async () => {
+  it('refuses a second bootstrap while an administrator exists', async () => {
     await expect(sidecar.users.bootstrap(asker('eve'), TEST_PIN, PASSWORD)).rejects.toMatchObject({
       httpStatus: 409,
       data: { reason: 'has_administrator' },
     });
   });
 
-  it('signs for an invited user with a session, here and at another sidecar, and no more once it is closed', async () => {
+  it('signs with a session at both gateways until the session is closed', async () => {
     await enrol('alice');
     const secret = await openSession('alice');
     const grant = await sidecar.access.open(bySession('alice', secret));
@@ -127,7 +127,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     await expect(sign(other)).rejects.toMatchObject({ code: 'NO_SESSION' });
   });
 
-  it('looks after revocations by itself, within seconds', async () => {
+  it('notices a session closed at another gateway and logs out', async () => {
     await enrol('ann');
     const secret = await openSession('ann');
     const other = await another('alpha-watch');
@@ -138,7 +138,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     expect(other.logins()).toBe(1);
   });
 
-  it('a session is its user’s alone', async () => {
+  it('refuses a session presented by another user', async () => {
     await enrol('aron');
     const secret = await openSession('aron');
     await sidecar.access.open(bySession('aron', secret));
@@ -151,7 +151,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     }
   });
 
-  it('nobody signs without a session: the error says how to open one', () => {
+  it('refuses to sign without a session and explains how to open one', () => {
     expect(() => sidecar.access.open({ identity: identity('alice'), rules: [] })).toThrow(
       expect.objectContaining({
         code: -32001,
@@ -160,7 +160,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     );
   });
 
-  it('a session that has ended is no session, and takes the login with it', async () => {
+  it('refuses an expired session in both the gateway and the HSM process', async () => {
     await enrol('amy');
     let now = Date.now();
     const other = await another('alpha-clock', { now: () => now });
@@ -168,14 +168,14 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     await other.access.open(bySession('amy', secret));
     now = expiresAt;
     await expect(other.access.open(bySession('amy', secret))).rejects.toMatchObject({ httpStatus: 401 });
-    // the HSM process looks at its own clock
+    // The HSM process checks expiry against its own clock.
     const row = await findSession(world.store, 'alpha', secretHash('session', secret), 0);
     const proof = { kind: 'session' as const, session: { ...row!, expiresAt: Date.now() - 1 }, secret };
     const asked = other.organization.ask({ op: 'open', proof, credentials: [], hold: { id: 'x', until: now } });
     await expect(asked).rejects.toMatchObject({ code: 'SESSION_INVALID' });
   });
 
-  it('logs out when the last session’s time is over', async () => {
+  it('logs out when the last session expires', async () => {
     await enrol('abel');
     const other = await another('alpha-short');
     const secret = await openSession('abel');
@@ -190,7 +190,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     expect(other.logins()).toBe(2);
   });
 
-  it('what was asked for before the logout is signed; nothing hangs', async () => {
+  it('completes or fails with a retryable error every signature queued before a logout', async () => {
     await enrol('axel');
     const secret = await openSession('axel');
     const other = await another('alpha-drain');
@@ -205,7 +205,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     }
   });
 
-  it('logs in again with the next session that shows itself after its process has died', async () => {
+  it('logs in again on the next session use after the HSM process crashes', async () => {
     await enrol('bea');
     const secret = await openSession('bea');
     const other = await another('alpha-crash');
@@ -218,7 +218,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     expect(other.logins()).toBe(2);
   });
 
-  it('a wrong password asks the HSM nothing, costs a derivation, and says no more than for somebody unknown', async () => {
+  it('treats a wrong password and an unknown user alike: one key derivation and no HSM login', async () => {
     await enrol('ben');
     const other = await another('alpha-wrong');
     const answers: unknown[] = [];
@@ -240,7 +240,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     expect((await audited()).filter(({ purpose }) => purpose.action === 'wrong-password').length).toBeGreaterThan(2);
   });
 
-  it('the same password shown often is derived once, also when it comes all at once', async () => {
+  it('derives the key once for concurrent and repeated uses of one password', async () => {
     await enrol('bob');
     const other = await another('alpha-often');
     await Promise.all(Array.from({ length: 20 }, () => other.access.open(byPassword('bob', passwordOf('bob')))));
@@ -248,22 +248,22 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     expect(other.derivations()).toBe(1);
     expect(other.logins()).toBe(1);
     await sign(other);
-    // a shorter way for somebody else's password is none
+    // The cached grant does not apply to another user with the same password.
     await expect(other.access.open(byPassword('alice', passwordOf('bob')))).rejects.toMatchObject({ httpStatus: 401 });
   });
 
-  it('a password that is shown now and then is checked again, without another login', async () => {
+  it('rechecks a password after its grant expires, without a new HSM login', async () => {
     await enrol('pia');
     let now = () => Date.now() - 70_000;
     const other = await another('alpha-seldom', { now: () => now() });
     await other.access.open(byPassword('pia', passwordOf('pia')));
-    await sleep(1_500); // the HSM process looks for ended logins twice a second
+    await sleep(1_500); // The HSM process checks for expired logins twice a second.
     now = Date.now;
     await other.access.open(byPassword('pia', passwordOf('pia')));
     expect([other.derivations(), other.logins()]).toEqual([2, 1]);
   });
 
-  it('a second login with another PIN is refused before the HSM is asked', async () => {
+  it('refuses a different PIN while logged in, without an HSM login attempt', async () => {
     await openSession('admin');
     const logins = sidecar.logins();
     const user = {
@@ -279,7 +279,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     await sign(sidecar);
   });
 
-  it('a PIN that the token refused is never shown to it again, not even by another process', async () => {
+  it('never retries a PIN that the token refused, even after the HSM process restarts', async () => {
     const other = await another('alpha-refused');
     const user = {
       organization: 'alpha',
@@ -301,7 +301,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     await sign(other);
   });
 
-  it('a disabled user is out at once, with the answer of a wrong password; enabled, he is in again', async () => {
+  it('refuses a disabled user immediately as for a wrong password, until enabled again', async () => {
     const carol = await enrol('carol');
     const secret = await openSession('carol');
     await sidecar.access.open(bySession('carol', secret));
@@ -317,7 +317,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     await expect(openSession('carol')).rejects.toMatchObject({ data: { reason: 'wrong_password' } });
   });
 
-  it('a disabled administrator neither lets himself in again nor shuts out the others, whatever his token says', async () => {
+  it('refuses every administrative action of a disabled administrator', async () => {
     const mona = await enrol('mona', 'administrator');
     const admin = (await sidecar.users.list()).find(({ user }) => user.subject === 'admin')!;
     const { id: session } = await sidecar.sessions.open(asker('admin'), passwordOf('admin'));
@@ -333,7 +333,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     await sidecar.users.remove(asker('admin'), mona.user.id, false);
   });
 
-  it('a user who is disabled while he redeems his invitation stays out', async () => {
+  it('keeps a user disabled who is disabled while redeeming an invitation', async () => {
     const code = await invite('nils');
     const nils = async () => (await sidecar.users.list()).find(({ user }) => user.subject === 'nils')!;
     const { id } = (await nils()).user;
@@ -341,7 +341,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     const ask = organization.ask.bind(organization);
     organization.ask = (async (request: Parameters<typeof ask>[0]) => {
       const answer = await ask(request);
-      // the key under his password is made, and not stored yet
+      // The password-wrapped key exists but is not stored yet.
       if (request.op === 'redeem') await sidecar.users.setState(asker('admin'), id, 'disable', false);
       return answer;
     }) as typeof organization.ask;
@@ -355,14 +355,14 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     expect(await nils()).toMatchObject({ state: 'disabled', enrolled: false });
   });
 
-  it('the last administrator stays, but by force', async () => {
+  it('refuses to delete the last administrator without force', async () => {
     const admin = (await sidecar.users.list()).find(({ user }) => user.subject === 'admin')!;
     expect(admin).toMatchObject({ state: 'active', enrolled: true, user: { role: 'administrator' } });
     const leaving = sidecar.users.remove(asker('admin'), admin.user.id, false);
     await expect(leaving).rejects.toMatchObject({ data: { reason: 'last_administrator' } });
   });
 
-  it('the last administrator does not make himself a mere user by an invitation either', async () => {
+  it('refuses an invitation that would demote the last administrator', async () => {
     const access = { kind: 'session' as const, secret: await openSession('admin') };
     const himself = { issuer: ISSUER, subject: 'admin', role: 'user' as const, seconds: 600 };
     const { code } = await sidecar.users.invite(asker('admin'), access, himself);
@@ -372,14 +372,14 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     await openSession('admin');
   });
 
-  it('a session that was being opened while the password changed is none', async () => {
+  it('refuses a session whose password changed while it was being opened', async () => {
     await enrol('paul');
     const { organization } = sidecar;
     const ask = organization.ask.bind(organization);
     let change: Promise<unknown> | undefined;
     organization.ask = (async (request: Parameters<typeof ask>[0]) => {
       const answer = await ask(request);
-      // the session is made, and not stored yet
+      // The session exists but is not stored yet.
       if (request.op === 'create-session') {
         change ??= sidecar.users.changePassword(asker('paul'), passwordOf('paul'), 'another password');
         await change;
@@ -394,7 +394,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     await sidecar.sessions.open(asker('paul'), 'another password');
   });
 
-  it('an invitation is good once, for one user, for its time, and gives the role that was meant', async () => {
+  it('accepts an invitation only once, for its user and role, and before it expires', async () => {
     const code = await invite('dora');
     const asEve = sidecar.users.enrol(asker('eve'), code, PASSWORD);
     await expect(asEve).rejects.toMatchObject({ data: { reason: 'invitation_invalid' } });
@@ -420,7 +420,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     await expect(sidecar.users.enrol(asker('dirk'), late, PASSWORD)).rejects.toMatchObject({ httpStatus: 401 });
   });
 
-  it('a user who is no administrator does not become one by a change of his row', async () => {
+  it('does not make a user an administrator when the role is changed in the database', async () => {
     const emil = await enrol('emil');
     const secret = await openSession('emil');
     const wanted = { issuer: ISSUER, subject: 'mallory', role: 'administrator' as const, seconds: 600 };
@@ -437,7 +437,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     await world.store.query("UPDATE users SET role = 'user' WHERE id = $1", [emil.user.id]);
   });
 
-  it('rows that were swapped between users do not open', async () => {
+  it('refuses wrapped keys and sessions that were swapped between users in the database', async () => {
     const [finn, gina] = [await enrol('finn'), await enrol('gina')];
     const [hers, his] = [await openSession('gina'), await openSession('finn')];
     await world.store.transaction(async ({ query }) => {
@@ -464,7 +464,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     await other.access.open(bySession('finn', his));
   });
 
-  it('a changed password is the only one, and ends the sessions of the old', async () => {
+  it('refuses the old password and its sessions after a password change', async () => {
     await enrol('hugo');
     const secret = await openSession('hugo');
     const wrong = sidecar.users.changePassword(asker('hugo'), 'not the password', 'another password');
@@ -475,14 +475,14 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     await expect(sidecar.access.open(bySession('hugo', secret))).rejects.toMatchObject({ httpStatus: 401 });
   });
 
-  it('a change with the old password that is under way while its user is enrolled anew does not count', async () => {
+  it("refuses a password change that races with the user's re-enrollment", async () => {
     await enrol('ida');
     const code = await invite('ida');
     const { organization } = sidecar;
     const ask = organization.ask.bind(organization);
     organization.ask = (async (request: Parameters<typeof ask>[0]) => {
       const answer = await ask(request);
-      // the thief's key is made, and not stored yet
+      // The thief's wrapped key exists but is not stored yet.
       if (request.op === 'change-password') await sidecar.users.enrol(asker('ida'), code, 'her new password');
       return answer;
     }) as typeof organization.ask;
@@ -498,7 +498,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     await sidecar.sessions.open(asker('ida'), 'her new password');
   });
 
-  it('what the old password opened elsewhere ends when its user is enrolled anew', async () => {
+  it("revokes the old password's grant at other gateways when the user enrolls again", async () => {
     await enrol('ines');
     const other = await another('alpha-old-password');
     await other.access.open(byPassword('ines', passwordOf('ines')));
@@ -507,7 +507,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     await expect(other.access.open(byPassword('ines', passwordOf('ines')))).rejects.toMatchObject({ httpStatus: 401 });
   });
 
-  it('rotates the PIN without anybody’s password; sessions go on, here and elsewhere', async () => {
+  it('changes the PIN without user passwords and keeps sessions valid at all gateways', async () => {
     await enrol('iris');
     const secret = await openSession('iris');
     const other = await another('alpha-three');
@@ -530,7 +530,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     await expect(notHis).rejects.toMatchObject({ data: { reason: 'administrator_required' } });
   });
 
-  it('a PIN whose token was changed and not stored is in force nowhere, and the change can be made again', async () => {
+  it('ignores a PIN change whose packed token was not stored, and allows repeating it', async () => {
     const secret = await openSession('admin');
     const { organization } = sidecar;
     const [active] = await credentialRows(world.store, 'alpha');
@@ -540,7 +540,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     await putCredential(world.store, 'alpha', 'pending', credential);
     const credentials = [active!, credential];
     await organization.ask({ op: 'apply-pin', proof, credentials, sessions: [], changedAtToken: false });
-    // the database was away then
+    // The result of apply-pin is not stored, as during a database outage.
     const works = async (at: TestSidecar, opened: string) => {
       await at.access.open(bySession('admin', opened));
       await sign(at);
@@ -555,7 +555,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     for (const at of [sidecar, other, await another('alpha-stored')]) await works(at, access.secret);
   });
 
-  it('wrong passwords are counted for all sidecars together, and the wait grows', async () => {
+  it('counts wrong passwords across gateways and increases the delay', async () => {
     await enrol('jan');
     const throttle = {
       free: { user: 3, address: 1_000 },
@@ -587,7 +587,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     await one.sessions.open(asker('jan'), passwordOf('jan'));
   });
 
-  it('many at once are no way around the count', async () => {
+  it('applies the attempt limit to concurrent guesses', async () => {
     await enrol('kim');
     const throttle = {
       free: { user: 3, address: 1_000 },
@@ -607,7 +607,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     expect(other.derivations()).toBe(3);
   });
 
-  it('every change leaves an audit entry that names who and what', async () => {
+  it('audits every kind of credential change', async () => {
     const actions = new Set((await audited()).map(({ purpose }) => purpose.action));
     for (const action of [
       'bootstrap',
@@ -626,7 +626,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
     expect(actions).toContain('session-close');
   });
 
-  it('begins anew with the packed token as it was mounted, after its PIN has been changed', async () => {
+  it("bootstraps again with the mounted packed token's original PIN after a PIN change", async () => {
     const admin = (await sidecar.users.list()).find(({ user }) => user.subject === 'admin')!;
     await sidecar.users.remove(asker('admin'), admin.user.id, true);
     await sidecar.users.bootstrap(asker('heir'), TEST_PIN, passwordOf('heir'));
@@ -640,7 +640,7 @@ describe.each(kinds)('an organization in $name', ({ open }) => {
   });
 });
 
-/** Ends the HSM process of a sidecar as a crash does, and waits until the sidecar knows. */
+/** Kills a gateway's HSM process, as a crash would, and waits until the gateway notices. */
 async function killHsm({ hsm }: TestSidecar): Promise<void> {
   const pid = hsm.pid();
   if (pid === undefined || !readdirSync('/proc').includes(String(pid))) throw new Error('no HSM process');

@@ -25,7 +25,7 @@ function setUp() {
   return { query, disabled, reason };
 }
 
-test('private payloads wait for the first list, and the last list holds during a database outage', async () => {
+test('refuses private payloads until the list is first read, and keeps the list during a database outage', async () => {
   const { query, disabled, reason } = setUp();
   query.mockRejectedValue(new Error('down'));
   await disabled.refresh();
@@ -42,7 +42,7 @@ test('private payloads wait for the first list, and the last list holds during a
   ]);
 });
 
-test('a slow query does not enable a user whom a later one found disabled', async () => {
+test("ignores a slow query's result when a later query has already been applied", async () => {
   const { query, disabled, reason } = setUp();
   const slow = Promise.withResolvers<Identity[]>();
   query.mockReturnValueOnce(slow.promise).mockResolvedValueOnce([user('alice')]);

@@ -7,7 +7,7 @@ import { type Call, dependenceOf } from '../forward/private-reads.ts';
 import { userDisabled } from './refusals.ts';
 import { disabledUsers } from './rows.ts';
 
-/** How soon a change at another gateway is noticed. */
+/** Maximum delay until a change at another gateway takes effect. */
 const REFRESH_MS = 2_000;
 
 const PAYLOAD_METHODS: ReadonlySet<string> = new Set([

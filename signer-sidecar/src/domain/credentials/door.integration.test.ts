@@ -1,4 +1,4 @@
-/** Sessions and users through the door itself: HTTPS, WebSocket, an unmodified ethers, and what each is told. */
+/** Tests sessions and users through the gateway, with HTTPS, WebSocket and unmodified ethers. */
 import { rmSync } from 'node:fs';
 import { Agent } from 'node:https';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -76,7 +76,7 @@ const sign = (headers: Record<string, string>, bearer = alice()) =>
   ask(bearer, 'POST', '/', rpc('eth_signTransaction', [transaction()]), headers);
 
 describe('JSON-RPC', () => {
-  test('reads need no session, accounts neither; signing says how to open one', async () => {
+  test('serves reads and eth_accounts without a session, and requires one for signing', async () => {
     expect((await ask(alice(), 'POST', '/', rpc('eth_accounts'))).body.result).toHaveLength(1);
     expect((await ask(alice(), 'POST', '/', rpc('eth_blockNumber'))).body.result).toMatch(/^0x/);
     const reply = await sign({});
@@ -94,7 +94,7 @@ describe('JSON-RPC', () => {
     user.destroy();
   });
 
-  test('a password per request, percent-encoded, and never both', async () => {
+  test('accepts a percent-encoded password header, but not together with a session', async () => {
     expect((await sign({ 'quorum-password': encodeURIComponent('the words of alice') })).body.result).toMatch(/^0x/);
     const wrong = await sign({ 'quorum-password': 'something' });
     expect(wrong.status).toBe(401);
@@ -103,7 +103,7 @@ describe('JSON-RPC', () => {
     expect(both.status).toBe(400);
   });
 
-  test('in a batch, each call has its own answer', async () => {
+  test('refuses only the signing call of a batch without a session', async () => {
     const batch = [rpc('eth_signTransaction', [transaction()], 1), rpc('eth_chainId', [], 2)];
     const { status, body } = await ask(alice(), 'POST', '/', batch);
     expect(status).toBe(200);
@@ -111,11 +111,11 @@ describe('JSON-RPC', () => {
     expect(body[1].result).toBe('0x1450a');
   });
 
-  test('somebody else’s session is none', async () => {
+  test("refuses another user's session", async () => {
     expect((await sign({ 'quorum-session': adminSession })).body.error.data.reason).toBe('session_invalid');
   });
 
-  test('a WebSocket has its session by sub-protocol', async () => {
+  test("reads a WebSocket's session from the subprotocol", async () => {
     const opened = await ask(alice(), 'POST', '/v1/sessions', { password: 'the words of alice' });
     const answers: Record<string, { result?: string; error?: { data: { reason: string } } }> = {};
     for (const [name, protocols] of [
@@ -139,7 +139,7 @@ describe('JSON-RPC', () => {
 });
 
 describe('REST', () => {
-  test('a session lasts as long as it is wanted, and never longer than the limit', async () => {
+  test('grants the requested session lifetime up to the maximum', async () => {
     for (const [seconds, expected] of [
       [undefined, 60],
       [120, 120],
@@ -153,7 +153,7 @@ describe('REST', () => {
     }
   });
 
-  test('sessions are listed without their secrets and ended one by one: one’s own, or, administering, all', async () => {
+  test("lists sessions without secrets, and lets only an administrator revoke another user's session", async () => {
     const { secret, id } = (await ask(alice(), 'POST', '/v1/sessions', { password: 'the words of alice' })).body;
     const own = await ask(alice(), 'GET', '/v1/sessions?all=true');
     expect(own.text).not.toContain(secret);
@@ -166,7 +166,7 @@ describe('REST', () => {
     expect((await sign({ 'quorum-session': secret })).status).toBe(401);
   });
 
-  test('administration needs the scope, and for the organization key the session of an administrator', async () => {
+  test('requires signer:admin to list users, and an administrator session to invite one', async () => {
     const mallory = { issuer: 'https://login.alpha.example', subject: 'mallory' };
     expect((await ask(alice(), 'GET', '/v1/users')).status).toBe(403);
     expect((await ask(admin, 'POST', '/v1/users', mallory)).body).toMatchObject({ reason: 'session_required' });
@@ -178,7 +178,7 @@ describe('REST', () => {
     expect(users).toEqual(['admin', 'alice']);
   });
 
-  test('what is wrong with a request is said without repeating it', async () => {
+  test('names the invalid field without echoing its value', async () => {
     const cases: [string, object, string][] = [
       ['/v1/sessions', { password: 'canary-canary', seconds: 'canary-canary' }, 'seconds'],
       ['/v1/enrolments', { code: 'canary-canary', password: 'canary-canary' }, 'code'],
@@ -194,7 +194,7 @@ describe('REST', () => {
     }
   });
 
-  test('too many wrong passwords: 429 with the time to wait, and the right one has to wait, too', async () => {
+  test('returns 429 with Retry-After after five wrong passwords', async () => {
     const bearer = await issuer.token('guessing', 'rpc://eth_*');
     const statuses: number[] = [];
     for (let attempt = 0; attempt < 7; attempt += 1) {
@@ -205,15 +205,15 @@ describe('REST', () => {
       expect(reply.body).toMatchObject({ reason: 'too_many_passwords', retryable: true });
     }
     expect(statuses).toEqual([401, 401, 401, 401, 401, 429, 429]);
-    // another user at the same address goes on
+    // Another user at the same address is not blocked.
     expect((await ask(alice(), 'POST', '/v1/sessions', { password: 'the words of alice' })).status).toBe(201);
   });
 
-  test('more derivations than there is room for are refused at once, to be tried again', async () => {
+  test('refuses excess concurrent key derivations with a retryable 503', async () => {
     const tokens = await Promise.all(
       Array.from({ length: 50 }, (_, index) => issuer.token(`user ${index}`, 'rpc://eth_*')),
     );
-    // Connections are open before it begins: all of it arrives at once, also where handshakes take longer than derivations.
+    // Open the connections first, so that the requests arrive together even if handshakes are slower than derivations.
     const agent = new Agent({ keepAlive: true });
     const all = (body: object, path: string) =>
       Promise.all(tokens.map((bearer) => post(door.ports.door, pki, body, { path, token: bearer, agent })));
@@ -223,7 +223,7 @@ describe('REST', () => {
     const busy = replies.filter(({ body }) => body.reason === 'derivations_busy');
     expect(busy.length).toBeGreaterThan(0);
     expect(busy[0]).toMatchObject({ status: 503, body: { retryable: true }, headers: { 'retry-after': '1' } });
-    // The others hear of their passwords; where the HSM process got no core beside all this and was replaced, of that.
+    // The rest fail on the password, or on the HSM process if it was starved of CPU and replaced.
     const others = replies.filter((reply) => !busy.includes(reply));
     for (const { status, body } of others)
       expect([status, body.reason]).toEqual(status === 401 ? [401, expect.any(String)] : [503, 'hsm_unavailable']);

@@ -3,7 +3,7 @@ import { createHmac, randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { OpenProof } from '../../adapters/sealing/types.ts';
 
-/** After this a repeated password is checked, and written to the audit log, once more. */
+/** After this time, a repeated password is checked and audited again. */
 const REMEMBER_MS = 900_000;
 const MAX_ENTRIES = 10_000;
 /** A request that hangs must not hold up others with the same password. A check takes about 0.15 s. */
@@ -12,16 +12,16 @@ const WAIT_MS = 3_000;
 export class KnownWrong {
   readonly #key = randomBytes(32);
   readonly #now: () => number;
-  /** Expiry by name, oldest first. */
+  /** Expiry time by cache key, oldest first. */
   readonly #wrong = new Map<string, number>();
   readonly #checking = new Map<string, Promise<unknown>>();
 
-  /** @param now milliseconds */
+  /** @param now clock in milliseconds */
   constructor(now: () => number) {
     this.#now = now;
   }
 
-  /** The name covers the user and the wrapped key, so a password that becomes the right one has a new name. */
+  /** Derives the cache key. It covers the user and the wrapped key, so it changes when the password becomes valid. */
   nameOf(proof: OpenProof): string {
     return createHmac('sha256', this.#key).update(JSON.stringify(proof)).digest('base64');
   }
@@ -39,8 +39,8 @@ export class KnownWrong {
   }
 
   /**
-   * Runs `check` after the check of the same password that is in progress, if any. Attempts count until their result is
-   * known, so a burst of one wrong password would otherwise block the user for that time.
+   * Runs `check` after any running check of the same password. Attempts count until their result is known, so a burst
+   * of one wrong password would otherwise block the user meanwhile.
    */
   async afterFirst<T>(name: string, check: () => Promise<T>): Promise<T> {
     const first = this.#checking.get(name);

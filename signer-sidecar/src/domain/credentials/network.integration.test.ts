@@ -1,6 +1,6 @@
 /**
- * The account token at a network HSM, which several sidecars use at once, which counts wrong PINs, and which locks. What it was
- * asked is read from its own log.
+ * Tests an account token on a network HSM that several gateways share and that locks after wrong PINs. Assertions read
+ * the HSM's own log.
  */
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -51,14 +51,14 @@ async function begun(): Promise<{ one: TestSidecar; secret: string }> {
 const asked = (what: 'login' | 'refused' | 'logout') =>
   device.log().filter((line) => line === `${what} ${TOKEN.serial}`).length;
 const tokenFile = () => join(device.directory, 'tokens', TOKEN.serial, 'token');
-/** The PIN that the device takes now. */
+/** Reads the token's current PIN. */
 const pin = () => readFileSync(tokenFile(), 'utf8').split('\n')[1]!;
 const sign = (at: TestSidecar) => at.hsm.sign(at.hsm.keys()[0]!.id, randomBytes(32));
 const open = async (at: TestSidecar, secret: string) =>
   at.access.open({ identity: identity('admin'), rules: [], access: { kind: 'session', secret } });
 const access = (secret: string) => ({ kind: 'session' as const, secret });
 
-it('a start, a wrong password, a session that is none: the token is asked nothing', async () => {
+it('does not log in to the token on startup, a wrong password or an invalid session', async () => {
   const before = asked('login') + asked('refused');
   const { one, secret } = await begun();
   const two = await start('two');
@@ -75,7 +75,7 @@ it('a start, a wrong password, a session that is none: the token is asked nothin
   await Promise.all([sign(one), sign(two)]);
 });
 
-it('many sessions are one login; the last one to end logs out', async () => {
+it('shares one login among sessions and logs out when the last one closes', async () => {
   const { one, secret } = await begun();
   const more = await Promise.all(Array.from({ length: 5 }, () => one.sessions.open(asker('admin'), PASSWORD)));
   const before = { login: asked('login'), logout: asked('logout') };
@@ -91,7 +91,7 @@ it('many sessions are one login; the last one to end logs out', async () => {
   expect(asked('login')).toBe(before.login);
 });
 
-it('a new PIN is the token’s; sidecars that are logged in stay so, and others come with the new one', async () => {
+it("changes the token's PIN, keeps existing logins and uses the new PIN for new logins", async () => {
   const { one, secret } = await begun();
   const two = await start('two');
   await open(two, secret);
@@ -106,13 +106,13 @@ it('a new PIN is the token’s; sidecars that are logged in stay so, and others 
   await open(three, secret);
   await sign(three);
   expect(asked('refused')).toBe(0);
-  // one that is still logged in with the old PIN goes over to the new one with the first who shows it
+  // A gateway logged in with the old PIN switches when the first user presents the new credential.
   await two.sessions.open(asker('admin'), PASSWORD);
   await sign(two);
   expect(asked('refused')).toBe(0);
 });
 
-it('interrupted before the token was asked: the old PIN is in force, and the change can be made again', async () => {
+it('keeps the old PIN and allows a retry if a change is interrupted before reaching the token', async () => {
   const { one, secret } = await begun();
   const [active] = await credentialRows(store, 'alpha');
   const proof = await one.organization.sessionProof(identity('admin'), secret);
@@ -128,7 +128,7 @@ it('interrupted before the token was asked: the old PIN is in force, and the cha
   await sign(one);
 });
 
-it('interrupted after the token was asked: whoever opens by password finds the new PIN, and it is in force then', async () => {
+it('activates the new PIN on the next password login if a change is interrupted after reaching the token', async () => {
   const { one, secret } = await begun();
   const [active] = await credentialRows(store, 'alpha');
   const proof = await one.organization.sessionProof(identity('admin'), secret);
@@ -144,11 +144,11 @@ it('interrupted after the token was asked: whoever opens by password finds the n
   expect(await credentialRows(store, 'alpha')).toMatchObject([{ version: 2 }]);
   await open(two, opened.secret);
   await sign(two);
-  // a session with the PIN of before is none any more
+  // Sessions that hold the old PIN are now invalid.
   await expect(open(two, secret)).rejects.toMatchObject({ data: { reason: 'session_invalid' } });
 });
 
-it('interrupted after the token was asked, the same change can be repeated with a session, too', async () => {
+it('resumes with a session a PIN change that was interrupted after reaching the token', async () => {
   const { one, secret } = await begun();
   const [active] = await credentialRows(store, 'alpha');
   const proof = await one.organization.sessionProof(identity('admin'), secret);
@@ -165,7 +165,7 @@ it('interrupted after the token was asked, the same change can be repeated with 
   await sign(two);
 });
 
-it('a PIN that was changed with the HSM’s own tools is told, tried once, and a wrong one changes nothing', async () => {
+it("adopts a PIN that was changed with the HSM's own tools, and changes nothing for a wrong PIN", async () => {
   const { one, secret } = await begun();
   writeFileSync(tokenFile(), `${TOKEN.label}\ncrypto-user:by hand\n`);
   const told = (given: string) =>
@@ -180,7 +180,7 @@ it('a PIN that was changed with the HSM’s own tools is told, tried once, and a
   await sign(two);
 });
 
-it('a PIN that the token takes no more is shown to it once, however many ask at however many sidecars', async () => {
+it('tries a refused PIN only once across all requests and gateways', async () => {
   const { secret } = await begun();
   writeFileSync(tokenFile(), `${TOKEN.label}\nanother one\n`);
   const idle = await Promise.all(['two', 'three', 'four'].map((name) => start(name)));
@@ -197,7 +197,7 @@ it('a PIN that the token takes no more is shown to it once, however many ask at 
   expect(rows).toEqual([{ refused: true }]);
 });
 
-it('a PIN that is set back at the HSM is taken again once an administrator brings it, at every sidecar', async () => {
+it('accepts a restored PIN at every gateway once an administrator supplies it', async () => {
   const { one, secret } = await begun();
   writeFileSync(tokenFile(), `${TOKEN.label}\nanother one\n`);
   const [two, three] = [await start('two'), await start('three')];
@@ -214,7 +214,7 @@ it('a PIN that is set back at the HSM is taken again once an administrator bring
   expect(await store.query('SELECT refused FROM pin_logins')).toEqual([]);
 });
 
-it('a token that has locked is said to be, and left alone', async () => {
+it('reports pin_locked and stops contacting a locked token', async () => {
   const { secret } = await begun();
   const lock = join(device.directory, 'tokens', TOKEN.serial, 'failures');
   writeFileSync(lock, '5\n');
@@ -226,7 +226,7 @@ it('a token that has locked is said to be, and left alone', async () => {
   expect(device.log().length - before).toBeLessThanOrEqual(1);
 });
 
-it('wrong PINs at the beginning are counted for the organization, before the token locks', async () => {
+it('throttles wrong bootstrap PINs across the organization before the token locks', async () => {
   const one = await TestSidecar.startWith(device.options(TOKEN), store, {
     throttle: {
       free: { user: 2, address: 100 },
@@ -247,7 +247,7 @@ it('wrong PINs at the beginning are counted for the organization, before the tok
   expect(asked('refused')).toBe(2);
 });
 
-it('an organization that has lost its last administrator begins anew; what was before opens nothing', async () => {
+it('bootstraps again after the last administrator is deleted, and invalidates the old sessions', async () => {
   const { one, secret } = await begun();
   const admin = (await one.users.list())[0]!;
   await one.users.remove(asker('admin'), admin.user.id, true);
@@ -260,7 +260,7 @@ it('an organization that has lost its last administrator begins anew; what was b
   expect((await one.users.list()).map(({ user, state }) => [user.subject, state])).toEqual([['heir', 'active']]);
 });
 
-it('a new PIN that is given does not write over one that may be the token’s already', async () => {
+it('does not overwrite a pending PIN that the token may already have', async () => {
   const { one, secret } = await begun();
   const [active] = await credentialRows(store, 'alpha');
   const proof = await one.organization.sessionProof(identity('admin'), secret);
@@ -271,7 +271,7 @@ it('a new PIN that is given does not write over one that may be the token’s al
   await one.organization.ask({ ...apply, changedAtToken: false });
   const lost = pin();
   const two = await start('two');
-  // told a wrong one, nothing that was begun is forgotten
+  // Supplying a wrong PIN keeps the pending credential.
   const told = changePin(two.organization, asker('admin'), access(secret), {
     pin: 'crypto-user:slip',
     changedAtToken: true,
@@ -286,7 +286,7 @@ it('a new PIN that is given does not write over one that may be the token’s al
   await sign(two);
 });
 
-it('two who change the PIN at once leave one that is known', async () => {
+it('leaves a usable PIN after concurrent PIN changes', async () => {
   const { one, secret } = await begun();
   const two = await start('two');
   await open(two, secret);

@@ -1,4 +1,4 @@
-/** Puts together what opens the account token for users. */
+/** Wires up the services that unlock the account token for users. */
 
 import type { DoorConfig, SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
 import type { Logger } from 'pino';

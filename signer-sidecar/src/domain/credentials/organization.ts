@@ -1,4 +1,4 @@
-/** What the services of one organization work with: its database, its HSM process, its counters and its audit log. */
+/** Shared context of an organization's credential services: database, HSM process, throttles and audit log. */
 import { createHmac, hash } from 'node:crypto';
 import { canonicalJson } from '@quorum-operator/common/base/canonical-json.ts';
 import type {
@@ -32,30 +32,29 @@ import { credentialRows, findUser, findWrap, lockOrganization, putCredential, re
 import { deleteOutdatedSessions, findSession } from './session-rows.ts';
 import { type Attempt, pinThrottle, Throttle, type ThrottleOptions } from './throttle.ts';
 
-/** The audit log's chain for all that is not a signature. */
+/** Audit chain for credential events. */
 const LANE = 'credentials';
 const NOBODY = '00000000-0000-0000-0000-000000000000';
 
 export interface OrganizationParts {
   organization: string;
-  /** Name of the node. */
   node: string;
   tokenLabel: string;
   store: Store;
   hsm: AccountHsm;
-  /** Stands between requests and the HSM process once a token has been replaced. */
+  /** Intercepts requests to the HSM process after a token replacement. */
   replacement?: Pick<AccountHsm, 'credential'> | undefined;
   audit: AuditLog;
   log: Logger;
   throttle?: ThrottleOptions;
   onWrongPassword?: () => void;
-  /** The same at every gateway, and not in the database. */
+  /** Returns the HMAC key for fingerprints, which all gateways share and the database does not hold. */
   fingerprintKey?: () => string | Buffer;
-  /** Milliseconds since 1970. */
+  /** Returns the Unix time in milliseconds. */
   now?: () => number;
 }
 
-/** Who asks, by token, and from where. */
+/** The authenticated caller of a request, with the method and remote address. */
 export interface Asker {
   identity: Identity;
   rules: readonly string[];
@@ -88,12 +87,12 @@ export class Organization {
     this.#pins = new Throttle(parts.store, parts.organization, parts.throttle ?? pinThrottle);
   }
 
-  /** Asks the HSM process. @throws CredentialError, HsmError */
+  /** Sends a request to the HSM process. @throws CredentialError, HsmError */
   ask<Op extends CredentialOp>(request: CredentialRequest<Op>): Promise<CredentialResults[Op]> {
     return (this.#parts.replacement ?? this.hsm).credential(request);
   }
 
-  /** Everything that is thrown comes out as the door's own error. */
+  /** Runs `work` and converts any error to an RpcError. */
   async guarded<T>(work: () => Promise<T>): Promise<T> {
     try {
       return await work();
@@ -103,8 +102,8 @@ export class Organization {
   }
 
   /**
-   * The proof of the caller's headers, for administration: a session, or a password.
-   * @throws RpcError when there is none, or it is not his
+   * Runs `work` with the session or password from the caller's headers.
+   * @throws RpcError if there is neither, or it is not valid for the caller
    */
   async withProof<T>(asker: Asker, access: Caller['access'], work: (proof: OpenProof) => Promise<T>): Promise<T> {
     if (access === undefined) throw sessionRequired();
@@ -112,7 +111,7 @@ export class Organization {
     return work(await this.sessionProof(asker.identity, access.secret));
   }
 
-  /** @throws RpcError session_invalid: not there, ended, or of another user */
+  /** @throws RpcError session_invalid if the session is unknown, has expired or belongs to another user */
   async sessionProof(identity: Identity, secret: string): Promise<Extract<OpenProof, { kind: 'session' }>> {
     const session = await findSession(this.store, this.name, secretHash('session', secret), this.now());
     if (session === undefined || session.user.issuer !== identity.issuer || session.user.subject !== identity.subject) {
@@ -122,15 +121,15 @@ export class Organization {
   }
 
   /**
-   * Works with a password: counted before it is tried, and the same to all appearances for a wrong password, an unknown user
-   * and a disabled one. A repeated wrong password counts once.
-   * @throws RpcError wrong_password, too_many_passwords, or whatever the work throws
+   * Runs `work` with a password. The attempt is counted before it is tried, and a repeated wrong password counts once.
+   * A wrong password, an unknown user and a disabled user are indistinguishable to the caller.
+   * @throws RpcError wrong_password, too_many_passwords, or whatever `work` throws
    */
   async withPassword<T>(asker: Asker, password: string, work: (proof: OpenProof) => Promise<T>): Promise<T> {
     const { identity } = asker;
     const { issuer, subject } = identity;
     const found = identity.kind === 'token' ? await findUser(this.store, this.name, identity) : undefined;
-    // asked for also where there is none: nobody shows by time who is enrolled
+    // Query even for an unknown user, so that timing does not reveal who is enrolled.
     const wrap = await findWrap(this.store, found?.state === 'active' ? found.user.id : NOBODY);
     const user: UserRef = found?.user ?? { organization: this.name, id: NOBODY, issuer, subject, role: 'user' };
     const proof: OpenProof = { kind: 'password', user, wrap, password };
@@ -146,7 +145,7 @@ export class Organization {
     const { issuer, subject } = identity;
     const attempt: Attempt = { issuer, subject, address };
     if (this.#knownWrong.has(name)) {
-      // While blocked, all passwords get the same answer. Otherwise an old password could be guessed without limit.
+      // While blocked, all passwords get the same response. Otherwise an old password could be guessed without limit.
       const wait = await this.#throttle.blocked(attempt);
       if (wait > 0) throw tooManyPasswords(wait);
       this.#parts.onWrongPassword?.();
@@ -172,7 +171,7 @@ export class Organization {
     }
   }
 
-  /** The secret of a counted attempt was wrong. Its fingerprint is stored under a key that is not in the database. */
+  /** Records that a counted attempt had a wrong secret. The stored fingerprint is keyed from outside the database. */
   failed(attempt: Attempt, fingerprint: string): Promise<'new' | 'repeated'> {
     const keyed = createHmac('sha256', this.#parts.fingerprintKey?.() ?? '').update(`wrong secret ${fingerprint}`);
     return this.#throttle.failed(attempt, keyed.digest('hex'));
@@ -188,15 +187,15 @@ export class Organization {
     return this.#throttle.succeeded(attempt);
   }
 
-  /** It came to no answer about the secret. */
+  /** Refunds an attempt that failed before the secret was checked. */
   undone(attempt: Attempt): Promise<void> {
     return this.#throttle.undone(attempt);
   }
 
   /**
-   * Works with a PIN that somebody brings. A wrong one costs one of the token's few attempts, so they are counted for the whole
-   * organization, whoever brings them.
-   * @throws RpcError too_many_passwords, wrong_pin, or whatever the work throws
+   * Runs `work` with a caller-supplied PIN. A wrong PIN uses one of the token's few attempts, so attempts are counted
+   * for the whole organization.
+   * @throws RpcError too_many_passwords, wrong_pin, or whatever `work` throws
    */
   async withPin<T>({ identity, remoteAddress: address }: Asker, work: () => Promise<T>): Promise<T> {
     const attempt: Attempt = { issuer: 'PIN', subject: '', address };
@@ -227,8 +226,9 @@ export class Organization {
   }
 
   /**
-   * Keeps what came of opening by password: a wrapped key of more iterations; a change of PIN that is known to have happened.
-   * @returns the key under the password as it is in force now
+   * Persists the side effects of a password unlock: a key rewrapped with more iterations, and an interrupted PIN change
+   * that turned out to have reached the token.
+   * @returns the user's current wrapped key
    */
   async settle(
     { user, wrap }: Extract<OpenProof, { kind: 'password' }>,
@@ -242,7 +242,7 @@ export class Organization {
     await this.transaction(async (queries) => {
       await lockOrganization(queries, this.name);
       const [inForce, begun] = await credentialRows(queries, this.name);
-      // somebody else has brought it to its end, or has gone on from there
+      // Another request has already completed or superseded this PIN change.
       if (inForce?.version !== active?.version || begun?.sealed !== pending.sealed) return;
       await putCredential(queries, this.name, 'active', pending);
       await deleteOutdatedSessions(queries, this.name, pending.version);
@@ -251,7 +251,7 @@ export class Organization {
     return kept;
   }
 
-  /** A database transaction whose audit entries count once it is committed. */
+  /** Runs a database transaction, and reports its audit entries as committed after COMMIT. */
   async transaction<T>(
     work: (queries: Queries, record: (entry: AuditEntry) => Promise<void>) => Promise<T>,
   ): Promise<T> {
@@ -267,7 +267,7 @@ export class Organization {
     return result;
   }
 
-  /** An entry about a credential, of this moment. */
+  /** Builds a credential audit entry stamped with the current time. */
   entry(
     origin: { who: Who; method: string; rules: readonly string[]; result?: Verdict['result'] },
     action: CredentialAction,
@@ -280,7 +280,7 @@ export class Organization {
     return auditEntry({ who, method, verdict: { result, rules: [...rules] } }, account, digest, purpose);
   }
 
-  /** Writes an entry by itself. */
+  /** Writes an audit entry outside a transaction. */
   async record(
     queries: Queries,
     origin: Parameters<Organization['entry']>[0],

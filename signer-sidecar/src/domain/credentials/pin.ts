@@ -1,6 +1,6 @@
 /**
- * A new PIN for the account token, without any user's password. The new credential is in the database before the token is
- * asked, and in force after: wherever it is interrupted, one of the two opens the token.
+ * Changes the account token's PIN without needing user passwords. The new credential is stored as pending before the
+ * token is changed and activated afterwards, so one of the two opens the token after any interruption.
  */
 
 import {
@@ -18,13 +18,13 @@ import { credentialRows, dropOwnPending, dropPending, lockOrganization, putCrede
 import { deleteOutdatedSessions, openSessions, updateSession } from './session-rows.ts';
 
 export interface PinChange {
-  /** Absent: a random one, which nobody sees. */
+  /** Defaults to a random PIN, which is never disclosed. */
   pin?: string | undefined;
-  /** The token has this PIN already. */
+  /** Whether the token already has this PIN. */
   changedAtToken: boolean;
 }
 
-/** @returns the version of the credential that is in force now. @throws RpcError; the old PIN is then in force */
+/** @returns the version of the now active credential. @throws RpcError; the old credential stays active */
 export function changePin(
   organization: Organization,
   asker: Asker,
@@ -38,7 +38,7 @@ export function changePin(
       const work = { organization, asker, proof };
       if (changedAtToken) return told(work, active, interrupted, pin);
       if (interrupted === undefined) return change(work, active, await begin(work, active, pin), false);
-      // its PIN may be the token's, and nobody else knows it: it comes to an end before anything else is begun
+      // The token may already have the pending PIN, which is stored nowhere else. Finish that change first.
       const settled = await resume(work, active, interrupted);
       if (pin === undefined && settled !== undefined) return settled;
       const [now] = await organization.credentials();
@@ -47,22 +47,22 @@ export function changePin(
   );
 }
 
-/** A change by somebody, with what he showed. */
+/** The requester of a PIN change and their proof. */
 interface Work {
   organization: Organization;
   asker: Asker;
   proof: OpenProof;
 }
 
-/** A change that is in the database beside the credential in force; `mark`: see resumePending. */
+/** A pending credential, with its ownership mark from `resumePending`. */
 interface Begun {
   credential: CredentialRow;
   mark: string;
 }
 
 /**
- * The token has this PIN already, so there is nothing to interrupt: it is tried once, and what was begun before stays until it has
- * proved right.
+ * Adopts a PIN that was set with the HSM's own tools. The token is not changed, so no pending row is needed. The PIN is
+ * tried once, and an earlier pending change is kept until the PIN proves right.
  */
 async function told(
   { organization, asker, proof }: Work,
@@ -76,7 +76,7 @@ async function told(
   return finish(organization, asker, active, credential, applied);
 }
 
-/** @returns undefined when the token takes no such PIN, and the change was given up */
+/** @returns undefined if the token rejects the pending PIN and the change was dropped */
 async function resume(
   work: Work,
   active: CredentialRow,
@@ -99,7 +99,7 @@ const notBegun = () =>
     'Initialize it with POST /v1/bootstrap (kubectl quorum signer init).',
   );
 
-/** Puts the new credential beside the one in force. */
+/** Stores the new credential as pending. */
 async function begin(
   { organization, asker, proof }: Work,
   active: CredentialRow,
@@ -119,7 +119,7 @@ async function begin(
   return { credential, mark: mark! };
 }
 
-/** One that somebody else has begun may be the token's before the next statement: it is never written over. */
+/** Refuses to overwrite another request's pending credential, whose PIN may reach the token at any moment. */
 async function assertNothingBegun(organization: Organization, queries: Queries): Promise<void> {
   const [, pending] = await credentialRows(queries, organization.name);
   if (pending !== undefined) throw busy();
@@ -133,7 +133,7 @@ async function assertInForce(organization: Organization, queries: Queries, activ
   if (now?.version !== active.version) throw busy();
 }
 
-/** Answers of the HSM process by which the token's PIN is what it was. */
+/** Errors of the HSM process that prove the token's PIN is unchanged. */
 const unchanged: ReadonlySet<CredentialErrorCode> = new Set([
   'WRONG_PASSWORD',
   'SESSION_INVALID',
@@ -147,7 +147,7 @@ const unchanged: ReadonlySet<CredentialErrorCode> = new Set([
   'PIN_CHANGE_REFUSED',
 ] satisfies CredentialErrorCode[]);
 
-/** The same of a change that was begun before: only the token's own no to the new PIN says that it has not got it already. */
+/** The same for a resumed change: only the token's rejection of the new PIN proves that it was not set earlier. */
 const unchangedResumed: ReadonlySet<CredentialErrorCode> = new Set([
   'PIN_CHANGE_UNSUPPORTED',
   'PIN_CHANGE_REFUSED',
@@ -155,7 +155,7 @@ const unchangedResumed: ReadonlySet<CredentialErrorCode> = new Set([
 
 type Applied = CredentialResults['apply-pin'];
 
-/** The token first, then the database. */
+/** Changes the PIN on the token, then activates the credential in the database. */
 async function change(
   { organization, asker, proof }: Work,
   active: CredentialRow,
@@ -167,7 +167,7 @@ async function change(
     const code = error instanceof CredentialError ? error.code : undefined;
     const mayBeChanged = resumed && (code === 'PIN_REFUSED' || code === 'PIN_MISMATCH');
     if (mayBeChanged) return apply(organization, proof, rows, true);
-    // without a clear no it may have reached the token: then both credentials stay, and whoever opens tries both
+    // After any other error the token may have the new PIN. Both credentials then stay, and logins try both.
     const no = code !== undefined && (resumed ? unchangedResumed : unchanged).has(code);
     if (no) await organization.transaction((queries) => dropOwnPending(queries, organization.name, mark));
     throw error;
@@ -186,7 +186,7 @@ async function apply(
   return organization.ask({ op: 'apply-pin', proof, credentials, sessions, changedAtToken, brought });
 }
 
-/** The new credential in force, and open sessions with it in them. */
+/** Activates the new credential and stores the open sessions resealed with it. */
 async function finish(
   organization: Organization,
   asker: Asker,

@@ -1,4 +1,4 @@
-/** What clients of the door are told when a credential is not opened. The form is that of errors.ts. */
+/** Client errors for a credential that could not be unlocked, in the format of errors.ts. */
 
 import { HsmError } from '../../adapters/hsm/errors.ts';
 import { CredentialError } from '../../adapters/sealing/types.ts';
@@ -25,7 +25,7 @@ export const sessionInvalid = (cause?: unknown) =>
     { httpStatus: 401, cause },
   );
 
-/** One answer for a wrong password, an unknown user and a disabled one. */
+/** Shared by a wrong password, an unknown user and a disabled user, so that callers cannot distinguish them. */
 export const wrongPassword = () =>
   new RpcError(
     codes.access,
@@ -107,7 +107,7 @@ export const wrongPin = (cause: unknown) =>
     { httpStatus: 401, cause },
   );
 
-/** What was asked for does not go with what there is. */
+/** HTTP 409: the request conflicts with the current state. */
 export const conflict = (reason: string, message: string, action: string) =>
   new RpcError(codes.invalidParams, message, { reason, action }, { httpStatus: 409 });
 
@@ -131,7 +131,7 @@ const ROTATED = 'Open a new session with your password. The PIN may have changed
 const AT_THE_TOKEN =
   "The token's PIN differs from the one stored for the organization. An administrator can set the correct PIN with POST /v1/pin.";
 
-/** The door's answer to whatever was thrown while a credential was opened. */
+/** Converts any error from unlocking a credential to the gateway's client error. */
 export function toRefusal(error: unknown): RpcError {
   if (error instanceof RpcError) return error;
   if (error instanceof HsmError) return hsmUnavailable(error.code, error.retryable, error);

@@ -109,7 +109,7 @@ test.each([
   ['unknown', 'administrator_required', 'session_invalid'],
   ['alice', 'administrator_required', 'session_invalid'],
   ['disabled', 'user_disabled', 'user_disabled'],
-])('the scope signer:admin gives the user "%s" no administration', async (user, reason, revocation) => {
+])('refuses administration to the user "%s" despite the scope signer:admin', async (user, reason, revocation) => {
   const before = (await ask('adele', 'GET /v1/users')).body;
   for (const route of [
     `POST /v1/users/${ids.disabled}/enable`,
@@ -139,7 +139,7 @@ test("only an active administrator reads another user's transaction", async () =
   expect(await Promise.all(['alice', 'adele', 'deleted', 'disabled'].map(read))).toEqual([200, 200, 404, 403]);
 });
 
-test('a disabled user neither sends nor reads private state at any gateway, until enabled', async () => {
+test("refuses a disabled user's sends and private reads at every gateway, until enabled", async () => {
   const sockets = [await subscribed('alice', 0), await subscribed('alice', 1)];
   const closed = Promise.all(sockets.map(async (socket) => (await once(socket, 'close'))[0]));
   const reader = await subscribed('unknown', 1);
@@ -177,7 +177,7 @@ test('a disabled user neither sends nor reads private state at any gateway, unti
   await expect.poll(() => reasons('alice', 1), { timeout: 30_000 }).not.toContain('user_disabled');
 });
 
-test('an offer of h2c is answered in HTTP/1.1, and a ticket counts only in a WebSocket handshake', async () => {
+test('answers an h2c upgrade in HTTP/1.1, and accepts a ticket only in a WebSocket handshake', async () => {
   const h2c = { connection: 'Upgrade', upgrade: 'h2c' };
   expect((await ask('alice', 'POST /', rpc('eth_chainId'), h2c)).body.result).toBe('0x1450a');
   const { url } = (await ask('alice', 'POST /v1/websocket-tickets')).body;

@@ -1,4 +1,4 @@
-/** A client that repeats one wrong password, at two gateways with a real token, one database and the default limits. */
+/** Tests a client that repeats one wrong password, with two gateways, a real token and the default limits. */
 import pino from 'pino';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
@@ -64,7 +64,7 @@ describe.each(['embedded', ...(postgresBinaries() === undefined ? [] : ['postgre
   const expireMemory = () => (skippedMs += 16 * 60_000);
   const unblock = () => world.store.query('UPDATE credential_failures SET blocked_until = NULL');
 
-  it('the previous password locks out neither its user nor its address, and costs one derivation per gateway', async () => {
+  it('does not lock out a user who repeats the old password, and derives its key once per gateway', async () => {
     await enrol('ada', OLD);
     await one.users.changePassword(asker('ada'), OLD, RIGHT);
     const [derived, logins] = [derivations(), one.logins() + two.logins()];
@@ -76,14 +76,14 @@ describe.each(['embedded', ...(postgresBinaries() === undefined ? [] : ['postgre
     expect(await open(two, 'ada', RIGHT)).toBe('opened');
   });
 
-  it('a burst of one wrong password does not block the right one in its midst', async () => {
+  it('accepts the right password during a burst of one wrong password', async () => {
     await enrol('bo');
     const burst = Array.from({ length: 40 }, (_, index) => open(index % 2 ? one : two, 'bo', OLD));
     expect(await open(one, 'bo', RIGHT)).toBe('opened');
     expect(new Set(await Promise.all(burst))).toEqual(new Set([WRONG]));
   });
 
-  it('a gateway that does not remember the password recognizes it in the database, and audits it', async () => {
+  it('recognizes a repeated password from the database after the cache expires, and audits it', async () => {
     await enrol('cy');
     for (let round = 0; round < 8; round += 1) {
       for (const password of [OLD, `${OLD} too`]) expect(await open(one, 'cy', password)).toBe(WRONG);
@@ -97,23 +97,23 @@ describe.each(['embedded', ...(postgresBinaries() === undefined ? [] : ['postgre
     expect(await open(two, 'cy', RIGHT)).toBe('opened');
   });
 
-  it.each(['enrolled', 'unknown'])('repeats between guesses earn an %s user no further guess', async (subject) => {
+  it.each(['enrolled', 'unknown'])('gives an %s user no extra guesses for repeating earlier ones', async (subject) => {
     if (subject === 'enrolled') await enrol(subject);
     for (let guess = 1; guess < defaultThrottle.free.user; guess += 1) {
       for (const at of [one, two, one]) expect(await open(at, subject, `guess ${guess}`)).toBe(WRONG);
     }
     expect(await open(one, subject, 'the last guess')).toBe(WRONG);
-    // While blocked, a remembered password cannot be told from any other.
+    // While blocked, a remembered password is indistinguishable from any other.
     for (const password of ['guess 1', 'a new guess', RIGHT]) expect(await open(one, subject, password)).toBe(BLOCKED);
 
-    // After the wait a repeat starts no new one, but a guess does.
+    // After the delay, a repeated password starts no new delay, but a new guess does.
     await unblock();
     expireMemory();
     for (const password of ['guess 1', 'a new guess']) expect(await open(two, subject, password)).toBe(WRONG);
     expect(await open(two, subject, 'another guess')).toBe(BLOCKED);
   });
 
-  it('a password that becomes right is accepted at once', async () => {
+  it('accepts a previously wrong password as soon as it becomes valid', async () => {
     expect(await open(two, 'di', RIGHT)).toBe(WRONG);
     const { id } = await enrol('di');
     expect(await open(two, 'di', RIGHT)).toBe('opened');
@@ -125,7 +125,7 @@ describe.each(['embedded', ...(postgresBinaries() === undefined ? [] : ['postgre
     expect(await open(two, 'di', OLD)).toBe('opened');
   });
 
-  it('a used invitation code that is repeated locks nobody out, and guessed codes do', async () => {
+  it('throttles guessed invitation codes, but not repeats of a used code', async () => {
     const { code } = await enrol('ed');
     const redeem = (tried: string) => outcome(two.users.enrol(asker('ed'), tried, RIGHT));
     for (let round = 0; round < 10; round += 1) expect(await redeem(code)).toBe('invitation_invalid');
@@ -134,7 +134,7 @@ describe.each(['embedded', ...(postgresBinaries() === undefined ? [] : ['postgre
     expect(await redeem(randomSecret())).toBe(BLOCKED);
   });
 
-  it('the stored fingerprints of one password differ between users, and are not logged', async () => {
+  it('stores different fingerprints of one password for different users, and does not log them', async () => {
     await enrol('fay');
     for (const subject of ['fay', 'gus']) await open(one, subject, OLD);
     const rows = await world.store.query<{ stored: string }>(

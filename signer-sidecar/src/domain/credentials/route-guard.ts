@@ -22,7 +22,7 @@ const SELF_CHECKING: ReadonlySet<string> = new Set([
 
 type Directory = Pick<Organization, 'store' | 'name' | 'guarded'>;
 
-/** The route, refusing disabled users and honouring the scope `signer:admin` only for an active administrator. */
+/** Wraps a route so that it refuses disabled users and honours `signer:admin` only for an active administrator. */
 export function guardRoute(route: RestRoute, organization: Directory, disabled: DisabledUsers): RestRoute {
   const name = `${route.method} ${route.path}`;
   if (SELF_CHECKING.has(name)) return route;

@@ -1,4 +1,4 @@
-/** REST about users, sessions and the PIN. */
+/** REST routes for users, sessions and the PIN. */
 import { z } from 'zod';
 import { invalidParams } from '../../base/errors.ts';
 import { type RestAnswer, type RestRequest, type RestRoute, route } from '../../base/rest-route.ts';
@@ -10,9 +10,9 @@ import type { SessionSeen } from './session-rows.ts';
 import type { Sessions } from './sessions.ts';
 import type { Users } from './users.ts';
 
-/** What everybody has who may have something signed. */
+/** Scope that every user who may sign has. */
 const USER_SCOPE = 'rpc://eth_accounts';
-/** Administration: together with the session of an administrator where the organization key is needed. */
+/** Scope for administration. Routes that need the organization key also require an administrator's session. */
 export const ADMIN_SCOPE = 'signer:admin';
 
 const MAX_PASSWORD_BYTES = 1024;
@@ -45,7 +45,7 @@ const inviteBody = z.strictObject({
   issuer: name,
   subject: name,
   role: z.enum(['user', 'administrator']).default('user'),
-  /** How long the invitation is good. */
+  /** Lifetime of the invitation. */
   seconds: z
     .int()
     .min(60)
@@ -101,7 +101,7 @@ function uuid(text: string | undefined): string {
   });
 }
 
-/** All routes that need the account token's credential. */
+/** Returns all routes that need the account token's credential. */
 export function credentialRoutes(services: CredentialServices): RestRoute[] {
   return [...sessionRoutes(services), ...enrolmentRoutes(services), ...userRoutes(services)];
 }

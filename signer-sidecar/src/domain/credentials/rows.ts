@@ -1,15 +1,15 @@
-/** SQL about the users, credentials and invitations of one organization; sessions are in session-rows.ts. */
+/** Queries for an organization's users, credentials and invitations. Sessions are in session-rows.ts. */
 
 import type { CredentialRow, InvitationRow, UserRef, UserRole, WrapRow } from '../../adapters/sealing/types.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 
 export type UserState = 'invited' | 'active' | 'disabled';
 
-/** A user as administrators see him. */
+/** A user as listed to administrators. */
 export interface UserRecord {
   readonly user: UserRef;
   readonly state: UserState;
-  /** He has chosen a password. */
+  /** Whether the user has set a password. */
   readonly enrolled: boolean;
   readonly createdAt: Date;
   readonly changedAt: Date;
@@ -93,7 +93,7 @@ export async function deleteUser(queries: Queries, id: string): Promise<void> {
   await queries.query('DELETE FROM users WHERE id = $1', [id]);
 }
 
-/** Administrators who can open the organization key now. */
+/** Returns the IDs of the administrators who can unlock the current organization key. */
 export async function activeAdministrators(queries: Queries, organization: string): Promise<string[]> {
   const rows = await queries.query<{ id: string }>(
     `SELECT u.id FROM users u JOIN wrapped_keys w ON w.user_id = u.id JOIN organizations o ON o.name = u.organization
@@ -103,7 +103,7 @@ export async function activeAdministrators(queries: Queries, organization: strin
   return rows.map(({ id }) => id);
 }
 
-/** Locks the organization until the end of the transaction: administration happens one after the other. */
+/** Locks the organization's row until the transaction ends, to serialize administration. Returns its key version. */
 export async function lockOrganization(queries: Queries, organization: string): Promise<number | undefined> {
   const [row] = await queries.query<{ key_version: number }>(
     'SELECT key_version FROM organizations WHERE name = $1 FOR UPDATE',
@@ -120,7 +120,7 @@ export async function setOrganization(queries: Queries, organization: string, ke
   );
 }
 
-// --- keys under passwords
+// --- Password-wrapped keys
 
 export async function findWrap(queries: Queries, userId: string): Promise<WrapRow | undefined> {
   const [row] = await queries.query<{
@@ -136,10 +136,10 @@ export async function findWrap(queries: Queries, userId: string): Promise<WrapRo
 }
 
 /**
- * Puts another key in the place of the one that it was made from. Of two that were made at once the first counts: an old password
- * must not come back over a new one. Each has a salt of its own, and is known by it; versions begin anew with an invitation.
- * @param salt of the key that it was made from
- * @returns false when there is another one meanwhile
+ * Replaces a wrapped key only if it is still the one that `wrap` was derived from, so that an old password cannot
+ * overwrite a new one. The salt identifies the key, because versions restart with each invitation.
+ * @param salt salt of the key to replace
+ * @returns false if the key has changed meanwhile
  */
 export async function replaceWrap(queries: Queries, userId: string, salt: string, wrap: WrapRow): Promise<boolean> {
   const replaced = await queries.query(
@@ -160,9 +160,9 @@ export async function putWrap(queries: Queries, userId: string, wrap: WrapRow): 
   );
 }
 
-// --- credentials
+// --- Credentials
 
-/** The credential in force, then one whose change of PIN was begun. */
+/** Returns the active credential, followed by the pending one if a PIN change has begun. */
 export async function credentialRows(queries: Queries, organization: string): Promise<CredentialRow[]> {
   const rows = await queries.query<{ version: number; key_version: number; sealed: string; archive: string | null }>(
     `SELECT version, key_version, sealed, archive FROM credentials WHERE organization = $1
@@ -177,7 +177,7 @@ export async function credentialRows(queries: Queries, organization: string): Pr
   }));
 }
 
-/** Puts a credential in the place of whichever had this state. */
+/** Stores a credential, replacing the one that has the same state or version. */
 export async function putCredential(
   queries: Queries,
   organization: string,
@@ -199,7 +199,7 @@ export async function dropPending(queries: Queries, organization: string): Promi
   await queries.query("DELETE FROM credentials WHERE organization = $1 AND state = 'pending'", [organization]);
 }
 
-/** Says that the change that was begun is gone on with now. @returns a mark of that; undefined when there is none */
+/** Claims the pending PIN change. @returns a mark that identifies the claim, or undefined if no change is pending */
 export async function resumePending(queries: Queries, organization: string): Promise<string | undefined> {
   const [row] = await queries.query<{ mark: string }>(
     `UPDATE credentials SET created_at = clock_timestamp() WHERE organization = $1 AND state = 'pending'
@@ -209,7 +209,7 @@ export async function resumePending(queries: Queries, organization: string): Pro
   return row?.mark;
 }
 
-/** Forgets a change that came to nothing, unless somebody else has gone on with it meanwhile. @param mark of `resumePending` */
+/** Drops a failed PIN change unless another request has claimed it since. `mark` comes from `resumePending`. */
 export async function dropOwnPending(queries: Queries, organization: string, mark: string): Promise<void> {
   await queries.query(
     "DELETE FROM credentials WHERE organization = $1 AND state = 'pending' AND created_at::text = $2",
@@ -217,7 +217,7 @@ export async function dropOwnPending(queries: Queries, organization: string, mar
   );
 }
 
-// --- invitations
+// --- Invitations
 
 export async function putInvitation(
   queries: Queries,
@@ -233,7 +233,7 @@ export async function putInvitation(
   );
 }
 
-/** The invitation with this code, with the user in the role that it gives him. */
+/** Finds an invitation by its code hash. The returned user has the role that the invitation grants. */
 export async function findInvitation(
   queries: Queries,
   organization: string,
@@ -255,7 +255,7 @@ export async function findInvitation(
   };
 }
 
-/** @returns false when somebody else has used it meanwhile */
+/** @returns false if the invitation has been used meanwhile */
 export async function useInvitation(queries: Queries, codeHash: string): Promise<boolean> {
   const used = await queries.query('DELETE FROM invitations WHERE code_hash = $1 RETURNING user_id', [codeHash]);
   return used.length > 0;

@@ -6,14 +6,14 @@ import type { Account } from '../accounts/accounts.ts';
 import type { AuditLog } from '../audit/log.ts';
 import { beginSelfTest } from '../audit/self-test.ts';
 
-/** An HSM administrator can share a key at any time. */
+/** Check interval. An HSM administrator can share a key at any time. */
 const CHECK_MS = 600_000;
 const NOT_READY_MS = 500;
 const RETRY_MS = 30_000;
 
 export interface SeparationParts {
   readonly service: Pick<ServiceHsm, 'ready' | 'keyAccess'>;
-  /** Retired ones too: they may still own something. */
+  /** Includes retired accounts, which may still own assets. */
   readonly accounts: readonly Account[];
   readonly audit: Pick<AuditLog, 'node' | 'commit'>;
   readonly log: Logger;

@@ -1,4 +1,4 @@
-/** SQL about the sessions of one organization. */
+/** Queries for an organization's sessions. */
 
 import type { SessionRow } from '../../adapters/sealing/types.ts';
 import type { Queries } from '../../adapters/store/store.ts';
@@ -28,7 +28,7 @@ function sessionRow(row: SessionColumns): SessionRow {
   };
 }
 
-/** An open session of a user who may. */
+/** Finds an unexpired session of an active user. */
 export async function findSession(
   queries: Queries,
   organization: string,
@@ -52,10 +52,7 @@ export async function openSessions(queries: Queries, organization: string, now: 
   return rows.map(sessionRow);
 }
 
-/**
- * Of these sessions those that are still open, and of these users those who still may, with the salt of the key under
- * their password.
- */
+/** Filters the given IDs to unexpired sessions and active users. Each user maps to the salt of their wrapped key. */
 export async function stillGood(
   queries: Queries,
   asked: { sessions: string[]; users: string[] },
@@ -105,7 +102,7 @@ export async function updateSession(queries: Queries, { id, sealed, credentialVe
   ]);
 }
 
-/** What is over: nobody asks for it again. */
+/** Deletes expired sessions and invitations. */
 export async function forgetExpired(queries: Queries, now: number): Promise<void> {
   await queries.query('DELETE FROM sessions WHERE expires_ms <= $1', [now]);
   await queries.query('DELETE FROM invitations WHERE expires_ms <= $1', [now]);
@@ -116,7 +113,7 @@ export async function deleteSessions(queries: Queries, where: 'id' | 'user_id', 
   return rows.map(({ id }) => id);
 }
 
-/** All sessions that hold another credential than this one. */
+/** Deletes the sessions whose credential version is not `version`. */
 export async function deleteOutdatedSessions(queries: Queries, organization: string, version: number): Promise<void> {
   await queries.query(
     `DELETE FROM sessions USING users u
@@ -125,7 +122,7 @@ export async function deleteOutdatedSessions(queries: Queries, organization: str
   );
 }
 
-/** An open session as its user, and administrators, see it. */
+/** An open session as listed to its user and to administrators. */
 export interface SessionSeen {
   readonly id: string;
   readonly userId: string;
@@ -136,7 +133,7 @@ export interface SessionSeen {
   readonly expiresAt: number;
 }
 
-/** Whether a session is there. @param userId only if it is his; undefined: anybody's */
+/** @param userId restricts the match to this user's sessions; undefined matches any user */
 export async function sessionExists(
   queries: Queries,
   organization: string,
@@ -151,7 +148,7 @@ export async function sessionExists(
   return rows.length > 0;
 }
 
-/** @param userId of one user; undefined: of all */
+/** @param userId undefined lists the sessions of all users */
 export async function listSessions(
   queries: Queries,
   organization: string,

@@ -1,4 +1,4 @@
-/** Sessions: a password once, then a secret that any sidecar of the organization takes, for minutes. */
+/** Sessions exchange a password for a short-lived secret that every gateway of the organization accepts. */
 import { randomUUID } from 'node:crypto';
 import { secretHash } from '../../adapters/sealing/sealing.ts';
 import type { SessionRow, WrapRow } from '../../adapters/sealing/types.ts';
@@ -22,9 +22,9 @@ export interface SessionLimits {
 
 export interface OpenedSession {
   readonly id: string;
-  /** Held by the client alone. */
+  /** Only the client keeps the secret. */
   readonly secret: string;
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly expiresAt: number;
 }
 
@@ -40,8 +40,8 @@ export class Sessions {
   }
 
   /**
-   * @param seconds how long it is wanted; never longer than the limit
-   * @throws RpcError wrong_password, too_many_passwords, hsm_unavailable …
+   * @param seconds requested lifetime, capped at `limits.maxSeconds`
+   * @throws RpcError wrong_password, too_many_passwords, hsm_unavailable and others
    */
   open(asker: Asker, password: string, seconds?: number): Promise<OpenedSession> {
     const organization = this.#organization;
@@ -64,13 +64,13 @@ export class Sessions {
     );
   }
 
-  /** @param wrap the key under the password that opened it */
+  /** @param wrap the wrapped key of the password that opened the session */
   async #store(asker: Asker, secret: string, session: SessionRow, wrap: WrapRow): Promise<void> {
     const organization = this.#organization;
     await organization.forgetAttempts();
     await organization.transaction(async (queries, record) => {
       await forgetExpired(queries, organization.now());
-      // with the PIN being changed at this moment, the session would miss the new one
+      // Without the lock, a concurrent PIN change would not reseal this session.
       await lockOrganization(queries, organization.name);
       const [active] = await queries.query<{ version: number }>(
         "SELECT version FROM credentials WHERE organization = $1 AND state = 'active'",
@@ -79,7 +79,7 @@ export class Sessions {
       if (active?.version !== session.credentialVersion) {
         throw conflict('pin_changed', "the token's PIN has just been changed", 'Open the session again.');
       }
-      // nor must a session outlive the password that opened it: those that are there end with it
+      // A password change revokes only stored sessions, so refuse this one if its password has just changed.
       if ((await findWrap(queries, session.user.id))?.salt !== wrap.salt) {
         throw conflict('password_changed', 'the password has just been changed', 'Open the session again.');
       }
@@ -89,7 +89,7 @@ export class Sessions {
     });
   }
 
-  /** Ends the session with this secret. @throws RpcError session_invalid */
+  /** Closes the session with this secret. @throws RpcError session_invalid */
   close(asker: Asker, secret: string): Promise<void> {
     return this.#organization.guarded(async () => {
       const { session } = await this.#organization.sessionProof(asker.identity, secret);
@@ -97,7 +97,7 @@ export class Sessions {
     });
   }
 
-  /** Ends a session by its id: one of the caller's own, or, for who administers, anybody's. */
+  /** Revokes one of the caller's sessions by ID, or any user's session if `anyUser` is set. */
   revoke(asker: Asker, id: string, anybodys: boolean): Promise<void> {
     return this.#organization.guarded(async () => {
       const { store, name } = this.#organization;
@@ -118,7 +118,7 @@ export class Sessions {
     this.#access.revoke({ session: id });
   }
 
-  /** Open sessions: the caller's own, or all. */
+  /** Lists the caller's open sessions, or those of all users if `all` is set. */
   list({ identity }: Asker, all: boolean): Promise<SessionSeen[]> {
     return this.#organization.guarded(async () => {
       const { store, name, now } = this.#organization;

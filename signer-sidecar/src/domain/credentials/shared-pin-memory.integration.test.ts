@@ -19,7 +19,7 @@ beforeEach(() => store.query('TRUNCATE pin_logins'));
 const sidecar = (forgetSeconds?: number) => new SharedPinMemory(store, () => KEY, forgetSeconds);
 const age = (seconds: number) => store.query(`UPDATE pin_logins SET at = at - make_interval(secs => ${seconds})`);
 
-it('who comes while another shows the token a PIN waits for what comes of it', async () => {
+it('makes other gateways wait for the result of a running login with the same PIN', async () => {
   const [one, two, three] = [sidecar(), sidecar(), sidecar()];
   expect(await one.mayTry(PIN, false)).toBe(true);
   const others = Promise.all([two.mayTry(PIN, false), three.mayTry(PIN, false)]);
@@ -28,14 +28,14 @@ it('who comes while another shows the token a PIN waits for what comes of it', a
   expect(await two.mayTry(pinFingerprint('0042', 'another'), false)).toBe(true);
 });
 
-it('one that ended in the middle of a login holds nobody up for long', async () => {
+it('takes over the claim of a gateway that died during a login', async () => {
   expect(await sidecar().mayTry(PIN, false)).toBe(true);
   const other = sidecar().mayTry(PIN, false);
   await age(16);
   expect(await other).toBe(true);
 });
 
-it('a slow login keeps its claim by renewing it, until somebody reports a result', async () => {
+it('renews the claim of a slow login until a result is reported', async () => {
   await sidecar().mayTry(PIN, false);
   await age(3_600);
   expect(await sidecar().renew(PIN)).toBe(true);
@@ -46,7 +46,7 @@ it('a slow login keeps its claim by renewing it, until somebody reports a result
   expect(await sidecar().renew(PIN)).toBe(false);
 });
 
-it('a refused PIN is tried again when somebody brings it, or after the time that is given, and by one', async () => {
+it('retries a refused PIN only when a user supplies it or the configured time has passed', async () => {
   await sidecar().mayTry(PIN, false);
   await sidecar().tried(PIN, true);
   await age(86_400);
@@ -60,14 +60,14 @@ it('a refused PIN is tried again when somebody brings it, or after the time that
   expect(await store.query('SELECT * FROM pin_logins')).toEqual([]);
 });
 
-it('a refusal counts also where the clock of the database is too coarse to tell it from the attempt', async () => {
+it('records a refusal even if the database clock cannot order it after the attempt', async () => {
   await sidecar().mayTry(PIN, false);
   await store.query("UPDATE pin_logins SET at = clock_timestamp() + interval '20 milliseconds'");
   await sidecar().tried(PIN, true);
   expect(await store.query('SELECT refused FROM pin_logins')).toEqual([{ refused: true }]);
 });
 
-it('a PIN that was refused while the database was away is shown by nobody when it is back, an hour later', async () => {
+it('records a refusal after a one-hour database outage and blocks further attempts', async () => {
   let away = true;
   const leaving: Queries = {
     query: (sql, parameters) =>
@@ -87,11 +87,11 @@ it('a PIN that was refused while the database was away is shown by nobody when i
     clock.mockRestore();
   }
   expect(await sidecar().mayTry(PIN, false)).toBe(false);
-  // the time counts from the refusal
+  // The retry delay counts from the refusal, not from the write.
   expect(await sidecar(3_000).mayTry(PIN, false)).toBe(true);
 });
 
-it('whoever has the database cannot guess the PIN', async () => {
+it('stores a keyed hash from which the PIN cannot be guessed', async () => {
   await sidecar().mayTry(PIN, false);
   const [row] = await store.query<{ pin: string }>('SELECT pin FROM pin_logins');
   const guesses = ['48151623', PIN].flatMap((known) => [

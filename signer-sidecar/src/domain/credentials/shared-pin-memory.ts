@@ -1,4 +1,6 @@
-/** Refused PINs, remembered for all sidecars of the organization together: a token locks after few wrong ones, whoever shows them. */
+/**
+ * Remembers refused PINs for all gateways of the organization, because a token locks after a few wrong PINs in total.
+ */
 import { createHmac, randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -6,17 +8,19 @@ import type { DatabaseConfig } from '@quorum-operator/common/contracts/door-conf
 import type { PinMemory } from '../../adapters/hsm/pin-memory.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 
-/** A gateway that has neither reported a result nor renewed its claim for this long has ended. Seconds. */
+/** A gateway that neither reports a result nor renews its claim for this long is presumed dead. */
 const LOGIN_SECONDS = 15;
-/** Who asks waits less than the door does for the HSM process. */
+/** Maximum wait for another gateway's login. Shorter than the gateway's timeout for the HSM process. */
 const PATIENCE_MS = 20_000;
-/** So long a database that is away is waited for. The HSM process has to log in after that, before its time to start is over. */
+/** Maximum wait for an unavailable database. The HSM process must still log in before its startup timeout. */
 const AWAY_MS = 10_000;
 const PAUSE_MS = 50;
 const RECORD_PAUSE_MS = 1_000;
-/** Seconds. */
+/** In seconds. */
 const NEVER = 1e12;
-/** An embedded database counts milliseconds: what comes right after the attempt may seem to be of before it. Seconds. */
+/**
+ * Tolerance in seconds. The embedded database has millisecond precision, so a refusal can seem to precede its attempt.
+ */
 const SAME_TIME = 0.05;
 
 export class SharedPinMemory implements PinMemory {
@@ -25,8 +29,9 @@ export class SharedPinMemory implements PinMemory {
   readonly #forgetSeconds: number;
 
   /**
-   * @param key not in the database, and the same at every sidecar: PINs are short, and would be guessed from a plain hash
-   * @param forgetSeconds after so long a refused PIN may be tried once more
+   * @param key HMAC key that all gateways share and the database does not hold; a plain hash of a short PIN is
+   * guessable
+   * @param forgetSeconds time after which a refused PIN may be tried once more
    */
   constructor(queries: Queries, key: () => string | Buffer, forgetSeconds = Number.POSITIVE_INFINITY) {
     this.#queries = queries;
@@ -34,7 +39,7 @@ export class SharedPinMemory implements PinMemory {
     this.#forgetSeconds = forgetSeconds;
   }
 
-  /** One sidecar at a time shows the token a PIN, so that a wrong one costs one attempt also when all come at once. */
+  /** Lets one gateway at a time try a PIN, so that concurrent logins with a wrong PIN cost a single attempt. */
   async mayTry(pin: string, brought: boolean): Promise<boolean> {
     const name = this.#nameOf(pin);
     for (const since = performance.now(); ; await sleep(PAUSE_MS)) {
@@ -50,7 +55,7 @@ export class SharedPinMemory implements PinMemory {
     }
   }
 
-  /** @returns undefined while another sidecar is trying it */
+  /** @returns whether the PIN may be tried, or undefined while another gateway is trying it */
   async #take(name: string, brought: boolean): Promise<boolean | undefined> {
     const taken = await this.#queries.query(
       `INSERT INTO pin_logins AS p (pin, refused, at) VALUES ($1, false, clock_timestamp())
@@ -74,7 +79,10 @@ export class SharedPinMemory implements PinMemory {
     return renewed.length > 0;
   }
 
-  /** A refusal is written down however long the database is away: nobody else may spend an attempt once it is back. */
+  /**
+   * Records a login result. A refusal is retried for as long as the database is down, so that no other gateway spends
+   * an attempt afterwards.
+   */
   async tried(pin: string, refused: boolean): Promise<void> {
     const name = this.#nameOf(pin);
     for (const since = performance.now(); ; await sleep(RECORD_PAUSE_MS, undefined, { ref: false })) {
@@ -89,7 +97,7 @@ export class SharedPinMemory implements PinMemory {
     }
   }
 
-  /** There is no row yet when the PIN was shown without the database. What others did since counts more. */
+  /** Upserts, because a PIN tried during a database outage has no row. A newer result from another gateway wins. */
   async #refused(name: string, secondsAgo: number): Promise<void> {
     await this.#queries.query(
       `INSERT INTO pin_logins AS p (pin, refused, at)
@@ -106,8 +114,9 @@ export class SharedPinMemory implements PinMemory {
 }
 
 /**
- * A key that the organization's gateways share and the database does not have. It is read each time, as it may be renewed;
- * a PIN that was refused before may then be tried once more. An embedded database has one gateway.
+ * Returns a key that the organization's gateways share and the database does not hold. The file is read on each use
+ * because it may be renewed; a refused PIN can then be tried once more. An embedded database has only one gateway, so a
+ * random key suffices.
  */
 export function pinMemoryKey(database: DatabaseConfig): () => string | Buffer {
   if (database.kind === 'postgres') {

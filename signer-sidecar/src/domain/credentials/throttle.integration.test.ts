@@ -24,7 +24,7 @@ beforeEach(() => {
 afterAll(() => store.close());
 
 const attempt = (subject: string) => ({ issuer: 'https://login.alpha.example', subject, address: '192.0.2.7' });
-/** As if so much time had passed. */
+/** Simulates the passing of time by moving the stored timestamps back. */
 const later = (seconds: number) =>
   store.query(
     `UPDATE credential_failures SET last_at = last_at - make_interval(secs => $1),
@@ -32,14 +32,14 @@ const later = (seconds: number) =>
     [seconds],
   );
 
-it('the slips of many users behind one address do not add up to a lock-out of them all', async () => {
+it('does not block an address for occasional failures of many users', async () => {
   for (let user = 0; user < 60; user += 1) {
     expect(await throttle.take(attempt(`user-${user}`))).toBe(0);
     await later(40);
   }
 });
 
-it('who is wrong before he is right, again and again, locks out nobody else at his address', async () => {
+it('does not block an address when one user repeatedly fails and then succeeds', async () => {
   for (let round = 0; round < 20; round += 1) {
     for (let slip = 0; slip < 2; slip += 1) expect(await throttle.take(attempt('mallory'))).toBe(0);
     expect(await throttle.take(attempt('mallory'))).toBe(0);
@@ -48,7 +48,7 @@ it('who is wrong before he is right, again and again, locks out nobody else at h
   expect(await throttle.take(attempt('jan'))).toBe(0);
 });
 
-it('an address from which guesses come faster than they are forgiven has to wait, whoever asks', async () => {
+it('blocks an address whose failures arrive faster than they are forgiven', async () => {
   let waited = 0;
   for (let user = 0; user < 30; user += 1) {
     waited ||= await throttle.take(attempt(`user-${user}`));
@@ -59,12 +59,12 @@ it('an address from which guesses come faster than they are forgiven has to wait
   expect(await throttle.take(attempt('somebody'))).toBe(0);
 });
 
-it('a user’s own failures are not forgiven by the minute', async () => {
+it("does not forgive a user's failures gradually, only after an hour without any", async () => {
   for (let failure = 0; failure < 3; failure += 1) {
     expect(await throttle.take(attempt('jan'))).toBe(0);
     await later(100);
   }
-  expect(await throttle.take(attempt('jan'))).toBe(0); // the wait is over
+  expect(await throttle.take(attempt('jan'))).toBe(0); // The delay has passed.
   expect(await throttle.take(attempt('jan'))).toBeGreaterThan(15);
   await later(3_700);
   for (let failure = 0; failure < 3; failure += 1) expect(await throttle.take(attempt('jan'))).toBe(0);

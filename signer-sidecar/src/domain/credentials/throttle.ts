@@ -1,20 +1,20 @@
-/** Wrong passwords are counted in the database, for all sidecars together, by user and by address. */
+/** Counts wrong passwords per user and per address in the database, across all gateways. */
 import type { Queries } from '../../adapters/store/store.ts';
 
 export interface ThrottleOptions {
   /**
-   * Wrong ones in a row that cost nothing but time, of one user and of one address. An attempt counts until its password has
-   * proved right, so that of an address has to be larger than what can be under way there, at once and for many users.
+   * Consecutive failures allowed before a delay applies. An attempt counts until its password proves right, so the
+   * address limit must exceed the number of concurrent logins from one address.
    */
   readonly free: { readonly user: number; readonly address: number };
-  /** The first wait, seconds; it doubles with every further failure. */
+  /** First delay. Doubles with every further failure. */
   readonly firstSeconds: number;
   readonly maxSeconds: number;
-  /** After so long without a failure the count starts again. Seconds. */
+  /** Time without a failure after which the count resets. */
   readonly forgetSeconds: number;
   /**
-   * So often an address is forgiven one, seconds: behind one address may be a whole organization, whose slips of a day together
-   * must not lock all of them out.
+   * Interval at which one failure of an address is forgiven. A whole organization may share an address, and a day's
+   * typos must not lock it out.
    */
   readonly forgiveSeconds: number;
 }
@@ -27,7 +27,7 @@ export const defaultThrottle: ThrottleOptions = {
   forgiveSeconds: 36,
 };
 
-/** PINs that an administrator brings: a token locks after few wrong ones, and they are tried there. */
+/** Limits for PINs that an administrator supplies. They are tried on the token, which locks after a few failures. */
 export const pinThrottle: ThrottleOptions = {
   free: { user: 2, address: 100 },
   firstSeconds: 60,
@@ -36,18 +36,18 @@ export const pinThrottle: ThrottleOptions = {
   forgiveSeconds: 864,
 };
 
-/** Whose attempts are counted together. */
+/** The user and address that an attempt is counted against. */
 export interface Attempt {
   issuer: string;
   subject: string;
-  /** As the connection shows it; behind a proxy all have the same. */
+  /** Remote address of the connection. Clients behind a proxy share it. */
   address: string;
 }
 
-/** Seconds. */
+/** In seconds. */
 const NEVER = 1e9;
 
-/** How many distinct wrong secrets of a user are remembered. */
+/** Number of distinct wrong secrets remembered per user. */
 const REMEMBERED = 5;
 
 export class Throttle {
@@ -62,8 +62,8 @@ export class Throttle {
   }
 
   /**
-   * Counts an attempt before it is made, so that many at once are no way around; `succeeded` takes it back.
-   * @returns 0, or the seconds to wait, with no attempt counted
+   * Counts an attempt in advance, so that concurrent attempts cannot bypass the limit. `succeeded` refunds it.
+   * @returns 0, or the seconds to wait, in which case nothing was counted
    */
   async take(attempt: Attempt): Promise<number> {
     const { free } = this.#options;
@@ -77,7 +77,7 @@ export class Throttle {
 
   async #take(key: string, free: number, forgiveSeconds: number): Promise<number> {
     const { firstSeconds, maxSeconds, forgetSeconds } = this.#options;
-    // one statement: the row's lock makes attempts at all sidecars follow one another; blocked, it changes nothing
+    // One statement, so the row lock serializes attempts across gateways. A blocked row is not changed.
     const counted = await this.#queries.query(
       `INSERT INTO credential_failures AS f (key, failures, last_at) VALUES ($1, 1, clock_timestamp())
        ON CONFLICT (key) DO UPDATE SET (failures, blocked_until, last_at) = (
@@ -107,20 +107,20 @@ export class Throttle {
   }
 
   /**
-   * The password was right: the user's count starts again, and the address has all of his attempts back. Else one user, wrong a few times
-   * before he is right, again and again, would lock out everybody who shares his address.
+   * Resets the user's count and refunds all of the user's attempts to the address. Otherwise one user who often
+   * mistypes before succeeding would lock out everyone at that address.
    */
   async succeeded(attempt: Attempt): Promise<void> {
     const [row] = await this.#queries.query<{ failures: number }>(
       'DELETE FROM credential_failures WHERE key = $1 RETURNING failures',
       [userKey(this.#organization, attempt)],
     );
-    // none: another attempt of his was right at the same time, and gave back this one, too
+    // No row means that a concurrent success of the same user has already refunded this attempt.
     const his = Number(row?.failures ?? 0);
     await this.#giveBack(addressKey(this.#organization, attempt), this.#options.free.address, his);
   }
 
-  /** @returns the seconds that `take` would ask to wait, or 0. Counts nothing. */
+  /** @returns the delay that `take` would return, in seconds, or 0. Counts nothing. */
   async blocked(attempt: Attempt): Promise<number> {
     const [row] = await this.#queries.query<{ wait: string | number | null }>(
       `SELECT extract(epoch FROM blocked_until - clock_timestamp()) AS wait FROM credential_failures
@@ -131,8 +131,8 @@ export class Throttle {
   }
 
   /**
-   * The secret was wrong. One of the user's latest wrong secrets is no new guess, so its attempt is taken back.
-   * @param fingerprint of the secret; it is stored
+   * Records a wrong secret. Repeating one of the user's recent wrong secrets is not a new guess, so it is refunded.
+   * @param fingerprint identifies the secret, and is stored in the database
    */
   async failed(attempt: Attempt, fingerprint: string): Promise<'new' | 'repeated'> {
     const parameters = [userKey(this.#organization, attempt), fingerprint];
@@ -153,7 +153,7 @@ export class Throttle {
     return 'repeated';
   }
 
-  /** The attempt came to no answer about the password. */
+  /** Refunds an attempt that failed before the password was checked. */
   async undone(attempt: Attempt): Promise<void> {
     await this.#giveBack(userKey(this.#organization, attempt), this.#options.free.user);
     await this.#giveBack(addressKey(this.#organization, attempt), this.#options.free.address);
@@ -167,7 +167,7 @@ export class Throttle {
     );
   }
 
-  /** Rows that say nothing any more. */
+  /** Deletes rows whose count has expired. */
   async forget(): Promise<void> {
     await this.#queries.query('DELETE FROM credential_failures WHERE last_at < now() - make_interval(secs => $1)', [
       this.#options.forgetSeconds,

@@ -45,7 +45,7 @@ export class TokenReplacement {
     this.#id = hash('sha256', JSON.stringify([replacements, hsm.tokenSerial, service?.hsm.tokenSerial]));
   }
 
-  /** Audits the declaration as soon as the database answers. If that fails, the first login does it. */
+  /** Audits the declared replacement as soon as the database is ready. If that fails, the first login does it. */
   start(): void {
     const { store, log } = this.#parts;
     store
@@ -123,7 +123,9 @@ export class TokenReplacement {
     return this.#parts.signer.accounts.filter(({ retired }) => !retired);
   }
 
-  /** The gateway whose statement changes the row writes the entry, in the same transaction. */
+  /**
+   * Runs `sql` and, if it changed the row, audits `action` in the same transaction. Only one gateway writes the entry.
+   */
   async #once(action: CredentialAction, sql: string): Promise<void> {
     const { store, audit, organization } = this.#parts;
     const appended = await store.transaction(async (queries) => {
@@ -149,7 +151,7 @@ export class TokenReplacement {
   }
 }
 
-/** The hold under which a request logs in; undefined for a request that does not log in. */
+/** Returns the ID of the hold that keeps a request logged in, or undefined if the request does not log in. */
 function holdOf(request: CredentialRequest): string | undefined {
   switch (request.op) {
     case 'open':
