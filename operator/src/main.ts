@@ -39,7 +39,7 @@ import { serveHealth } from './runtime/health.ts';
 import { LeaderElector } from './runtime/lease.ts';
 import { StatusWriter } from './runtime/status.ts';
 
-/** Reconciles under way get this long to end after SIGTERM; the pod's grace period is 30 s. */
+/** Time for running reconciles to finish after SIGTERM. The pod's grace period is 30 s. */
 const STOP_MS = 20_000;
 
 function controllerDeps(client: KubeClient, config: OperatorConfig, log: Logger): ControllerDeps {
@@ -65,7 +65,7 @@ function controllerDeps(client: KubeClient, config: OperatorConfig, log: Logger)
   };
 }
 
-/** Aborts on the first SIGTERM or SIGINT. A second one ends the process at once. */
+/** Aborts on the first SIGTERM or SIGINT. A second signal exits immediately. */
 function stopSignal(log: Logger): AbortSignal {
   const stop = new AbortController();
   for (const name of ['SIGTERM', 'SIGINT'] as const) {
@@ -82,9 +82,7 @@ function stopSignal(log: Logger): AbortSignal {
   return stop.signal;
 }
 
-/**
- * Caches are filled before the lease is held, so that a standby takes over at once; controllers run under the lease only.
- */
+/** Caches sync before leader election, so that a standby takes over immediately. Controllers run only on the leader. */
 async function main(): Promise<void> {
   const config = readConfig(process.env, await readFile('/etc/resolv.conf', 'utf8').catch(() => ''));
   const log = createLogger(config.logLevel);

@@ -1,6 +1,8 @@
 /**
- * Ways in which a world goes wrong, one a line: control | pattern of its reason | what is changed in testing.ts' world | its new value.
- * `*` stands for all, `+` adds to a list, `absent` takes away, a blank in the path is a series of metrics.
+ * Faults to inject into the passing observations of testing.ts, one per line:
+ * control | pattern of the expected reason | path to change | new value.
+ * `*` matches every element, `+` appends to a list, and `absent` deletes. A space in the path is followed by a metric
+ * series.
  */
 const BROKEN = `
 consortium.bft | different genesis | nodes.1.status.genesisHash | "0x02"
@@ -198,7 +200,7 @@ export const broken: readonly Broken[] = BROKEN.trim()
 
 type Tree = Record<string, unknown>;
 
-/** Changes the world in place. What was seen is stepped into as if it were there without its time. */
+/** Injects a fault in place. Paths step through a `Reading` into its value. */
 export function breakWorld(world: object, { path, value }: Pick<Broken, 'path' | 'value'>): void {
   const [steps = '', series] = path.split(' ');
   const parts = steps.split('.');
@@ -218,7 +220,6 @@ function children(place: Tree, part: string): Tree[] {
   return found.map(unwrapped) as Tree[];
 }
 
-/** The value of a reading. */
 function unwrapped(value: unknown): unknown {
   return isReading(value) ? value.value : value;
 }

@@ -15,7 +15,7 @@ import { JVM_OPTIONS } from '../../src/domain/tessera/jvm-options.ts';
 import { demoConsortium, hsmSigner, identities, organizations, quorumNode } from '../quorum-node/testing.ts';
 import { tesseraNode } from '../tessera-node/testing.ts';
 
-/** Moment of all tests, and of everything that was seen. */
+/** The current time in all checklist tests, and the time of every observation. */
 export const NOW = new Date('2026-06-01T12:00:00Z');
 const at = <T>(value: T): Reading<T> => ({ at: NOW, value });
 
@@ -54,7 +54,7 @@ const listener = (name: string, port: number, mutual: boolean): ListenerEvidence
   };
 };
 
-/** One that trusts another authority than the pod's own. */
+/** A listener that trusts a CA other than the pod's own. */
 const foreignListener = (name: string, port: number): ListenerEvidence => ({
   ...listener(name, port, true),
   foreign: true,
@@ -181,7 +181,7 @@ const metrics = () =>
     ['quorum_signer_nonce_gap{account="0x1"}', 0],
   ]);
 
-/** Of a key as the token should have it. */
+/** PKCS#11 attributes of a correctly protected key. */
 export const attributes = {
   sensitive: true,
   extractable: false,
@@ -310,7 +310,7 @@ function signer(doors: SignerSeen['doors']): SignerSeen {
   return { kind: 'HsmSigner', namespace: 'demo-alpha', name: 'alpha-signer', organization: 'alpha', declared, doors };
 }
 
-/** A consortium in which every control passes, or is attested. */
+/** Observations of a consortium in which every control passes or is attested. */
 export function goodWorld(): Seen {
   const subjects = [
     'host.patched',

@@ -16,9 +16,9 @@ const POLICIES = admission('validatingadmissionpolicies', 'ValidatingAdmissionPo
 const BINDINGS = admission('validatingadmissionpolicybindings', 'ValidatingAdmissionPolicyBinding');
 
 /**
- * For tests against a real API server: a ValidatingAdmissionPolicy denies an operation on a type until the test ends.
+ * Denies an operation on a type with a ValidatingAdmissionPolicy until the test ends. Needs a real API server.
  * @param scope a namespace, or the name of a cluster-scoped object
- * @param message CEL
+ * @param message a CEL expression
  * @returns a function that removes the policy
  */
 export async function deny(

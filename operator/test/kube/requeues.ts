@@ -1,7 +1,9 @@
 import { beforeAll, vi } from 'vitest';
 import { REVISIT_PRIORITY, WorkQueue } from '../../src/runtime/queue.ts';
 
-/** For the rest of the test file, controllers requeue five times sooner. For tests that wait for changes which no watch reports. */
+/**
+ * Makes controllers requeue five times sooner in this test file. For tests that wait for changes that no watch reports.
+ */
 export function shortenRequeues(): void {
   const { add } = WorkQueue.prototype;
   beforeAll(() => {

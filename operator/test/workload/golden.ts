@@ -1,7 +1,7 @@
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { stringify } from 'yaml';
 
-/** For golden files: manifests as one YAML text, the data of Secrets as text, JSON in them laid out to be read. */
+/** Renders manifests as one YAML text for golden files. Secret data is decoded, and embedded JSON is expanded. */
 export function goldenText(manifests: readonly KubeObject[]): string {
   return manifests
     .map((manifest) => stringify(readable(manifest), { lineWidth: 0, aliasDuplicateObjects: false }))

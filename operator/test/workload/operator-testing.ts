@@ -23,7 +23,7 @@ import type { Controller } from '../../src/runtime/controller.ts';
 import { EventRecorder } from '../../src/runtime/events.ts';
 import { StatusWriter } from '../../src/runtime/status.ts';
 
-/** For tests against a real API server: one process of the operator, with the Consortium's controllers and those given. */
+/** An in-process operator for tests against a real API server. */
 export interface TestOperator {
   readonly deps: ControllerDeps;
   stop(): Promise<void>;
@@ -47,11 +47,14 @@ export async function prepareCluster(kubeconfig: string, operatorNamespace: stri
   return client;
 }
 
-/** Every operator would watch and reconcile them again, and the CLI waits for an expired Lease to be renewed. */
+/**
+ * Deletes resources of earlier test files. Every operator would reconcile them again, and the CLI would wait for an
+ * expired Lease to be renewed.
+ */
 async function deleteLeftovers(client: KubeClient): Promise<void> {
   for (const type of [CONSORTIUMS, QUORUMNODES, TESSERANODES, HSMSIGNERS, QUORUMBACKUPS, LEASES]) {
     const { items } = await client.list(type, type === LEASES ? { fieldSelector: `metadata.name=${LEASE_NAME}` } : {});
-    // An admission policy of an earlier file may refuse, which only costs time.
+    // An admission policy of an earlier test file may refuse. A leftover only costs time.
     await Promise.allSettled(
       items.map(async (object) => {
         if (object.metadata.finalizers) await client.patch(type, keyOf(object), { metadata: { finalizers: null } });
@@ -66,7 +69,10 @@ export const OTHER_CLUSTER = { CLUSTER_DOMAIN: 'corp.example', POD_DEFAULTS: '{"
 
 type ControllerFactory = (deps: ControllerDeps) => Controller | Controller[];
 
-/** @param access a kubeconfig, or a client of its own, which stop() closes */
+/**
+ * Starts an operator with the Consortium's controllers and the given ones.
+ * @param access a kubeconfig, or a dedicated client that `stop()` closes
+ */
 export function startOperator(
   access: string | KubeClient,
   namespace: string,
@@ -85,7 +91,7 @@ export function startOperator(
   return startControllers(access, { OPERATOR_NAMESPACE: namespace, ...TEST_IMAGES, ...environment }, all, doors);
 }
 
-/** An operator process that runs only the given controllers. */
+/** Starts an operator with only the given controllers. */
 export async function startControllers(
   access: string | KubeClient,
   environment: Record<string, string>,
@@ -120,7 +126,7 @@ export async function startControllers(
   };
 }
 
-/** A Development consortium of alpha and bravo, one validator each; namespaces are `<name>-<organization>`. */
+/** A Development consortium of alpha and bravo, with one validator each. Namespaces are `<name>-<organization>`. */
 export function testConsortium(name: string): KubeObject {
   const organizations = ['alpha', 'bravo'];
   return {
@@ -137,7 +143,7 @@ export function testConsortium(name: string): KubeObject {
   };
 }
 
-/** A namespaced resource of ours in organization alpha. */
+/** A namespaced custom resource in organization alpha. */
 export function testMember(consortium: string, kind: string, name: string, spec: object): KubeObject {
   return {
     apiVersion: `${GROUP}/v1alpha1`,
@@ -147,7 +153,7 @@ export function testMember(consortium: string, kind: string, name: string, spec:
   };
 }
 
-/** A pod from the template of a StatefulSet, with the claim that its controller would put in. */
+/** Builds a pod from a StatefulSet's template, with the PVC that the StatefulSet controller would add. */
 export function podOf(statefulSet: KubeObject): KubeObject {
   const { template } = statefulSet.spec;
   const name = `${statefulSet.metadata.name}-0`;

@@ -50,7 +50,7 @@ interface Handshake {
   uri?: string | undefined;
 }
 
-/** One mutual TLS handshake over loopback; errors of either side as text. */
+/** Runs one mutual TLS handshake over loopback. Returns each side's error as text. */
 async function handshake(
   client: Partial<IssuedCertificate>,
   clientTrusts: string,
@@ -89,7 +89,7 @@ async function handshake(
   socket.on('error', (error) => {
     result.client = error.message;
   });
-  // Under TLS 1.3 the client is done before the server refuses: only what arrives tells.
+  // In TLS 1.3 the client finishes its handshake before the server can refuse it, so only received data proves success.
   await new Promise((resolve) => socket.on('close', resolve));
   if (result.client === undefined && greeting !== 'welcome') result.client = 'closed by the server';
   server.close();
@@ -98,7 +98,7 @@ async function handshake(
 }
 
 describe('certificates in a real TLS 1.3 handshake', () => {
-  it('of one authority know each other, and the URI SAN arrives', async () => {
+  it('authenticate each other under one CA and expose the URI SAN', async () => {
     const client = await issueCertificate({
       commonName: 'c',
       uris: [uri],
@@ -110,32 +110,32 @@ describe('certificates in a real TLS 1.3 handshake', () => {
     expect(await handshake(client, alpha.certificatePem, alpha.certificatePem)).toEqual({ uri: `URI:${uri}` });
   });
 
-  it('of another authority are refused by the server', async () => {
+  it('are refused by the server when another CA issued them', async () => {
     const client = await issueCertificate({ commonName: 'c', usages: ['client'], authority: bravo, now, days: 1 });
     const result = await handshake(client, alpha.certificatePem, alpha.certificatePem);
     expect(result.uri).toBeUndefined();
     expect(result.client).toBeDefined();
   });
 
-  it('are refused by a client that trusts another authority', async () => {
+  it('are refused by a client that trusts another CA', async () => {
     const client = await issueCertificate({ commonName: 'c', usages: ['client'], authority: alpha, now, days: 1 });
     expect((await handshake(client, bravo.certificatePem, alpha.certificatePem)).client).toMatch(
       /unable to verify|unable to get|self-signed/i,
     );
   });
 
-  it('are asked for: no client certificate, no connection', async () => {
+  it('are required of every client', async () => {
     const result = await handshake({}, alpha.certificatePem, alpha.certificatePem);
     expect(result.uri).toBeUndefined();
   });
 
-  it('without the usage "client" do not open the door', async () => {
+  it('are refused without the usage "client"', async () => {
     const client = await issueCertificate({ commonName: 'c', usages: ['server'], authority: alpha, now, days: 1 });
     const result = await handshake(client, alpha.certificatePem, alpha.certificatePem);
     expect(result.uri).toBeUndefined();
   });
 
-  it('are trusted through a bundle of several authorities', async () => {
+  it('are trusted through a bundle of several CAs', async () => {
     const client = await issueCertificate({
       commonName: 'c',
       uris: [uri],
@@ -150,8 +150,8 @@ describe('certificates in a real TLS 1.3 handshake', () => {
   });
 });
 
-describe('a certificate', () => {
-  it('says what was asked for', () => {
+describe('an issued certificate', () => {
+  it('contains exactly the requested names and usages', () => {
     const facts = inspect(leaf.certificatePem);
     expect(facts).toMatchObject({
       commonName: 'alpha-validator',
@@ -168,7 +168,7 @@ describe('a certificate', () => {
     expect(saysExactly(facts, { ...subject, usages: ['server'] })).toBe(false);
   });
 
-  it('has an RSA key where one is asked for, from the same authority', async () => {
+  it('has an RSA key on request, under the same CA', async () => {
     const rsa = await issueCertificate({ ...subject, keyKind: 'rsa', authority: alpha, now, days: 90 });
     expect(belongsTogether(rsa.certificatePem, rsa.keyPem, alpha.certificatePem)).toBe(true);
     expect(createPrivateKey(rsa.keyPem)).toMatchObject({
@@ -180,7 +180,7 @@ describe('a certificate', () => {
     });
   });
 
-  it('belongs to its key and its authority only', async () => {
+  it('matches only its own key and CA', async () => {
     const other = await issueCertificate({ ...subject, authority: alpha, now, days: 90 });
     expect(belongsTogether(leaf.certificatePem, leaf.keyPem, alpha.certificatePem)).toBe(true);
     expect(belongsTogether(leaf.certificatePem, other.keyPem, alpha.certificatePem)).toBe(false);
@@ -190,7 +190,7 @@ describe('a certificate', () => {
     expect(belongsTogether('', '', '')).toBe(false);
   });
 
-  it('never outlives its authority', async () => {
+  it('never outlives its CA', async () => {
     const short = await createAuthority({ commonName: 'short', now, days: 10 });
     const issued = await issueCertificate({ ...subject, authority: short, now, days: 90 });
     expect(inspect(issued.certificatePem).notAfter).toEqual(inspect(short.certificatePem).notAfter);
@@ -199,27 +199,27 @@ describe('a certificate', () => {
     ).rejects.toThrow('expired');
   });
 
-  it('is due before two thirds of its life are used and not before half', () => {
+  it('is due for renewal between half and two thirds of its lifetime', () => {
     const facts = { notBefore: new Date(0), notAfter: new Date(90 * 86_400_000) };
     expect(needsRenewal(facts, new Date(45 * 86_400_000))).toBe(false);
     expect(needsRenewal(facts, new Date(59 * 86_400_000))).toBe(true);
     expect(renewalTime(facts).getTime()).toBeLessThan(60 * 86_400_000);
   });
 
-  it('is asked about again within a day and never at once in a loop', () => {
+  it('is rechecked after at least one second and at most one day', () => {
     expect(secondsUntil(new Date(0), new Date(5000))).toBe(1);
     expect(secondsUntil(new Date(7500), new Date(5000))).toBe(3);
     expect(secondsUntil(new Date(1e12), new Date(0))).toBe(86_400);
   });
 
-  it('needs a name that X.509 can hold', async () => {
+  it('is refused when the common name exceeds 64 characters', async () => {
     await expect(
       issueCertificate({ ...subject, commonName: 'x'.repeat(65), authority: alpha, now, days: 1 }),
     ).rejects.toThrow('1 to 64');
   });
 });
 
-describe('to OpenSSL', () => {
+describe('compatibility with OpenSSL', () => {
   let folder: string;
   const openssl = async (...args: string[]) => (await promisify(execFile)('openssl', args, { cwd: folder })).stdout;
 
@@ -230,14 +230,14 @@ describe('to OpenSSL', () => {
     return () => rm(folder, { recursive: true });
   });
 
-  it('a leaf is strictly valid for both ends of a connection', async () => {
+  it('a leaf passes strict verification as server and as client', async () => {
     for (const purpose of ['sslserver', 'sslclient']) {
       const verified = await openssl('verify', '-x509_strict', '-purpose', purpose, '-CAfile', 'ca.crt', 'leaf.crt');
       expect(verified.trim()).toBe('leaf.crt: OK');
     }
   });
 
-  it('a leaf carries these extensions and an authority those', async () => {
+  it('leaf and CA certificates carry the expected extensions', async () => {
     const text = await openssl('x509', '-in', 'leaf.crt', '-noout', '-text');
     expect(text).toMatch(/Version: 3/);
     expect(text).toMatch(/Basic Constraints: critical\n\s+CA:FALSE/);
@@ -251,7 +251,7 @@ describe('to OpenSSL', () => {
     expect(authority).toMatch(/X509v3 Key Usage: critical\n\s+Certificate Sign, CRL Sign\n/);
   });
 
-  it('an authority may not issue another', async () => {
+  it('a leaf from another CA fails verification when that CA is offered as an intermediate', async () => {
     const deeper = await createAuthority({ commonName: 'deeper', now, days: 10 });
     const issued = await issueCertificate({ ...subject, authority: deeper, now, days: 1 });
     await writeFile(path.join(folder, 'deeper.crt'), deeper.certificatePem);
@@ -260,7 +260,7 @@ describe('to OpenSSL', () => {
     await expect(chain).rejects.toThrow();
   });
 
-  it('an authority made by OpenSSL issues, whatever identifier its key has', async () => {
+  it('a CA created by OpenSSL with a custom key identifier can issue certificates', async () => {
     const made = [
       '-newkey',
       'ec',
@@ -285,7 +285,7 @@ describe('to OpenSSL', () => {
     expect(belongsTogether(issued.certificatePem, issued.keyPem, certificatePem)).toBe(true);
   });
 
-  it('an end after 2049 is still the end', async () => {
+  it('an expiry date after 2049 is encoded correctly', async () => {
     const late = await createAuthority({ commonName: 'late', now: new Date('2045-06-07T08:09:10.5Z'), days: 3650 });
     await writeFile(path.join(folder, 'late.crt'), late.certificatePem);
     const dates = await openssl('x509', '-in', 'late.crt', '-noout', '-dates');
@@ -294,8 +294,8 @@ describe('to OpenSSL', () => {
   });
 });
 
-describe('names that need care', () => {
-  it('come back as they were given', async () => {
+describe('names with special characters', () => {
+  it('are read back unchanged', async () => {
     const uris = ['quorum-operator://demo/a,DNS:evil/node/x', 'urn:a"b'];
     const issued = await issueCertificate({
       commonName: 'Zoë, "the" node + more\\',
@@ -323,20 +323,20 @@ describe('names that need care', () => {
   });
 
   it.each([
-    ['a name that is not ASCII', { dnsNames: ['zoë.example'] }, /not ASCII/],
-    ['an address that is none', { ipAddresses: ['10.0.0'] }, /"10\.0\.0".*IP/],
+    ['a non-ASCII name', { dnsNames: ['zoë.example'] }, /not ASCII/],
+    ['an invalid IP address', { ipAddresses: ['10.0.0'] }, /"10\.0\.0".*IP/],
   ])('%s is refused', async (_, names, message) => {
     await expect(issueCertificate({ ...subject, ...names, authority: alpha, now, days: 1 })).rejects.toThrow(message);
   });
 });
 
-describe('an authority', () => {
+describe('CA validation', () => {
   it.each<[string, () => Authority, RegExp]>([
-    ['a leaf', () => leaf, /CA basic/],
-    ['the key of another', () => ({ ...alpha, keyPem: bravo.keyPem }), /\bmatch/],
-    ['no key', () => ({ ...alpha, keyPem: 'secret stuff' }), /PKCS#8/],
-    ['no certificate', () => ({ ...alpha, certificatePem: '' }), /PEM certificate/],
-  ])('is refused when it is %s, and no key is quoted', (_, authority, message) => {
+    ['a leaf certificate', () => leaf, /CA basic/],
+    ["a CA with another CA's key", () => ({ ...alpha, keyPem: bravo.keyPem }), /\bmatch/],
+    ['a CA with an invalid key', () => ({ ...alpha, keyPem: 'secret stuff' }), /PKCS#8/],
+    ['a CA without a certificate', () => ({ ...alpha, certificatePem: '' }), /PEM certificate/],
+  ])('refuses %s without quoting the key', (_, authority, message) => {
     expect(() => checkAuthority(authority())).toThrow(message);
     expect(() => checkAuthority(authority())).not.toThrow(/secret stuff|BEGIN/);
   });

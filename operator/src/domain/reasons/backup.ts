@@ -1,29 +1,29 @@
-/** Every reason that a QuorumBackup's conditions and events use. Closed: a new one needs a runbook. */
+/** Reasons of a QuorumBackup's conditions and events. Each reason needs a runbook. */
 export const reasons = {
-  /** The last backup is there, young enough and proved. */
+  /** The latest backup exists, is recent enough and passed its restore test. */
   BackupCurrent: 'BackupCurrent',
   BackupPending: 'BackupPending',
   BackupRunning: 'BackupRunning',
   BackupSuspended: 'BackupSuspended',
-  /** The last good one is older than the schedule allows. */
+  /** The latest successful backup is older than the schedule allows. */
   BackupTooOld: 'BackupTooOld',
-  /** The last good one was not found whole at its destination. */
+  /** The latest successful backup is missing or incomplete at its destination. */
   BackupLost: 'BackupLost',
-  /** A restore is not tried, by the resource's own wish. */
+  /** The spec disables restore tests. */
   BackupUnproved: 'BackupUnproved',
   BackupFailed: 'BackupFailed',
   RestoreFailed: 'RestoreFailed',
-  /** The last backup is good, but old ones could not be listed or deleted. */
+  /** The latest backup succeeded, but old backups could not be listed or deleted. */
   RetentionFailed: 'RetentionFailed',
   DestinationNotFound: 'DestinationNotFound',
   DestinationUnreachable: 'DestinationUnreachable',
   DestinationRefused: 'DestinationRefused',
   DestinationFull: 'DestinationFull',
-  /** A Secret, ConfigMap or node that is to be backed up is not there. */
+  /** A Secret, ConfigMap or node to back up does not exist. */
   SourceNotFound: 'SourceNotFound',
   SourceUnreadable: 'SourceUnreadable',
   SnapshotNotReady: 'SnapshotNotReady',
-  /** The node whose chain data is to be copied is not stopped yet, or must not be. */
+  /** The node whose chain data is to be copied has not stopped yet, or must not be stopped. */
   ChainCopyNotReady: 'ChainCopyNotReady',
   ScheduleInvalid: 'ScheduleInvalid',
 

@@ -1,4 +1,4 @@
-/** Reasons of condition Secure, and of events on verdicts that turn. Each has a runbook. */
+/** Reasons of condition Secure and of the events for changed verdicts. Each reason needs a runbook. */
 export const checklistReasons = {
   ControlsPass: 'ControlsPass',
   ControlsFail: 'ControlsFail',

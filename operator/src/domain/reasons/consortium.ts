@@ -2,49 +2,49 @@ import type { NewCondition } from '../../runtime/conditions.ts';
 import { transitionReasons } from './transitions.ts';
 import { votingReasons } from './voting.ts';
 
-/** Every reason that a Consortium's conditions and events use. Closed: a new one needs a runbook (docs/runbooks/<reason>.md). */
+/** Reasons of a Consortium's conditions and events. Each reason needs a runbook (docs/runbooks/<reason>.md). */
 export const reasons = {
-  /** Ready. */
+  /** Condition Ready is True. */
   Running: 'Running',
-  /** `spec.suspend` is true: nothing is looked at and nothing is changed. */
+  /** `spec.suspend` is true, so the Consortium is not reconciled. */
   Suspended: 'Suspended',
-  /** The API server refused something, or a Secret of the operator is damaged; tried again. */
+  /** The API server refused a request, or one of the operator's Secrets is damaged. The operator retries. */
   ReconcileFailed: 'ReconcileFailed',
 
-  /** Another Consortium, or another organization of this one, has the namespace. */
+  /** The namespace belongs to another Consortium or to another organization. */
   NamespaceConflict: 'NamespaceConflict',
-  /** The namespace exists and nobody gave it to this organization by label. */
+  /** The namespace exists but lacks the label that assigns it to this organization. */
   NamespaceNotOurs: 'NamespaceNotOurs',
   /** The namespace is being deleted. */
   NamespaceTerminating: 'NamespaceTerminating',
   NamespacesPrepared: 'NamespacesPrepared',
 
-  /** A key, authority or genesis existed once and is gone. */
+  /** A key, CA or genesis was created and has since disappeared. */
   KeyLost: 'KeyLost',
-  /** A node key is there, but another one than the network knows. */
+  /** A node key differs from the key that the network knows. */
   KeyMismatch: 'KeyMismatch',
-  /** A Secret holds something that is no key. */
+  /** A Secret does not contain a valid key. */
   KeyInvalid: 'KeyInvalid',
-  /** An imported network needs the keys of its validators brought along. */
+  /** The user must supply the validator keys of an imported network. */
   KeyRequired: 'KeyRequired',
   AuthorityInvalid: 'AuthorityInvalid',
 
-  /** The ConfigMap that holds the genesis to import does not exist, or may not be read. */
+  /** The ConfigMap with the genesis to import is missing or unreadable. */
   GenesisSourceNotFound: 'GenesisSourceNotFound',
   GenesisInvalid: 'GenesisInvalid',
-  /** Of condition GenesisSourceMatches: the source changed after a node had started. */
+  /** Condition GenesisSourceMatches: the source changed after a node had started. */
   GenesisSourceChanged: 'GenesisSourceChanged',
-  /** Two genesis documents where there may be one. */
+  /** Two different genesis documents were found. */
   GenesisConflict: 'GenesisConflict',
   ChainIdMismatch: 'ChainIdMismatch',
   ConsensusMismatch: 'ConsensusMismatch',
   /** The network uses neither QBFT nor IBFT. */
   ConsensusUnsupported: 'ConsensusUnsupported',
-  /** Nodes know each other by lists only. */
+  /** Peer discovery is not supported: nodes use static peer lists. */
   DiscoveryUnsupported: 'DiscoveryUnsupported',
   GenesisPending: 'GenesisPending',
   GenesisStored: 'GenesisStored',
-  /** An imported genesis has settings that can hurt; it is used as it is. */
+  /** An imported genesis has risky settings. It is used unchanged. */
   GenesisRisky: 'GenesisRisky',
 
   /** A Service has no address yet. */
@@ -54,45 +54,45 @@ export const reasons = {
   CertificatesValid: 'CertificatesValid',
   CertificateExpiring: 'CertificateExpiring',
   CertificateExpired: 'CertificateExpired',
-  /** What a member elsewhere gave as its authority cannot be read. */
+  /** The CA certificate of an organization in another cluster cannot be parsed. */
   CertificateInvalid: 'CertificateInvalid',
   CertificatesPending: 'CertificatesPending',
-  /** A certificate authority is being replaced. */
+  /** A CA is being rotated. */
   AuthorityRotating: 'AuthorityRotating',
-  /** cert-manager has not said yet by which authority its certificates are verified, or cannot be used. */
+  /** cert-manager has not provided the CA of its certificates yet, or is unusable. */
   IssuerNotReady: 'IssuerNotReady',
-  /** Several organizations would be verified by one authority. */
+  /** Several organizations would share one CA. */
   AuthorityShared: 'AuthorityShared',
 
-  /** Of condition ChainProgressing. */
+  /** Condition ChainProgressing. */
   BlocksArrive: 'BlocksArrive',
-  /** The chain stands still for want of validators. */
+  /** The chain has halted because too few validators are running. */
   ValidatorsMissing: 'ValidatorsMissing',
-  /** The chain stands still because its validators are not connected. */
+  /** The chain has halted because its validators are not connected. */
   ValidatorsDisconnected: 'ValidatorsDisconnected',
-  /** The chain stands still although a quorum runs and is connected. */
+  /** The chain has halted although a quorum is running and connected. */
   ChainHalted: 'ChainHalted',
-  /** The same, and restarts of all validators did not end it. */
+  /** The chain is still halted after all validators were restarted. */
   HaltPersists: 'HaltPersists',
 
-  /** Of condition TransitionReady. */
+  /** Condition TransitionReady. */
   ...transitionReasons,
 
-  /** Of condition ValidatorsAgreed, and of events. */
+  /** Condition ValidatorsAgreed and its events. */
   ...votingReasons,
 
-  /** Of condition AttestationsCurrent. */
+  /** Condition AttestationsCurrent. */
   AttestationsCurrent: 'AttestationsCurrent',
   AttestationEnding: 'AttestationEnding',
   AttestationExpired: 'AttestationExpired',
 
-  /** Of condition BreakGlass, and of events. */
+  /** Condition BreakGlass and its events. */
   BreakGlassOpened: 'BreakGlassOpened',
   BreakGlassUsed: 'BreakGlassUsed',
   BreakGlassEnded: 'BreakGlassEnded',
   BreakGlassRefused: 'BreakGlassRefused',
 
-  /** Of events. */
+  /** Events only. */
   RecoveryRestart: 'RecoveryRestart',
   NamespaceCreated: 'NamespaceCreated',
   NamespaceAdopted: 'NamespaceAdopted',
@@ -108,8 +108,8 @@ export const reasons = {
 export type Reason = (typeof reasons)[keyof typeof reasons];
 
 /**
- * Something that stands in the way. `waiting` ends by itself when what is missing appears; `stalled` needs a person.
- * `about` says which domain condition shows it.
+ * A problem that blocks a Consortium. `waiting` resolves by itself and `stalled` needs user action. `about` selects the
+ * condition that reports it.
  */
 export interface Finding {
   readonly kind: 'waiting' | 'stalled';
@@ -126,17 +126,17 @@ export function stalled(about: Finding['about'], reason: Reason, message: string
   return { kind: 'stalled', about, reason, message };
 }
 
-/** What to tell first: a fault that needs a person before one that passes. */
+/** Picks the finding to report: the first stalled one, or else the first. */
 export function headline(findings: readonly Finding[]): Finding | undefined {
   return findings.find((finding) => finding.kind === 'stalled') ?? findings[0];
 }
 
 export type DomainCondition = Omit<NewCondition, 'observedGeneration'>;
 
-/** Condition of a Consortium; absent as long as its chain never stood still. */
+/** Consortium condition that is absent until the chain has halted once. */
 export const PROGRESS_CONDITION = 'ChainProgressing';
 
-/** Reasons of a Consortium that are about its chain's progress. */
+/** Consortium reasons that concern the chain's progress. */
 export const haltReasons = {
   BlocksArrive: reasons.BlocksArrive,
   ValidatorsMissing: reasons.ValidatorsMissing,

@@ -2,9 +2,9 @@ import { certificateReasons } from '../pki/condition.ts';
 import { dnsReasons } from '../workload/dns.ts';
 import { issuerReasons } from './issuers.ts';
 
-/** Every reason that an HsmSigner's conditions and events use. Closed: a new one needs a runbook (docs/runbooks/<reason>.md). */
+/** Reasons of an HsmSigner's conditions and events. Each reason needs a runbook (docs/runbooks/<reason>.md). */
 export const reasons = {
-  /** Ready. */
+  /** Condition Ready is True. */
   Usable: 'Usable',
 
   ConsortiumNotFound: 'ConsortiumNotFound',
@@ -15,27 +15,27 @@ export const reasons = {
   /** The Consortium's controller has not prepared the namespace yet. */
   OrganizationNotPrepared: 'OrganizationNotPrepared',
 
-  /** Of pods of its own. */
+  /** Applies only to a signer with its own gateway pods. */
   GenesisNotReady: 'GenesisNotReady',
   ...issuerReasons,
   SignersStarting: 'SignersStarting',
   SignersFailing: 'SignersFailing',
   SignersServing: 'SignersServing',
-  /** No image is named and the operator has no default for it. */
+  /** The spec names no image and the operator has no default. */
   ImageMissing: 'ImageMissing',
   /** The Secret of `passwordSecretRef` or its key is missing. */
   DatabaseCredentialsNotFound: 'DatabaseCredentialsNotFound',
-  /** Only release 0.1.0 reports it. */
+  /** Reported only by release 0.1.0. */
   DatabasePasswordNotSupported: 'DatabasePasswordNotSupported',
 
   PinSecretNotFound: 'PinSecretNotFound',
   PinSecretInvalid: 'PinSecretInvalid',
-  /** PIN or token existed once and are gone. */
+  /** A PIN or token was created and has since disappeared. */
   KeyLost: 'KeyLost',
   TokenInvalid: 'TokenInvalid',
-  /** The Secret holds the token of another label. */
+  /** The Secret contains a token with a different label. */
   TokenMismatch: 'TokenMismatch',
-  /** The token refused a PIN of the Secret. */
+  /** The token refused a PIN from the Secret. */
   PinRefused: 'PinRefused',
   /** The spec lists keys that the token does not have yet. */
   KeysNotInToken: 'KeysNotInToken',
@@ -49,7 +49,7 @@ export const reasons = {
   ReplacementPending: 'ReplacementPending',
   /** A declared replacement is missing or lacks a key. */
   ReplacementRefused: 'ReplacementRefused',
-  /** Of condition KeysExportable. */
+  /** Condition KeysExportable. */
   KeysExportable: 'KeysExportable',
   KeysNotExportable: 'KeysNotExportable',
   ApiServerUnknown: 'ApiServerUnknown',
@@ -59,30 +59,30 @@ export const reasons = {
 
   ...certificateReasons,
   ...dnsReasons,
-  /** No gateway answers, so condition DnsReachable is Unknown. */
+  /** No gateway responds, so condition DnsReachable is Unknown. */
   NotObserved: 'NotObserved',
   DatabaseStarting: 'DatabaseStarting',
   DatabaseFailing: 'DatabaseFailing',
   DatabaseRunning: 'DatabaseRunning',
 
   PoliciesLoaded: 'PoliciesLoaded',
-  /** Some door goes by others than those in spec. */
+  /** At least one gateway has not loaded the policies in the spec yet. */
   PoliciesPending: 'PoliciesPending',
   PoliciesInvalid: 'PoliciesInvalid',
 
-  /** Of events. */
+  /** Events only. */
   TokenMade: 'TokenMade',
   TokenReplaced: 'TokenReplaced',
-  /** The cluster refuses a larger volume. */
+  /** The cluster refused to expand the volume. */
   VolumeNotGrown: 'VolumeNotGrown',
 } as const;
 
 export type Reason = (typeof reasons)[keyof typeof reasons];
 
 /**
- * Something that stands in the way of a signer. `waiting` ends by itself; `stalled` needs a person.
- * `blocks` says what must not be made while it holds: everything, or only what belongs to the token, the database or pods of its own.
- * `tokenStatus` lets the token Job run, but keeps the Secret's content out of the status.
+ * A problem that blocks an HsmSigner. `waiting` resolves by itself and `stalled` needs user action. `blocks` selects
+ * the objects that are not applied meanwhile: all children, or only those of the token, the database or the gateway
+ * pods. `tokenStatus` lets the token Job run, but keeps the Secret's content out of the status.
  */
 export interface Finding {
   readonly kind: 'waiting' | 'stalled';

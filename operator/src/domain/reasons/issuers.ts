@@ -1,8 +1,8 @@
-/** Reasons about the keys of token issuers, shared by QuorumNode and HsmSigner. */
+/** Reasons for the JWKS of token issuers, shared by QuorumNode and HsmSigner. */
 export const issuerReasons = {
   JwksNotFound: 'JwksNotFound',
   JwksInvalid: 'JwksInvalid',
-  /** The first fetch has not ended. */
+  /** The first fetch has not finished. */
   JwksPending: 'JwksPending',
   JwksFetched: 'JwksFetched',
   JwksFetchFailed: 'JwksFetchFailed',

@@ -4,148 +4,147 @@ import { serviceReasons } from '../workload/external-service.ts';
 import { issuerReasons } from './issuers.ts';
 
 /**
- * Every reason that a QuorumNode's conditions and events use. Closed: a new one needs a runbook.
- * Waiting reasons end without a change of the resource; stalled ones need a person.
+ * Reasons of a QuorumNode's conditions and events. Each reason needs a runbook. Waiting reasons resolve by themselves,
+ * and stalled reasons need user action.
  */
 export const reasons = {
-  /** Ready. */
+  /** Condition Ready is True. */
   Serving: 'Serving',
 
   /** The Consortium named by `spec.consortiumRef` does not exist. */
   ConsortiumNotFound: 'ConsortiumNotFound',
   /** The Consortium does not list the organization of this node. */
   OrganizationUnknown: 'OrganizationUnknown',
-  /** The organization runs elsewhere, so its nodes cannot be here. */
+  /** The organization is hosted in another cluster. */
   OrganizationNotHosted: 'OrganizationNotHosted',
-  /** The node is in another namespace than its organization. */
+  /** The node is not in its organization's namespace. */
   NamespaceMismatch: 'NamespaceMismatch',
-  /** Node and Consortium name different environments. */
+  /** The node and the Consortium specify different environments. */
   EnvironmentMismatch: 'EnvironmentMismatch',
-  /** The Consortium declares a validator, and the node runs as a member does that must not seal. */
+  /** The Consortium declares the node a validator, but the node has role Member and must not seal. */
   RoleMismatch: 'RoleMismatch',
-  /** The Consortium's namespace, certificate authority or genesis does not exist yet. */
+  /** The Consortium's namespace, CA or genesis does not exist yet. */
   OrganizationNotPrepared: 'OrganizationNotPrepared',
   GenesisNotReady: 'GenesisNotReady',
   /** The imported genesis has a Fatal verdict. */
   GenesisInvalid: 'GenesisInvalid',
-  /** Data that the node is to take over is being looked at. */
+  /** The chain data to adopt is being verified. */
   DataUnderProof: 'DataUnderProof',
-  /** Somebody else runs on the data. */
+  /** Another process is using the chain data to adopt. */
   DataInUse: 'DataInUse',
-  /** The data is not that of this network, or cannot be read. */
+  /** The chain data is unreadable or belongs to another network. */
   DataRefused: 'DataRefused',
-  /** The data is that of this network. */
+  /** The chain data belongs to this network and was adopted. */
   DataAdopted: 'DataAdopted',
-  /** A node that is taken over brings its key along. */
+  /** The user must supply the key of an adopted node. */
   KeyRequired: 'KeyRequired',
   /** The member directory does not list this node yet. */
   DirectoryNotReady: 'DirectoryNotReady',
   /** The node key does not exist yet. */
   NodeKeyNotReady: 'NodeKeyNotReady',
-  /** The Secret does not hold a node key. */
+  /** The Secret does not contain a valid node key. */
   KeyInvalid: 'KeyInvalid',
-  /** The node key existed once and is gone. */
+  /** The node key was created and has since disappeared. */
   KeyLost: 'KeyLost',
   ...certificateReasons,
   ...dnsReasons,
   ...serviceReasons,
   SignerNotFound: 'SignerNotFound',
-  /** Token or accounts of the signer are not known yet. */
+  /** The signer's token or accounts are not known yet. */
   SignerNotReady: 'SignerNotReady',
-  /** Signer and node belong to different organizations, or the signer cannot be used this way. */
+  /** The signer belongs to another organization, or cannot be used this way. */
   SignerMismatch: 'SignerMismatch',
   TesseraNotFound: 'TesseraNotFound',
   TesseraNotReady: 'TesseraNotReady',
   TesseraMismatch: 'TesseraMismatch',
-  /** No image in the resource and no default. */
+  /** The spec names no image and the operator has no default. */
   ImageMissing: 'ImageMissing',
-  /** The address by which peers outside the cluster reach the node is not known yet. */
+  /** The node's address for peers outside the cluster is not known yet. */
   ExposurePending: 'ExposurePending',
-  /** The given address is none. */
+  /** `spec.exposure.address` is invalid. */
   ExposureInvalid: 'ExposureInvalid',
   ...issuerReasons,
 
-  /** The pod is being made, or starts. */
+  /** The pod is being created or is starting. */
   PodStarting: 'PodStarting',
-  /** The pod cannot be placed on a machine. */
+  /** The pod cannot be scheduled. */
   PodUnschedulable: 'PodUnschedulable',
-  /** A container ends again and again. */
+  /** A container is in a crash loop. */
   ContainerFailing: 'ContainerFailing',
-  /** geth ended because its transaction manager was away (exit code 112). */
+  /** geth exited because Tessera was unavailable (exit code 112). */
   TransactionManagerLost: 'TransactionManagerLost',
-  /** The pod runs, and the door does not answer. */
+  /** The pod is running, but its gateway does not respond. */
   DoorUnreachable: 'DoorUnreachable',
   NodeUnreachable: 'NodeUnreachable',
   NoPeers: 'NoPeers',
-  /** The last block is too old: the network stands still, or the node is cut off from it. */
+  /** The latest block is too old: the chain has halted, or the node is cut off from it. */
   BlocksStale: 'BlocksStale',
-  /** The pod runs an older template, and waits for its turn to restart. */
+  /** The pod has an outdated template and waits for its turn to restart. */
   RolloutWaiting: 'RolloutWaiting',
   /** The pod is being replaced. */
   RolloutUnderway: 'RolloutUnderway',
-  /** A person holds restarts back. */
+  /** The user has paused the rollout. */
   RolloutPaused: 'RolloutPaused',
-  /** The pod does not come up with its newest configuration. */
+  /** The pod fails to start with its newest configuration. */
   RolloutFailed: 'RolloutFailed',
-  /** The pod did not come up with its newest configuration, and runs the one of before. */
+  /** The pod failed to start with its newest configuration and runs the previous one. */
   RolledBack: 'RolledBack',
-  /** geth ended without having written what it held. */
+  /** geth exited without flushing its state to disk. */
   UngracefulStop: 'UngracefulStop',
-  /** After a bad end the node came back with fewer blocks than it had. */
+  /** After an unclean shutdown, the node has fewer blocks than before. */
   HeadLost: 'HeadLost',
-  /** After a bad end the node has another block than the others. */
+  /** After an unclean shutdown, the node has a block that differs from the other nodes'. */
   HeadDiffers: 'HeadDiffers',
-  /** After a bad end the node has not shown yet that it has its blocks. */
+  /** The node's blocks have not been verified since an unclean shutdown. */
   HeadUnverified: 'HeadUnverified',
-  /** The cluster refuses a larger volume. */
+  /** The cluster refused to expand the volume. */
   VolumeNotGrown: 'VolumeNotGrown',
   Suspended: 'Suspended',
 
-  /** Deleted, and being voted out of the validators. */
+  /** The node is deleted and is being voted out of the validator set. */
   VotingOut: 'VotingOut',
-  /** The chain does not count the node any more. */
+  /** The node is no longer in the validator set. */
   VotedOut: 'VotedOut',
-  /** Deleted, and another validator is being voted out first. */
+  /** The node is deleted, but another validator is being voted out first. */
   RemovalWaiting: 'RemovalWaiting',
-  /** Deleted, and fewer than four validators would remain. */
+  /** The node is deleted, but fewer than four validators would remain. */
   RemovalNeedsConfirmation: 'RemovalNeedsConfirmation',
-  /** Deleted, and those that seal without it would be no quorum. */
+  /** The node is deleted, but the remaining sealing validators would not form a quorum. */
   RemovalWouldHalt: 'RemovalWouldHalt',
-  /** Fewer than half of the validators give their vote. */
+  /** Fewer than half of the validators have voted. */
   VotesMissing: 'VotesMissing',
-  /** No validator answers, so nobody can vote. */
+  /** No validator responds, so no vote can be cast. */
   VotersUnreachable: 'VotersUnreachable',
-  /** Deleted without a vote because none was needed. */
+  /** The node was deleted and needed no vote. */
   RemovalWithoutVote: 'RemovalWithoutVote',
-  /** Deleted without a vote because a person said so. */
+  /** The node was deleted without a vote at the user's request. */
   RemovedWithoutVote: 'RemovedWithoutVote',
-  /** Declared as validator, and being voted in. */
+  /** The node is declared a validator and is being voted in. */
   VotingIn: 'VotingIn',
-  /** Declared as validator, and the chain would have fewer than four validators even with it. */
+  /** The node is declared a validator, but the chain would still have fewer than four validators with it. */
   JoiningNeedsConfirmation: 'JoiningNeedsConfirmation',
-  /** Voted in. */
   VotedIn: 'VotedIn',
 
   /** Peers offer newer blocks, and geth rejects them. */
   BlocksRejected: 'BlocksRejected',
 
-  /** Of domain conditions. */
+  /** Reasons of the conditions other than Ready. */
   Connected: 'Connected',
   InSet: 'InSet',
   NotInSet: 'NotInSet',
   RecentBlocks: 'RecentBlocks',
   Reachable: 'Reachable',
   NotObserved: 'NotObserved',
-  /** A validator that proposes no block. */
+  /** The validator proposes no blocks. */
   NotProposing: 'NotProposing',
   ConfigurationMatches: 'ConfigurationMatches',
-  /** The node runs with other settings than the genesis has. */
+  /** The node runs with settings that differ from the genesis. */
   ConfigurationDiffers: 'ConfigurationDiffers',
   BlocksFinal: 'BlocksFinal',
-  /** Blocks that were final were replaced. */
+  /** Final blocks were replaced. */
   ChainReorganized: 'ChainReorganized',
   PeersKnown: 'PeersKnown',
-  /** A peer is connected that the member directory does not list. */
+  /** A connected peer is not in the member directory. */
   PeerUnknown: 'PeerUnknown',
 } as const;
 

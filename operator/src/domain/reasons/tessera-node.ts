@@ -2,7 +2,7 @@ import { certificateReasons } from '../pki/condition.ts';
 import { dnsReasons } from '../workload/dns.ts';
 import { serviceReasons } from '../workload/external-service.ts';
 
-/** Every reason that a TesseraNode's conditions and events use. Closed: a new one needs a runbook. */
+/** Reasons of a TesseraNode's conditions and events. Each reason needs a runbook. */
 export const reasons = {
   Serving: 'Serving',
 
@@ -11,61 +11,61 @@ export const reasons = {
   OrganizationNotHosted: 'OrganizationNotHosted',
   NamespaceMismatch: 'NamespaceMismatch',
   EnvironmentMismatch: 'EnvironmentMismatch',
-  /** The Consortium's namespace or certificate authorities do not exist yet. */
+  /** The Consortium's namespace or CAs do not exist yet. */
   OrganizationNotPrepared: 'OrganizationNotPrepared',
-  /** The member directory does not list every transaction manager of this cluster yet. */
+  /** The member directory does not list every Tessera of this cluster yet. */
   DirectoryNotReady: 'DirectoryNotReady',
-  /** The imported genesis, which decides on privacy enhancements, has not been read yet. */
+  /** The imported genesis, which enables or disables privacy enhancements, has not been read yet. */
   GenesisNotReady: 'GenesisNotReady',
   ...certificateReasons,
   ...dnsReasons,
   ...serviceReasons,
-  /** The authority of the nodes that use it is being replaced. */
+  /** The CA of the nodes that use this Tessera is being rotated. */
   AuthorityRotating: 'AuthorityRotating',
   ImageMissing: 'ImageMissing',
-  /** The address by which managers outside the cluster reach it is not known yet. */
+  /** The address for Tesseras outside the cluster is not known yet. */
   ExposurePending: 'ExposurePending',
-  /** The given address is none. */
+  /** `spec.exposure.address` is invalid. */
   ExposureInvalid: 'ExposureInvalid',
-  /** A key's Secret does not exist, and is not to be generated. */
+  /** A key's Secret does not exist, and the spec does not ask to generate it. */
   KeyNotFound: 'KeyNotFound',
   KeyInvalid: 'KeyInvalid',
-  /** A key existed once and is gone. */
+  /** A key was created and has since disappeared. */
   KeyLost: 'KeyLost',
-  /** A source of keys that this version cannot use. */
+  /** This version does not support the key source. */
   KeySourceUnsupported: 'KeySourceUnsupported',
-  /** A key was used once, and is listed in spec.keys no more. */
+  /** A key that has been used was removed from `spec.keys`. */
   KeyRemoved: 'KeyRemoved',
-  /** A key was made, because it was asked for or due. */
+  /** A new key was created, on request or on schedule. */
   KeyRotated: 'KeyRotated',
-  /** A key that was asked for cannot be made. */
+  /** A requested key rotation cannot be carried out. */
   KeyNotRotated: 'KeyNotRotated',
-  /** Every key is there, and the running manager has it. */
+  /** All keys exist, and the running Tessera has loaded them. */
   KeysPresent: 'KeysPresent',
-  /** The running manager does not have a key that it should. */
+  /** The running Tessera has not loaded one of its keys. */
   KeysNotLoaded: 'KeysNotLoaded',
   VaultCredentialsNotFound: 'VaultCredentialsNotFound',
   SignerNotFound: 'SignerNotFound',
   SignerMismatch: 'SignerMismatch',
-  /** The signer's token has no key that seals yet. */
+  /** The signer's token has no sealing key yet. */
   SealingKeyNotReady: 'SealingKeyNotReady',
-  /** The Consortium prepares no namespace for transaction managers of the organization. */
+  /** The Consortium declares no Tessera namespace for the organization. */
   SegmentNotDeclared: 'SegmentNotDeclared',
-  /** Another TesseraNode of the organization, in its other namespace, has the name. */
+  /** A TesseraNode in the organization's other namespace has the same name. */
   NameTaken: 'NameTaken',
   DatabaseCredentialsNotFound: 'DatabaseCredentialsNotFound',
   DatabaseReachable: 'DatabaseReachable',
   DatabaseUnreachable: 'DatabaseUnreachable',
   /** Existing payloads are served, but new ones cannot be stored. */
   DatabaseNotWritable: 'DatabaseNotWritable',
-  /** Every other transaction manager answers. */
+  /** Every other Tessera responds. */
   PeersReachable: 'PeersReachable',
   PeersUnreachable: 'PeersUnreachable',
-  /** There is nobody to reach. */
+  /** This Tessera has no peers. */
   OnlyManager: 'OnlyManager',
   VersionSupported: 'VersionSupported',
   VersionUnsupported: 'VersionUnsupported',
-  /** Nobody could be asked yet. */
+  /** No Tessera sidecar has responded yet. */
   NotObserved: 'NotObserved',
 
   PodStarting: 'PodStarting',
@@ -73,7 +73,7 @@ export const reasons = {
   ContainerFailing: 'ContainerFailing',
   RolloutWaiting: 'RolloutWaiting',
   RolloutUnderway: 'RolloutUnderway',
-  /** The cluster refuses a larger volume. */
+  /** The cluster refused to expand the volume. */
   VolumeNotGrown: 'VolumeNotGrown',
 } as const;
 

@@ -1,12 +1,12 @@
-/** Reasons of condition TransitionReady; part of the Consortium's closed list. */
+/** Reasons of the Consortium's condition TransitionReady. */
 export const transitionReasons = {
   TransitionConfirmed: 'TransitionConfirmed',
-  /** Not every node runs with a transition to come. */
+  /** At least one node is not yet configured with an upcoming transition. */
   TransitionUnconfirmed: 'TransitionUnconfirmed',
-  /** The same, with less time left than a roll-out takes. */
+  /** A transition is unconfirmed, and its block is due sooner than a rollout can finish. */
   TransitionImminent: 'TransitionImminent',
-  /** The block came, and a node does not have the transition. */
+  /** The chain reached the transition's block while a node lacked the transition. */
   TransitionMissed: 'TransitionMissed',
-  /** The spec asks for a transition that can not be given to nodes any more, or takes one back that can not be. */
+  /** The spec adds or removes a transition too late for nodes to follow. */
   TransitionRefused: 'TransitionRefused',
 } as const;

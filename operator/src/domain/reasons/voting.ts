@@ -1,19 +1,19 @@
-/** Reasons of condition ValidatorsAgreed and of events about it; part of the Consortium's closed list. Those of QuorumNodes have the same names. */
+/** Reasons of the Consortium's condition ValidatorsAgreed and its events. QuorumNodes use the same names. */
 export const votingReasons = {
   VotingIn: 'VotingIn',
   VotedIn: 'VotedIn',
   VotingOut: 'VotingOut',
   VotedOut: 'VotedOut',
   VotesMissing: 'VotesMissing',
-  /** No node here answers, so nobody can vote. */
+  /** No node in this cluster responds, so no vote can be cast. */
   VotersUnreachable: 'VotersUnreachable',
   /** Another validator is being voted out. */
   RemovalWaiting: 'RemovalWaiting',
-  /** Too many of the others do not seal. */
+  /** Too many of the other validators are not sealing. */
   RemovalWouldHalt: 'RemovalWouldHalt',
-  /** Declared, and the chain would have fewer than four validators even with it. */
+  /** A validator is declared, but the chain would still have fewer than four validators with it. */
   JoiningNeedsConfirmation: 'JoiningNeedsConfirmation',
-  /** Fewer than four would remain, or nobody ever declared it here. */
+  /** Fewer than four validators would remain, or the validator was never declared in this cluster. */
   RemovalNeedsConfirmation: 'RemovalNeedsConfirmation',
 } as const;
 

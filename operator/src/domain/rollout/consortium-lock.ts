@@ -8,28 +8,28 @@ const POD = 'quorum-operator.io/pod';
 const PURPOSE = 'quorum-operator.io/purpose';
 const FROM_BLOCK = 'quorum-operator.io/from-block';
 
-/** Who may have a node of the consortium stopped, and how far that is. */
+/** The node that holds the consortium's rollout lock, and the progress of its stop. */
 export interface Holder {
   /** `namespace/name` of the QuorumNode. */
   readonly node: string;
-  /** The pod that is to go; another one of the node is its successor. */
+  /** UID of the pod to stop. Any other pod of the node is its successor. */
   readonly pod: string;
   readonly purpose: 'Restart' | 'Drain' | 'Copy';
   readonly since: Date;
-  /** Head of the chain when the successor was ready: what it proposes counts from the next block on. */
+  /** Chain head when the successor became ready. Its proposals count from the next block. */
   readonly fromBlock?: number | undefined;
 }
 
 /**
- * One node of a consortium at a time: a Lease `rollout-<consortium>` in the operator's namespace, written only on the version that was
- * read. It outlasts the process, and two processes cannot both hold it: whoever comes second finds the node that the first one chose,
- * and goes on with that one.
+ * Lets one node of a consortium stop at a time. The lock is Lease `rollout-<consortium>` in the operator's namespace,
+ * written with optimistic concurrency. It survives an operator restart, and two operators cannot both take it: the
+ * second continues with the node that the first chose.
  */
 export class ConsortiumLock {
   readonly #client: KubeClient;
   readonly #namespace: string;
   readonly #now: () => Date;
-  /** What was read or written last; only the holder of the operator's own lease gets here, so nobody else writes. */
+  /** Latest holder read or written, by consortium. Safe to cache because only the elected leader writes the Lease. */
   readonly #known = new Map<string, Holder | undefined>();
 
   constructor(client: KubeClient, namespace: string, now: () => Date) {
@@ -38,35 +38,35 @@ export class ConsortiumLock {
     this.#now = now;
   }
 
-  /** The holder, from memory once it was read. */
+  /** Returns the holder. Reads the Lease only the first time. */
   async holder(consortium: string): Promise<Holder | undefined> {
     if (!this.#known.has(consortium)) await this.#read(consortium);
     return this.#known.get(consortium);
   }
 
   /**
-   * Takes the lock, also from the holder that the caller names as one that needs it no more.
-   * @param replaced the holder that may be put aside
-   * @returns false when somebody else has it.
+   * Takes the lock.
+   * @param replaced a holder that no longer needs the lock and may be displaced
+   * @returns false if another node holds the lock
    */
   async take(consortium: string, holder: Omit<Holder, 'since'>, replaced?: Holder): Promise<boolean> {
     const lease = await this.#read(consortium);
     const current = this.#known.get(consortium);
     if (current && current.node !== holder.node && current.node !== replaced?.node) return false;
     const same = current?.node === holder.node && current.pod === holder.pod && current.purpose === holder.purpose;
-    // For a copy it says since when the node may be stopped, so that is written anew.
+    // For a copy, `since` is when the stop was last permitted, so it is refreshed.
     if (same && holder.purpose !== 'Copy') return true;
     return this.#write(consortium, lease, { ...holder, since: this.#now() });
   }
 
-  /** Notes from which block on the successor's proposals count. */
+  /** Records the block after which the successor's proposals count. */
   async countFrom(consortium: string, node: string, block: number): Promise<void> {
     const lease = await this.#read(consortium);
     const current = this.#known.get(consortium);
     if (current?.node === node) await this.#write(consortium, lease, { ...current, fromBlock: block });
   }
 
-  /** Gives the lock back, if the node has it. */
+  /** Releases the lock if `node` holds it. */
   async release(consortium: string, node: string): Promise<void> {
     if ((await this.holder(consortium))?.node !== node) return;
     const lease = await this.#read(consortium);
@@ -79,7 +79,7 @@ export class ConsortiumLock {
     return lease;
   }
 
-  /** @returns false when somebody else wrote meanwhile. */
+  /** @returns false on a write conflict */
   async #write(consortium: string, lease: KubeObject | undefined, holder: Holder | undefined): Promise<boolean> {
     const key = { namespace: this.#namespace, name: leaseName(consortium) };
     const content = {
@@ -115,7 +115,6 @@ export class ConsortiumLock {
   }
 }
 
-/** Name of a consortium's Lease. */
 export function leaseName(consortium: string): string {
   return `rollout-${consortium}`;
 }

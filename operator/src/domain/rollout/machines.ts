@@ -12,7 +12,7 @@ export function cordonedMachine(informers: Informers, pod: KubeObject | undefine
   return isDraining(informers.of(NODES).get({ name })) ? name : undefined;
 }
 
-/** For a watch of Kubernetes nodes: the owners of the pods on one that is cordoned or being removed. */
+/** Maps a Kubernetes node that is cordoned or being removed to the owners of its pods, for a watch. */
 export function onCordonedMachine(
   informers: Informers,
   keysOf: (pod: KubeObject) => Key[],

@@ -9,7 +9,7 @@ import type { ControllerDeps } from '../deps.ts';
 const { operator } = observe();
 const present = 'quorum:1 quorum-operator.local/signer-sidecar:1';
 
-/** A member that runs what its StatefulSet has, quorum:1, as a validator of the consortium sees it. */
+/** Whether a validator's rollout considers a member due for a restart. The member's StatefulSet has image quorum:1. */
 function isDue(
   spec: object,
   ready: { type?: string; status: string; reason: string },
@@ -35,21 +35,21 @@ const failed = {
 } as unknown as QuorumNode;
 
 it.each<[string, boolean, Parameters<typeof isDue>]>([
-  ['runs what it should', false, [{ image: 'quorum:1' }, serving]],
-  ['is to run another image', true, [{ image: 'quorum:2' }, serving]],
-  ['waits for it', true, [{ image: 'quorum:2' }, { status: 'False', reason: 'RolloutWaiting' }]],
-  ['waited for it while all were paused', true, [{ image: 'quorum:2' }, { status: 'False', reason: 'RolloutPaused' }]],
+  ['runs the desired image', false, [{ image: 'quorum:1' }, serving]],
+  ['has a new image', true, [{ image: 'quorum:2' }, serving]],
+  ['waits to roll out a new image', true, [{ image: 'quorum:2' }, { status: 'False', reason: 'RolloutWaiting' }]],
+  ['was paused with the whole consortium', true, [{ image: 'quorum:2' }, { status: 'False', reason: 'RolloutPaused' }]],
   [
     'has a rejected write',
     true,
     [{ image: 'quorum:2' }, { type: 'Applied', status: 'False', reason: 'WriteRejected' }],
   ],
-  ['is paused itself', false, [{ image: 'quorum:2', rollout: { paused: true } }, serving]],
-  ['lacks something for it', false, [{ image: 'quorum:2' }, { status: 'False', reason: 'SignerNotFound' }]],
-  ['is to run an image with which another did not come up', false, [{ image: 'quorum:2' }, serving, [failed]]],
-])('a member that %s: goes before validators: %s', (_, due, member) => expect(isDue(...member)).toBe(due));
+  ['has its own rollout paused', false, [{ image: 'quorum:2', rollout: { paused: true } }, serving]],
+  ['lacks its signer', false, [{ image: 'quorum:2' }, { status: 'False', reason: 'SignerNotFound' }]],
+  ['has a new image that failed on another node', false, [{ image: 'quorum:2' }, serving, [failed]]],
+])('a member that %s must restart before validators: %s', (_, due, member) => expect(isDue(...member)).toBe(due));
 
-it('a node that never answered is told by its address, in lower case as the chain tells its validators', () => {
+it('identifies a node that never responded by its lower-case address', () => {
   const other = { ...quorumNode({}, { name: 'new', uid: 'uid-new' }), status: { address: '0xAB' } };
   const of = () => ({ byIndex: () => [other], get: () => undefined });
   const informers = { of } as unknown as ControllerDeps['informers'];

@@ -2,7 +2,7 @@ import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { StoreReader } from '../../runtime/store.ts';
 
-/** Index of QuorumNodes by the name of their Consortium; the controller adds it. */
+/** Index of QuorumNodes by Consortium name, registered by the QuorumNode controller. */
 export const BY_CONSORTIUM = 'consortium';
 
 /** The QuorumNodes of a Consortium in this cluster. */
@@ -28,13 +28,16 @@ function geth(pod: KubeObject | undefined): ContainerStatus | undefined {
   return ((pod?.status?.containerStatuses ?? []) as ContainerStatus[]).find(({ name }) => name === 'geth');
 }
 
-/** Since when geth of the pod runs; undefined while it does not. */
+/** Start time of the pod's geth, or undefined if it is not running. */
 export function gethStartedAt(pod: KubeObject | undefined): Date | undefined {
   const startedAt = geth(pod)?.state?.running?.startedAt;
   return startedAt === undefined ? undefined : new Date(startedAt);
 }
 
-/** Start of the last run of geth that has ended; undefined where none has, or where something else keeps it from its next one: an image that cannot be had. */
+/**
+ * Start time of the latest geth run that has exited. Undefined if none has, or if something other than a back-off
+ * prevents the next run, such as an image pull error.
+ */
 export function gethTriedAt(pod: KubeObject): Date | undefined {
   const { state, lastState } = geth(pod) ?? {};
   const goesOn = state?.waiting === undefined || state.waiting.reason === 'CrashLoopBackOff';
@@ -42,7 +45,6 @@ export function gethTriedAt(pod: KubeObject): Date | undefined {
   return goesOn && startedAt !== undefined ? new Date(startedAt) : undefined;
 }
 
-/** geth of the pod runs. */
 export function gethRuns(pod: KubeObject): boolean {
   return geth(pod)?.state?.running !== undefined;
 }

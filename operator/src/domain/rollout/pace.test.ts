@@ -16,8 +16,9 @@ const other = (name: string): OtherNode => ({
 });
 
 /**
- * Restarts every node once by the rules, in a chain that makes a block each period whoever is away, and whose validators take turns.
- * @returns blocks until the last one is back
+ * Simulates restarting every node once under the rollout rules. The chain produces a block each period whichever node
+ * is down, and validators propose in rotation.
+ * @returns the number of blocks until the last validator is back
  */
 function rollOut(network: { validators: number; members: number; period: number }, away: number): number {
   const { validators, members, period } = network;
@@ -26,7 +27,7 @@ function rollOut(network: { validators: number; members: number; period: number 
   let time = 10 * sealWindow(validators) * period;
   const first = Math.floor(time / period);
   const head = () => Math.floor(time / period);
-  /** Who is away misses its turn; it takes part again from its start on. */
+  /** A stopped validator misses its turn and proposes again once it has started. */
   const proposed = (name: string, from: number, to: number) => {
     for (let block = from; block <= to; block++) {
       if (names[block % validators] === name && block * period >= (startedAt.get(name) ?? 0)) return 1;
@@ -80,7 +81,7 @@ function rollOut(network: { validators: number; members: number; period: number 
   return Math.floor((startedAt.get(names.at(-1)!) ?? 0) / period) - first;
 }
 
-it('a roll-out by the rules is over before the chain has made as many blocks as are reckoned with', () => {
+it('a simulated rollout finishes within the blocks that rollOutBlocks estimates', () => {
   const network = fc.record({
     validators: fc.integer({ min: 4, max: 25 }),
     members: fc.integer({ min: 0, max: 8 }),
@@ -95,13 +96,13 @@ it('a roll-out by the rules is over before the chain has made as many blocks as 
   );
 });
 
-/** With 10 s between stop and start: these, and the window after each but the last. */
+/** Each restart takes 10 s, and every restart but the last is followed by a seal window. */
 it.each([
   [7, 2, 238],
   [7, 5, 400],
   [10, 2, 424],
   [13, 5, 1270],
-])('%i validators at %i s a block need %i s at least', (validators, period, seconds) => {
+])('%i validators with a block period of %i s need at least %i s', (validators, period, seconds) => {
   const needed = seconds / period;
   expect(rollOut({ validators, members: 0, period }, 10)).toBeGreaterThanOrEqual(Math.floor(needed));
   const settings = { blockPeriodSeconds: period, requestTimeoutSeconds: 2 * period };

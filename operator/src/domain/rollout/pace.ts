@@ -1,54 +1,59 @@
 import { type Seals, sealWindow } from './seals.ts';
 
-/** Clocks of machines may differ by this much, seconds. */
+/** Tolerated clock skew between hosts. */
 const CLOCK_SECONDS = 10;
 
-/** Seconds from the stop of a pod until geth runs in the next one: 10 s were measured, and a machine may be busy. */
+/** Assumed time from a pod's stop until geth runs in its successor. 10 s were measured, and a host may be busy. */
 export const AWAY_SECONDS = 20;
 
-/** Seconds until somebody looks whether it is a node's turn, and once more whether its successor counts. */
+/** Interval at which the operator checks whether a node may stop, and whether its successor has recovered. */
 export const LOOK_SECONDS = 5;
 
-/** Whether the blocks of a window tell something about a validator: it ran for all of them. Before that nobody else stops. */
+/** Whether a validator has been running for the whole seal window. Until it has, no other validator is stopped. */
 export function blocksTell({ fromTime }: Pick<Seals, 'fromTime'>, startedAt: Date): boolean {
   return startedAt.getTime() <= (fromTime - CLOCK_SECONDS) * 1000;
 }
 
-/** Seconds of a turn in which its validator may be stopped, once all have proposed: somebody looks every five. */
+/**
+ * Part of a turn in which the validator may be stopped, after all validators have proposed. It spans several checks.
+ */
 const STOP_SECONDS = 30;
 
-/** Seconds at the end of a turn in which nobody is stopped any more: clocks differ, and a request to the API server may take fifteen. */
+/** Final part of a turn, in which no stop may begin. Covers clock skew and an API request of up to 15 seconds. */
 export const CLOSING_SECONDS = 30;
 
-/** The time between two blocks, seconds. */
+/** Block periods of a chain. */
 interface Periods {
   readonly blockPeriodSeconds: number;
-  /** Absent: empty blocks come as soon as full ones. */
+  /** Defaults to `blockPeriodSeconds`. */
   readonly emptyBlockPeriodSeconds?: number | undefined;
 }
 
-/** Length of a turn: every validator proposes in it, then one may be stopped, and that is over before the next turn. */
+/**
+ * Length of a restart turn: a seal window in which every validator proposes, the time to stop one validator, and a
+ * margin before the next turn.
+ */
 export function turnSeconds(validators: number, periods: Periods): number {
   const { blockPeriodSeconds, emptyBlockPeriodSeconds = blockPeriodSeconds } = periods;
   return sealWindow(validators) * emptyBlockPeriodSeconds + STOP_SECONDS + CLOSING_SECONDS;
 }
 
 /**
- * Length of a turn while the chain stands still, and the part of it at its end in which nobody is stopped any more, seconds. No block has to come in it, and none
- * shows whether whoever was stopped is back, so there is time for that.
+ * Length of a restart turn while the chain is halted, and of its final part, in which no stop may begin. No block shows
+ * that a stopped validator is back, so the final part also covers its restart.
  */
 const HALTED_TURN_SECONDS = 60;
 const HALTED_CLOSING_SECONDS = CLOCK_SECONDS + AWAY_SECONDS + 10;
 
-/** When a validator may be stopped, seconds since 1970. */
+/** Interval in which a validator may be stopped, in Unix seconds. */
 interface StopTime {
   readonly from: number;
   readonly until: number;
 }
 
 /**
- * The turn of a validator that runs, if there is time left in it for a stop, else its next one.
- * @param now seconds since 1970
+ * Returns the validator's current turn if it still leaves time for a stop, or else its next turn.
+ * @param now Unix seconds
  */
 export function nextTurn(
   validators: readonly string[],
@@ -63,29 +68,30 @@ export function nextTurn(
   return { from: turn * length, until: (turn + 1) * length - closing };
 }
 
-/** The same while the chain stands still. */
+/** `nextTurn` for a halted chain. */
 export function nextHaltedTurn(validators: readonly string[], own: string, now: number): StopTime {
   return nextTurn(validators, own, now, HALTED_TURN_SECONDS, HALTED_CLOSING_SECONDS);
 }
 
-/** Seconds in which each validator of a chain that stands still has a turn. */
+/** Time until every validator of a halted chain has had a turn. */
 export function haltedTurnsSeconds(validators: number): number {
   return validators * HALTED_TURN_SECONDS;
 }
 
 export interface Network extends Periods {
-  /** Of the chain, wherever they run: roll-outs of several clusters wait for each other. */
+  /** Validators in all clusters, because their rollouts wait for each other. */
   readonly validators: number;
-  /** Other nodes that are restarted. */
+  /** Non-validator nodes to restart. */
   readonly members: number;
   readonly requestTimeoutSeconds: number;
-  /** Some of the validators run in other clusters, so they take turns. */
+  /** Some validators run in other clusters, so restarts follow the schedule of turns. */
   readonly takesTurns?: boolean | undefined;
 }
 
 /**
- * Blocks that a chain makes at most while every node is restarted, one after the other. After each validator a whole window has to pass that tells about it;
- * a member has to get a block. A round in which a node comes back may end by its time-out. Where validators take turns, the first may have just missed its own.
+ * Upper bound on the blocks produced while all nodes restart one by one. Each validator restart is followed by a full
+ * seal window, and each member restart by one block. The round in which a node returns may time out. With turns, the
+ * first validator may have just missed its turn.
  */
 export function rollOutBlocks(network: Network): number {
   const { validators, members, blockPeriodSeconds, requestTimeoutSeconds } = network;

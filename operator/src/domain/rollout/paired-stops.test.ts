@@ -10,7 +10,7 @@ import type { ControllerDeps } from '../deps.ts';
 import type { ConsortiumLock, Holder } from './consortium-lock.ts';
 import { lacksManager, PairedStops } from './paired-stops.ts';
 
-/** A member, its only transaction manager, and what is seen of their pods. */
+/** Fixtures: a member, its Tessera and their pods. */
 const spec = { role: 'Member', tesseraRef: { name: 'alpha-tessera' } };
 const member = quorumNode(spec, { name: 'alpha-member' });
 const manager = tesseraNode();
@@ -51,17 +51,17 @@ function world(pods: readonly KubeObject[], node: QuorumNode = member) {
   return { deps, clock, deleted, paired: new PairedStops(deps) };
 }
 
-describe('a transaction manager waits for its node', () => {
+describe('a Tessera restart', () => {
   it.each<[string, KubeObject[], string | undefined]>([
-    ['that stops', [ofMember({ deleting: true })], 'alpha-member'],
-    ['that starts', [ofMember({ ready: false })], 'alpha-member'],
-    ['not one that serves', [ofMember()], undefined],
-    ['not one that fails, for want of this very manager or of anything', [ofMember(backOff)], undefined],
-    ['not one that hangs', [ofMember({ ready: false, age: 400 })], undefined],
-    ['not one that is stopped for long, as for a copy', [], undefined],
+    ['waits for a node that is stopping', [ofMember({ deleting: true })], 'alpha-member'],
+    ['waits for a node that is starting', [ofMember({ ready: false })], 'alpha-member'],
+    ['does not wait for a serving node', [ofMember()], undefined],
+    ['does not wait for a node in a crash loop', [ofMember(backOff)], undefined],
+    ['does not wait for a node that is stuck starting', [ofMember({ ready: false, age: 400 })], undefined],
+    ['does not wait for a node without a pod, as during a copy', [], undefined],
   ])('%s', (_, pods, node) => expect(world(pods).paired.nodeAway(manager)).toBe(node));
 
-  it('but for one of another manager, and one that is being removed', () => {
+  it('does not wait for a node that uses another Tessera or is being deleted', () => {
     const others = quorumNode({ ...spec, tesseraRef: { name: 'other' } }, { name: 'alpha-member' });
     const removed = quorumNode(spec, { name: 'alpha-member', deletionTimestamp: ago(1) });
     for (const node of [others, removed]) {
@@ -70,15 +70,15 @@ describe('a transaction manager waits for its node', () => {
   });
 });
 
-describe('a node waits for its transaction manager', () => {
+describe('a node restart', () => {
   it.each<[string, KubeObject[], string | undefined]>([
-    ['that restarts', [ofManager({ ready: false })], 'alpha-tessera'],
-    ['not while a second pod serves', [ofManager({ ready: false }), second()], undefined],
-    ['not one that fails', [ofManager(backOff)], undefined],
-    ['not one that serves', [ofManager()], undefined],
+    ['waits for a restarting Tessera', [ofManager({ ready: false })], 'alpha-tessera'],
+    ['does not wait while a second Tessera pod is serving', [ofManager({ ready: false }), second()], undefined],
+    ['does not wait for a Tessera in a crash loop', [ofManager(backOff)], undefined],
+    ['does not wait for a serving Tessera', [ofManager()], undefined],
   ])('%s', (_, pods, name) => expect(world(pods).paired.managerAway(member)).toBe(name));
 
-  it('from the moment of its stop, before any cache shows it, until another pod serves, and not for ever', () => {
+  it("waits from Tessera's stop, before the cache shows it, until a new pod serves or time runs out", () => {
     const pods = [ofManager()];
     const { paired, clock } = world(pods);
     paired.note(keyOf(manager), [...pods]);
@@ -100,14 +100,14 @@ describe('a node waits for its transaction manager', () => {
   const observation = (change: object) => observeServing({ node: member, pod: own, ...change }, { isValidator: false });
   const message = 'its TesseraNode alpha-tessera is restarting.';
 
-  it.each(changes)('before it takes the lock from others: %s', async (_, change) => {
+  it.each(changes)('waits for Tessera before taking the rollout lock: %s', async (_, change) => {
     const { deps, paired } = world([ofManager({ ready: false })]);
     const lock = { holder: async () => undefined } as unknown as ConsortiumLock;
     const decision = await new Rollouts(deps, lock, paired).step(observation(change), false);
     expect(decision).toMatchObject({ kind: 'wait', message });
   });
 
-  it.each(changes)('also when both controllers decide in the same second: %s', async (_, change) => {
+  it.each(changes)('waits when Tessera is stopped while the lock is being taken: %s', async (_, change) => {
     const { deps, deleted, paired } = world([ofManager()]);
     const take = async () => {
       paired.note(keyOf(manager), [ofManager()]);
@@ -119,7 +119,7 @@ describe('a node waits for its transaction manager', () => {
     expect(deleted).toEqual([]);
   });
 
-  it.each(changes)('and is waited for from the moment of its own stop: %s', async (_, change, kind) => {
+  it.each(changes)('holds back Tessera as soon as the node is stopped: %s', async (_, change, kind) => {
     const { deps, paired } = world([ofManager(), own]);
     const lock = { holder: async () => undefined, take: async () => true } as unknown as ConsortiumLock;
     expect(paired.nodeAway(manager)).toBeUndefined();
@@ -128,7 +128,7 @@ describe('a node waits for its transaction manager', () => {
   });
 });
 
-describe('a member that does not come up', () => {
+describe('a member that fails to start', () => {
   const ended = (seconds: number, reason = 'CrashLoopBackOff') => ({
     ready: false,
     geth: {
@@ -143,27 +143,34 @@ describe('a member that does not come up', () => {
   };
 
   it.each<[string, Change, KubeObject[], boolean]>([
-    ['lacks its manager while there is none', ended(10), [], true],
-    ['lacks it while that does not serve', ended(10), [ofManager({ ready: false })], true],
-    ['lacks it until it is tried again', ended(10), [readyFor(4)], true],
-    ['lacks it where not every machine had found it yet', ended(10), [readyFor(11)], true],
-    ['has another fault when it ended beside one that served', ended(10), [readyFor(60)], false],
-    ['has another fault when its image cannot be had', ended(10, 'ImagePullBackOff'), [], false],
-    ['has another fault when it never ended', { ready: false, ...running }, [], false],
+    ['lacks Tessera when no Tessera pod exists', ended(10), [], true],
+    ['lacks Tessera when the Tessera pod is not Ready', ended(10), [ofManager({ ready: false })], true],
+    ['lacks Tessera until geth is retried after Tessera became Ready', ended(10), [readyFor(4)], true],
+    ['lacks Tessera when geth started before the endpoint had propagated', ended(10), [readyFor(11)], true],
+    ['does not lack Tessera when geth exited while Tessera was serving', ended(10), [readyFor(60)], false],
+    ['does not lack Tessera when its image cannot be pulled', ended(10, 'ImagePullBackOff'), [], false],
+    ['does not lack Tessera when geth never exited', { ready: false, ...running }, [], false],
   ])('%s', (_, change, pods, lacks) => expect(lacksManager(ofMember(change), pods)).toBe(lacks));
 
-  /** geth ended without its manager, and was started again beside it so many seconds ago. */
+  /** geth exited without Tessera, and was restarted `seconds` ago with Tessera available. */
   const again = (seconds: number) => ({
     ...ended(seconds + 60),
     geth: { ...ended(seconds + 60).geth, state: { running: { startedAt: ago(seconds) } } },
   });
 
   it.each<[string, Change, number, number, string, boolean]>([
-    ['is no failed roll-out while it lacks its manager', ended(10), 4, 20, 'underway', false],
-    ['holds others back no longer than its deadline, and has not failed then', ended(10), 4, 700, 'underway', true],
-    ['is a failed one when its manager served', ended(10), 60, 20, 'failed', false],
-    ['has its time from its next start on', again(20), 30, 700, 'underway', false],
-    ['is a failed one when it does not come up by then', again(700), 710, 1400, 'failed', false],
+    ['does not fail the rollout while it lacks Tessera', ended(10), 4, 20, 'underway', false],
+    [
+      'releases the lock at the deadline without failing the rollout while it lacks Tessera',
+      ended(10),
+      4,
+      700,
+      'underway',
+      true,
+    ],
+    ['fails the rollout when Tessera was serving', ended(10), 60, 20, 'failed', false],
+    ["has its deadline counted from geth's latest start", again(20), 30, 700, 'underway', false],
+    ['fails the rollout when that deadline passes', again(700), 710, 1400, 'failed', false],
   ])('%s', async (_, change, served, since, kind, released) => {
     const own = ofMember({ uid: 'new', revision: 'two', ...change });
     const { deps, paired } = world([readyFor(served), own]);

@@ -10,19 +10,20 @@ import { podIsReady, podName, readySince } from '../workload/pod.ts';
 import { gethTriedAt, nodesOf } from './others.ts';
 import { TesseraOutages } from './tessera-outages.ts';
 
-/** Milliseconds within which the caches show that a pod was deleted, and then its successor. */
+/** Time for the caches to show a pod's deletion and then its successor. */
 const SHOWN_MS = 20_000;
-/** Milliseconds until every machine finds a pod that has become Ready. */
+/** Time for a Ready pod's endpoint to reach every Kubernetes node. */
 export const FOUND_MS = 5_000;
 
 /**
- * Stops of nodes and of their transaction managers. geth does not start without its manager, and what changes one often changes the other, so that their two controllers
- * decide in the same second. Each looks here whether the other is away for a moment and notes its own stop before it awaits anything more, so one of the two waits.
+ * Keeps a node and its Tessera from restarting at the same time, because geth does not start without Tessera. One
+ * change often affects both, so their controllers decide in the same second. Each controller checks the other side and
+ * records its own stop without an `await` in between, so one of them waits.
  */
 export class PairedStops {
   readonly outages: TesseraOutages;
   readonly #deps: Pick<ControllerDeps, 'informers' | 'now'>;
-  /** Pods that were stopped last, by the name of their StatefulSet. */
+  /** Most recently stopped pods, by StatefulSet. */
   readonly #stopped = new Map<string, { readonly pods: ReadonlySet<string | undefined>; readonly at: number }>();
 
   constructor(deps: Pick<ControllerDeps, 'informers' | 'now'>) {
@@ -30,7 +31,7 @@ export class PairedStops {
     this.outages = new TesseraOutages(deps);
   }
 
-  /** A node that uses the transaction manager and is away for a moment. */
+  /** Returns the name of a restarting node that uses the Tessera. */
   nodeAway(tessera: TesseraNode): string | undefined {
     const { informers } = this.#deps;
     const manager = keyOf(tessera) as TransactionManager;
@@ -42,19 +43,19 @@ export class PairedStops {
       })?.metadata.name;
   }
 
-  /** The node's transaction manager, while that is away for a moment. */
+  /** Returns the name of the node's Tessera while it is restarting. */
   managerAway(node: QuorumNode): string | undefined {
     const manager = managerOf(node);
     return manager && this.#isAway(manager, podsOf(this.#deps, manager)) ? manager.name : undefined;
   }
 
-  /** Notes that pods of a node, or of a transaction manager, are being stopped. */
+  /** Records that pods of a node or Tessera are being stopped. */
   note(of: Key, pods: readonly KubeObject[]): void {
     const uids = new Set(pods.map(({ metadata }) => metadata.uid));
     this.#stopped.set(keyString(of), { pods: uids, at: this.#deps.now().getTime() });
   }
 
-  /** One that fails, fits no machine or hangs is not waited for, as among managers. */
+  /** A pod that is crashing, unschedulable or stuck does not count as restarting. */
   #isAway(of: Key, pods: readonly KubeObject[]): boolean {
     const now = this.#deps.now();
     const stopped = this.#stopped.get(keyString(of));
@@ -66,7 +67,7 @@ export class PairedStops {
   }
 }
 
-/** Whether geth ended, and was not tried again yet since its transaction manager serves: it comes up when it is. */
+/** Whether geth exited and has not been retried since Tessera became available. The next retry should succeed. */
 export function lacksManager(pod: KubeObject, manager: readonly KubeObject[]): boolean {
   const triedAt = gethTriedAt(pod)?.getTime();
   const served = (one: KubeObject) => podIsReady(one) && (readySince(one)?.getTime() ?? 0) + FOUND_MS <= triedAt!;

@@ -17,7 +17,7 @@ const other = (name: string, role: 'Validator' | 'Member', change: Partial<Other
 const outdated = { uid: 'u', revision: 'outdated', ready: true, terminating: false, running: true } as const;
 const current = { ...outdated, revision: 'current' } as const;
 
-/** An outdated validator of four that seals, everybody well. */
+/** An outdated, sealing validator in a healthy network of four. */
 const validator: RolloutInput = {
   role: 'Validator',
   pod: outdated,
@@ -37,7 +37,7 @@ const one = (name: string, role: 'Validator' | 'Member', change: Partial<OtherNo
 const disagreement = { ...seals, silent: ['0xb'], silenceCounts: false };
 const silentB = [other('b', 'Validator', { serving: false, silent: true }), other('c', 'Validator')];
 
-/** The three others that the chain counts, and a new one that never started. */
+/** The three other validators in the set, and a new validator that never started. */
 const known = ['b', 'c', 'd', 'e'].map((name) =>
   other(name, 'Validator', { address: `0x${name}`, serving: name !== 'e' }),
 );
@@ -45,7 +45,7 @@ const keyless = other('e', 'Validator', { serving: false });
 
 const silentOwn = { ...seals, silent: ['0xa'], ownSilent: true };
 const later = { ...seals, turn: { kind: 'later', why: 'it waits for its turn.' } } as const;
-/** The chain stands still, so nobody serves; all four run, and have done so for a moment. */
+/** A halted chain: no node is serving, and all four validators started recently. */
 const halted: RolloutInput = {
   ...validator,
   fresh: false,
@@ -56,33 +56,46 @@ const halted: RolloutInput = {
 };
 
 const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 'wait', string?][] = [
-  ['no pod', { ...validator, pod: undefined }, 'none'],
-  ['a current pod', { ...validator, pod: current }, 'none'],
-  ['a current pod that starts', { ...validator, pod: { ...current, ready: false } }, 'underway'],
-  ['a member whose data is to be copied', { ...member, pod: current, copyFor: 'b' }, 'restart'],
+  ['does nothing without a pod', { ...validator, pod: undefined }, 'none'],
+  ['does nothing for a current pod', { ...validator, pod: current }, 'none'],
   [
-    'a member that has to start before it is copied',
+    'reports a current pod that is starting as underway',
+    { ...validator, pod: { ...current, ready: false } },
+    'underway',
+  ],
+  ['stops a member for a copy of its chain data', { ...member, pod: current, copyFor: 'b' }, 'restart'],
+  [
+    'lets a member finish starting before a copy',
     { ...member, pod: { ...current, ready: false }, copyFor: 'b' },
     'underway',
   ],
   [
-    'a copy while another node has the lock',
+    'delays a copy while another node holds the lock',
     { ...member, pod: current, copyFor: 'b', lockedBy: 'c' },
     'wait',
     'being restarted',
   ],
   [
-    'a copy of a validator while another is silent',
+    "delays a validator's copy while another validator is silent",
     { ...validator, pod: current, copyFor: 'b', seals: { ...seals, silent: ['0xd'] } },
     'wait',
     '0xd',
   ],
-  ['a copy of a validator of three', { ...validator, ...three, pod: current, copyFor: 'b' }, 'wait', 'set of 3'],
-  ['a pod that stops', { ...validator, pod: { ...outdated, terminating: true } }, 'underway'],
-  ['a template not seen yet', { ...validator, pod: { ...outdated, revision: 'unknown' } }, 'underway'],
-  ['a validator while all others seal', validator, 'restart'],
   [
-    'a validator that does not run, whatever the others do',
+    "delays a validator's copy in a set of three",
+    { ...validator, ...three, pod: current, copyFor: 'b' },
+    'wait',
+    'set of 3',
+  ],
+  ['reports a terminating pod as underway', { ...validator, pod: { ...outdated, terminating: true } }, 'underway'],
+  [
+    'reports a pod of unknown revision as underway',
+    { ...validator, pod: { ...outdated, revision: 'unknown' } },
+    'underway',
+  ],
+  ['restarts a validator while all others seal', validator, 'restart'],
+  [
+    'restarts a validator whose geth is not running, regardless of other nodes',
     {
       ...validator,
       pod: { ...outdated, ready: false, running: false },
@@ -92,7 +105,7 @@ const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 
     'restart',
   ],
   [
-    'a validator whose door is not ready but which seals, while another is down',
+    'holds a sealing validator with an unready gateway while another is down',
     {
       ...validator,
       pod: { ...outdated, ready: false },
@@ -103,77 +116,85 @@ const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 
     'validator b',
   ],
   [
-    'a validator that is cut off from a chain that goes on',
+    'restarts a validator that is cut off from a progressing chain',
     { ...validator, fresh: false, others: [other('b', 'Validator', { serving: false }), other('c', 'Validator')] },
     'restart',
   ],
   [
-    'the same when that may be the begin of a halt, which the status of others does not show yet',
+    'holds a validator that only just stopped receiving blocks, which may be a halt',
     { ...validator, fresh: false, staleSeconds: 5 },
     'wait',
     'affected',
   ],
+  ['holds a validator in a halt when exactly a quorum is running', { ...halted, running: 2 }, 'wait', 'every running'],
   [
-    'a validator in a halt, when one of four is down and the chain waits for the three that run',
-    { ...halted, running: 2 },
-    'wait',
-    'every running',
+    'restarts a validator when exactly a quorum has run for a minute without ending the halt',
+    { ...halted, running: 2, settledSeconds: 61 },
+    'restart',
   ],
-  ['the same when they have had their time', { ...halted, running: 2, settledSeconds: 61 }, 'restart'],
   [
-    'the same with time-outs that last longer',
+    'holds a validator in a halt for longer when round timeouts are longer',
     { ...halted, running: 2, settledSeconds: 61, maxRequestTimeoutSeconds: 40 },
     'wait',
     'every running',
   ],
   [
-    'a validator in a halt while too few run, however long',
+    'holds a validator in a halt indefinitely while no quorum is running',
     { ...halted, running: 1, settledSeconds: 3600 },
     'wait',
     'every running',
   ],
-  ['a validator in a halt while a quorum runs without it', halted, 'restart'],
+  ['restarts a validator in a halt while a quorum runs without it', halted, 'restart'],
   [
-    'a validator in a halt of which nobody tells the validators',
+    'holds a validator in a halt when the validator set is unknown',
     { ...halted, seals: undefined },
     'wait',
     'every running',
   ],
-  ['a validator in a halt whose turn between clusters comes later', { ...halted, seals: later }, 'wait', 'its turn'],
+  ['holds a validator in a halt until its cross-cluster turn', { ...halted, seals: later }, 'wait', 'its turn'],
   [
-    'the same when a restart may end the halt',
+    'holds a validator until its turn even when its restart may end the halt',
     { ...halted, seals: later, running: 2, settledSeconds: 61 },
     'wait',
     'its turn',
   ],
-  ['the same with a word', { ...halted, seals: later, allowHalt: true }, 'restart'],
-  ['a validator in a halt, with a word', { ...halted, running: 1, allowHalt: true }, 'restart'],
-  ['a validator of a chain that has not begun', { ...halted, seals: undefined, head: 0 }, 'restart'],
   [
-    'a validator in a halt that its restart ends, since validators disagree on turns',
+    'restarts a validator in a halt before its turn with allow-halt',
+    { ...halted, seals: later, allowHalt: true },
+    'restart',
+  ],
+  ['restarts a validator in a halt with allow-halt', { ...halted, running: 1, allowHalt: true }, 'restart'],
+  ['restarts a validator of a chain without blocks', { ...halted, seals: undefined, head: 0 }, 'restart'],
+  [
+    'restarts a validator in a halt caused by disagreement on the proposer order',
     { ...halted, seals: disagreement, running: 2 },
     'restart',
   ],
-  ['the same while too few run', { ...halted, seals: disagreement, running: 1 }, 'wait', 'every running'],
   [
-    'a validator in a halt that was made again with images that failed elsewhere, and goes back to those of before',
+    'holds a validator during disagreement on the proposer order while no quorum is running',
+    { ...halted, seals: disagreement, running: 1 },
+    'wait',
+    'every running',
+  ],
+  [
+    'rolls back a validator in a halt when its images failed on another node',
     { ...halted, images: undefined, keptFor: 'validator b', running: 1 },
     'restart',
   ],
   [
-    'a validator without recent blocks while the lock is held',
+    'holds a validator without recent blocks while another node holds the lock',
     { ...validator, fresh: false, lockedBy: 'b' },
     'wait',
     'b',
   ],
   [
-    'a validator that seals nothing while another is down',
+    'holds a silent validator while another is down',
     { ...validator, seals: silentOwn, ...one('b', 'Validator', { serving: false }) },
     'wait',
     'validator b',
   ],
   [
-    'the same while validators disagree on turns',
+    'holds a silent validator while another is down and the proposer order is disputed',
     {
       ...validator,
       seals: { ...silentOwn, silenceCounts: false },
@@ -182,9 +203,9 @@ const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 
     'wait',
     'validator b',
   ],
-  ['a validator that seals nothing while all others do', { ...validator, seals: silentOwn }, 'restart'],
+  ['restarts a silent validator while all others seal', { ...validator, seals: silentOwn }, 'restart'],
   [
-    'a validator that seals nothing while another here follows the chain and seals nothing either',
+    'restarts a silent validator while another local one is silent but follows the chain',
     {
       ...validator,
       seals: { ...silentOwn, silent: ['0xa', '0xb'] },
@@ -193,7 +214,7 @@ const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 
     'restart',
   ],
   [
-    'a validator that seals nothing while one elsewhere is silent, too',
+    'holds a silent validator while one in another cluster is also silent',
     {
       ...validator,
       seals: { ...silentOwn, silent: ['0xa', '0xd'] },
@@ -203,7 +224,7 @@ const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 
     '0xd',
   ],
   [
-    'the same where a quorum would be left, and one more down than may be',
+    'holds a silent validator when a quorum would remain but more than f would be down',
     {
       ...validator,
       seals: { ...silentOwn, validators: [...addresses, '0xe', '0xf'], silent: ['0xa', '0xd'] },
@@ -213,35 +234,35 @@ const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 
     '0xd',
   ],
   [
-    'a validator while another restarts',
+    'holds a validator while another restarts',
     { ...validator, ...one('b', 'Validator', { restarting: true, serving: false }) },
     'wait',
     'validator b',
   ],
   [
-    'a validator while another does not serve',
+    'holds a validator while another is not serving',
     { ...validator, ...one('b', 'Validator', { serving: false }) },
     'wait',
     'validator b',
   ],
   [
-    'a validator while another waits to be voted in',
+    'restarts a validator while another waits to be voted in',
     { ...validator, ...one('e', 'Validator', { serving: false, seated: false }) },
     'restart',
   ],
   [
-    'a validator while a new one that the chain does not count never started',
+    'restarts a validator while a new one outside the validator set has never started',
     { ...validator, others: known },
     'restart',
   ],
   [
-    'the same when the chain counts it',
+    'holds a validator while a new one in the validator set has never started',
     { ...validator, seals: { ...seals, validators: [...addresses, '0xe'] }, others: known },
     'wait',
     'validator e',
   ],
   [
-    'the same when it said before its vote that the chain does not',
+    "holds a validator while one in the set is down, despite that node's stale status",
     {
       ...validator,
       seals: { ...seals, validators: [...addresses, '0xe'] },
@@ -251,83 +272,92 @@ const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 
     'validator e',
   ],
   [
-    'a validator while a new one has no key yet, and all seats are those of others',
+    'restarts a validator while a new one has no key and every address in the set is known',
     { ...validator, others: [...known.slice(0, 3), keyless] },
     'restart',
   ],
   [
-    'the same when one seat may be its own',
+    'holds a validator while a new one without a key may own an address in the set',
     { ...validator, others: [...known.slice(0, 2), keyless] },
     'wait',
     'validator e',
   ],
   [
-    'a validator while a member that was voted in is down',
+    'holds a validator while a member that was voted in is down',
     { ...validator, ...one('m', 'Member', { serving: false, seated: true }) },
     'wait',
     'validator m',
   ],
   [
-    'a validator while a silent one runs in another cluster',
+    'holds a validator while one in another cluster is silent',
     { ...validator, seals: { ...seals, silent: ['0xd'] } },
     'wait',
     '0xd',
   ],
   [
-    'a validator while one is silent since validators disagree on turns',
+    'restarts a validator while another is silent because the proposer order is disputed',
     { ...validator, seals: disagreement, others: silentB },
     'restart',
   ],
   [
-    'the same while that one does not follow the chain',
+    'holds a validator when the order is disputed and the silent one does not follow the chain',
     { ...validator, seals: disagreement, others: [other('b', 'Validator', { serving: false }), ...silentB.slice(1)] },
     'wait',
     'validator b',
   ],
   [
-    'a validator while one is silent though all agree on turns',
+    'holds a validator while another is silent although the proposer order is agreed',
     { ...validator, seals: { ...disagreement, silenceCounts: true }, others: silentB },
     'wait',
     'validator b',
   ],
   [
-    'a validator while validators disagree on turns and those here are no quorum',
+    'holds a validator when the order is disputed and local validators are not a quorum',
     { ...validator, seals: disagreement, others: silentB.slice(0, 1) },
     'wait',
     '2 of 4',
   ],
   [
-    'the same, with a word',
+    'restarts with allow-halt when the order is disputed and local validators are not a quorum',
     { ...validator, seals: disagreement, others: silentB.slice(0, 1), allowHalt: true },
     'restart',
   ],
   [
-    'a validator while another started within the window',
+    'holds a validator while another started within the seal window',
     { ...validator, seals: { ...seals, startedLately: 'c' } },
     'wait',
     'validator c ',
   ],
-  ['a validator while nobody tells who seals', { ...validator, seals: undefined }, 'wait', 'no gateway'],
-  ['the same, with a word', { ...validator, seals: undefined, allowHalt: true }, 'restart'],
   [
-    'a validator while a member is outdated',
+    'holds a validator while no gateway reports the proposers',
+    { ...validator, seals: undefined },
+    'wait',
+    'no gateway',
+  ],
+  [
+    'restarts a validator with allow-halt while no gateway reports the proposers',
+    { ...validator, seals: undefined, allowHalt: true },
+    'restart',
+  ],
+  [
+    'holds a validator while a member is outdated',
     { ...validator, ...one('m', 'Member', { due: true }) },
     'wait',
     'outdated',
   ],
   [
-    'a validator after a member did not come up with the same images',
+    'holds a validator after a member failed with the same images',
     { ...validator, ...one('m', 'Member', { failedImages: 'quorum:2 sidecar:1' }) },
     'wait',
     'member m failed',
   ],
   [
-    'a validator that is to run other images than those of the failed member',
+    'restarts a validator whose images differ from those of the failed member',
     { ...validator, ...one('m', 'Member', { failedImages: 'quorum:3 sidecar:1' }) },
     'restart',
   ],
   [
-    'a validator that is down, with images that failed elsewhere',
+    'holds a stopped validator whose new images failed on another node',
     {
       ...validator,
       pod: { ...outdated, running: false },
@@ -337,94 +367,107 @@ const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 
     'member m',
   ],
   [
-    'a validator while a member starts by itself',
+    'restarts a validator while a member restarts on its own',
     { ...validator, ...one('m', 'Member', { restarting: true }) },
     'restart',
   ],
-  ['a validator while another holds the lock', { ...validator, lockedBy: 'demo-bravo/b' }, 'wait', 'demo-bravo/b'],
-  ['a paused validator', { ...validator, paused: 'spec.rollout.paused' }, 'wait', 'spec.rollout.paused'],
-  ['one of three validators', { ...validator, ...three }, 'wait', 'quorum-operator.io/allow-halt'],
-  ['one of three validators, with a word', { ...validator, ...three, allowHalt: true }, 'restart'],
   [
-    'a validator by its role while its door is silent',
+    'holds a validator while another holds the lock',
+    { ...validator, lockedBy: 'demo-bravo/b' },
+    'wait',
+    'demo-bravo/b',
+  ],
+  ['holds a paused validator', { ...validator, paused: 'spec.rollout.paused' }, 'wait', 'spec.rollout.paused'],
+  ['holds a validator in a set of three', { ...validator, ...three }, 'wait', 'quorum-operator.io/allow-halt'],
+  ['restarts a validator in a set of three with allow-halt', { ...validator, ...three, allowHalt: true }, 'restart'],
+  [
+    'treats a node as a validator by its role while its gateway does not respond',
     { ...validator, inValidatorSet: undefined, ...three },
     'wait',
     'allow-halt',
   ],
-  ['a member', member, 'restart'],
-  ['a member while a validator is down', { ...member, ...one('b', 'Validator', { serving: false }) }, 'restart'],
+  ['restarts a member', member, 'restart'],
   [
-    'a member while another stops',
+    'restarts a member while a validator is down',
+    { ...member, ...one('b', 'Validator', { serving: false }) },
+    'restart',
+  ],
+  [
+    'holds a member while another member stops',
     { ...member, ...one('m', 'Member', { terminating: true, restarting: true }) },
     'wait',
     'member m',
   ],
   [
-    'a member that was voted in counts as a validator',
+    'treats a member that was voted in as a validator',
     { ...member, inValidatorSet: true, ...three },
     'wait',
     'allow-halt',
   ],
-  ['a validator whose turn between clusters comes later', { ...validator, seals: later }, 'wait', 'its turn'],
-  ['the same, with a word', { ...validator, seals: later, allowHalt: true }, 'restart'],
+  ['holds a validator until its cross-cluster turn', { ...validator, seals: later }, 'wait', 'its turn'],
+  ['restarts a validator before its turn with allow-halt', { ...validator, seals: later, allowHalt: true }, 'restart'],
   [
-    'a validator that seals nothing, when its turn comes later',
+    'holds a silent validator until its turn',
     { ...validator, seals: { ...silentOwn, turn: later.turn } },
     'wait',
     'its turn',
   ],
   [
-    'a validator that does not run, whosever turn it is',
+    'restarts a validator whose geth is not running, regardless of turns',
     { ...validator, seals: later, pod: { ...outdated, running: false } },
     'restart',
   ],
   [
-    'a machine that is drained when its turn comes later',
+    "delays a drain until the validator's turn",
     { ...validator, pod: current, cordoned: 'machine-1', seals: later },
     'wait',
     'its turn',
   ],
   [
-    'a copy of a validator whose turn comes later',
+    "delays a copy until the validator's turn",
     { ...validator, pod: current, copyFor: 'b', seals: later },
     'wait',
     'its turn',
   ],
-  ['a machine that is drained', { ...validator, pod: current, cordoned: 'machine-1' }, 'drain'],
+  ['allows a drain', { ...validator, pod: current, cordoned: 'machine-1' }, 'drain'],
   [
-    'a machine that is drained while another validator is down',
+    'delays a drain while another validator is down',
     { ...validator, pod: current, cordoned: 'machine-1', ...one('b', 'Validator', { serving: false }) },
     'wait',
     'validator b',
   ],
   [
-    'a machine that is drained while another node holds the lock',
+    'delays a drain while another node holds the lock',
     { ...validator, pod: current, cordoned: 'machine-1', lockedBy: 'demo-bravo/b' },
     'wait',
     'demo-bravo/b',
   ],
   [
-    'a machine that is drained while a member is outdated: that is no change of configuration',
+    'allows a drain while a member is outdated',
     { ...validator, pod: current, cordoned: 'machine-1', ...one('m', 'Member', { due: true }) },
     'drain',
   ],
   [
-    'a machine that is drained while the chain stands still',
+    'delays a drain while the chain is halted',
     { ...validator, pod: current, cordoned: 'machine-1', fresh: false, ...one('b', 'Validator', { serving: false }) },
     'wait',
     'every running',
   ],
   [
-    'a machine that is drained under a validator that is cut off from a chain that goes on',
+    'allows the drain of a validator that is cut off from a progressing chain',
     { ...validator, pod: current, cordoned: 'machine-1', fresh: false },
     'drain',
   ],
-  ['an outdated pod on a machine that is drained', { ...validator, cordoned: 'machine-1' }, 'restart'],
-  ['a member while its transaction manager restarts', { ...member, managerAway: 't' }, 'wait', 'TesseraNode t'],
-  ['the same when it does not run', { ...member, managerAway: 't', pod: { ...outdated, running: false } }, 'restart'],
+  ['restarts an outdated pod on a cordoned Kubernetes node', { ...validator, cordoned: 'machine-1' }, 'restart'],
+  ['holds a member while its Tessera restarts', { ...member, managerAway: 't' }, 'wait', 'TesseraNode t'],
+  [
+    'restarts a member whose geth is not running while its Tessera restarts',
+    { ...member, managerAway: 't', pod: { ...outdated, running: false } },
+    'restart',
+  ],
 ];
 
-describe('stop of', () => {
+describe('the rollout decision', () => {
   it.each(cases)('%s', (_, input, kind, words) => {
     const decision = rollout(input);
     expect(decision.kind).toBe(kind);
@@ -432,7 +475,7 @@ describe('stop of', () => {
     if (decision.kind === 'restart' || decision.kind === 'drain') expect(decision.uid).toBe('u');
   });
 
-  it('a pod that keeps the images of before is none, and not what was asked for either', () => {
+  it('reports a pod that keeps its previous images as waiting, but still drains or replaces it', () => {
     const kept = { ...validator, pod: current, images: undefined, keptFor: 'member m' };
     expect(rollout(kept)).toEqual({ kind: 'wait', message: expect.stringContaining('member m failed') });
     expect(rollout({ ...kept, cordoned: 'machine-1' }).kind).toBe('drain');
@@ -440,13 +483,13 @@ describe('stop of', () => {
     expect(rollout({ ...kept, pod: undefined }).kind).toBe('none');
   });
 
-  it('a validator in its turn between clusters is over with the turn', () => {
+  it("limits a restart to the end of the validator's cross-cluster turn", () => {
     const until = new Date();
     const turn = { kind: 'now', until } as const;
     expect(rollout({ ...validator, seals: { ...seals, turn } })).toMatchObject({ kind: 'restart', until });
   });
 
-  it('a pod that runs what it should is no roll-out while its drain waits', () => {
+  it('distinguishes a waiting drain of a current pod from a waiting rollout', () => {
     expect(rollout({ ...validator, pod: current, cordoned: 'machine-1', lockedBy: 'b' })).toMatchObject({
       drain: true,
     });
@@ -470,27 +513,45 @@ describe('the successor of a stopped pod', () => {
   };
 
   it.each<[string, Partial<SuccessorInput>, 'done' | 'underway' | 'failed', string?]>([
-    ['seals again', {}, 'done'],
-    ['has not proposed a block yet', { proposed: 0 }, 'underway', 'proposed'],
-    ['has no turn yet by the order of those that were never restarted', { proposed: 0, silenceCounts: false }, 'done'],
-    ['has got no block, in whatever order', { followed: 0, proposed: 0, silenceCounts: false }, 'underway', 'received'],
-    ['is a member, which proposes nothing', { seated: false, proposed: 0 }, 'done'],
-    ['has got no block yet', { seated: false, followed: 0, proposed: 0 }, 'underway', 'received'],
-    ['is not Ready', { ready: false }, 'underway'],
-    ['follows no chain', { fresh: false }, 'underway'],
-    ['has not shown that its blocks are the same', { headVerified: false }, 'underway', 'verified'],
-    ['crashes', { ready: false, trouble: 'container geth: CrashLoopBackOff' }, 'failed', 'CrashLoopBackOff'],
-    ['is late', { ready: false, seconds: 601 }, 'failed', 'progressDeadlineSeconds'],
-    ['lacks its transaction manager', { ready: false, lacksManager: true }, 'underway', 'Tessera'],
-    ['lacks it for long, so that others go on', { ready: false, lacksManager: true, seconds: 601 }, 'done'],
-    ['never proposes', { proposed: 0, seconds: 601 }, 'failed', 'proposed'],
-    ['comes back into a chain that stands still', { fresh: false, networkSeals: false }, 'underway'],
+    ['is done once it seals again', {}, 'done'],
+    ['is underway until it proposes a block', { proposed: 0 }, 'underway', 'proposed'],
+    ['is done without a proposal while the proposer order is disputed', { proposed: 0, silenceCounts: false }, 'done'],
     [
-      'and has its time from its return',
+      'is underway until it receives a block, even while the order is disputed',
+      { followed: 0, proposed: 0, silenceCounts: false },
+      'underway',
+      'received',
+    ],
+    ['is done without a proposal if it is a member', { seated: false, proposed: 0 }, 'done'],
+    [
+      'is underway until it receives a block if it is a member',
+      { seated: false, followed: 0, proposed: 0 },
+      'underway',
+      'received',
+    ],
+    ['is underway while not Ready', { ready: false }, 'underway'],
+    ['is underway without a recent block', { fresh: false }, 'underway'],
+    ['is underway until its head is verified', { headVerified: false }, 'underway', 'verified'],
+    ['crashes', { ready: false, trouble: 'container geth: CrashLoopBackOff' }, 'failed', 'CrashLoopBackOff'],
+    ['fails when it is not Ready by the deadline', { ready: false, seconds: 601 }, 'failed', 'progressDeadlineSeconds'],
+    ['is underway while it lacks Tessera', { ready: false, lacksManager: true }, 'underway', 'Tessera'],
+    [
+      'is done when it still lacks Tessera at the deadline, so that other nodes proceed',
+      { ready: false, lacksManager: true, seconds: 601 },
+      'done',
+    ],
+    ['fails when it has not proposed by the deadline', { proposed: 0, seconds: 601 }, 'failed', 'proposed'],
+    ['is underway when it returns to a halted chain', { fresh: false, networkSeals: false }, 'underway'],
+    [
+      'has its wait in a halted chain counted from when it became Ready',
       { fresh: false, networkSeals: false, seconds: 60, readySeconds: 35 },
       'underway',
     ],
-    ['and is not waited for long', { fresh: false, networkSeals: false, seconds: 60, readySeconds: 45 }, 'done'],
+    [
+      'is done after 45 seconds of readiness in a halted chain',
+      { fresh: false, networkSeals: false, seconds: 60, readySeconds: 45 },
+      'done',
+    ],
   ])('%s', (_, change, kind, words = '') => {
     const result = successor({ ...back, ...change });
     expect(result.kind).toBe(kind);

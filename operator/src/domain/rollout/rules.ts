@@ -1,128 +1,137 @@
 import { faultTolerance, quorumSize } from '@quorum-operator/common/ethereum/quorum.ts';
 
-/** Word of a person that a restart may halt the chain: with fewer than four validators every one may. */
+/**
+ * Annotation by which the user allows a restart that may halt the chain. With fewer than four validators, any restart
+ * may.
+ */
 export const ALLOW_HALT_ANNOTATION = 'quorum-operator.io/allow-halt';
 
-/** When a validator may be stopped, where others run in other clusters. */
+/** A validator's turn to stop, when other validators run in other clusters. */
 export type Turn =
   | { readonly kind: 'now'; readonly until: Date }
-  /** `why` is a sentence. */
+  /** `why` is a full sentence. */
   | { readonly kind: 'later'; readonly why: string };
 
-/** Who proposed the last blocks, as far as the rule needs to know. */
+/** Proposers of the latest blocks, reduced to what the rollout rules need. */
 export interface SealsSeen {
   /** Addresses of the chain's validators. */
   readonly validators: readonly string[];
-  /** Those that proposed none of the last blocks. */
+  /** Validators that proposed no block in the window. */
   readonly silent: readonly string[];
-  /** Number of blocks looked at. */
+  /** Number of blocks in the window. */
   readonly window: number;
-  /** The node itself proposed none of them, and there are as many as it takes to say so. */
+  /** This node proposed no block in the window, and the chain is long enough to fill the window. */
   readonly ownSilent: boolean;
-  /** False: validators disagree on whose turn it is, since some run for the first time and others do not; silence then says nothing about who is up. */
+  /**
+   * False while validators disagree on the proposer order, because only some are in their first run. Silence then does
+   * not mean that a validator is down.
+   */
   readonly silenceCounts: boolean;
-  /** A validator here whose process started after the first of these blocks: what it proposed before says nothing. */
+  /**
+   * A validator in this cluster that started after the window began. Its earlier proposals do not prove that it is up.
+   */
   readonly startedLately?: string | undefined;
-  /** Undefined: all validators are in this cluster, whose lock is enough. */
+  /** Undefined if all validators are in this cluster, where the lock is enough. */
   readonly turn?: Turn | undefined;
 }
 
-/** What the rule about restarts looks at. */
 export interface RolloutInput {
   readonly role: 'Validator' | 'Member';
-  /** Undefined: there is no pod, so nothing to restart. */
+  /** Undefined if the node has no pod. */
   readonly pod?:
     | {
         readonly uid: string;
         readonly revision: 'current' | 'outdated' | 'unknown';
         readonly ready: boolean;
         readonly terminating: boolean;
-        /** geth runs in it. */
+        /** Whether geth is running. */
         readonly running: boolean;
       }
     | undefined;
-  /** The machine under the pod when it takes no new pods: somebody is about to drain it. */
+  /** Name of the pod's Kubernetes node, if it is cordoned for a drain. */
   readonly cordoned?: string | undefined;
-  /** The QuorumBackup that asks for a copy of its chain data, for which it is stopped. */
+  /** The QuorumBackup that needs the node stopped to copy its chain data. */
   readonly copyFor?: string | undefined;
-  /** Whose word it is that nothing is restarted. */
+  /** The setting that pauses the rollout. */
   readonly paused?: string | undefined;
-  /** The node is in the chain's validator set; unknown while no door answers. */
+  /** Whether the node is in the validator set. Undefined while no gateway responds. */
   readonly inValidatorSet?: boolean | undefined;
-  /** The node's last block is fresh: the network seals, and the node follows it. Undefined: it does not answer. */
+  /** Whether the node's latest block is recent. Undefined if the node does not respond. */
   readonly fresh: boolean | undefined;
-  /** Number of its last block. */
+  /** Number of the node's latest block. */
   readonly head?: number | undefined;
-  /** Seconds since that is not fresh any more. */
+  /** Seconds since `fresh` became false. */
   readonly staleSeconds?: number | undefined;
-  /** Validators of the chain that run besides this one: it is connected to them. Undefined: not known. */
+  /** Number of other validators that this node is connected to. Undefined if unknown. */
   readonly running?: number | undefined;
-  /** Seconds since a validator here that runs was started last, this one included. */
+  /** Seconds since the latest start of a running validator in this cluster, including this node. */
   readonly settledSeconds?: number | undefined;
-  /** Cap of the round time-out. */
+  /** Upper limit of the round timeout. */
   readonly maxRequestTimeoutSeconds?: number | undefined;
-  /** Undefined: nobody could be asked. */
+  /** Undefined if no gateway responded. */
   readonly seals?: SealsSeen | undefined;
   /** Other nodes of the consortium that this operator runs. */
   readonly others: readonly OtherNode[];
-  /** Images that the node is to run. */
+  /** The node's desired images. */
   readonly images?: string | undefined;
-  /** The node that did not come up with these images, while this one keeps the template with which it served last. */
+  /** Another node that failed with the desired images. While set, this node keeps its last working template. */
   readonly keptFor?: string | undefined;
-  /** Another node that holds the consortium's roll-out lock, and why. */
+  /** Another node that holds the consortium's rollout lock, and why. */
   readonly lockedBy?: string | undefined;
-  /** Its transaction manager, while that restarts. */
+  /** Name of the node's Tessera, while it restarts. */
   readonly managerAway?: string | undefined;
   readonly allowHalt: boolean;
 }
 
 export type Rollout =
-  /** The pod runs what it should. */
+  /** The pod is up to date. */
   | { readonly kind: 'none' }
-  /** The pod is going or coming. */
+  /** The pod is stopping or starting. */
   | {
       readonly kind: 'underway';
       readonly message?: string | undefined;
-      /** What did not come up, when the node was returned to the template of before. */
+      /** Describes the failure, if the node was rolled back to its previous template. */
       readonly returnedFrom?: string | undefined;
     }
   | {
       readonly kind: 'restart';
       readonly uid: string;
       readonly why: string;
-      /** It stays stopped until its chain data is copied. */
+      /** The node stays stopped until its chain data is copied. */
       readonly copy?: boolean | undefined;
-      /** End of its turn: later it must not be stopped. */
+      /** End of the validator's turn. The pod must not be stopped later. */
       readonly until?: Date | undefined;
     }
-  /** The pod may be evicted: its disruption budget is open. */
+  /** The pod may be evicted, so its PodDisruptionBudget is opened. */
   | {
       readonly kind: 'drain';
       readonly uid: string;
       readonly why: string;
       readonly machine: string;
-      /** As above. */
+      /** End of the validator's turn. The pod must not be evicted later. */
       readonly until?: Date | undefined;
     }
   | {
       readonly kind: 'wait';
       readonly message: string;
       readonly paused?: boolean | undefined;
-      /** Somebody drains its machine; the pod itself runs what it should. */ readonly drain?: boolean | undefined;
+      /** The pod is up to date, and the wait concerns a drain. */ readonly drain?: boolean | undefined;
     }
-  /** The node does not come up with its newest configuration. */
+  /** The node fails to start with its newest configuration. */
   | { readonly kind: 'failed'; readonly message: string; readonly rolledBack: boolean };
 
 const wait = (message: string): Rollout => ({ kind: 'wait', message });
 
 /**
- * Whether a pod may be stopped now, because its template is outdated or its machine is to be drained.
+ * Decides whether a pod may stop now, because its template is outdated or its Kubernetes node is being drained.
  *
- * A pod whose geth does not run may be replaced at any time, but for images with which another node did not come up. One that runs stops
- * only under the consortium's lock. A validator that seals stops only while every validator of the chain, those in other clusters
- * included, has proposed one of the last blocks, so whoever is down for any reason holds it back; with fewer than four validators any stop may halt the chain,
- * which needs a person's word. With validators in other clusters it also waits for its turn, since two operators may see the same blocks. Members go first: an image that is no good stops one of them, not a validator. While the chain stands still, a validator stops
- * only if a quorum runs without it, or if its restart is what ends that.
+ * - A pod whose geth is not running may be replaced at any time, unless the new images failed on another node.
+ * - A running pod stops only under the consortium's lock.
+ * - Members restart first, so that a bad image does not stop a validator.
+ * - A sealing validator stops only if every validator, in any cluster, proposed one of the latest blocks.
+ * - With fewer than four validators any stop may halt the chain, so the user must allow it.
+ * - With validators in other clusters, it also waits for its turn, because two operators may see the same blocks.
+ * - In a halted chain, a validator stops only if a quorum runs without it, or if its restart ends the halt.
  */
 export function rollout(input: RolloutInput): Rollout {
   const decision = decided(input);
@@ -155,7 +164,7 @@ function decided(input: RolloutInput): Rollout {
 
 export const managerRestarts = (name: string) => `its TesseraNode ${name} is restarting.`;
 
-/** Another node that did not come up with the images that this one is to run, by role and name. */
+/** Returns the role and name of another node that failed to start with this node's desired images. */
 export function failedBefore({ others, images }: Pick<RolloutInput, 'others' | 'images'>): string | undefined {
   const other = others.find(({ failedImages }) => failedImages !== undefined && failedImages === images);
   return other && `${other.role.toLowerCase()} ${other.name}`;
@@ -170,14 +179,14 @@ function memberRollout(input: RolloutInput, go: (why: string) => Rollout): Rollo
     : go('no other member is restarting');
 }
 
-/** Seconds until every other node was looked at: one that serves is twice a minute. */
+/** Time until every other node's status has been refreshed. A serving node is reconciled twice a minute. */
 const OTHERS_SECONDS = 40;
 
 function validatorRollout(input: RolloutInput, go: (why: string) => Rollout): Rollout {
   const { seals, others, pod } = input;
   if (input.fresh === false) {
     if (!others.some(({ serving }) => serving)) return haltedRollout(input, go);
-    // The chain goes on without it: a restart takes nothing away and may help.
+    // The chain progresses without this node, so a restart is harmless and may help.
     return (input.staleSeconds ?? Number.POSITIVE_INFINITY) > OTHERS_SECONDS
       ? go('the node has no recent block')
       : wait('the node has only just stopped receiving blocks, and the other nodes may be affected too.');
@@ -198,7 +207,8 @@ function validatorRollout(input: RolloutInput, go: (why: string) => Rollout): Ro
           `a validator set of ${seals.validators.length} tolerates no failure, so a restart may halt the chain. To restart anyway, set annotation ${ALLOW_HALT_ANNOTATION}: "true" on this QuorumNode.`,
         );
   }
-  // One that proposes nothing may vote all the same, so nobody is to be down when it stops. Of two such neither waits for the other.
+  // A silent validator may still vote, so no other validator may be down when it stops. Two silent validators do not
+  // wait for each other.
   const silent = seals.silenceCounts && seals.ownSilent;
   const inTurn = (why: string) => (input.allowHalt ? go(why) : goInTurn(seals.turn, go(why)));
   const counted = otherValidators(others, seals);
@@ -228,15 +238,18 @@ function goInTurn(turn: Turn | undefined, decision: Rollout): Rollout {
   return turn && stops ? { ...decision, until: turn.until } : decision;
 }
 
-/** Validators that vote without this one, which proposes nothing: those that propose, and those here that follow the chain. */
+/**
+ * Counts the voters other than this silent validator: those that propose, and silent ones in this cluster that follow
+ * the chain.
+ */
 function votersWithout({ validators, silent }: SealsSeen, others: readonly OtherNode[]): number {
   const proposing = validators.length - silent.length;
   return proposing + others.filter((other) => other.silent).length;
 }
 
 /**
- * Those that the chain counts. One that never ran has not said whether it is among them, so its address tells. Without an address it may have any seat that belongs
- * to nobody here.
+ * Returns the other nodes that are in the validator set. A node that never ran is matched by its address. A validator
+ * without an address counts if the set has an address that no node in this cluster owns.
  */
 function otherValidators(others: readonly OtherNode[], { validators }: SealsSeen): OtherNode[] {
   const hasSeat = ({ address }: OtherNode) => address !== undefined && validators.includes(address);
@@ -245,13 +258,13 @@ function otherValidators(others: readonly OtherNode[], { validators }: SealsSeen
   return others.filter((other) => hasSeat(other) || (other.seated ?? mayHaveSeat(other)));
 }
 
-/** Seconds in which a chain goes on by itself once a quorum runs; with a cap of the time-out it is up to two of them. */
+/** Time for a chain to resume once a quorum is running. With a capped round timeout, it can take twice the cap. */
 const GOES_ON_SECONDS = 60;
 
 /**
- * Whoever stops while a quorum that is there again looks for its next block takes that away. So a validator stops only where a quorum runs without it, or where
- * its restart is what ends the halt: the recovery brings nobody a change. An evicted pod may not find another machine, so none is let go. With validators in other
- * clusters it waits for its turn here, too.
+ * Decides for a validator of a halted chain. Stopping it could break a quorum that is about to resume, so it stops only
+ * if a quorum runs without it or if its restart ends the halt. Halt recovery does not roll out changes. Evictions are
+ * refused because the pod might not be scheduled again. With validators in other clusters, turns apply here too.
  */
 function haltedRollout(input: RolloutInput, go: (why: string) => Rollout): Rollout {
   const { pod, seals, head, keptFor, allowHalt, running = 0, settledSeconds = 0, maxRequestTimeoutSeconds = 0 } = input;
@@ -272,8 +285,9 @@ function haltedRollout(input: RolloutInput, go: (why: string) => Rollout): Rollo
 }
 
 /**
- * Restarts are what ends the disagreement, so they go on although some propose nothing: but only where the validators here are a quorum. While half of all are
- * restarted, blocks come minutes apart, and nobody here could end that.
+ * Decides while validators disagree on the proposer order. Restarts end the disagreement, so they continue despite
+ * silent validators, but only if this cluster has a quorum. With half of the validators restarted, blocks come minutes
+ * apart, and this operator could not otherwise finish the job.
  */
 function disagreeing({ seals, allowHalt }: RolloutInput, here: number, go: (why: string) => Rollout): Rollout {
   const all = seals!.validators.length;
@@ -284,36 +298,36 @@ function disagreeing({ seals, allowHalt }: RolloutInput, here: number, go: (why:
       );
 }
 
-/** What is known of the successor of a pod that the lock's holder had stopped. */
+/** State of the pod that replaced the lock holder's stopped pod. */
 export interface SuccessorInput {
   readonly ready: boolean;
-  /** A container of it ends again and again, or its image cannot be had. */
+  /** Describes a crash loop or an image pull error. */
   readonly trouble?: string | undefined;
-  /** geth ended since its transaction manager did not serve. */
+  /** geth exited because Tessera was unavailable. */
   readonly lacksManager?: boolean | undefined;
   readonly fresh: boolean;
   /** Another node of the consortium has recent blocks. */
   readonly networkSeals: boolean;
-  /** False: it has not proved yet that it has the blocks that it had before. */
+  /** False until the node has proved that it still has its earlier blocks. */
   readonly headVerified: boolean;
   readonly seated: boolean;
-  /** Blocks that it got since it is ready. */
+  /** Blocks received since the pod became Ready. */
   readonly followed: number;
-  /** Those of them that it proposed. */
+  /** The number of those blocks that the node proposed. */
   readonly proposed: number;
-  /** As in SealsSeen. */
+  /** See `SealsObservation.silenceCounts`. */
   readonly silenceCounts: boolean;
   /** Seconds since the lock was taken. */
   readonly seconds: number;
-  /** Seconds since the new pod is Ready. */
+  /** Seconds since the new pod became Ready. */
   readonly readySeconds: number;
   readonly deadlineSeconds: number;
 }
 
-/** Seconds from its return that a successor has in a chain that stands still, where sealing cannot be waited for. */
+/** Time that a successor must be Ready in a halted chain, where it cannot prove itself by sealing. */
 const HALTED_SECONDS = 45;
 
-/** How far the successor is: `done` when the next node may go. */
+/** Evaluates the successor's progress. `done` lets the next node restart. */
 export function successor(
   input: SuccessorInput,
 ): { readonly kind: 'done' } | Extract<Rollout, { kind: 'underway' | 'failed' }> {
@@ -323,7 +337,8 @@ export function successor(
   const late = input.seconds > input.deadlineSeconds;
   const waits = (message: string) =>
     late ? failed(`${message} The rollout has exceeded spec.rollout.progressDeadlineSeconds.`) : underway(message);
-  // That is no fault of what it runs, so it is not returned to what it ran before, and nobody waits for longer.
+  // A missing Tessera is not the new template's fault, so the node is not rolled back. At the deadline, other nodes
+  // proceed.
   if (!input.ready && input.lacksManager)
     return late ? { kind: 'done' } : underway('geth exited because Tessera was unavailable, and is restarting.');
   if (!input.ready) return waits('The new pod is not Ready yet.');
@@ -342,22 +357,25 @@ export interface OtherNode {
   readonly name: string;
   readonly namespace: string;
   readonly role: 'Validator' | 'Member';
-  /** Lower case; undefined while it has no key. */
+  /** Lower case. Undefined while the node has no key. */
   readonly address?: string | undefined;
-  /** Its pod is Ready and it reported recent blocks. Not the Ready condition: that is False while it waits for its own turn. */
+  /**
+   * The pod is Ready and the node reported recent blocks. This differs from condition Ready, which is False while the
+   * node waits for its turn.
+   */
   readonly serving: boolean;
-  /** It would be serving if it proposed blocks: it follows the chain. */
+  /** The node follows the chain but proposes no blocks. */
   readonly silent?: boolean | undefined;
-  /** Its pod is being deleted, or is not Ready. A node without a pod yet is not restarting. */
+  /** The pod is terminating or not Ready. False for a node that has no pod yet. */
   readonly restarting: boolean;
-  /** Whether the chain counts it among its validators, as it was seen last. */
+  /** Whether the node was in the validator set when last observed. */
   readonly seated?: boolean | undefined;
-  /** Its pod is being deleted. */
+  /** The pod is being deleted. */
   readonly terminating: boolean;
-  /** It is to run a newer template, and nothing but its turn keeps it from a restart. */
+  /** The node has a newer template and waits only for its turn to restart. */
   readonly due: boolean;
-  /** Images with which it did not come up, and which it is still asked to run. */
+  /** Images that the node failed to start with and that its spec still requests. */
   readonly failedImages?: string | undefined;
-  /** Since when its geth runs. */
+  /** Start time of the running geth. */
   readonly startedAt?: Date | undefined;
 }

@@ -5,7 +5,7 @@ import { proposalsIn, readSeals, sealWindow, silenceCounts, silentValidators } f
 
 const target: DoorTarget = { address: '192.0.2.1', servername: 'a', caBundle: '' };
 
-/** A chain whose blocks 1… were proposed in this order; answers as GoQuorum 24.4.1 does. */
+/** Fakes a gateway whose blocks, from block 1, have these proposers. Responds like GoQuorum 24.4.1. */
 function chain(validators: string[], proposers: string[], extra?: string) {
   return {
     consensus: async (_: DoorTarget, method: string, params: readonly unknown[] = []): Promise<unknown> => {
@@ -34,45 +34,45 @@ function chain(validators: string[], proposers: string[], extra?: string) {
 const four = ['0xA', '0xB', '0xC', '0xD'];
 const turns = (count: number, of = four) => Array.from({ length: count }, (_, index) => of[index % of.length]!);
 
-describe('who proposed the last blocks', () => {
+describe('proposers of the latest blocks', () => {
   it.each([
     [1, 2],
     [4, 6],
     [7, 10],
-  ])('of %i validators is looked for in %i blocks', (validators, blocks) => {
+  ])('%i validators have a seal window of %i blocks', (validators, blocks) => {
     expect(sealWindow(validators)).toBe(blocks);
   });
 
-  it('everybody, where all take turns', async () => {
+  it('no validator is silent when all propose in rotation', async () => {
     const seals = await readSeals(chain(four, turns(20)), target);
     expect(seals).toMatchObject({ head: 20, from: 15, fromTime: 1030 });
     expect(Object.values(seals.proposals).reduce((sum, count) => sum + count)).toBe(6);
     expect(silentValidators(seals)).toEqual([]);
   });
 
-  it('one that went away a round ago is silent', async () => {
+  it('a validator that stopped one rotation ago is silent', async () => {
     const seals = await readSeals(chain(four, [...turns(20), ...turns(6, ['0xA', '0xB', '0xC'])]), target);
     expect(silentValidators(seals)).toEqual(['0xd']);
   });
 
-  it('one that skipped a single turn is not', async () => {
+  it('a validator that skipped a single turn is not silent', async () => {
     const proposers = [...turns(20), '0xA', '0xB', '0xC', '0xA', '0xB', '0xC', '0xD'];
     expect(silentValidators(await readSeals(chain(four, proposers), target))).toEqual([]);
   });
 
-  it('the last block counts as well', async () => {
+  it('the last block of a range is counted', async () => {
     const doors = chain(four, turns(8));
     expect(await proposalsIn(doors, target, 8, 8)).toEqual({ '0xd': 1 });
     expect(await proposalsIn(doors, target, 7, 8)).toMatchObject({ '0xc': 1, '0xd': 1 });
     expect(await proposalsIn(doors, target, 9, 8)).toEqual({});
   });
 
-  it('in a chain that has just begun not everybody', async () => {
+  it('a validator that has had no turn in a new chain is silent', async () => {
     const seals = await readSeals(chain(four, turns(3)), target);
     expect(silentValidators(seals)).toEqual(['0xd']);
   });
 
-  // By their bytes c before D, by their text D before c: the second is the order of restarted validators.
+  // These addresses sort c before D as bytes, but D before c as text. Restarted validators use the text order.
   const differing = [
     '0xA56160A359F2EAa66f5c9df5245542B07339A9a6',
     '0xc39677F5F47d5fE65ab24e66750e8FCa127c15BE',
@@ -81,8 +81,8 @@ describe('who proposed the last blocks', () => {
   ];
   const later = [0, 3, 1, 2].map((index) => differing[index]!);
   it.each<[string, string[], string[], boolean]>([
-    ['does not while nobody shows the order of restarted validators', differing, turns(20, differing), false],
-    ['does once blocks show it', differing, turns(20, later), true],
+    ['does not count until blocks show the order of restarted validators', differing, turns(20, differing), false],
+    ['counts once blocks show the order of restarted validators', differing, turns(20, later), true],
   ])('silence %s', async (_, validators, proposers, counts) => {
     expect(await silenceCounts(chain(validators, proposers, extraData('QBFT', validators)), target)).toBe(counts);
   });

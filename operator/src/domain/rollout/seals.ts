@@ -4,30 +4,30 @@ import type { DoorClient, DoorTarget } from '../gateway-client/client.ts';
 
 type Doors = Pick<DoorClient, 'consensus'>;
 
-/** Who proposed the last blocks, as one node tells it. Addresses in lower case. */
+/** Proposers of the latest blocks, as reported by one node. Addresses are lower case. */
 export interface Seals {
   readonly head: number;
-  /** Time of the head, seconds since 1970. */
+  /** Timestamp of the head, in Unix seconds. */
   readonly headTime: number;
-  /** First block of the window, and its time in seconds since 1970. */
+  /** First block of the window, and its timestamp in Unix seconds. */
   readonly from: number;
   readonly fromTime: number;
   readonly validators: readonly string[];
-  /** Blocks of the window by proposer. */
+  /** Number of blocks in the window, by proposer. */
   readonly proposals: Readonly<Record<string, number>>;
 }
 
 /**
- * Blocks in which each of n validators that are up proposes at least once: they take turns, and each round change moves the turn by
- * one, which f of them may cause.
+ * Number of blocks in which every running validator proposes at least once. Validators propose in rotation, and up to f
+ * round changes each shift the rotation by one.
  */
 export function sealWindow(validators: number): number {
   return validators + faultTolerance(validators) + 1;
 }
 
 /**
- * Reads the window up to the node's head.
- * @throws DoorError when the node does not answer.
+ * Reads the seal window that ends at the node's head.
+ * @throws GatewayError if the node does not respond
  */
 export async function readSeals(doors: Doors, target: DoorTarget): Promise<Seals> {
   const [validators, latest] = await Promise.all([
@@ -51,8 +51,8 @@ export async function readSeals(doors: Doors, target: DoorTarget): Promise<Seals
 }
 
 /**
- * Blocks by proposer in a range, both ends included; empty when there is none. `istanbul_status` leaves the last block out and
- * refuses to look beyond the head, so the last one is told by its own field `miner`.
+ * Counts blocks by proposer in an inclusive range. `istanbul_status` omits the last block and refuses a range beyond
+ * the head, so the last proposer comes from that block's `miner` field.
  */
 export async function proposalsIn(
   doors: Doors,
@@ -76,14 +76,17 @@ export async function proposalsIn(
   return { ...counted, [proposer]: (counted[proposer] ?? 0) + 1 };
 }
 
-/** Validators without a proposal in the window; all of them while the chain is shorter than the window. */
+/**
+ * Returns the validators without a proposal in the window. In a chain shorter than the window, that includes those that
+ * have had no turn yet.
+ */
 export function silentValidators({ validators, proposals }: Pick<Seals, 'validators' | 'proposals'>): string[] {
   return validators.filter((address) => !proposals[address]);
 }
 
 /**
- * Whether the silence of a validator says something about it: not while some go by the order of a first run and others by that of later ones. Only where the two
- * differ are the blocks of the window read one by one.
+ * Whether a validator's silence means that it is down. It does not while some validators use the proposer order of a
+ * first run and others that of later runs. Reads the window's blocks only if the two orders differ.
  */
 export async function silenceCounts(
   doors: Doors,
@@ -96,7 +99,7 @@ export async function silenceCounts(
   return turnsSettled(validators, await Promise.all(numbers.map((number) => block(doors, target, number))));
 }
 
-/** One block; `number` is `latest` or hexadecimal. The proposer is in lower case, the time in seconds since 1970. */
+/** Reads one block. `number` is `latest` or hex. The proposer is lower case, and the time is in Unix seconds. */
 export async function block(
   doors: Doors,
   target: DoorTarget,

@@ -52,7 +52,7 @@ interface Block {
   readonly validators: readonly string[];
 }
 
-/** A door whose node has got the blocks up to a time; the first one is block 1. */
+/** Fakes a gateway whose node has received the blocks up to `time`. `blocks[0]` is block 1. */
 function doorsAt(blocks: readonly Block[], time: number) {
   const head = blocks.findLastIndex((one) => one.time <= time) + 1;
   const numberOf = (value: unknown) => (value === 'latest' ? head : Number(value));
@@ -73,7 +73,7 @@ function doorsAt(blocks: readonly Block[], time: number) {
 
 const named = (count: number) => Array.from({ length: count }, (_, index) => `0x${index.toString(16)}`);
 
-/** Blocks in which all took turns, up to a time. */
+/** Builds blocks up to time `until`, proposed in rotation. */
 function sealed(validators: readonly string[], until: number, period = PERIOD, count = 500): Block[] {
   return Array.from({ length: count }, (_, index) => ({
     time: until - (count - 1 - index) * period,
@@ -82,10 +82,10 @@ function sealed(validators: readonly string[], until: number, period = PERIOD, c
   }));
 }
 
-describe('the turn of a validator', () => {
+describe("a validator's restart turn", () => {
   const four = named(4);
   const length = turnSeconds(4, { blockPeriodSeconds: PERIOD });
-  /** Begin of a turn of 0x1, seconds since 1970. */
+  /** Start of a turn of 0x1, in Unix seconds. */
   const begin = 4_000_001 * length;
   const look = async (own: string, blocks: readonly Block[], now: number, more: object = {}) => {
     const doors = doorsAt(blocks, Number.POSITIVE_INFINITY);
@@ -94,7 +94,7 @@ describe('the turn of a validator', () => {
     return turnOf(doors, target, { consortium: consortium(), own, here, seals, now: new Date(now * 1000), ...more });
   };
 
-  it('is asked for only where others run in other clusters, and of those that the chain counts', async () => {
+  it('applies only to nodes in the validator set of a chain that spans clusters', async () => {
     const blocks = sealed(four, begin);
     expect(await look('0x1', blocks, begin, { here: new Set(four) })).toBeUndefined();
     expect(await look('0x1', blocks, begin, { consortium: consortium(true) })).toBeUndefined();
@@ -102,7 +102,7 @@ describe('the turn of a validator', () => {
     expect(await look('0x1', blocks, begin)).toMatchObject({ kind: 'later' });
   });
 
-  it('is told by its time, and has come when all proposed in it', async () => {
+  it('is announced with its times and opens once all validators have proposed in it', async () => {
     const window = (sealWindow(4) - 1) * PERIOD;
     const at = (seconds: number) => look('0x1', sealed(four, begin + seconds), begin + seconds);
     const time = (seconds: number) => new Date(seconds * 1000).toISOString().slice(11, 19);
@@ -114,7 +114,7 @@ describe('the turn of a validator', () => {
     expect(why(await at(length - CLOSING_SECONDS + 1))).toContain(time(begin + 4 * length));
   });
 
-  it('goes by the clock alone while the chain stands still, and comes once in a minute a validator', async () => {
+  it('follows the clock alone in a halted chain and lasts one minute per validator', async () => {
     const { from, until } = nextHaltedTurn(four, '0x1', begin);
     const at = (seconds: number) => look('0x1', sealed(four, begin - 600), seconds, { halted: true });
     expect(await at(from - 1)).toMatchObject({
@@ -127,12 +127,12 @@ describe('the turn of a validator', () => {
     expect(haltedTurnsSeconds(4)).toBe(240);
   });
 
-  it('is over when blocks say so, whatever the clock here says', async () => {
+  it('is over when block timestamps say so, even if the local clock is slow', async () => {
     const blocks = sealed(four, begin + length);
     expect(await look('0x1', blocks, begin + length - CLOSING_SECONDS)).toMatchObject({ kind: 'later' });
   });
 
-  it('has not come while others may still go by the validators or the settings of before', async () => {
+  it('stays closed shortly after a change of the validator set or block period', async () => {
     const now = begin + 40;
     const grown = (since: number) =>
       sealed(four, now).map((one) => (one.time < since ? { ...one, validators: four.slice(1) } : one));
@@ -151,7 +151,7 @@ describe('the turn of a validator', () => {
     expect(await look('0x1', sealed(four, now), now, transition(100))).toMatchObject({ kind: 'now' });
   });
 
-  it('is found on a chain that was busy in between, though empty blocks come seldom', async () => {
+  it('opens on a chain with a long empty block period, whether busy or idle', async () => {
     const idle = consortium(false, { emptyBlockPeriodSeconds: 20 });
     const long = turnSeconds(4, { blockPeriodSeconds: PERIOD, emptyBlockPeriodSeconds: 20 });
     const now = 4_000_001 * long + 100;
@@ -160,7 +160,7 @@ describe('the turn of a validator', () => {
   });
 });
 
-describe('an operator that is held up between its decision and the stop', () => {
+describe('an operator that is delayed between its decision and the stop', () => {
   const enodes = [`enode://${'ab'.repeat(64)}@192.0.2.9:30303`];
   const spanning = demoConsortium({
     organizations: [...organizations.map((name) => ({ name })), { name: 'echo', hosted: false, remote: { enodes } }],
@@ -168,7 +168,7 @@ describe('an operator that is held up between its decision and the stop', () => 
   const own = identities.alpha.address.toLowerCase();
   const validators = organizations.map((name) => identities[name].address.toLowerCase()).sort();
   const length = turnSeconds(4, { blockPeriodSeconds: PERIOD });
-  /** In the turn of alpha's validator, after all have proposed. */
+  /** A time in the turn of alpha's validator, after all validators have proposed. */
   const begin = (Math.floor(NOW.getTime() / 1000 / length / 4) * 4 + validators.indexOf(own)) * length + 20;
   const node = { ...quorumNode(), status: { address: own } } as unknown as QuorumNode;
   const observation = (change: object) =>
@@ -177,7 +177,7 @@ describe('an operator that is held up between its decision and the stop', () => 
       { time: new Date(begin * 1000).toISOString(), blockTime: begin },
     );
 
-  /** @param held seconds that the API server takes to give the lock */
+  /** @param held seconds that the API server takes to grant the lock */
   function operator(held: number, holder?: Holder, at = begin) {
     let now = at;
     const deleted: unknown[] = [];
@@ -207,7 +207,7 @@ describe('an operator that is held up between its decision and the stop', () => 
   it.each([
     [1, 'restart', ['alpha-validator-0']],
     [30, 'wait', []],
-  ])('by %i s: %s', async (held, kind, pods) => {
+  ])('after a delay of %i s, decides to %s', async (held, kind, pods) => {
     const { rollouts, deleted } = operator(held);
     const running = pod({ geth: { state: { running: { startedAt: '2026-03-01T10:00:00Z' } } } });
     const decision = await rollouts.step(observation({ pod: running, statefulSet: statefulSet('two') }), false);
@@ -218,7 +218,7 @@ describe('an operator that is held up between its decision and the stop', () => 
   it.each([
     [1, 'drain', [1]],
     [30, 'wait', []],
-  ])('by %i s, when its machine is drained: %s', async (held, kind, budgets) => {
+  ])('after a delay of %i s during a drain, decides to %s', async (held, kind, budgets) => {
     const { rollouts, opened } = operator(held);
     const running = pod({ geth: { state: { running: { startedAt: '2026-03-01T10:00:00Z' } } } });
     const drained = { pod: running, statefulSet: statefulSet('one'), cordoned: 'machine-1' };
@@ -229,7 +229,7 @@ describe('an operator that is held up between its decision and the stop', () => 
   it.each([
     [0, 'restart'],
     [60, 'wait'],
-  ])('%i s after the begin of its turn on a chain that stands still: %s', async (seconds, kind) => {
+  ])('%i s after the turn begins in a halted chain, decides to %s', async (seconds, kind) => {
     const at = nextHaltedTurn(validators, own, begin + 600).from + seconds;
     const { rollouts } = operator(1, undefined, at);
     const running = pod({ geth: { state: { running: { startedAt: '2026-03-01T10:00:00Z' } } } });
@@ -241,7 +241,7 @@ describe('an operator that is held up between its decision and the stop', () => 
     expect(await rollouts.step(changed, false)).toMatchObject({ kind });
   });
 
-  it('looks again before it stops a node for a copy', async () => {
+  it('needs a recent permission to stop a running node for a copy', async () => {
     const since = (seconds: number) => new Date((begin - seconds) * 1000);
     const stopped = (seconds: number, change: object = {}) => {
       const holder = {
@@ -260,27 +260,27 @@ describe('an operator that is held up between its decision and the stop', () => 
 });
 
 interface Scene {
-  /** Operator of each validator. */
+  /** Index of each validator's operator. */
   readonly homes: readonly number[];
-  /** When each is to be restarted, seconds from the start. */
+  /** Time at which each validator becomes outdated, in seconds from the start. */
   readonly wishes: readonly number[];
-  /** When the last one is voted in; undefined: it is in from the start. */
+  /** Time at which the last validator is voted in. Undefined if it is in the set from the start. */
   readonly joins?: number | undefined;
-  /** Seconds by which the clocks of operators are wrong. */
+  /** Clock error of each operator, in seconds. */
   readonly clocks: readonly number[];
-  /** Seconds by which a node's view is behind, one a look. */
+  /** Seconds by which a node's view of the chain lags. Called once per check. */
   readonly lag: () => number;
-  /** Seconds from a decision to the end of geth. */
+  /** Seconds from a decision until geth exits. */
   readonly delay: () => number;
   readonly away: () => number;
   readonly takesTurns?: boolean;
 }
 
 const first = 1_700_000_000;
-/** Seconds by which a node may be behind. */
+/** Maximum lag of a node, in seconds. */
 const LONGEST_LAG = 30;
 
-/** Operators that know nothing of each other but the chain restart their validators by the rules. */
+/** Simulates operators that share only the chain and restart their validators under the rollout rules. */
 async function simulate(scene: Scene, seconds: number): Promise<{ mostDown: number; doneAfter: number | undefined }> {
   const { homes, wishes, joins, clocks, takesTurns = true } = scene;
   const all = named(homes.length);
@@ -289,13 +289,13 @@ async function simulate(scene: Scene, seconds: number): Promise<{ mostDown: numb
   const stops = new Map<string, number>();
   const starts = new Map<string, number>();
   const done = new Set<string>();
-  /** Of each operator: the validator that has its lock. */
+  /** The lock holder of each operator. */
   const locks = new Map<number, string>();
   const isDown = (name: string, time: number) => time >= stops.get(name)! && time < starts.get(name)!;
   let mostDown = 0;
   let nextBlock = first + PERIOD;
 
-  /** The first block that counts all may come late: rounds of who is away have to end. */
+  /** The first block with the full set may come late, because the rounds of stopped validators must time out. */
   const votedIn = () => blocks.find(({ validators }) => validators === all)?.time ?? Number.POSITIVE_INFINITY;
 
   const mayStop = async (name: string, time: number) => {
@@ -327,12 +327,12 @@ async function simulate(scene: Scene, seconds: number): Promise<{ mostDown: numb
   };
 
   for (let time = first; time < first + seconds; time++) {
-    // A node is voted in while it serves.
+    // A node is voted in only while it is serving.
     if (joins !== undefined && time >= first + joins && ![...locks.values()].includes(all.at(-1)!)) set = all;
     const down = set.filter((name) => isDown(name, time));
     mostDown = Math.max(mostDown, down.length);
     if (time >= nextBlock && set.length - down.length >= quorumSize(set.length)) {
-      // Each turn of one that is away ends by the time-out of its round.
+      // Each round of a stopped proposer ends with a timeout.
       let turn = set.indexOf(blocks.at(-1)!.proposer) + 1;
       for (; down.includes(set[turn % set.length]!); turn++) time += TIMEOUT;
       blocks.push({ time, proposer: set[turn % set.length]!, validators: set });
@@ -348,7 +348,7 @@ async function simulate(scene: Scene, seconds: number): Promise<{ mostDown: numb
     if (time % LOOK_SECONDS !== 0) continue;
     for (const [index, name] of all.entries()) {
       if (locks.has(homes[index]!) || done.has(name) || time < first + wishes[index]!) continue;
-      // Until its own node has the block by which it was voted in, it is stopped like a member.
+      // A joining node would be stopped like a member until it has received the block that voted it in.
       if (joins !== undefined && name === all.at(-1) && time < votedIn() + LONGEST_LAG) continue;
       if (!(await mayStop(name, time))) continue;
       locks.set(homes[index]!, name);
@@ -370,23 +370,23 @@ const other = (name: string, seated: boolean, down: boolean): OtherNode => ({
   due: false,
 });
 
-describe('operators that have only the chain in common', () => {
+describe('operators that share only the chain', () => {
   const prompt = { clocks: [0, 0, 0], lag: () => 0, delay: () => 2, away: () => AWAY_SECONDS };
 
-  it('stop a validator each in the same moment if none has to wait for its turn', async () => {
+  it('stop two validators at once without turns, and only one with turns', async () => {
     const scene = { ...prompt, homes: [0, 0, 1, 1], wishes: [0, 0, 0, 0] };
     expect((await simulate({ ...scene, takesTurns: false }, 100)).mostDown).toBe(2);
     expect((await simulate(scene, 1000)).mostDown).toBe(1);
   });
 
-  it.each([4, 7, 10])('restart all %i validators in the time that is reckoned with', async (validators) => {
+  it.each([4, 7, 10])('restart all %i validators within the estimated time', async (validators) => {
     const homes = named(validators).map((_, index) => index % 3);
     const { doneAfter } = await simulate({ ...prompt, homes, wishes: homes.map(() => 0) }, 10_000);
     const network = { validators, members: 0, blockPeriodSeconds: PERIOD, requestTimeoutSeconds: TIMEOUT };
     expect(doneAfter).toBeLessThanOrEqual(rollOutBlocks({ ...network, takesTurns: true }) * PERIOD);
   });
 
-  it('never have two down at once, whenever each has to restart and however late it sees blocks', async () => {
+  it('never have two validators down at once, for any restart times and block lag', async () => {
     const scene = fc.integer({ min: 4, max: 6 }).chain((validators) =>
       fc.record({
         homes: fc.array(fc.integer({ min: 0, max: 2 }), { minLength: validators, maxLength: validators }),

@@ -14,14 +14,14 @@ interface TurnInput {
   /** Addresses of the consortium's nodes in this cluster, lower case. */
   readonly here: ReadonlySet<string>;
   readonly seals: Seals;
-  /** The chain stands still. */
+  /** Whether the chain has halted. */
   readonly halted?: boolean | undefined;
   readonly now: Date;
 }
 
 /**
- * Whether operators of other clusters restart validators of the chain, too.
- * @param validators of the chain, lower case
+ * Whether operators in other clusters also restart validators of the chain.
+ * @param validators the validator set, lower case
  * @param here addresses of the consortium's nodes in this cluster, lower case
  */
 export function spansClusters(
@@ -33,19 +33,22 @@ export function spansClusters(
 }
 
 /**
- * Operators of different clusters have no lock in common, and may see in the same moment that all validators propose. So time is divided into turns of one validator
- * each, in the order of their addresses, which all operators reckon alike. A validator is stopped only in its turn, and only once the whole window of blocks in which all
- * proposed is of that turn: whoever was stopped in an earlier one is missing there, however late an operator sees blocks. While the chain stands still the time alone
- * has to do.
- * @returns undefined where the lock is enough: all validators are in this cluster, or the chain does not count this one.
- * @throws DoorError when the node does not answer.
+ * Computes a validator's turn to stop.
+ *
+ * Operators in different clusters share no lock, and may all see at once that every validator is proposing. Time is
+ * therefore divided into one turn per validator, in address order, which every operator computes identically. A
+ * validator stops only in its turn, and only once a whole seal window lies within that turn. A validator stopped in an
+ * earlier turn is then missing from the window, however late an operator sees blocks. In a halted chain, only the clock
+ * is used.
+ * @returns undefined if the lock is enough: all validators are in this cluster, or the node is not a validator
+ * @throws GatewayError if the node does not respond
  */
 export async function turnOf(doors: Doors, target: DoorTarget, input: TurnInput): Promise<Turn | undefined> {
   const { consortium, own, here, seals, halted } = input;
   const { validators, head, headTime, fromTime } = seals;
   if (!spansClusters(consortium, validators, here) || !validators.includes(own)) return undefined;
   const length = turnSeconds(validators.length, timingInForce(consortium, head));
-  // A clock that is slow would find a turn that is over; blocks show that.
+  // The head's timestamp corrects a slow clock, which could pick a turn that is already over.
   const now = Math.max(input.now.getTime() / 1000, headTime);
   const { from, until } = halted ? nextHaltedTurn(validators, own, now) : nextTurn(validators, own, now, length);
   const begun = halted ? now : fromTime;
@@ -64,8 +67,9 @@ export async function turnOf(doors: Doors, target: DoorTarget, input: TurnInput)
 }
 
 /**
- * Whether turns were others since a moment: an operator that has not seen the block of the change yet still goes by those.
- * @param since seconds since 1970
+ * Whether the schedule of turns has changed since a given time. An operator that has not received the block with the
+ * change still follows the old schedule.
+ * @param since Unix seconds
  */
 async function haveChanged(
   doors: Doors,
@@ -76,7 +80,7 @@ async function haveChanged(
   const { validators, head, headTime } = seals;
   const { blockPeriodSeconds, emptyBlockPeriodSeconds = blockPeriodSeconds } = timingInForce(consortium, head);
   let back = Math.ceil((headTime - since) / emptyBlockPeriodSeconds);
-  // Of a chain that is idle at times these may be too few.
+  // The estimate assumes an idle chain. A busy chain has more blocks in the same time.
   while (back < head - 1 && (await block(doors, target, hex(head - back))).time > since) back *= 2;
   const past = Math.max(1, head - back);
   const before = (await doors.consensus(target, 'istanbul_getValidators', [hex(past)])) as string[];

@@ -13,7 +13,7 @@ import { gethRuns, nodesOf } from './others.ts';
 const PLAN_MS = 60_000;
 
 interface Plan {
-  /** Uids of the Tessera pods to be deleted. */
+  /** UIDs of the Tessera pods to delete. */
   readonly pods: ReadonlySet<string | undefined>;
   readonly renewedAt: number;
   /** Nodes whose geth has stopped and is held, by key. */
@@ -34,7 +34,7 @@ export class TesseraOutages {
     this.#deps = deps;
   }
 
-  /** Plans the deletion of the pods, or renews the plan. @returns the nodes that have yet to stop, by name */
+  /** Plans the deletion of the pods, or renews the plan. Returns the names of the nodes that have yet to stop. */
   plan(tessera: TesseraNode, pods: readonly KubeObject[]): string[] {
     const stopped = this.#current(keyOf(tessera))?.stopped ?? new Set<string>();
     const uids = new Set(pods.map(({ metadata }) => metadata.uid));
@@ -49,7 +49,7 @@ export class TesseraOutages {
     return this.#current(tessera) !== undefined;
   }
 
-  /** @returns whether an outage was still ahead */
+  /** @returns whether an outage was still planned */
   cancel(tessera: Key): boolean {
     const wasPlanned = this.isPlanned(tessera);
     this.#plans.delete(keyString(tessera));
@@ -70,7 +70,7 @@ export class TesseraOutages {
     return !this.#objections.has(keyString(node));
   }
 
-  /** A node of the Tessera whose geth runs and must not be stopped. */
+  /** Finds a node that uses the Tessera, has a running geth and must not be stopped. */
   objection(tessera: TesseraNode): { readonly node: string; readonly reason: string } | undefined {
     const node = this.#nodesUsing(tessera).find(({ id, pod }) => this.#objections.has(id) && pod && gethRuns(pod));
     return node && { node: node.name, reason: this.#objections.get(node.id)! };
@@ -82,7 +82,9 @@ export class TesseraOutages {
     return podsOf(this.#deps, tessera).some(({ metadata }) => plan.pods.has(metadata.uid)) ? plan : undefined;
   }
 
-  /** Goes by the pod, because a node keeps its Tessera after a change of `spec.tesseraRef` until the pod is replaced. */
+  /**
+   * Uses the pod and not the spec, because a change of `spec.tesseraRef` takes effect only when the pod is replaced.
+   */
   #nodesUsing(tessera: TesseraNode): { id: string; name: string; pod: KubeObject | undefined }[] {
     const { informers } = this.#deps;
     const isOwn = ({ metadata, spec }: QuorumNode): boolean =>

@@ -32,7 +32,10 @@ let consortiums = 0;
 const create = (type: ResourceType, metadata: KubeObject['metadata'], body: object = {}): Promise<KubeObject> =>
   client.create(type, { apiVersion: 'v1', kind: type.kind, metadata, ...body });
 
-/** A consortium with a tainted node pool of its own. Zone `a` has the largest hosts, which the scheduler prefers by itself. */
+/**
+ * Creates a tainted node pool for one consortium. Zone `a` has the largest hosts, which the scheduler prefers by
+ * default.
+ */
 async function createPool(zones: readonly (string | undefined)[]): Promise<string> {
   const pool = `zones-${unique}-${consortiums++}`;
   for (const [index, zone] of zones.entries()) {
@@ -80,7 +83,7 @@ async function place(
   return (await client.get(NODES, { name }))!.metadata.labels?.[ZONE];
 }
 
-describe.runIf(process.env.QUORUM_NIGHTLY === '1')('validators in namespaces of their own (QUORUM_NIGHTLY=1)', () => {
+describe.runIf(process.env.QUORUM_NIGHTLY === '1')('validators in separate namespaces (QUORUM_NIGHTLY=1)', () => {
   beforeAll(async () => {
     const { kubeconfig } = apiServer();
     client = connect({ kubeconfig });

@@ -8,7 +8,7 @@ const ofCluster = {
   labelSelector: { matchLabels: { 'cnpg.io/cluster': 'payloads' } },
 };
 
-/** What the pod of a transaction manager keeps away from, with this database. */
+/** Returns the required anti-affinity terms of a Tessera pod with this database. */
 function keptAway(environment: string, database: object): unknown[] {
   const digest = `@sha256:${'a'.repeat(64)}`;
   const keys = [{ name: 'default', hsmSealed: { signerRef: { name: 'alpha-signer' } } }];
@@ -23,13 +23,13 @@ function keptAway(environment: string, database: object): unknown[] {
   return affinity.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
 }
 
-it('outside Development a transaction manager stands on no machine of its own Cluster of CloudNativePG', () => {
+it('outside Development, Tessera avoids the hosts of its CloudNativePG Cluster', () => {
   const cluster = { clusterRef: { name: 'payloads' } };
   expect(keptAway('Production', cluster)).toEqual([expect.anything(), ofCluster]);
   expect(keptAway('Development', cluster)).toEqual([]);
 });
 
-it('nor on one of a server in this cluster whose labels are declared; of any other nothing is known', () => {
+it('outside Development, Tessera avoids the hosts of an in-cluster Postgres only if its labels are declared', () => {
   const postgres = { host: 'db.data.svc', name: 't', user: 't', certificate: {} };
   const labelled = { postgres: { ...postgres, podLabels: { app: 'postgres' } } };
   const ofServer = {

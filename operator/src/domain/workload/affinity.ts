@@ -6,8 +6,8 @@ import type { Environment } from './resources.ts';
 const HOSTNAME = 'kubernetes.io/hostname';
 
 /**
- * No two pods of the consortium on one machine: neither two nodes, nor a node and a transaction manager or database.
- * @param database has to be elsewhere, too: its pods carry no label of ours
+ * Keeps the consortium's node, Tessera and database pods on separate hosts.
+ * @param database an additional database to avoid, whose pods lack the operator's labels
  */
 function apart(consortiumName: string, database: DatabasePods | undefined): Record<string, unknown> {
   const consortium = { matchLabels: { [labels.consortium]: consortiumName } };
@@ -26,7 +26,7 @@ function apart(consortiumName: string, database: DatabasePods | undefined): Reco
   };
 }
 
-/** A term without namespaces is about the pod's own. */
+/** A term without `namespaces` applies to the pod's own namespace. */
 function offMachinesOf({ namespace, labels: matchLabels }: DatabasePods): Record<string, unknown> {
   return {
     topologyKey: HOSTNAME,
@@ -49,10 +49,13 @@ function acrossZones(consortiumName: string): Record<string, unknown> {
   return { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm }] };
 }
 
-/** Label by which clouds and administrators say in which region a machine and its disks are. */
+/** Standard label for the region of a Kubernetes node and its disks. */
 export const REGION_LABEL = 'topology.kubernetes.io/region';
 
-/** Only machines of the regions. A volume is made where its pod is placed, or it keeps its pod from being placed elsewhere. */
+/**
+ * Restricts a pod to the regions. This also restricts its volume, which is provisioned where the pod is scheduled or
+ * else pins the pod.
+ */
 function within(regions: readonly string[]): Record<string, unknown> {
   const expression = { key: REGION_LABEL, operator: 'In', values: [...regions].sort() };
   return {
@@ -76,17 +79,17 @@ export function architecturePreference(images: readonly string[]): Record<string
 export interface Placement {
   readonly environment: Environment;
   readonly consortium: string;
-  /** Of a GoQuorum node. */
+  /** Set only for a GoQuorum node. */
   readonly role?: 'Validator' | 'Member' | undefined;
-  /** Regions that may keep the organization's data; empty: any. */
+  /** Regions that may store the organization's data. Empty allows any. */
   readonly regions: readonly string[];
-  /** Pods of the database that keeps what the pod writes, where they are known. */
+  /** Pods of the workload's database, if known. */
   readonly database?: DatabasePods | undefined;
   /** The image of the pod's main container. */
   readonly image?: string;
 }
 
-/** Where a pod may run, as the part `affinity` of its spec; nothing where anywhere will do. */
+/** Builds the `affinity` field of a pod spec. Returns an empty object if the pod may run anywhere. */
 export function podAffinity({ environment, consortium, role, regions, database, image = '' }: Placement): {
   affinity?: Record<string, unknown>;
 } {
@@ -102,7 +105,7 @@ export function podAffinity({ environment, consortium, role, regions, database, 
   return Object.keys(affinity).length > 0 ? { affinity } : {};
 }
 
-/** `jurisdictions` of an organization, by its name. */
+/** Returns an organization's `jurisdictions`. */
 export function regionsOf(consortium: Consortium | undefined, organization: string): readonly string[] {
   return consortium?.spec.organizations.find(({ name }) => name === organization)?.jurisdictions ?? [];
 }

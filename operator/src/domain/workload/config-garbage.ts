@@ -4,8 +4,8 @@ import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../deps.ts';
 
 /**
- * Removes hash-named configuration Secrets that neither the template, nor the pod, nor a ControllerRevision names.
- * @param label label by which the configurations of a kind are found, and its value
+ * Deletes the hash-named configuration Secrets that no template, pod or ControllerRevision refers to.
+ * @param of the owner, with the label and value that select its configuration Secrets
  */
 export async function removeOldConfigurations(
   deps: Pick<ControllerDeps, 'client' | 'informers'>,

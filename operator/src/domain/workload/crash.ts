@@ -23,7 +23,7 @@ export interface ContainerStatus {
 export interface Crash {
   readonly container: string;
   readonly exitCode: number | undefined;
-  /** False after the first exit, which the kubelet answers with an immediate restart. */
+  /** False after the first exit, when the kubelet restarts the container immediately. */
   readonly repeats: boolean;
   /** Container and exit, without the error. Like `message`, it is the same in every phase of a crash loop. */
   readonly summary: string;
@@ -31,14 +31,14 @@ export interface Crash {
   readonly message: string;
 }
 
-/** From here on, an exit code is 128 plus a signal. The log of a killed process does not say why it was killed. */
+/** Exit codes above this are 128 plus a signal number. The log of a killed process does not say why it was killed. */
 const SIGNALS = 128;
 
 /**
- * The container that is in a crash loop, or else one that is restarting after its first exit. A crash loop has three phases: the container
- * waits in CrashLoopBackOff, runs briefly, and has just terminated.
- * @param answers by container, where the kubelet's `ready` misleads: geth has no readiness probe, and a sidecar is not ready while its
- * neighbor is down
+ * Finds a container in a crash loop, or else one that is restarting after its first exit. A crash loop has three
+ * phases: the container waits in CrashLoopBackOff, runs briefly, and has just terminated.
+ * @param answers whether each container responds, overriding the kubelet's `ready`: geth has no readiness probe, and a
+ * sidecar is not ready while the main container is down
  */
 export function crashOf(pod: KubeObject, answers: Readonly<Record<string, boolean>> = {}): Crash | undefined {
   const init: ContainerStatus[] = pod.status?.initContainerStatuses ?? [];
@@ -57,7 +57,7 @@ export function crashOf(pod: KubeObject, answers: Readonly<Record<string, boolea
   return crashes.find(({ repeats }) => repeats) ?? crashes[0];
 }
 
-/** `message` of a container that waits in CrashLoopBackOff. */
+/** Returns the `Crash.message` of a container in CrashLoopBackOff. */
 export function crashMessage(pod: KubeObject, { name, lastState }: ContainerStatus): string {
   return describe(pod, name, lastState?.terminated ?? {}, true).message;
 }
@@ -65,7 +65,10 @@ export function crashMessage(pod: KubeObject, { name, lastState }: ContainerStat
 /** A pod stays Ready for a few probe periods after a restart. */
 const PROBE_LAG_MS = 30_000;
 
-/** The pod's readiness changed well after this run began, so an earlier exit is not the cause of today's trouble. */
+/**
+ * Whether the pod's readiness changed well after this run began. If so, an earlier exit is not the cause of the current
+ * problem.
+ */
 function hasServed(pod: KubeObject, { state }: ContainerStatus): boolean {
   const conditions: { type: string; lastTransitionTime?: string }[] = pod.status?.conditions ?? [];
   const changed = conditions.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? '';

@@ -1,20 +1,22 @@
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { namespaceOfHost, type PolicyPeer, peersOfHost, podsHere } from './network-policy.ts';
 
-/** `spec.database`, as far as it says where a server is; a signer's has no Cluster. */
+/** The fields of `spec.database` that locate a server. An HsmSigner has no `clusterRef`. */
 export type DeclaredDatabase = Pick<TesseraNode['spec']['database'], 'clusterRef' | 'postgres'>;
 
-/** By which the pods of a database are found. */
+/** Selector for the pods of a database. */
 export interface DatabasePods {
-  /** Absent: that of whoever uses the database. */
+  /** Defaults to the namespace of the database's client. */
   readonly namespace?: string;
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** On each pod of a Cluster of CloudNativePG. */
+/** Label on every pod of a CloudNativePG Cluster. */
 const ofCluster = ({ name }: { readonly name: string }) => ({ 'cnpg.io/cluster': name });
 
-/** The pods of a Cluster, or of a server whose labels are declared; undefined where nothing is known of any. */
+/**
+ * Selects the pods of a CloudNativePG Cluster, or of a server with declared labels. Undefined if the pods are unknown.
+ */
 export function databasePods({ clusterRef, postgres }: DeclaredDatabase): DatabasePods | undefined {
   if (clusterRef) return { labels: ofCluster(clusterRef) };
   if (!postgres?.podLabels) return undefined;
@@ -22,7 +24,7 @@ export function databasePods({ clusterRef, postgres }: DeclaredDatabase): Databa
   return namespace ? { namespace, labels: postgres.podLabels } : undefined;
 }
 
-/** To whom a policy opens the way to a database; nobody where it is embedded. */
+/** Returns the NetworkPolicy peers for a database. Empty for an embedded database. */
 export function databasePeers({ clusterRef, postgres }: DeclaredDatabase): PolicyPeer[] {
   if (clusterRef) return [podsHere(ofCluster(clusterRef))];
   return postgres ? peersOfHost(postgres.host, postgres.cidrs, postgres.podLabels) : [];

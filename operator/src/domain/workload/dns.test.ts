@@ -11,17 +11,21 @@ const known = [{ type: 'DnsReachable' }];
 
 test.each([
   ['no report yet', dnsCondition([], [{ pod: 'a-0' }]), undefined],
-  ['no report any more', dnsCondition(known, []), 'NotObserved'],
-  ['an answer', dnsCondition([], [report(true)]), 'DnsAnswers'],
-  ['one of two pods without an answer', dnsCondition([], [report(true), report(false)]), 'DnsUnreachable'],
+  ['an earlier report but no current one', dnsCondition(known, []), 'NotObserved'],
+  ['a reachable DNS server', dnsCondition([], [report(true)]), 'DnsAnswers'],
+  ['one of two pods unable to reach DNS', dnsCondition([], [report(true), report(false)]), 'DnsUnreachable'],
   ['an init container without DNS', dnsCondition([], [], [exited(dnsFailure('a-0', servers))]), 'DnsUnreachable'],
-  ['one that has succeeded since', dnsCondition([], [], [exited(dnsFailure('a-0', servers), true)]), undefined],
-  ['one that failed otherwise', dnsCondition([], [], [exited('KeyRefused')]), undefined],
-])('condition DnsReachable with %s', (_, [condition], reason) => {
+  [
+    'an init container that has since succeeded',
+    dnsCondition([], [], [exited(dnsFailure('a-0', servers), true)]),
+    undefined,
+  ],
+  ['an init container that failed for another reason', dnsCondition([], [], [exited('KeyRefused')]), undefined],
+])('computes condition DnsReachable for %s', (_, [condition], reason) => {
   expect(condition?.reason).toBe(reason);
 });
 
-test('DNS is blamed only for a pod in trouble', () => {
+test('blames DNS only for a pod that already has a problem', () => {
   const starting = { kind: 'progressing', reason: 'PodStarting', message: 'Pod a-0 is starting.' } as const;
   const broken = dnsCondition([], [report(false)]);
   expect(blameDns(undefined, broken)).toBeUndefined();

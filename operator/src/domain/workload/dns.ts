@@ -7,13 +7,13 @@ import type { NewCondition, Verdict } from '../../runtime/conditions.ts';
 export const dnsReasons = {
   /** Condition DnsReachable is True. */
   DnsAnswers: 'DnsAnswers',
-  /** A pod gets no answer from its DNS servers. */
+  /** A pod gets no response from its DNS servers. */
   DnsUnreachable: 'DnsUnreachable',
 } as const;
 
 const TYPE = 'DnsReachable';
 
-/** Where the cluster's DNS is, beyond the well-known pods. */
+/** Locations of the cluster's DNS, in addition to the well-known DNS pods. */
 export interface ClusterDns {
   /** From the operator's own resolv.conf. The kubelet gives every pod the same ones. */
   readonly nameservers?: readonly string[] | undefined;
@@ -25,7 +25,7 @@ export type DnsCondition = Omit<NewCondition, 'observedGeneration'>;
 
 export interface DnsReport {
   readonly pod: string;
-  /** Absent while the sidecar does not answer or has no result yet. */
+  /** Absent while the sidecar does not respond or has no result yet. */
   readonly dns?: DnsStatus | undefined;
 }
 
@@ -63,8 +63,8 @@ function initFailures({ status }: KubeObject): string[] {
 }
 
 /**
- * Names DNS as the cause of a pod's trouble. A pod without trouble stays Ready: consensus uses IP addresses, and a DNS outage must not
- * make healthy validators look failed.
+ * Names DNS as the cause of a pod's problem. A healthy pod stays Ready: consensus uses IP addresses, and a DNS outage
+ * must not make healthy validators look failed.
  */
 export function blameDns(trouble: Verdict | undefined, [dns]: readonly DnsCondition[]): Verdict | undefined {
   if (!trouble || dns?.status !== 'False') return trouble;

@@ -7,7 +7,7 @@ import { podName } from './pod.ts';
 
 type Informers = Pick<ControllerDeps['informers'], 'of'>;
 
-/** Where the door of a node's pod is; undefined while it has no pod with an address. */
+/** Returns the address of a node's gateway, or undefined while its pod has no IP address. */
 export function doorTarget(informers: Informers, node: QuorumNode): DoorTarget | undefined {
   const { name, namespace } = node.metadata;
   const pod = informers.of(PODS).get({ namespace: namespace!, name: podName(name) });

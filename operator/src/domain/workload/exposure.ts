@@ -2,12 +2,12 @@ import { isIP } from 'node:net';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 
-/** Where peers outside the cluster reach a port of a node or a transaction manager. */
+/** The address at which peers outside the cluster reach a node or Tessera. */
 export type ExternalEndpoint =
-  /** Nowhere, and nobody asked for it. */
+  /** Exposure is not requested. */
   | { readonly kind: 'none' }
   | { readonly kind: 'known'; readonly host: string; readonly port: number }
-  /** The cluster has not given it yet. */
+  /** The cluster has not assigned the address yet. */
   | { readonly kind: 'pending'; readonly message: string }
   | { readonly kind: 'invalid'; readonly message: string };
 
@@ -15,9 +15,9 @@ export type ExposureType = 'None' | 'LoadBalancer' | 'NodePort' | 'Address';
 
 interface Exposed {
   readonly name: string;
-  /** What it is, in words. */
+  /** Noun for the workload in messages. */
   readonly what: string;
-  /** The port that is to be reached. */
+  /** The port to expose. */
   readonly port: number;
   /** `spec.exposure` */
   readonly exposure?: { readonly type: ExposureType; readonly address?: string | undefined } | undefined;
@@ -26,8 +26,8 @@ interface Exposed {
 }
 
 /**
- * The endpoint, from `spec.exposure` and what the cluster gave the Service `<name>-p2p-external`. A Service of another type than
- * the one asked for says nothing yet.
+ * Derives the endpoint from `spec.exposure` and Service `<name>-p2p-external`. Ignores a Service that does not have the
+ * requested type yet.
  */
 export function endpointOf(exposed: Exposed): ExternalEndpoint {
   const { type, address } = exposed.exposure ?? { type: 'None' };
@@ -59,7 +59,10 @@ function pending({ name, what }: Exposed, lacks: string): ExternalEndpoint {
   };
 }
 
-/** An address before a name, which peers resolve only once. The primary IP family comes first, so adding the other changes nothing. */
+/**
+ * Prefers an IP address to a host name, which peers resolve only once. The primary IP family comes first, so adding a
+ * second family changes nothing.
+ */
 function balancerHost(service: KubeObject | undefined): string | undefined {
   const ingress: unknown = service?.status?.loadBalancer?.ingress;
   if (!Array.isArray(ingress)) return undefined;
@@ -68,7 +71,7 @@ function balancerHost(service: KubeObject | undefined): string | undefined {
   return hosts.find((host) => isIP(host) === primary) ?? hosts.find((host) => isIP(host) !== 0) ?? hosts[0];
 }
 
-/** `host` or `host:port`, an IPv6 address in brackets. */
+/** Parses `host` or `host:port`. An IPv6 address must be in brackets. */
 function parseAddress(address: string): { host: string; port?: number } | undefined {
   const match = /^(?:\[([^\]]+)\]|([^:[\]]+))(?::(\d+))?$/.exec(address);
   if (!match) return undefined;

@@ -17,17 +17,20 @@ test.each([
   ['a new Service', undefined, 'a', 'a', false],
   ['a NodePort Service', service({ type: 'NodePort' }), 'a', 'a', false],
   ['the same class', requested, 'a', 'a', false],
-  ['another class', requested, 'b', 'a', true],
+  ['a changed class', requested, 'b', 'a', true],
   ['a class that is removed', requested, undefined, 'a', true],
   ['a class that is added', service(), 'a', undefined, true],
   ["a webhook's class", byWebhook, undefined, undefined, false],
   ["a webhook's class that is then requested", byWebhook, 'a', 'a', false],
-  ["another class than a webhook's", byWebhook, 'b', undefined, true],
-])('loadBalancerClass with %s', (_, live, loadBalancerClass, applied, reported) => {
-  const settings = { type, loadBalancerClass };
-  expect(withSettings(service(), settings, live).spec!.loadBalancerClass).toBe(applied);
-  expect(withClassCondition([], { settings, live }, 1, new Date(0))).toHaveLength(reported ? 1 : 0);
-});
+  ["a requested class that differs from a webhook's", byWebhook, 'b', undefined, true],
+])(
+  'keeps loadBalancerClass immutable and reports conflicts for %s',
+  (_, live, loadBalancerClass, applied, reported) => {
+    const settings = { type, loadBalancerClass };
+    expect(withSettings(service(), settings, live).spec!.loadBalancerClass).toBe(applied);
+    expect(withClassCondition([], { settings, live }, 1, new Date(0))).toHaveLength(reported ? 1 : 0);
+  },
+);
 
 test.each([
   [['IPv4', 'IPv6'], '192.0.2.1'],

@@ -1,4 +1,4 @@
-/** What `spec.exposure` adds to Service `<name>-p2p-external`. */
+/** Settings that `spec.exposure` adds to Service `<name>-p2p-external`. */
 import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { setCondition } from '../../runtime/conditions.ts';
 

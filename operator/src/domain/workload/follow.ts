@@ -4,8 +4,9 @@ import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
 import type { ControllerDeps } from '../deps.ts';
 
 /**
- * Fills the caches of an organization's namespace once the Consortium has prepared it, so that what is not in them does not exist.
- * @returns false while it is not prepared: the operator may have no rights there yet, so nothing in it can be read.
+ * Starts the informers of an organization's namespace once the Consortium has prepared it. After that, an object that
+ * is missing from the cache does not exist.
+ * @returns false while the namespace is not prepared, because the operator may lack permission to read it
  */
 export async function followNamespace(
   deps: Pick<ControllerDeps, 'client' | 'informers'>,

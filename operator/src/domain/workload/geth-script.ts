@@ -2,7 +2,10 @@ import { uids } from '@quorum-operator/common/base/names.ts';
 import { hardenedCommand } from './hardened-command.ts';
 import { containerSecurityContext } from './security.ts';
 
-/** Container that runs a shell script in geth's image, on data of a node that does not run. Resources and volumes are the caller's. */
+/**
+ * Builds a container that runs a shell script in geth's image, on the data of a stopped node. The caller adds resources
+ * and volumes.
+ */
 export function gethScript(
   name: string,
   image: string,
@@ -16,7 +19,7 @@ export function gethScript(
     imagePullPolicy: 'IfNotPresent',
     command: hardenedCommand('/bin/sh', ['unset HOME']),
     args: ['-c', script],
-    // without it GoQuorum does not start, also for commands that need no transaction manager
+    // GoQuorum does not start without PRIVATE_CONFIG, even for commands that do not use Tessera.
     env: Object.entries({ PRIVATE_CONFIG: 'ignore', ...env }).map(([key, value]) => ({ name: key, value })),
     securityContext: containerSecurityContext(uid),
   };

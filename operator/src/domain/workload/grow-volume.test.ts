@@ -7,7 +7,7 @@ import { growVolume } from './grow-volume.ts';
 
 const claim = { spec: { resources: { requests: { storage: '10Gi' } } } };
 
-/** What is asked of the API server, and told, where the claim has 10Gi. */
+/** Runs `growVolume` on a 10Gi PVC. Returns the patches sent and the events recorded. */
 async function grown(
   size: string,
   refusal?: KubeApiError,
@@ -30,7 +30,7 @@ async function grown(
 }
 const error = (code: number, message: string) => new KubeApiError({ code, reason: 'x', message, request: 'PATCH' });
 
-it('a larger volume is asked for at its claim, and one that is large enough is left alone', async () => {
+it('patches the PVC for a larger size and leaves a large enough PVC alone', async () => {
   expect(await grown('20Gi')).toEqual({
     asked: [{ spec: { resources: { requests: { storage: '20Gi' } } } }],
     told: [],
@@ -38,11 +38,11 @@ it('a larger volume is asked for at its claim, and one that is large enough is l
   for (const size of ['10240Mi', '5Gi']) expect(await grown(size)).toEqual({ asked: [], told: [] });
 });
 
-it('a claim that the cache does not have is asked for: that of a signer has no label of ours', async () => {
+it("reads an uncached PVC, such as a signer's unlabelled one, from the API server", async () => {
   expect((await grown('20Gi', undefined, false)).asked).toHaveLength(1);
 });
 
-it('a refusal is told and stops nothing else; what passes is tried again', async () => {
+it('reports a refusal as an event and throws on a transient error', async () => {
   const { told } = await grown('20Gi', error(403, 'the storageclass that provisions the pvc must support resize'));
   expect(told).toMatchObject([
     {

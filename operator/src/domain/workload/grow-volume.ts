@@ -5,12 +5,12 @@ import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { quote, rejectionOf } from '../../runtime/rejection.ts';
 import type { ControllerDeps } from '../deps.ts';
 
-/** The size in a spec cannot be lowered again, so a volume that can never grow must not keep its resource from being Ready. */
+/** A spec's size cannot be lowered again, so a volume that can never be expanded must not block condition Ready. */
 const CANNOT_GROW = /must support resize/;
 
 /**
- * Asks for a larger volume at its claim, since nobody can change the claim template of a StatefulSet. A storage class that cannot grow volumes, or a quota, refuses
- * that until a person changes something: condition Applied and an event report it, and the other steps go on.
+ * Expands a volume by patching its PVC, because a StatefulSet's claim template is immutable. If the storage class or a
+ * quota refuses, condition Applied and an event report it, and reconciliation continues.
  */
 export async function growVolume(
   { client, informers, events, rejections }: Pick<ControllerDeps, 'client' | 'informers' | 'events' | 'rejections'>,
@@ -19,7 +19,7 @@ export async function growVolume(
   size: string | number,
 ): Promise<void> {
   const key = { namespace: owner.metadata.namespace!, name: claimName };
-  // that of a signer's database has no label by which it would be in the cache
+  // The PVC of a signer's database lacks the label that the cache selects.
   const claim = informers.of(PERSISTENTVOLUMECLAIMS).get(key) ?? (await client.get(PERSISTENTVOLUMECLAIMS, key));
   const present: unknown = claim?.spec?.resources?.requests?.storage;
   const [has, wanted] = [parseQuantity(present), parseQuantity(size)];

@@ -11,7 +11,6 @@ export type Component =
   | 'backup';
 
 export interface ChildOf {
-  /** Program that runs: goquorum, tessera, hsm-signer, postgres. */
   readonly program: 'goquorum' | 'tessera' | 'hsm-signer' | 'postgres' | 'backup';
   /** Name of the custom resource. */
   readonly instance: string;
@@ -19,7 +18,7 @@ export interface ChildOf {
   readonly organization: string;
   readonly component: Component;
   readonly role?: 'Validator' | 'Member' | undefined;
-  /** Name of the HsmSigner whose signing sidecar the pod carries. */
+  /** Name of the HsmSigner that the pod's gateway signs for. */
   readonly signer?: string | undefined;
 }
 
@@ -37,7 +36,7 @@ export function childLabels(child: ChildOf): Record<string, string> {
   };
 }
 
-/** The labels by which Services, policies and StatefulSets find the pods of one resource: a subset that never changes. */
+/** The immutable subset of labels by which Services, NetworkPolicies and StatefulSets select a resource's pods. */
 export function selectorLabels(child: Pick<ChildOf, 'instance' | 'component'>): Record<string, string> {
   return { [labels.instance]: child.instance, [labels.component]: child.component };
 }

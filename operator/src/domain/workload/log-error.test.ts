@@ -18,7 +18,7 @@ test.each([
     'flag provided but not defined: -nope',
   ],
   [
-    'a record of geth, without its time and other fields',
+    'a JSON record of geth, without its time and other fields',
     [
       info,
       '{"lvl":"crit","msg":"Failed to store header","err":"no space left on device","data":"0x01","t":"now"}',
@@ -33,7 +33,7 @@ test.each([
   ],
   ['the end of a long Go trace', ['created by eth.(*handler).Start', '\t/src/handler.go:400 +0x1d'], undefined],
   [
-    "the gateway's last line, not an earlier error or a module's output",
+    "the gateway's last line, ignoring earlier errors and module output",
     ['1234"}', '{"level":50,"msg":"earlier"}', '{"level":40,"line":"C_Login 1234"}', 'cannot listen on port 8443'],
     'cannot listen on port 8443',
   ],

@@ -1,11 +1,11 @@
-/** The error in a container's termination message, in a form that may go into status and events. */
+/** Extracts the error from a container's termination message, redacted for status and events. */
 
 /** For containers that do not write a termination message: the kubelet then uses the end of the log (80 lines, 2048 bytes). */
 export const REPORT_ERRORS = { terminationMessagePolicy: 'FallbackToLogsOnError' } as const;
 
 const MAX_LENGTH = 400;
 
-/** Time, process and level, as geth, Postgres and Tessera put them before a message. */
+/** The time, process and level that geth, Postgres and Tessera print before a message. */
 const PREFIX =
   /^(?:(?<geth>[A-Z]{4,5}) ?\[[^\]]*\] |\d{4}-\d\d-\d\d[ T][\d:.,]+ ?(?:[A-Z]{1,4}(?= \[))? (?:\[[^\]]*\] )?)/;
 const FATAL = /^(Fatal:|FATAL|PANIC|panic:|fatal error:|\w*(Error|Exception)( \[\w+\])?:|Caused by:)/;
@@ -16,11 +16,11 @@ const TRACE = /^(\s|$|goroutine \d|created by |[\w./*()[\]-]+\(.*\)$|\w+\s+0x[0-
 
 interface Line {
   readonly text: string;
-  /** `plain`: written past the logger, as a program does just before it exits. */
+  /** `plain` is text that bypassed the logger, as a program prints just before it exits. */
   readonly level: 'fatal' | 'error' | 'plain' | 'other';
 }
 
-/** The last fatal line; else the plain text that ends the log; else the last logged error. Undefined if there is none of them. */
+/** Returns the last fatal line, or else the plain text that ends the log, or else the last logged error. */
 export function errorIn(log: string): string | undefined {
   const lines = log.replace(PEM, REDACTED).trimEnd().split(/\r?\n/).map(parse);
   const ending = lines.slice(lines.findLastIndex(({ level }) => level !== 'plain') + 1).map(({ text }) => text);
@@ -40,7 +40,7 @@ function parse(line: string): Line {
   return { text, level: prefix || TRACE.test(line) || line.endsWith('}') ? 'other' : 'plain' };
 }
 
-/** Of a record of geth or the sidecar, only the message and the error are used. */
+/** Keeps only the message and the error of a JSON record from geth or the sidecar. */
 function parseJson(line: string): Line {
   try {
     const { lvl, level = lvl, msg, err } = JSON.parse(line);
@@ -61,12 +61,12 @@ const SECRETS: readonly RegExp[] = [
   /(?<=(?:password|passphrase|pwd|\bpin|secret|token|key)\\?": ?\\?")[^"\\]+/gi,
   /(?<=\b(?:password|passphrase|pin): |\bBearer |Authorization: Basic )\S+/gi,
   /\b(?:eyJ[\w-]+\.[\w.-]+|AGE-SECRET-KEY-[\w-]+|hv[sb]\.[\w-]+)/g,
-  // A hash cannot be told from a private key. An address, 0x and 40 digits, stays.
+  // A hash is indistinguishable from a private key, so both are redacted. Addresses (0x and 40 digits) are kept.
   /\b(?!0x[0-9a-f]{40}\b)(?:0x)?[0-9a-f]{32,}\b/gi,
   /(?<![\w+/-])(?!0x)(?=[\w+/-]*[a-z])(?=[\w+/-]*[A-Z])(?=[\w+/-]*\d)[\w+/-]{32,}={0,2}/g,
 ];
 
-/** One line of limited length, without anything that looks like a credential or a key. */
+/** Reduces text to one line of limited length, and redacts anything that looks like a credential or key. */
 export function quotable(text: string): string {
   const line = SECRETS.reduce((rest, secret) => rest.replace(secret, REDACTED), text)
     .replace(/[\s\p{Cc}]+/gu, ' ')

@@ -7,11 +7,11 @@ interface ManifestOptions {
   readonly namespace: string;
   readonly labels: Record<string, string>;
   readonly annotations?: Record<string, string> | undefined;
-  /** Absent for what must outlive its custom resource: keys. */
+  /** Absent for objects that must outlive their custom resource, such as keys. */
   readonly owner?: KubeObject | undefined;
 }
 
-/** Head of a manifest; the caller adds spec or data. */
+/** Builds a manifest from its metadata and a body with the spec or data. */
 export function manifest(options: ManifestOptions, body: Record<string, unknown>): KubeObject {
   return {
     apiVersion: options.apiVersion,
@@ -27,7 +27,7 @@ export function manifest(options: ManifestOptions, body: Record<string, unknown>
   };
 }
 
-/** Values of a Secret's `data` or a ConfigMap's `binaryData`. */
+/** Encodes values for a Secret's `data` or a ConfigMap's `binaryData`. */
 export function base64Values(texts: Readonly<Record<string, string>>): Record<string, string> {
   return Object.fromEntries(
     Object.entries(texts).map(([key, text]) => [key, Buffer.from(text, 'utf8').toString('base64')]),

@@ -2,7 +2,7 @@ import type { Consortium, ConsortiumSpec } from '@quorum-operator/common/api/con
 import { segmentNamespace } from '@quorum-operator/common/base/names.ts';
 import type { Environment } from './resources.ts';
 
-/** A namespaced resource that says which consortium and organization it belongs to. */
+/** A namespaced resource that belongs to an organization of a consortium. */
 export interface Member {
   readonly metadata: { readonly name: string; readonly namespace?: string };
   readonly spec: {
@@ -19,7 +19,7 @@ export type MembershipReason =
   | 'NamespaceMismatch'
   | 'EnvironmentMismatch';
 
-/** Something in which a resource and its Consortium do not agree. `waiting` ends when the Consortium appears. */
+/** A mismatch between a resource and its Consortium. `waiting` resolves when the Consortium is created. */
 export interface MembershipFinding {
   readonly kind: 'waiting' | 'stalled';
   readonly reason: MembershipReason;
@@ -28,7 +28,6 @@ export interface MembershipFinding {
 
 type Organization = ConsortiumSpec['organizations'][number];
 
-/** The organization of a resource in its Consortium. */
 export function organizationOf(member: Member, consortium: Consortium | undefined): Organization | undefined {
   return consortium?.spec.organizations.find((entry) => entry.name === member.spec.organization);
 }
@@ -38,7 +37,7 @@ export function namespaceOf(consortium: Consortium, organization: Organization):
   return organization.namespace ?? `${consortium.metadata.name}-${organization.name}`;
 }
 
-/** Namespace of an organization's transaction managers; undefined where they have none of their own. */
+/** Returns the namespace of an organization's Tesseras, or undefined if they have no separate namespace. */
 export function tesseraNamespaceOf(
   consortium: Consortium | undefined,
   organization: Organization | undefined,
@@ -47,10 +46,10 @@ export function tesseraNamespaceOf(
   return segmentNamespace(namespaceOf(consortium, organization));
 }
 
-/** Where a resource may be: the organization's namespace, that of its transaction managers, or either. */
+/** Allowed namespace of a resource: the organization's (`Shared`), its Tesseras' (`Namespace`), or either. */
 export type Place = 'Shared' | 'Namespace' | 'Either';
 
-/** The first thing in which resource and Consortium do not agree, naming both values. */
+/** Finds the first mismatch between a resource and its Consortium. The message names both values. */
 export function membershipFinding(
   member: Member,
   consortium: Consortium | undefined,

@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
 import { labels } from '@quorum-operator/common/base/names.ts';
 
-/** Peers and ports of a NetworkPolicy rule, in the words of networking.k8s.io/v1. */
+/** A peer of a NetworkPolicy rule (networking.k8s.io/v1). */
 export interface PolicyPeer {
   readonly namespaceSelector?: { readonly matchLabels: Readonly<Record<string, string>> };
   readonly podSelector?: { readonly matchLabels: Readonly<Record<string, string>> };
@@ -15,10 +15,10 @@ export interface PolicyRule {
   readonly port: number;
 }
 
-/** Label that the API server itself puts on each namespace, so nobody can claim another's name. */
+/** The API server sets this label on every namespace, so it cannot be forged. */
 const NAMESPACE_NAME = 'kubernetes.io/metadata.name';
 
-/** Pods of a namespace, all or those with the labels. */
+/** Selects the pods of a namespace, optionally by label. */
 export function podsIn(namespace: string, podLabels?: Readonly<Record<string, string>>): PolicyPeer {
   return {
     namespaceSelector: { matchLabels: { [NAMESPACE_NAME]: namespace } },
@@ -26,12 +26,12 @@ export function podsIn(namespace: string, podLabels?: Readonly<Record<string, st
   };
 }
 
-/** Pods with the labels in the policy's own namespace. */
+/** Selects pods by label in the policy's own namespace. */
 export function podsHere(podLabels: Readonly<Record<string, string>>): PolicyPeer {
   return { podSelector: { matchLabels: podLabels } };
 }
 
-/** Pods of one component in every namespace of the consortium in this cluster. */
+/** Selects a component's pods in all of the consortium's namespaces. */
 export function consortiumPods(consortium: string, component: string): PolicyPeer {
   return {
     namespaceSelector: { matchLabels: { [labels.consortium]: consortium } },
@@ -39,7 +39,7 @@ export function consortiumPods(consortium: string, component: string): PolicyPee
   };
 }
 
-/** The operator itself, and not whatever else runs beside it. The chart's Deployment has these labels. */
+/** Selects only the operator's pods in its namespace, by the labels of the chart's Deployment. */
 export function operatorPods(namespace: string): PolicyPeer {
   return podsIn(namespace, { [labels.name]: 'quorum-operator', 'app.kubernetes.io/component': 'operator' });
 }
@@ -49,7 +49,7 @@ export function addressRange(cidr: string): PolicyPeer {
   return { ipBlock: { cidr } };
 }
 
-/** Rules with no peer are dropped: an empty `from` would mean "everybody". */
+/** Builds a NetworkPolicy spec. Drops rules without peers, because an empty `from` or `to` allows every peer. */
 export function policySpec(
   podLabels: Readonly<Record<string, string>>,
   ingress: readonly PolicyRule[],
@@ -65,14 +65,17 @@ export function policySpec(
   };
 }
 
-/** Namespace of a Service of this cluster, by its host name (`x.ns.svc`, `x.ns.svc.cluster.local`); undefined for any other host. */
+/**
+ * Returns the namespace in a Service host name (`x.ns.svc`, `x.ns.svc.cluster.local`), or undefined for any other host.
+ */
 export function namespaceOfHost(host: string): string | undefined {
   return /^[^.]+\.([^.]+)\.svc(\..+)?$/.exec(host)?.[1];
 }
 
 /**
- * Where a service named by host is: an address, pods of a namespace in this cluster, all or those with the labels, and the ranges that
- * are declared. For a name of the outside world without any, which admission takes in Development alone, it is any address (the rule's port still limits it).
+ * Returns the NetworkPolicy peers for a host: its IP address or the pods of its namespace, plus the declared ranges. An
+ * external name without ranges, which admission allows only in Development, yields every address. The rule's port still
+ * applies.
  */
 export function peersOfHost(
   host: string,
@@ -80,12 +83,12 @@ export function peersOfHost(
   podLabels?: Readonly<Record<string, string>>,
 ): PolicyPeer[] {
   const declared = cidrs.map(addressRange);
-  // The host of a URL has an IPv6 address in brackets.
+  // A URL's host has brackets around an IPv6 address.
   const address = host.replace(/^\[(.*)\]$/, '$1');
   const version = isIP(address);
   if (version !== 0) return [addressRange(`${address}/${version === 4 ? 32 : 128}`), ...declared];
   const namespace = namespaceOfHost(host);
-  // A Service without pods of its own leads out of the cluster.
+  // The declared ranges cover a Service without pods, which points outside the cluster.
   if (namespace) return [podsIn(namespace, podLabels), ...declared];
   return declared.length > 0 ? declared : [addressRange('0.0.0.0/0'), addressRange('::/0')];
 }
@@ -94,11 +97,14 @@ export function peersOfHost(
 export interface RemotePeers {
   /** Address ranges from which they connect. */
   readonly cidrs: readonly string[];
-  /** Where they are reached, as their enodes or URLs say. */
+  /** Their endpoints, from their enodes or URLs. */
   readonly peers: readonly { readonly host: string; readonly port: number }[];
 }
 
-/** The way to them, one rule a port: their address ranges, and what is named by address should that lie elsewhere. */
+/**
+ * Builds egress rules to remote members, one per port. Each allows their address ranges and any endpoint given as an IP
+ * address.
+ */
 export function remotePeers({ cidrs, peers }: RemotePeers): PolicyRule[] {
   const all = [...new Set(peers.map(({ port }) => port))].sort((a, b) => a - b);
   return all.map((port) => {

@@ -3,7 +3,7 @@ import { childLabels, selectorLabels } from './labels.ts';
 import type { Environment } from './resources.ts';
 import { serviceNames } from './service-names.ts';
 
-/** What a node's resource alone says about all of its children. */
+/** The fields of a QuorumNode that all of its children's builders share. */
 export interface NodeFrame {
   /** The QuorumNode as read from the API server. */
   readonly owner: KubeObject;
@@ -13,7 +13,7 @@ export interface NodeFrame {
   readonly organization: string;
   readonly environment: Environment;
   readonly role: 'Validator' | 'Member';
-  /** Name of the HsmSigner whose signing sidecar the pod carries. */
+  /** Name of the HsmSigner that the pod's gateway signs for. */
   readonly signer?: string | undefined;
 }
 
@@ -29,7 +29,7 @@ export function frameLabels(frame: NodeFrame): Record<string, string> {
   });
 }
 
-/** Labels of what is made for good: without role and signer, which a node may change. */
+/** Labels for immutable objects such as the claim template. Omits role and signer, which can change. */
 export function claimLabels({ name, consortium, organization }: NodeFrame): Record<string, string> {
   return childLabels({ program: 'goquorum', instance: name, consortium, organization, component: 'node' });
 }
@@ -38,7 +38,7 @@ export function frameSelector(frame: Pick<NodeFrame, 'name'>): Record<string, st
   return selectorLabels({ instance: frame.name, component: 'node' });
 }
 
-/** Host names of the node's door, most used first. */
+/** Host names of the node's gateway, most used first. */
 export function doorNames(frame: Pick<NodeFrame, 'name' | 'namespace' | 'signer'>, clusterDomain: string): string[] {
   const names = [frame.name, ...(frame.signer ? [frame.signer] : [])];
   return names.flatMap((name) => serviceNames(name, frame.namespace, clusterDomain));

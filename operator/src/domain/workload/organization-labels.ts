@@ -1,11 +1,11 @@
 import { childLabels } from './labels.ts';
 
-/** Labels of what belongs to an organization as a whole. */
+/** Labels of objects that belong to a whole organization. */
 export function organizationLabels(consortium: string, organization: string): Record<string, string> {
   return childLabels({ program: 'goquorum', instance: consortium, consortium, organization, component: 'consortium' });
 }
 
-/** Where a manifest goes. */
+/** The organization and namespace that a manifest belongs to. */
 export interface Place {
   readonly consortium: string;
   readonly organization: string;

@@ -46,7 +46,7 @@ test.each<[string, PodSettings, PodSettings, PodSettings]>([
     { topologySpreadConstraints: [spread('rack'), spread('zone', 2)] },
   ],
   ['an absent priority class', { priorityClassName: 'a' }, {}, { priorityClassName: 'a' }],
-  ['another priority class', { priorityClassName: 'a' }, { priorityClassName: 'b' }, { priorityClassName: 'b' }],
+  ['a different priority class', { priorityClassName: 'a' }, { priorityClassName: 'b' }, { priorityClassName: 'b' }],
   ['an empty priority class', { priorityClassName: 'a' }, { priorityClassName: '' }, {}],
 ])('merges %s', (_, defaults, own, expected) => {
   expect(mergePodSettings(defaults, undefined, own)).toStrictEqual(expected);
@@ -56,7 +56,7 @@ describe('a pod template', () => {
   const built = nodeStatefulSet(frameOf(observe()), podPlanOf(observe(), 'config'));
   const template = (settings?: PodSettings) => withPodSettings(built, settings).spec.template;
 
-  test('gets the settings and keeps everything that its builder set', () => {
+  test('gets the settings and keeps every field that its builder set', () => {
     const { labels, annotations } = built.spec.template.metadata;
     const overwritten = (map: object) => ({
       ...Object.fromEntries(Object.keys(map).map((key) => [key, 'x'])),
@@ -130,7 +130,7 @@ test('every use of a pod builder applies the pod settings', () => {
   }
 });
 
-test('corrected pod settings are a new rollout, which ends a rollback', () => {
+test('corrected pod settings start a new rollout, which ends a rollback', () => {
   const { node, operator } = observe();
   const pod = { nodeSelector: { pool: 'b' } };
   const before = templateKey({ node, operator });
@@ -139,7 +139,7 @@ test('corrected pod settings are a new rollout, which ends a rollback', () => {
   expect(templateKey({ node: { ...node, spec: { ...node.spec, pod } }, operator })).not.toBe(before);
 });
 
-test('backup Jobs can run beside the volume of their node, and pull the images of their restore test', () => {
+test("backup Jobs inherit their node's scheduling and the pull Secrets for the restore test", () => {
   const { metadata, spec } = quorumNode();
   const pod = {
     labels: { own: 'x' },
@@ -194,16 +194,16 @@ describe('a Job', () => {
     ['whose pod is unschedulable', { active: 1 }, [podOf(tainted)], true],
     ['whose image cannot be pulled', { active: 1 }, [podOf(notPulled)], true],
     ['whose pod was rejected', {}, [], true],
-    ['that runs', { active: 1 }, [podOf({ phase: 'Running' }), podOf(tainted, 'other')], false],
+    ['that is running', { active: 1 }, [podOf({ phase: 'Running' }), podOf(tainted, 'other')], false],
     ['whose pod is not in the cache yet', { active: 1 }, [], false],
-    ['that has ended', { conditions: [{ type: 'Failed', status: 'True' }] }, [], false],
+    ['that has finished', { conditions: [{ type: 'Failed', status: 'True' }] }, [], false],
   ])('%s is replaced for new settings only if it is stuck', (_, status, pods, stuck) => {
     const job = { ...withPodSettings(released, before), status };
     expect(isStuckWithOldSettings(job, pods, { priorityClassName: 'after' })).toBe(stuck);
     expect(isStuckWithOldSettings(job, pods, before)).toBe(false);
   });
 
-  test('of the previous release has empty settings', () => {
+  test('created by the previous release counts as having empty settings', () => {
     expect(isStuckWithOldSettings(released, [], {})).toBe(false);
     expect(isStuckWithOldSettings(released, [], before)).toBe(true);
   });

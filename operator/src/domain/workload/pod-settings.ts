@@ -17,7 +17,7 @@ const NO_SERVICE_MESH = {
   },
 } as const satisfies PodSettings;
 
-/** On a Job, whose template is immutable: hash of the settings that it was created with. */
+/** Job annotation with the hash of the pod settings at creation. A Job's template is immutable. */
 const SETTINGS_ANNOTATION = `${GROUP}/pod-settings`;
 
 /** Merges settings, the most specific last. The result has no empty fields. */
@@ -46,7 +46,8 @@ function union<T>(below: readonly T[] = [], above: readonly T[] = []): T[] {
 }
 
 /**
- * A StatefulSet, Deployment or Job with the settings in its pod template. What the builder set always wins.
+ * Adds the settings to the pod template of a StatefulSet, Deployment or Job. Fields that the builder set take
+ * precedence.
  * @param layers see mergePodSettings
  */
 export function withPodSettings(workload: KubeObject, ...layers: readonly (PodSettings | undefined)[]): KubeObject {
@@ -72,7 +73,10 @@ export function withPodSettings(workload: KubeObject, ...layers: readonly (PodSe
   return { ...workload, metadata: { ...workload.metadata, ...recorded }, spec: { ...workload.spec, template } };
 }
 
-/** Not the workload's own selector: a QuorumNode has one pod, so that would spread nothing. */
+/**
+ * Selects pods of the same component and role. The workload's own selector would spread nothing, because a QuorumNode
+ * has one pod.
+ */
 function peerLabels(own: Readonly<Record<string, string>>): Record<string, string> {
   const keys: readonly string[] = [labels.name, labels.component, labels.role];
   return Object.fromEntries(Object.entries(own).filter(([key]) => keys.includes(key)));
@@ -82,7 +86,7 @@ function settingsHash(layers: readonly (PodSettings | undefined)[]): string {
   return shortHash(stableJson(mergePodSettings(...layers)));
 }
 
-/** Whether a Job was created with other settings than these. A Job without the record had none. */
+/** Whether a Job was created with different pod settings. A Job without the annotation had none. */
 export function hasOtherSettings(job: KubeObject, ...layers: readonly (PodSettings | undefined)[]): boolean {
   return (job.metadata.annotations?.[SETTINGS_ANNOTATION] ?? settingsHash([])) !== settingsHash(layers);
 }

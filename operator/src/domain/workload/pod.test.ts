@@ -17,14 +17,14 @@ function statefulSet(containers: string[], managedFields: object[], observedGene
   } as unknown as KubeObject;
 }
 
-it('a pod is outdated when the newest template is another, and its StatefulSet was looked at since', () => {
+it("a pod is outdated only once its StatefulSet's controller has observed a newer template", () => {
   expect(podRevision(statefulSet(['geth'], [ours]), pod('new'))).toBe('current');
   expect(podRevision(statefulSet(['geth'], [ours]), pod('old'))).toBe('outdated');
   expect(podRevision(statefulSet(['geth'], [ours], 2), pod('old'))).toBe('unknown');
 });
 
-it('nothing is restarted into what somebody added to its template by hand', () => {
+it('a pod is not outdated while the template contains a manually added container', () => {
   expect(podRevision(statefulSet(['geth', 'spy'], [ours, theirs]), pod('old'))).toBe('unknown');
-  // taken away, though the API server still names who wrote it
+  // The container was removed, although managedFields still lists its writer.
   expect(podRevision(statefulSet(['geth'], [ours, theirs]), pod('old'))).toBe('outdated');
 });

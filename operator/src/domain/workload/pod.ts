@@ -3,7 +3,7 @@ import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { removalOfAdditions } from '../../runtime/additions.ts';
 import { type ContainerStatus, crashMessage } from './crash.ts';
 
-/** Name of the one pod of a StatefulSet of ours. */
+/** Name of the first pod of a StatefulSet. */
 export function podName(statefulSet: string): string {
   return `${statefulSet}-0`;
 }
@@ -13,7 +13,7 @@ export function podIsReady(pod: KubeObject): boolean {
   return conditions.some((condition) => condition.type === 'Ready' && condition.status === 'True');
 }
 
-/** Since when the pod is Ready, or is not; undefined while nobody has said. */
+/** Time of the last transition of the pod's Ready condition, in either direction. Undefined without the condition. */
 export function readySince(pod: KubeObject): Date | undefined {
   const conditions = (pod.status?.conditions ?? []) as { type: string; lastTransitionTime?: string | null }[];
   const time = conditions.find(({ type }) => type === 'Ready')?.lastTransitionTime;
@@ -21,9 +21,9 @@ export function readySince(pod: KubeObject): Date | undefined {
 }
 
 /**
- * Whether the pod runs an older template than its StatefulSet has.
- * `unknown` while the StatefulSet's controller has not seen the newest template, and while there is something in it that somebody added by hand
- * and that is about to be taken away: a new pod would run it.
+ * Compares a pod with its StatefulSet's template. The result is `unknown` until the StatefulSet controller has observed
+ * the newest template. It is also `unknown` while the template has manual additions that the operator is about to
+ * remove, because a new pod would run them.
  */
 export function podRevision(statefulSet: KubeObject, pod: KubeObject): 'current' | 'outdated' | 'unknown' {
   const { status } = statefulSet;
@@ -33,7 +33,7 @@ export function podRevision(statefulSet: KubeObject, pod: KubeObject): 'current'
   return removalOfAdditions(statefulSet, FIELD_MANAGER) === undefined ? 'outdated' : 'unknown';
 }
 
-/** Image and digest that a container really runs, as the kubelet reports them. */
+/** Returns the image and digest that the kubelet reports for a container. */
 export function runningImage(pod: KubeObject | undefined, container: string): { image?: string; digest?: string } {
   const statuses = (pod?.status?.containerStatuses ?? []) as { name: string; image?: string; imageID?: string }[];
   const status = statuses.find((entry) => entry.name === container);
@@ -41,7 +41,7 @@ export function runningImage(pod: KubeObject | undefined, container: string): { 
   return { ...(status?.image ? { image: status.image } : {}), ...(digest ? { digest } : {}) };
 }
 
-/** Why a pod does not get on, in a person's words. */
+/** A user-facing reason why a pod does not run. */
 export interface PodTrouble {
   readonly kind: 'unschedulable' | 'failing';
   readonly container?: string;
@@ -52,7 +52,10 @@ export interface PodTrouble {
 /** Reasons of a waiting container that are part of a normal start. */
 const STARTING = new Set(['PodInitializing', 'ContainerCreating']);
 
-/** What keeps a pod from running right now: it is unschedulable, an image cannot be pulled, or a container waits in CrashLoopBackOff. */
+/**
+ * Finds why a pod is not running now: it is unschedulable, an image cannot be pulled, or a container is in
+ * CrashLoopBackOff.
+ */
 export function podTrouble(pod: KubeObject): PodTrouble | undefined {
   const conditions = (pod.status?.conditions ?? []) as {
     type: string;

@@ -12,8 +12,8 @@ export interface ResourceRequirements {
 type Workload = 'geth' | 'tessera' | 'sidecar' | 'init' | 'largeGenesis' | 'backup';
 
 /**
- * Production is Guaranteed (requests = limits): a container that is killed for memory loses what it has not flushed.
- * Development asks for little, so that a network of several organizations fits two cores, and has no CPU limit.
+ * Production is Guaranteed (requests = limits), because an OOM-killed container loses unflushed data. Development
+ * requests little and has no CPU limit, so that several organizations fit on two cores.
  */
 const defaults: Readonly<Record<Environment, Readonly<Record<Workload, ResourceRequirements>>>> = {
   Production: {
@@ -40,8 +40,8 @@ function guaranteed(cpu: string, memory: string): ResourceRequirements {
 }
 
 /**
- * Resources of a container: what the custom resource says, else the default of its environment. There is always a limit of memory: the
- * LimitRange of the namespace would set a stranger's, which kills geth and Tessera at their start.
+ * Returns a container's resources from the custom resource, or else the environment's defaults. Always sets a memory
+ * limit, because the default of the namespace's LimitRange would kill geth and Tessera at startup.
  */
 export function containerResources(
   workload: Workload,
@@ -57,7 +57,7 @@ export function containerResources(
   };
 }
 
-/** `cpu: 2` and `cpu: "2"` give the same manifest. */
+/** Normalizes amounts, so that `cpu: 2` and `cpu: "2"` give the same manifest. */
 function asStrings(amounts: Amounts): Amounts {
   return Object.fromEntries(Object.entries(amounts).map(([name, amount]) => [name, String(amount)]));
 }

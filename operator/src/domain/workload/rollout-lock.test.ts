@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { RolloutLock } from './rollout-lock.ts';
 
-describe('the roll-out lock', () => {
+describe('the rollout lock', () => {
   let time = 0;
   const lock = () => new RolloutLock(() => new Date(time));
 
-  it('has one holder a consortium', () => {
+  it('has one holder per consortium', () => {
     const locks = lock();
     expect(locks.take('demo', 'a/one', 'pod-1')).toBe(true);
     expect(locks.take('demo', 'b/two', 'pod-2')).toBe(false);
@@ -14,7 +14,7 @@ describe('the roll-out lock', () => {
     expect(locks.heldByOther('demo', 'a/one')).toBeUndefined();
   });
 
-  it('is kept while the caches still show the deleted pod as Ready, and given back with the new one', () => {
+  it('is held while the cache shows the deleted pod as Ready, and released for its successor', () => {
     const locks = lock();
     locks.take('demo', 'a/one', 'pod-1');
     locks.release('demo', 'a/one', 'pod-1');
@@ -23,7 +23,7 @@ describe('the roll-out lock', () => {
     expect(locks.heldByOther('demo', 'b/two')).toBeUndefined();
   });
 
-  it('is given up for the pod that it was taken for, not for its successor', () => {
+  it('can be given up only by its holder and for the pod it was taken for', () => {
     const locks = lock();
     locks.take('demo', 'a/one', 'pod-1');
     locks.giveUp('demo', 'a/one', 'pod-2');
@@ -33,7 +33,7 @@ describe('the roll-out lock', () => {
     expect(locks.heldByOther('demo', 'b/two')).toBeUndefined();
   });
 
-  it('is lost by a node that is deleted, or does not come back for a quarter of an hour', () => {
+  it('is freed when its holder is deleted or has not returned for 15 minutes', () => {
     const locks = lock();
     locks.take('demo', 'a/one', 'pod-1');
     locks.forget('a/one');

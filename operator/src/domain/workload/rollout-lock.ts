@@ -1,9 +1,9 @@
-/** How long a node may hold the lock without coming back, before others that are free to restart go on. */
+/** The lock expires after this time if its holder does not come back, so that other restarts can proceed. */
 const LONGEST_MS = 15 * 60_000;
 
 /**
- * One restart of a transaction manager at a time in a consortium. It bridges the moment between the deletion of a pod and its appearance in the caches; what the
- * caches say about other pods is judged besides, so nothing is lost when the process restarts.
+ * Allows one Tessera restart at a time per consortium. It covers only the gap between deleting a pod and seeing that in
+ * the cache. Callers also check the cached pods, so an operator restart loses nothing.
  */
 export class RolloutLock {
   readonly #holders = new Map<
@@ -16,27 +16,29 @@ export class RolloutLock {
     this.#now = now;
   }
 
-  /** The node that holds the lock, when it is another one. */
+  /** Returns the holder, if it is another node. */
   heldByOther(consortium: string, node: string): string | undefined {
     const holder = this.#holder(consortium);
     return holder && holder.node !== node ? holder.node : undefined;
   }
 
-  /** Takes the lock for the restart of a pod, or without its uid to prepare one; false when another node has it. */
+  /**
+   * Takes the lock to restart a pod, or without `podUid` to prepare a restart. Returns false if another node holds it.
+   */
   take(consortium: string, node: string, podUid?: string): boolean {
     if (this.heldByOther(consortium, node)) return false;
     this.#holders.set(consortium, { node, since: this.#now().getTime(), pod: podUid });
     return true;
   }
 
-  /** Gives the lock back once the node is Ready with another pod than the one that was deleted. */
+  /** Releases the lock once the deleted pod's successor is Ready. */
   release(consortium: string, node: string, readyPodUid: string | undefined): void {
     const holder = this.#holder(consortium);
     if (holder?.node === node && readyPodUid !== undefined && readyPodUid !== holder.pod)
       this.#holders.delete(consortium);
   }
 
-  /** Gives back a lock that was taken for a pod that is still there and goes on: nobody evicted it. */
+  /** Releases a lock that was taken for a pod that was never evicted and keeps running. */
   giveUp(consortium: string, node: string, podUid: string | undefined): void {
     const holder = this.#holder(consortium);
     if (holder?.node === node && holder.pod === podUid) this.#holders.delete(consortium);

@@ -1,6 +1,6 @@
 import { ports } from '@quorum-operator/common/base/names.ts';
 
-/** For a Prometheus that finds its targets by annotations of Services. The client certificate is asked of it all the same. */
+/** Annotations for a Prometheus that discovers targets by Service. Scraping still requires a client certificate. */
 export const scrapeAnnotations: Record<string, string> = {
   'prometheus.io/scrape': 'true',
   'prometheus.io/scheme': 'https',

@@ -1,6 +1,6 @@
 /**
- * Security context of a container under Pod Security `restricted`, with a user id of its own: the sidecar reads its
- * neighbours' /proc entries, and only a different uid keeps memory and environment closed to it.
+ * Builds a container security context for Pod Security `restricted`. Each container has its own UID: the sidecar reads
+ * the /proc entries of the other containers, and only a different UID keeps it out of their memory and environment.
  */
 export function containerSecurityContext(uid: number): Record<string, unknown> {
   return {
@@ -14,18 +14,21 @@ export function containerSecurityContext(uid: number): Record<string, unknown> {
   };
 }
 
-/** Pod-level part: volumes belong to the group, which is how containers of different users read their (0440) Secrets. */
+/**
+ * Builds the pod security context. `fsGroup` owns the volumes, so containers with different UIDs can read their Secrets
+ * (mode 0440).
+ */
 export function podSecurityContext(fsGroup: number): Record<string, unknown> {
   return {
     runAsNonRoot: true,
     fsGroup,
-    // Walking the chain database at every start to fix owners would take minutes; the root of the volume tells enough.
+    // Changing the owner of the whole chain database at every start would take minutes.
     fsGroupChangePolicy: 'OnRootMismatch',
     seccompProfile: { type: 'RuntimeDefault' },
   };
 }
 
-/** Fields that every pod of ours has besides its containers. */
+/** Pod spec fields that all of the operator's pods share. */
 export function podDefaults(fsGroup: number): Record<string, unknown> {
   return {
     automountServiceAccountToken: false,
@@ -35,5 +38,5 @@ export function podDefaults(fsGroup: number): Record<string, unknown> {
   };
 }
 
-/** Mode of files from Secrets: owner and the pod's group read, nobody else. */
+/** Mode of Secret files: readable only by the owner and the pod's group. */
 export const SECRET_MODE = 0o440;

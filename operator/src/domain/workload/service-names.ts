@@ -1,4 +1,4 @@
-/** The host names of a Service that its certificate carries: the short one, then the fully qualified one. */
+/** Returns the host names in a Service's certificate: the short name, then the fully qualified name. */
 export function serviceNames(name: string, namespace: string, clusterDomain: string): [string, string] {
   const short = `${name}.${namespace}.svc`;
   return [short, `${short}.${clusterDomain}`];

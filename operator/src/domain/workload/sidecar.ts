@@ -25,8 +25,8 @@ const NODE = '/usr/local/bin/node';
 const ENTRY = '/app/main.mjs';
 
 /**
- * The sidecar as a native sidecar: an init container that is restarted always, so it starts before the program it
- * guards and stops after it. It has no startup probe: the program must not wait for it, nor it for the program.
+ * Builds a native sidecar: an init container with `restartPolicy: Always`, which starts before the main container and
+ * stops after it. It has no startup probe, so that neither container waits for the other.
  */
 export function sidecarContainer(options: SidecarOptions): Record<string, unknown> {
   return {
@@ -48,7 +48,7 @@ export function sidecarContainer(options: SidecarOptions): Record<string, unknow
     readinessProbe: {
       httpGet: { path: '/readyz', port: ports.probes },
       periodSeconds: 2,
-      timeoutSeconds: 5, // on a busy machine an answer may take seconds, and no Service is served better by fewer doors
+      timeoutSeconds: 5, // a busy host may take seconds to respond, and removing gateways from a Service would not help
       failureThreshold: 3,
     },
     livenessProbe: {
@@ -62,7 +62,7 @@ export function sidecarContainer(options: SidecarOptions): Record<string, unknow
   };
 }
 
-/** A command of the sidecar's image that is done before the pod's containers start, unlike the sidecar itself. */
+/** Builds an init container that runs a subcommand of the sidecar image to completion. */
 export function initSidecarContainer(
   options: Pick<SidecarOptions, 'image' | 'configFile' | 'environment' | 'mounts'> & {
     readonly name: string;

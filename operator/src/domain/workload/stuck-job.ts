@@ -7,22 +7,25 @@ function podsOf(job: KubeObject, pods: readonly KubeObject[]): KubeObject[] {
   return pods.filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === job.metadata.uid));
 }
 
-/** Why the Job's pod does not start, such as a taint or an image that cannot be pulled. @param pods of its namespace */
+/**
+ * Returns why the Job's pod does not start, such as a taint or an image pull error.
+ * @param pods the pods of the Job's namespace
+ */
 export function jobTrouble(job: KubeObject, pods: readonly KubeObject[]): string | undefined {
   return podsOf(job, pods).flatMap((pod) => podTrouble(pod)?.message ?? [])[0];
 }
 
 /**
- * Whether a Job should be replaced, because it cannot start and the pod settings have changed since it was created.
- * A Job that runs or has ended is left alone.
- * @param pods of its namespace
+ * Whether a Job should be replaced, because it cannot start and the pod settings have changed since it was created. A
+ * running or finished Job is left alone.
+ * @param pods the pods of the Job's namespace
  */
 export function isStuckWithOldSettings(job: KubeObject, pods: readonly KubeObject[], settings: PodSettings): boolean {
   const { conditions = [], active, failed, succeeded } = job.status ?? {};
   const ended = (conditions as Condition[]).some(({ status }) => status === 'True');
   if (ended || job.metadata.deletionTimestamp || !hasOtherSettings(job, settings)) return false;
   const own = podsOf(job, pods);
-  // Without any pod, admission has rejected it.
+  // A Job without any pod had its pod rejected by admission.
   return own.length === 0 ? !active && !failed && !succeeded : own.every((pod) => podTrouble(pod) !== undefined);
 }
 
