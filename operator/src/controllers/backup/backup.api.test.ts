@@ -63,7 +63,7 @@ const jobsOf = async (name = 'nightly') => {
 const secret = (name: string, data: Record<string, string> = { a: 'YQ==' }) =>
   client.create(SECRETS, { apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace }, data });
 
-/** Plays the kubelet and the Job's controller: the pod ends with these last words. */
+/** Stands in for the kubelet and the Job controller: finishes the Job with a pod that has this termination message. */
 async function end(job: KubeObject, words: object, container: 'write' | 'prove'): Promise<void> {
   const name = job.metadata.name;
   const template = job.spec.template;
@@ -124,7 +124,7 @@ beforeAll(async () => {
   operator = await startOperator(apiServer().kubeconfig, `qb-operator-${unique}`, [quorumBackupController]);
   const held = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
   await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: held } });
-  // made by a controller that this API server does not have
+  // The test API server has no controller that creates the default ServiceAccount.
   await client.create(SERVICEACCOUNTS, {
     apiVersion: 'v1',
     kind: 'ServiceAccount',
@@ -145,7 +145,7 @@ const wanted = (name: string, spec: object = {}) =>
   });
 
 describe('a QuorumBackup', () => {
-  it('names what is missing, one after the other', async () => {
+  it('reports each missing prerequisite in turn', async () => {
     await client.create(QUORUMBACKUPS, wanted('nightly'));
     await becomes('ConsortiumNotFound');
     await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', 'member', { role: 'Member' }));
@@ -153,7 +153,7 @@ describe('a QuorumBackup', () => {
     await becomes('SourceNotFound');
     await secret('member-nodekey', { nodekey: 'YQ==' });
     const name = `${consortium}-genesis`;
-    // The operator may make it in this moment; either will do.
+    // The operator may have just created the ConfigMap.
     const genesis = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace } };
     await client.create(CONFIGMAPS, { ...genesis, data: { 'genesis.json': '{}' } }).catch((error: unknown) => {
       if (!(error instanceof KubeApiError && error.isAlreadyExists)) throw error;
@@ -162,7 +162,7 @@ describe('a QuorumBackup', () => {
     expect(await jobsOf()).toEqual([]);
   });
 
-  it('makes one Job when all is there, which mounts what is backed up and nothing else', async () => {
+  it('creates one Job once the prerequisites exist, and mounts only the Secrets to back up', async () => {
     await client.create(PERSISTENTVOLUMECLAIMS, {
       apiVersion: 'v1',
       kind: 'PersistentVolumeClaim',
@@ -181,7 +181,7 @@ describe('a QuorumBackup', () => {
     expect((await state())?.running?.name).toBe(job!.metadata.name);
   });
 
-  it('knows its running Job also while the cache does not show it yet', async () => {
+  it('finds its running Job before the cache shows it', async () => {
     const [job] = await jobsOf();
     const backup = (await get(QUORUMBACKUPS, 'nightly')) as unknown as QuorumBackup;
     const behind = vi.spyOn(operator.deps.informers.of(JOBS), 'list').mockReturnValue([]);
@@ -191,7 +191,7 @@ describe('a QuorumBackup', () => {
     expect(jobs).toMatchObject([{ name: job!.metadata.name, state: 'running' }]);
   });
 
-  it('has the key of a validator that is deleted and not voted out yet', async () => {
+  it('includes the key of a deleted validator that is not yet voted out', async () => {
     const leaving = testMember(consortium, 'QuorumNode', 'leaving', { role: 'Validator' });
     const finalizers = [VOTE_OUT_FINALIZER];
     await client.create(QUORUMNODES, { ...leaving, metadata: { ...leaving.metadata, finalizers } });
@@ -209,7 +209,7 @@ describe('a QuorumBackup', () => {
     await client.patch(QUORUMNODES, { namespace, name: 'leaving' }, { metadata: { finalizers: [] } });
   });
 
-  it('copies the annotations of a key, except for the consent to delete it', async () => {
+  it("copies a key Secret's annotations, except the deletion confirmation", async () => {
     const annotations = { 'quorum-operator.io/confirm-deletion': 'member-nodekey', 'example.com/note': 'kept' };
     await client.patch(SECRETS, { namespace, name: 'member-nodekey' }, { metadata: { annotations } });
     const backup = (await get(QUORUMBACKUPS, 'nightly')) as unknown as QuorumBackup;
@@ -218,7 +218,7 @@ describe('a QuorumBackup', () => {
     expect(await sources()).not.toContain('confirm-deletion');
   });
 
-  it('is Ready and current when the restore was tried', async () => {
+  it('is Ready and current after a successful restore test', async () => {
     const [job] = await jobsOf();
     await end(job!, succeeded(job!.metadata.name), 'prove');
     await becomes('BackupCurrent');
@@ -230,7 +230,7 @@ describe('a QuorumBackup', () => {
     });
   });
 
-  it('has its destination looked at by a pod that mounts nothing else, read-only', async () => {
+  it('checks its destination with a pod that mounts only the destination, read-only', async () => {
     const backup = (await get(QUORUMBACKUPS, 'nightly')) as unknown as QuorumBackup;
     expect(await observeStore(operator.deps, backup)).toBeUndefined();
     const [job] = (await client.list<KubeObject>(JOBS, { namespace, labelSelector: LOOKS })).items;
@@ -240,11 +240,11 @@ describe('a QuorumBackup', () => {
     await end(job!, { damaged: ['nightly-1'] }, 'prove');
     const seen = await eventually(() => observeStore(operator.deps, backup), 'what the pod said', 30_000);
     expect(seen).toEqual({ at: expect.any(Date), value: { damaged: ['nightly-1'] } });
-    // it is no backup
+    // The check Job does not count as a backup Job.
     expect(await jobsOf()).toHaveLength(1);
   });
 
-  it('is not current while a look does not find its backup there, and is again after one that does', async () => {
+  it('is not current while the destination check misses the backup, and recovers when it is found', async () => {
     expect((await becomes('BackupLost', 'BackupsCurrent')).status).toBe('False');
     await becomes('BackupLost');
     const backup = (await get(QUORUMBACKUPS, 'nightly')) as unknown as QuorumBackup;
@@ -257,7 +257,7 @@ describe('a QuorumBackup', () => {
     expect((await becomes('BackupCurrent', 'BackupsCurrent')).status).toBe('True');
   });
 
-  it('makes another when asked, and says of a failure what failed; the verified one stays known', async () => {
+  it('starts a backup on request, reports its failure and keeps the last verified backup', async () => {
     const before = (await state())!.lastVerified!.name;
     await client.patch(
       QUORUMBACKUPS,
@@ -299,7 +299,7 @@ describe('a QuorumBackup', () => {
     await eventually(async () => JSON.stringify(await events()).includes('RetentionFailed'), 'the event');
   });
 
-  it('with a time that has not come is Ready and makes none; one that never comes is named', async () => {
+  it('waits for a future schedule without a Job, and stalls on a schedule that never fires', async () => {
     await client.create(QUORUMBACKUPS, wanted('yearly', { schedule: '0 0 1 1 *' }));
     await becomes('BackupPending', 'Ready', 'yearly');
     expect(await jobsOf('yearly')).toEqual([]);
@@ -308,7 +308,7 @@ describe('a QuorumBackup', () => {
     expect((await becomes('ScheduleInvalid', 'Stalled', 'never')).message).toContain('no date');
   });
 
-  it('ends a Job that cannot start when spec.pod changes, and creates the next one with the new settings', async () => {
+  it('deletes a Job that cannot start when spec.pod changes, and creates the next with the new settings', async () => {
     await client.create(QUORUMBACKUPS, wanted('stuck', { contents: ['Authority'] }));
     await becomes('BackupRunning', 'Ready', 'stuck');
     const pod = { tolerations: [{ key: 'ledger', operator: 'Exists' }] };
@@ -324,14 +324,14 @@ describe('a QuorumBackup', () => {
       .toMatchObject([{ spec: { template: { spec: pod } } }]);
   });
 
-  it('with a bucket whose Secret lacks a key names that key', async () => {
+  it("names the key that is missing from the bucket's credentials Secret", async () => {
     await secret('s3', { accessKeyId: 'YQ==' });
     const s3 = { endpoint: 'https://s3.example', bucket: 'backups', credentialsSecretRef: { name: 's3' } };
     await client.create(QUORUMBACKUPS, wanted('bucket', { destination: { s3 } }));
     expect((await becomes('DestinationNotFound', 'Ready', 'bucket')).message).toMatch(/Secret s3.*secretAccessKey/);
   });
 
-  it('with a web identity needs no Secret, and runs its Job under a ServiceAccount of its own', async () => {
+  it('needs no Secret with a web identity, and runs its Job under a dedicated ServiceAccount', async () => {
     const webIdentity = { roleArn: 'arn:aws:iam::111122223333:role/quorum-backup' };
     const s3 = { endpoint: 'https://s3.example', bucket: 'backups', webIdentity };
     const { metadata } = await client.create(QUORUMBACKUPS, wanted('role', { destination: { s3 } }));
@@ -352,7 +352,7 @@ describe('a QuorumBackup', () => {
     expect(await get(SERVICEACCOUNTS, 'nightly.backup-token')).toBeUndefined();
   });
 
-  it('that asks for a snapshot says when the cluster has none', async () => {
+  it('reports SnapshotNotReady when the cluster has no VolumeSnapshot API', async () => {
     await client.create(QUORUMBACKUPS, wanted('chain', { chainData: { nodeRef: { name: 'member' } } }));
     expect((await becomes('SnapshotNotReady', 'Ready', 'chain')).message).toContain('snapshot.storage.k8s.io/v1');
   });

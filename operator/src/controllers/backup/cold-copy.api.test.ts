@@ -37,7 +37,7 @@ const operatorNamespace = `cc-operator-${unique}`;
 const [VALIDATOR, MEMBER] = ['alpha-validator', 'alpha-member'];
 const RECIPIENT = 'age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p';
 
-/** A chain that goes on by a block with each look at it. */
+/** Fake gateways whose chain advances by one block on every status request. */
 class TestDoors extends DoorClient {
   head = 1000;
   override async status({ servername }: DoorTarget): Promise<NodeStatus> {
@@ -97,7 +97,7 @@ const jobOf = (backup: string) =>
     40_000,
   );
 
-/** In the place of the StatefulSet's controller and the kubelet. */
+/** Stands in for the StatefulSet controller: marks the current generation as observed. */
 async function observed(name: string): Promise<void> {
   const { metadata } = (await get(STATEFULSETS, name))!;
   await setStatus(STATEFULSETS, name, { observedGeneration: metadata.generation, updateRevision: 'one', replicas: 1 });
@@ -116,7 +116,7 @@ async function stopPod(): Promise<void> {
   await observed(MEMBER);
   await client.delete(PODS, { namespace, name: `${MEMBER}-0` });
 }
-/** The Job's pod, whose container `copy` is in this state. */
+/** Creates the Job's pod if needed, and sets the state of its `copy` container. */
 async function copying(job: KubeObject, state: object): Promise<void> {
   const { name } = job.metadata;
   const { template } = job.spec;
@@ -171,7 +171,7 @@ afterAll(async () => {
 });
 
 describe('a cold copy of chain data', { timeout: 180_000 }, () => {
-  it('is refused of a validator while there is a member', async () => {
+  it('refuses to stop a validator when a member node exists', async () => {
     await wanted('wrong', VALIDATOR);
     await eventually(async () => (await reason(QUORUMBACKUPS, 'wrong')) === 'ChainCopyNotReady', 'refused', 30_000);
     expect((await get(QUORUMBACKUPS, 'wrong'))?.status?.copy).toBeUndefined();
@@ -179,7 +179,7 @@ describe('a cold copy of chain data', { timeout: 180_000 }, () => {
     await client.delete(QUORUMBACKUPS, { namespace, name: 'wrong' });
   });
 
-  it('stops the member under the lock, and reads its volume only when the pod is gone', async () => {
+  it('stops the member under the rollout lock, and creates no Job until its pod is gone', async () => {
     await wanted('cold', MEMBER);
     await replicas(0);
     expect(await holder()).toBe(`${namespace}/${MEMBER}`);
@@ -188,7 +188,7 @@ describe('a cold copy of chain data', { timeout: 180_000 }, () => {
     expect(await get(JOBS, copy.name)).toBeUndefined();
   });
 
-  it('goes on when the operator was killed: a Job with the volume read-only, and geth for the trial', async () => {
+  it('resumes after an operator restart with a Job that mounts the volume read-only and runs geth', async () => {
     await operator.stop();
     await stopPod();
     operator = await start();
@@ -203,7 +203,7 @@ describe('a cold copy of chain data', { timeout: 180_000 }, () => {
     });
   });
 
-  it('keeps the node stopped while it copies, and no longer, also when nobody looked at its end', async () => {
+  it('restarts the node when the copy finishes, even if the operator was down at that time', async () => {
     const job = await jobOf('cold');
     await copying(job, { running: {} });
     await eventually(async () => (await reason(QUORUMBACKUPS, 'cold')) === 'BackupRunning', 'it runs', 30_000);
@@ -218,7 +218,7 @@ describe('a cold copy of chain data', { timeout: 180_000 }, () => {
     await eventually(async () => (await holder()) === '', 'the lock is given back', 60_000);
   });
 
-  it('leaves a node that is started again when the QuorumBackup is deleted in the middle', async () => {
+  it('restarts the node when the QuorumBackup is deleted during the copy', async () => {
     await client.delete(QUORUMBACKUPS, { namespace, name: 'cold' });
     await wanted('dropped', MEMBER);
     await stopPod();
@@ -229,7 +229,7 @@ describe('a cold copy of chain data', { timeout: 180_000 }, () => {
     await eventually(async () => (await holder()) === '', 'the lock is given back', 60_000);
   });
 
-  it('is given up when the chain stands still and its recovery waits for the lock', async () => {
+  it('is aborted when the chain has halted and recovery needs the rollout lock', async () => {
     await wanted('halted', MEMBER);
     await stopPod();
     const job = await jobOf('halted');
@@ -259,7 +259,7 @@ describe('a cold copy of chain data', { timeout: 180_000 }, () => {
     await eventually(async () => (await holder()) === '', 'the lock is given back', 60_000);
   });
 
-  it('leaves a node that is started again when it is suspended in the middle', async () => {
+  it('restarts the node when the node is suspended during the copy', async () => {
     await wanted('held', MEMBER);
     await stopPod();
     await client.patch(QUORUMNODES, { namespace, name: MEMBER }, { spec: { suspend: true } });

@@ -17,35 +17,39 @@ const judge = (nodes: QuorumNode[], name = 'm') =>
     nodes.find(({ metadata }) => metadata.name === name),
   );
 
-describe('who may be stopped for a copy', () => {
+describe('the check that a node may be stopped for a cold copy', () => {
   it.each<[string, ReturnType<typeof judge>, string | RegExp | undefined]>([
-    ['a member', judge([node('m', 'Member'), node('v', 'Validator')]), undefined],
-    ['nobody', judge([]), /spec\.chainData.*exist/],
+    ['accepts a member', judge([node('m', 'Member'), node('v', 'Validator')]), undefined],
+    ['refuses a node that does not exist', judge([]), /spec\.chainData.*exist/],
     [
-      'a validator beside a member',
+      'refuses a validator when a member exists',
       judge([node('m', 'Member'), node('v', 'Validator')], 'v'),
       /QuorumNode v .*nodeRef.* m\b/,
     ],
     [
-      'a member that was voted in',
+      'refuses a member that was voted in as a validator',
       judge([node('m', 'Member', { validator: true }), node('x', 'Member')]),
       'is a validator',
     ],
     [
-      'a validator where there is nothing else',
+      'accepts a validator when there is no member',
       judge([node('v', 'Validator'), node('w', 'Validator')], 'v'),
       undefined,
     ],
-    ['a node that is suspended', judge([node('m', 'Member', {}, { suspend: true })]), 'suspended'],
-    ['one without a block', judge([node('m', 'Member', { lastBlock: undefined })]), /QuorumNode m .*block/],
-    ['one without an image', judge([node('m', 'Member', {}, { image: undefined })]), /QuorumNode m .*image/],
+    ['refuses a suspended node', judge([node('m', 'Member', {}, { suspend: true })]), 'suspended'],
+    [
+      'refuses a node that has reported no block',
+      judge([node('m', 'Member', { lastBlock: undefined })]),
+      /QuorumNode m .*block/,
+    ],
+    ['refuses a node without an image', judge([node('m', 'Member', {}, { image: undefined })]), /QuorumNode m .*image/],
   ])('%s', (_, found, words) => {
     if (words === undefined) expect(found).toBeUndefined();
     else expect(found?.message).toMatch(words);
   });
 });
 
-describe('how long a node stays stopped', () => {
+describe('the downtime of a node during a cold copy', () => {
   const now = new Date('2026-01-01T01:00:00Z');
   const job = (copy: JobReading['copy'], createdAt: string): JobReading => ({
     name: 'j',
@@ -57,7 +61,7 @@ describe('how long a node stays stopped', () => {
   const goesOn = (jobs: JobReading[], prepared = true) =>
     copyGoesOn({ backup: { status: { copy: { node: 'm' } } }, jobs, prepared } as unknown as BackupObservation);
 
-  it('is as long as a Job copies', () => {
+  it('lasts as long as a Job is copying', () => {
     expect(goesOn([job('running', '2026-01-01T00:00:00Z')])).toEqual({ node: 'm' });
     expect(goesOn([job('pending', '2026-01-01T00:00:00Z')])).toEqual({ node: 'm' });
     expect(goesOn([job('done', '2026-01-01T00:00:00Z')])).toBeUndefined();
@@ -65,7 +69,7 @@ describe('how long a node stays stopped', () => {
     expect(goesOn([], false)).toEqual({ node: 'm' });
   });
 
-  it('ends when its pod does not begin, and sooner when it is known why', () => {
+  it('ends after 5 minutes if the pod has not started, or after 2 if the cause is known', () => {
     expect(stuckCopy([job('pending', '2026-01-01T00:54:59Z')], now)?.name).toBe('j');
     expect(stuckCopy([job('pending', '2026-01-01T00:55:01Z')], now)).toBeUndefined();
     const troubled = (createdAt: string) => [{ ...job('pending', createdAt), trouble: 'no machine can take it' }];
@@ -75,11 +79,11 @@ describe('how long a node stays stopped', () => {
   });
 
   it.each<[string, 'Member' | 'Validator', string, boolean]>([
-    ['a validator, when others failed meanwhile', 'Validator', 'ValidatorsMissing', true],
-    ['a member then: no block waits for it', 'Member', 'ValidatorsMissing', false],
-    ['a member whose lock the recovery waits for', 'Member', 'ChainHalted', true],
-    ['a validator while blocks arrive', 'Validator', 'BlocksArrive', false],
-  ])('does not outlast the need of a chain that stands still: %s', (_, role, reason, needed) => {
+    ['a validator is restarted when other validators are missing', 'Validator', 'ValidatorsMissing', true],
+    ['a member stays stopped when validators are missing', 'Member', 'ValidatorsMissing', false],
+    ['a member is restarted when recovery needs its lock', 'Member', 'ChainHalted', true],
+    ['a validator stays stopped while blocks arrive', 'Validator', 'BlocksArrive', false],
+  ])('ends early only if a halted chain needs the node: %s', (_, role, reason, needed) => {
     const halted = { type: 'ChainProgressing', status: reason === 'BlocksArrive' ? 'True' : 'False', reason };
     const seen = {
       ...observed([node('n', role)], 'n'),

@@ -13,26 +13,31 @@ import type { BackupObservation, ChainCopy, JobReading } from './observation.ts'
 import { type Failure, failureOf } from './status.ts';
 
 /**
- * Seconds that the pod of a Job has to begin its copy while a node is stopped for it: volumes that come from another machine take a minute
- * or two. Less where it is known what the pod lacks, an image or a machine that has room.
+ * Seconds that the Job's pod has to start copying while the node is stopped. Moving a volume from another Kubernetes
+ * node takes a minute or two. The limit is lower if the pod has a known problem, such as a missing image or no
+ * capacity.
  */
 const BEGIN_SECONDS = { quiet: 300, troubled: 120 } as const;
 
 type Deps = Pick<ControllerDeps, 'client'>;
 type Wish = NonNullable<NonNullable<QuorumBackup['status']>['copy']>;
 
-/** How far a cold copy is: the wish stands in the status, the node's controller follows it under the lock of roll-outs. */
+/**
+ * Progress of a cold copy. The stop request is stored in the status, and the QuorumNode controller acts on it under the
+ * rollout lock.
+ */
 export interface Turn {
-  /** What the status asks for; without it the node starts again. */
+  /** Stop request to store in the status. If absent, the node restarts. */
   readonly copy?: Wish | undefined;
   readonly finding?: Finding | undefined;
-  /** The node is stopped, and its data may be read. */
+  /** Set once the node has stopped and its data can be read. */
   readonly ready?: ChainCopy | undefined;
 }
 
 /**
- * Asks for the node to be stopped, and tells when it is. Nothing but the status says so: it is written before anything is stopped, read by
- * the controller of the node, and gone, with or without this process, once the copy is made or given up.
+ * Requests that the node be stopped, and returns its chain data once it has. The request exists only in the status, so
+ * it survives an operator restart. It is written before the node stops, read by the QuorumNode controller, and removed
+ * when the copy finishes or is aborted.
  */
 export async function takeTurn(deps: Deps, observation: BackupObservation, now: Date): Promise<Turn> {
   const { backup } = observation;
@@ -62,7 +67,10 @@ export async function takeTurn(deps: Deps, observation: BackupObservation, now: 
 
 const waiting = (message: string): Finding => ({ kind: 'waiting', reason: reasons.ChainCopyNotReady, message });
 
-/** Why the node is not to be stopped. A validator is, where there is nothing else, and then by the rule of the roll-outs. */
+/**
+ * Returns the reason why the node must not be stopped, if any. A validator is accepted only if there is no member, and
+ * the rollout rules then decide when it stops.
+ */
 export function refusal(observation: BackupObservation, node: QuorumNode | undefined): Finding | undefined {
   const { backup, nodes } = observation;
   const { name } = backup.spec.chainData!.nodeRef;
@@ -82,8 +90,8 @@ export function refusal(observation: BackupObservation, node: QuorumNode | undef
 const STANDS_STILL = 'the chain has halted and may need this node to resume';
 
 /**
- * The chain stands still, and goes on sooner without the copy: others failed after the validator was stopped for it, or the recovery waits for the roll-out lock,
- * which a node has until it is back.
+ * Whether the chain has halted and would resume sooner without the copy. Either other validators failed after this one
+ * was stopped, or recovery is waiting for the rollout lock, which the stopped node holds.
  */
 function isNeeded({ consortium }: BackupObservation, node: QuorumNode): boolean {
   const progress = getCondition(consortium?.status?.conditions as Condition[] | undefined, PROGRESS_CONDITION);
@@ -98,7 +106,7 @@ function imageOf({ operator }: BackupObservation, { spec }: QuorumNode): string 
   return spec.image ?? (spec.environment === 'Development' ? operator.defaultQuorumImage : undefined);
 }
 
-/** Where the chain data of a node is, and what geth opens a copy of it with. */
+/** Returns the location of a node's chain data, and the geth image and resources for opening a copy. */
 export function sourceOf(observation: BackupObservation, node: QuorumNode, block: number): ChainCopy {
   const { adopt, resources } = node.spec;
   return {
@@ -111,12 +119,12 @@ export function sourceOf(observation: BackupObservation, node: QuorumNode, block
   };
 }
 
-/** Name of the claim that the node runs on: one that it took over in place, or its own. */
+/** Returns the name of the node's PVC, which may have been adopted in place. */
 export function chainClaim({ metadata, spec: { adopt } }: QuorumNode): string {
   return adopt?.mode === 'InPlace' ? adopt.claimName : `data-${podName(metadata.name)}`;
 }
 
-/** Asked of the API server: a cache may not know yet that the node was started again. */
+/** Reads from the API server, because the cache may not yet show that the node was restarted. */
 async function isStopped({ client }: Deps, { metadata }: QuorumNode): Promise<boolean> {
   const namespace = metadata.namespace!;
   const [sets, pods] = await Promise.all([client.list(STATEFULSETS, { namespace }), client.list(PODS, { namespace })]);
@@ -124,13 +132,13 @@ async function isStopped({ client }: Deps, { metadata }: QuorumNode): Promise<bo
   return set?.spec?.replicas === 0 && !pods.items.some((pod) => pod.metadata.name === podName(metadata.name));
 }
 
-/** The wish of before, while a Job still copies; also while it cannot be seen what Jobs there are. */
+/** Returns the existing stop request while a Job is copying, or while the namespace's Jobs cannot be read. */
 export function copyGoesOn({ backup, jobs, prepared }: BackupObservation): Wish | undefined {
   const copies = jobs.some(({ copy }) => copy === 'pending' || copy === 'running');
   return copies || !prepared ? backup.status?.copy : undefined;
 }
 
-/** A Job that does not begin keeps a node down for nothing. */
+/** Finds a Job that has not started copying in time and is keeping the node down. */
 export function stuckCopy(jobs: readonly JobReading[], now: Date): JobReading | undefined {
   return jobs.find(
     (job) => job.copy === 'pending' && now.getTime() - Date.parse(job.createdAt) > beginSeconds(job) * 1000,
@@ -141,13 +149,13 @@ function beginSeconds({ trouble }: JobReading): number {
   return trouble === undefined ? BEGIN_SECONDS.quiet : BEGIN_SECONDS.troubled;
 }
 
-/** The failure of a backup whose Job the API server did not take. */
+/** Returns the failure to record when the API server rejects the Job. */
 export function jobRefused(backup: QuorumBackup, name: string, error: unknown, now: Date): Failure {
   const message = `the Job could not be created, so the node is being restarted: ${(error as Error).message}`;
   return failureOf(backup, name, { reason: reasons.BackupFailed, message }, now);
 }
 
-/** A copy that keeps a node away which the chain needs. */
+/** Finds a Job whose copy keeps a node stopped that a halted chain needs. */
 export function harmfulCopy(observation: BackupObservation): JobReading | undefined {
   const { backup, jobs, nodes } = observation;
   const node = nodes.find(({ metadata }) => metadata.name === backup.status?.copy?.node);
@@ -155,7 +163,10 @@ export function harmfulCopy(observation: BackupObservation): JobReading | undefi
   return jobs.find(({ copy }) => copy === 'pending' || copy === 'running');
 }
 
-/** Ends a Job for which no node may stay stopped, or that cannot start with outdated pod settings. @returns the failure, for the status. */
+/**
+ * Deletes a Job that must no longer keep its node stopped, or that cannot start with outdated pod settings.
+ * @returns the failure to record in the status.
+ */
 export async function endCopy(
   { client }: Deps,
   observation: BackupObservation,

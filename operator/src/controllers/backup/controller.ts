@@ -35,10 +35,9 @@ import { removeTrials, trySnapshot } from './snapshot-trial.ts';
 import { recorded, status, verdict } from './status.ts';
 
 const CONCURRENCY = 2;
-/** Seconds until it is looked at again although nothing was told: what users own is not watched. */
+/** Requeue delays, in seconds. Polling is needed because user-owned objects are not watched. */
 const LOOK_AGAIN = { missing: 10, running: 60, longest: 3600 } as const;
 
-/** The controller of QuorumBackups. */
 export function quorumBackupController(deps: ControllerDeps): Controller {
   const backups = deps.informers.of<KubeObject>(QUORUMBACKUPS);
   const beside = ({ metadata }: KubeObject): Key[] => backups.list(metadata.namespace).map(keyOf);
@@ -86,7 +85,7 @@ async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, reject
   if (prepared) await rejections.attempt(() => ensureServiceAccount(deps, found));
   const ended = await rejections.attempt(() => endCopy(deps, seen, now));
   const observation = ended ? { ...seen, jobs: seen.jobs.filter(({ name }) => name !== ended.gone) } : seen;
-  // what the last Job said decides when the next is due
+  // Record the last Job's result first: it determines when the next backup is due.
   const record = {
     ...recorded(found, observation.jobs, now),
     ...(ended ? { lastFailure: ended.lastFailure } : {}),
@@ -100,7 +99,7 @@ async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, reject
   let handled = record.requestHandled;
   const begin = async (): Promise<void> => {
     if (step.kind !== 'start') return;
-    // before a node is stopped for it, nothing else may be missing
+    // Check the last prerequisite before stopping a node.
     const missing = await ensureOwnCertificate(deps, observation);
     const turn = missing ? { finding: missing } : await takeTurn(deps, observation, now);
     copy = turn.copy;
@@ -112,7 +111,7 @@ async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, reject
       handled = step.request ?? handled;
       awaited = undefined;
     }
-    // the newer one has all that was in that of a backup which failed
+    // The new snapshot supersedes that of the failed backup.
     if (trial.shown && record.lastFailure) await removeSnapshots(deps, found, [record.lastFailure.name]);
     const ready = {
       ...observation,
@@ -129,7 +128,7 @@ async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, reject
         if (!turn.ready || (error instanceof KubeApiError && error.isAlreadyExists)) throw error;
         const rejection = rejectionOf(error);
         if (rejection) rejections.add(rejection);
-        // a node does not stay down for a Job that cannot be made
+        // Restart the node if the Job cannot be created.
         record.lastFailure = jobRefused(found, copy!.name, error, now);
         copy = undefined;
         return { kind: 'waiting', reason: reasons.BackupFailed, message: record.lastFailure.message } as const;
@@ -147,7 +146,7 @@ async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, reject
     }
   };
   await rejections.attempt(begin);
-  // a node does not stay down for a backup that cannot begin
+  // Restart the node if the backup cannot start.
   if (rejections.interrupted && step.kind === 'start') copy = undefined;
   const snapshot =
     step.kind === 'running' && found.spec.chainData?.method === 'VolumeSnapshot' ? { snapshot: step.job.name } : {};
@@ -183,7 +182,7 @@ function outcome(problems: readonly Finding[], step: Step, next: string | undefi
   return { kind: 'requeue', afterSeconds: Math.min(Math.max(seconds, 1), LOOK_AGAIN.longest) };
 }
 
-/** @param given the name, when it is known before */
+/** @param given the backup's name, if already chosen */
 async function start(
   deps: ControllerDeps,
   observation: BackupObservation,
@@ -197,13 +196,13 @@ async function start(
   return makeJob(deps, observation, plan, time);
 }
 
-/** Also between backups: the Jobs that check the destination run under it. */
+/** Also runs between backups, because the destination check Jobs use this ServiceAccount. */
 async function ensureServiceAccount({ informers, applier }: ControllerDeps, backup: QuorumBackup): Promise<void> {
   const account = backupServiceAccount(backup);
   if (account) await applier.apply(SERVICEACCOUNTS, account, informers.serviceAccounts.get(keyOf(account)) ?? null);
 }
 
-/** The certificate by which the Job asks doors. */
+/** Issues the client certificate that the Job presents to gateways. */
 async function ensureOwnCertificate(
   deps: ControllerDeps,
   observation: BackupObservation,
@@ -215,7 +214,7 @@ async function ensureOwnCertificate(
   try {
     await ensureCertificate(deps, {
       namespace: frame.namespace,
-      // transaction managers with a namespace of their own have no authority there
+      // A dedicated Tessera namespace has no CA.
       ...(consortium && organization ? { authorityNamespace: namespaceOf(consortium, organization) } : {}),
       secretName: backupTlsName(frame.name),
       commonName: frame.name,
@@ -251,7 +250,7 @@ async function makeJob(
   };
 }
 
-/** Jobs of before stay until the next begins, for their logs. */
+/** Deletes earlier Jobs and their ConfigMaps. They are kept for their logs until the next backup starts. */
 async function removeFormer(deps: ControllerDeps, { backup, jobs }: BackupObservation): Promise<void> {
   const { namespace, name } = backup.metadata;
   for (const job of jobs) {

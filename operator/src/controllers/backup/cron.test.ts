@@ -3,7 +3,7 @@ import { lastUntil, nextAfter, parseSchedule } from './cron.ts';
 
 const from = new Date('2026-03-10T12:34:56Z'); // a Tuesday
 
-describe('the next and the last time', () => {
+describe('the next and previous run of a schedule', () => {
   it.each([
     ['0 3 * * *', '2026-03-11T03:00', '2026-03-10T03:00'],
     ['@daily', '2026-03-11T00:00', '2026-03-10T00:00'],
@@ -18,18 +18,18 @@ describe('the next and the last time', () => {
     ['0 0 */2 * 4', '2026-03-19T00:00', '2026-03-05T00:00'],
     ['*/90 0 * * 5/2', '2026-03-13T00:00', '2026-03-08T00:00'],
     ['5,10-12 8-18/5 1-7 */2 *', '2026-05-01T08:05', '2026-03-07T18:12'],
-  ])('of %s', (text, next, last) => {
+  ])('are computed for %s', (text, next, last) => {
     const schedule = parseSchedule(text);
     expect(nextAfter(schedule, from)?.toISOString().slice(0, 16)).toBe(next);
     expect(lastUntil(schedule, from)?.toISOString().slice(0, 16)).toBe(last);
   });
 
-  it('of a day that never comes: none', () => {
+  it('do not exist for a date that never occurs', () => {
     expect(nextAfter(parseSchedule('0 0 31 2 *'), from)).toBeUndefined();
   });
 });
 
-describe('is refused by name', () => {
+describe('an invalid schedule', () => {
   it.each([
     ['60 * * * *', 'minute'],
     ['* 24 * * *', 'hour'],
@@ -40,5 +40,7 @@ describe('is refused by name', () => {
     ['*/0 * * * *', 'minute'],
     ['1,,2 * * * *', 'minute'],
     ['* * * *', 'fields'],
-  ])('%s', (text, what) => expect(() => parseSchedule(text)).toThrow(what));
+  ])('%s is rejected with an error that names the invalid part', (text, what) =>
+    expect(() => parseSchedule(text)).toThrow(what),
+  );
 });

@@ -1,4 +1,4 @@
-/** Schedules of five fields (minute hour day month weekday) in UTC, as cron(8) reads them. */
+/** Five-field cron schedules (minute hour day month weekday) in UTC, interpreted as by cron(8). */
 import { Cron } from 'croner';
 
 const MACRO = /^@(hourly|daily|weekly|monthly)$/;
@@ -12,17 +12,18 @@ const FIELDS = [
 
 export type Schedule = Cron;
 
-/** @throws Error that names the field and what it may be */
+/** @throws Error that names the invalid field and its allowed values */
 export function parseSchedule(text: string): Schedule {
   if (MACRO.test(text)) return new Cron(text, { utcOffset: 0 });
   const fields = text.split(' ');
   if (fields.length !== 5) throw new Error(`a cron schedule must have five fields, but "${text}" has ${fields.length}`);
-  // One of day and weekday is enough, unless either begins with `*`. Croner does not count `*/2` as such.
+  // cron matches either the day or the weekday, unless one of them begins with `*`. Croner does not apply this to
+  // `*/2`.
   const domAndDow = fields[2]!.startsWith('*') || fields[4]!.startsWith('*');
   return new Cron(fields.map(explicitRanges).join(' '), { utcOffset: 0, domAndDow });
 }
 
-/** Rewrites a field as `a-b/n` ranges: croner refuses `5/10`, and steps that are longer than the field. */
+/** Rewrites a field as `a-b/n` ranges, because Croner rejects `5/10` and steps larger than the field's range. */
 function explicitRanges(field: string, index: number): string {
   const [name, least, most] = FIELDS[index]!;
   const ranges = field.split(',').map((part) => {
@@ -42,12 +43,12 @@ function explicitRanges(field: string, index: number): string {
   return ranges.join(',');
 }
 
-/** The first due minute after `from`; undefined for a day that never comes, such as the 31st of February. */
+/** Returns the first scheduled minute after `from`, or undefined for a date that never occurs, such as 31 February. */
 export function nextAfter(schedule: Schedule, from: Date): Date | undefined {
   return schedule.nextRun(from) ?? undefined;
 }
 
-/** The last due minute up to and including `until`. */
+/** Returns the last scheduled minute at or before `until`. */
 export function lastUntil(schedule: Schedule, until: Date): Date | undefined {
   return schedule.previousRuns(1, new Date(until.getTime() + 1))[0];
 }

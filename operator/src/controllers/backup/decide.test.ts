@@ -79,15 +79,15 @@ const observation = (of: QuorumBackup, more: Partial<BackupObservation> = {}): B
   ...more,
 });
 
-describe('a backup begins', () => {
+describe('backup scheduling', () => {
   const step = (of: QuorumBackup, jobs: JobReading[] = []) => decide({ backup: of, jobs }, now);
 
-  it('once, without a schedule', () => {
+  it('starts a single backup when there is no schedule', () => {
     expect(step(backup())).toMatchObject({ kind: 'start', why: 'first' });
     expect(step(backup({}, { lastBackup: done('2026-01-01T00:00:00Z') }))).toEqual({ kind: 'wait', until: undefined });
   });
 
-  it('when its time has come, and once for all times that were missed', () => {
+  it('starts one backup when due, however many scheduled runs were missed', () => {
     const nightly = { schedule: '0 3 * * *' };
     expect(step(backup(nightly, { lastBackup: done('2026-03-02T03:00:00Z') }))).toMatchObject({ why: 'scheduled' });
     expect(step(backup(nightly, { lastBackup: done('2026-03-10T03:00:05Z') }))).toEqual({
@@ -96,19 +96,19 @@ describe('a backup begins', () => {
     });
   });
 
-  it('when it is asked for, once for each request, also while it is suspended', () => {
+  it('starts one backup per request, even while suspended', () => {
     const asked = { [REQUEST_ANNOTATION]: 'r1' };
     const made = { lastBackup: done('2026-03-10T03:00:05Z') };
     expect(step(backup({ suspend: true }, made, asked))).toMatchObject({ why: 'requested', request: 'r1' });
     expect(step(backup({}, { ...made, requestHandled: 'r1' }, asked)).kind).toBe('wait');
   });
 
-  it('not while one is being made, nor while it is suspended', () => {
+  it('starts no backup while one is running or while suspended', () => {
     expect(step(backup(), [job('running')])).toMatchObject({ kind: 'running' });
     expect(step(backup({ suspend: true, schedule: '* * * * *' }))).toEqual({ kind: 'wait' });
   });
 
-  it('again ten minutes after a failure', () => {
+  it('retries ten minutes after a failure', () => {
     expect(step(backup({}, { lastFailure: failure('2026-03-10T11:55:00Z') }))).toEqual({
       kind: 'wait',
       until: new Date('2026-03-10T12:05:00Z'),
@@ -121,23 +121,23 @@ describe('a backup begins', () => {
     [4, undefined, '2026-03-10T13:15:00Z'],
     [40, undefined, '2026-03-11T11:55:00Z'],
     [4, '0 13 * * *', '2026-03-10T13:00:00Z'],
-  ])('after %i failures in a row with schedule %s at %s', (times, schedule, until) => {
+  ])('after %i consecutive failures with schedule %s, retries at %s', (times, schedule, until) => {
     const lastFailure = { ...failure('2026-03-10T11:55:00Z'), times };
     expect(step(backup({ schedule }, { lastFailure }))).toEqual({ kind: 'wait', until: new Date(until) });
   });
 });
 
-describe('what became of it', () => {
+describe('the recorded result of a backup', () => {
   const written = { ...done('2026-03-10T11:59:00Z'), restoreTriedAt: '2026-03-10T12:00:00Z' };
   const ok = { ok: true, backup: written, kept: [{ name: written.name, verified: true }] } as const;
 
-  it('is recorded: a backup that was proved', () => {
+  it('holds a verified backup and clears the last failure', () => {
     const record = recorded(backup({}, { lastFailure: failure('2026-03-10T11:00:00Z') }), [job('succeeded', ok)], now);
     expect(record).toMatchObject({ lastBackup: written, lastVerified: written, kept: ok.kept });
     expect(record.lastFailure).toBeUndefined();
   });
 
-  it('is recorded: a failure, beside the last good one, which stays', () => {
+  it('holds a failure, counts repeats and keeps the last verified backup', () => {
     const before = done('2026-03-09T03:00:00Z');
     const said = { ok: false, reason: 'RestoreFailed', message: 'one byte' } as const;
     const record = recorded(backup({}, { lastBackup: before, lastVerified: before }), [job('failed', said)], now);
@@ -148,12 +148,12 @@ describe('what became of it', () => {
     const earlier = { ...record.lastFailure!, name: 'before', time: '2026-03-10T11:50:00Z' };
     const again = recorded(backup({}, { lastFailure: earlier }), [job('failed')], now);
     expect(again.lastFailure?.times).toBe(2);
-    // that of a backup which has no Job any more is newer than what the Job of before has said
+    // A failure recorded without a Job is not overwritten by an older Job's result.
     const later = { ...earlier, time: '2026-03-10T11:59:30Z' };
     expect(recorded(backup({}, { lastFailure: later }), [job('failed')], now).lastFailure).toEqual(later);
   });
 
-  it('is recorded, too, when its Job began in the second in which the backup of before was made', () => {
+  it('is updated when the Job started in the same second as the previous backup', () => {
     const { createdAt } = job('succeeded', ok);
     const before = { ...done('2026-03-09T03:00:00Z'), time: createdAt.replace('Z', '.700Z') };
     expect(recorded(backup({}, { lastBackup: before }), [job('succeeded', ok)], now)).toMatchObject({
@@ -162,7 +162,7 @@ describe('what became of it', () => {
   });
 });
 
-describe('the conditions', () => {
+describe('the QuorumBackup conditions', () => {
   const conditions = (
     of: QuorumBackup,
     more: Partial<BackupObservation> = {},
@@ -173,7 +173,7 @@ describe('the conditions', () => {
     return Object.fromEntries((next.conditions ?? []).map(({ type, status: is, reason }) => [type, `${is} ${reason}`]));
   };
 
-  it('Ready and current with a verified backup', () => {
+  it('are Ready and current with a verified backup', () => {
     const good = done('2026-03-10T03:00:05Z');
     expect(conditions(backup({ schedule: '0 3 * * *' }, { lastBackup: good, lastVerified: good }))).toMatchObject({
       Ready: `True ${reasons.BackupCurrent}`,
@@ -189,7 +189,7 @@ describe('the conditions', () => {
     expect(next.conditions?.find(({ type }) => type === 'Ready')?.message).toContain('ImagePullBackOff');
   });
 
-  it('not current with one that is too old, nor with one that was not proved', () => {
+  it('are not current when the backup is too old or unverified', () => {
     const old = done('2026-03-08T03:00:05Z');
     expect(conditions(backup({ schedule: '0 3 * * *' }, { lastBackup: old, lastVerified: old }))).toMatchObject({
       Ready: `False ${reasons.BackupTooOld}`,
@@ -198,7 +198,7 @@ describe('the conditions', () => {
     expect(conditions(backup({}, { lastBackup: done('2026-03-10T03:00:05Z', false) })).BackupsCurrent).toMatch('False');
   });
 
-  it('not current when a look since then has not found it whole; what else lies there does not count', () => {
+  it('are not current when a later destination check misses the backup, whatever else is stored', () => {
     const good = done('2026-03-10T03:00:05Z');
     const state = { lastBackup: good, lastVerified: good };
     const both = (is: string) => ({ Ready: is, BackupsCurrent: is });
@@ -209,13 +209,13 @@ describe('the conditions', () => {
     expect(seen(done('2026-03-10T11:59:00Z'))).toMatchObject(current);
     expect(seen(undefined)).toMatchObject(lost);
     expect(seen(done('2026-03-09T03:00:05Z'))).toMatchObject(lost);
-    // of one whose trial failed
+    // A newer backup whose restore test failed.
     expect(seen(done('2026-03-10T11:59:00Z', false))).toMatchObject(lost);
-    // a look from before it was made
+    // A check that ran before the backup was written.
     expect(seen(undefined, 'b-2026-03-09T03:00:05Z')).toMatchObject(current);
   });
 
-  it('a snapshot that nobody has opened is no proof, says what to do, and lets alerts fire', async () => {
+  it('treat an untested snapshot as unverified, suggest ColdCopy and set the alert metrics', async () => {
     const good = done('2026-03-09T03:00:05Z');
     const untried = 'VolumeSnapshot s of m: no volume came of it';
     const last = { ...done('2026-03-10T03:00:05Z', false), restoreTriedAt: '2026-03-10T03:01:00Z', untried };
@@ -233,7 +233,7 @@ describe('the conditions', () => {
     expect(metrics).toMatch(/quorum_backup_last_verified\{.*\} 0/);
   });
 
-  it('one that is lost lets the alert fire at once, however young it was', async () => {
+  it('set the alert metrics at once when a backup is lost, however recent it is', async () => {
     const good = done('2026-03-10T03:00:05Z');
     const of = backup({}, { lastBackup: good, lastVerified: good });
     const metricsAfter = async (change: Partial<BackupObservation>) => {
@@ -251,7 +251,7 @@ describe('the conditions', () => {
     expect(there).toMatch(/quorum_backup_failing\{.*\} 0/);
   });
 
-  it('a failure names itself, and the last good backup still counts as such', () => {
+  it('report a failure in Ready while the last verified backup stays current', () => {
     const good = done('2026-03-10T03:00:05Z');
     const of = backup({}, { lastBackup: good, lastVerified: good, lastFailure: failure('2026-03-10T11:59:00Z') });
     expect(conditions(of)).toMatchObject({
@@ -261,7 +261,7 @@ describe('the conditions', () => {
   });
 });
 
-describe('the Job', () => {
+describe('the backup Job', () => {
   const secret = (name: string): KubeObject => ({
     apiVersion: 'v1',
     kind: 'Secret',
@@ -289,7 +289,7 @@ describe('the Job', () => {
     return { plan, job: backupJob(frameOf(seen.backup), plan) };
   };
 
-  it('is told what keys and genesis must give, of what is in the backup', () => {
+  it('is given the expected values of the keys and genesis that are in the backup', () => {
     const source = (kind: 'Secret' | 'ConfigMap', name: string) => ({
       content: 'any',
       kind,
@@ -322,7 +322,7 @@ describe('the Job', () => {
     });
   });
 
-  it('has a configuration that its program takes, and no secret in it', () => {
+  it("has a configuration that matches the program's schema, and resources without managedFields", () => {
     for (const spec of [{}, { destination: S3 }]) {
       const { plan } = of(spec);
       expect(backupConfigSchema.parse(plan.config)).toEqual(plan.config);
@@ -333,7 +333,7 @@ describe('the Job', () => {
     expect(JSON.stringify(of({}).plan.resources)).not.toContain('managedFields');
   });
 
-  it('mounts each Secret by name, in the container that writes alone, and has no identity at the API server', () => {
+  it('mounts source Secrets only in the write container, and has no ServiceAccount token', () => {
     const { job: made } = of({ destination: S3 });
     const pod = made.spec.template.spec;
     expect(pod.automountServiceAccountToken).toBe(false);
@@ -347,7 +347,7 @@ describe('the Job', () => {
     expect(pod.volumes.find(({ name }: { name: string }) => name === 'proof').emptyDir.medium).toBe('Memory');
   });
 
-  it('asks the companion of a transaction manager for an embedded database, by a certificate of its own', () => {
+  it('fetches an embedded database from the Tessera sidecar with its own client certificate', () => {
     const tessera = {
       metadata: { name: 'box', namespace: 'demo-alpha' },
       spec: { database: { embedded: {} }, keys: [] },
@@ -361,7 +361,7 @@ describe('the Job', () => {
     expect(planFor(['NodeKeys']).config.embedded).toEqual([]);
   });
 
-  it('with a cold copy reads the volume in one container, and gives geth of the trial nothing but the copy', () => {
+  it("mounts the node's volume only in the copy container, and gives geth only the unpacked copy", () => {
     const seen = observation(backup({ chainData: { nodeRef: { name: 'm' }, method: 'ColdCopy' } }), {
       copy: { node: 'm', claimName: 'data-m-0', folder: 'old', block: 12, image: 'geth:1' },
     });
@@ -379,7 +379,7 @@ describe('the Job', () => {
     expect(with_('proof')).toEqual(['copy', 'write', 'unpack', 'prove']);
   });
 
-  it('tries the restore in memory, of which the resource says how much there is', () => {
+  it('runs the restore test in a memory volume sized from spec.resources', () => {
     const memory = (spec: object) => {
       const pod = of(spec).job.spec.template.spec;
       const scratch = pod.volumes.find(({ name }: { name: string }) => name === 'scratch')?.emptyDir;
@@ -392,7 +392,7 @@ describe('the Job', () => {
     expect(() => of({ resources: { limits: { memory: '1000Mi' } } })).toThrow(/limits\.memory.*1Gi/);
   });
 
-  it('reaches the bucket and nothing else', () => {
+  it('has egress only to the bucket', () => {
     expect(of({ destination: S3 }).plan.egress.map(({ port }) => port)).toEqual([7070]);
     expect(of({}).plan.egress).toEqual([]);
   });
@@ -401,11 +401,11 @@ describe('the Job', () => {
 describe('the name of a backup', () => {
   const name = backupName('nightly', now);
 
-  it('is the time', () => {
+  it('ends with the start time', () => {
     expect(nextBackupName({ backup: backup(), jobs: [] }, now)).toBe('nightly-20260310120000');
   });
 
-  it('is not that of a backup that failed within the same second', () => {
+  it('differs from the name of a backup that failed in the same second', () => {
     const lastFailure = { name, time: now.toISOString(), reason: 'RestoreFailed', message: '' };
     expect(nextBackupName({ backup: backup({}, { lastFailure }), jobs: [] }, now)).toBe('nightly-20260310120001');
   });

@@ -6,7 +6,7 @@ import { type MembershipFinding, membershipFinding } from '../../domain/workload
 import { lastUntil, nextAfter, parseSchedule, type Schedule } from './cron.ts';
 import type { BackupObservation, JobReading } from './observation.ts';
 
-/** After a failure, until the next try; twice as long after each further one. Seconds. */
+/** Delay before the first retry, in seconds. It doubles with each further failure. */
 const RETRY_SECONDS = 600;
 const LONGEST_RETRY_SECONDS = 86_400;
 
@@ -19,10 +19,10 @@ export interface Finding {
 export type Step =
   | { readonly kind: 'start'; readonly why: 'requested' | 'scheduled' | 'first' | 'retry'; readonly request?: string }
   | { readonly kind: 'running'; readonly job: JobReading }
-  /** `until`: when it is due next. */
+  /** `until` is when the next backup is due. */
   | { readonly kind: 'wait'; readonly until?: Date | undefined };
 
-/** What keeps a backup from being made at all. */
+/** Returns the problems that prevent any backup from starting. */
 export function findings(observation: BackupObservation): Finding[] {
   const { backup, consortium, prepared, missing } = observation;
   const member: MembershipFinding | undefined = membershipFinding(backup, consortium, 'Either');
@@ -55,7 +55,7 @@ export function scheduleOf({ spec }: QuorumBackup): Schedule | undefined {
   return spec.schedule === undefined ? undefined : parseSchedule(spec.schedule);
 }
 
-/** What is to be done now; the caller has no finding. */
+/** Decides whether to start a backup. Call it only when `findings` is empty. */
 export function decide({ backup, jobs }: Pick<BackupObservation, 'backup' | 'jobs'>, now: Date): Step {
   const running = jobs.find(({ state }) => state === 'running');
   if (running) return { kind: 'running', job: running };
@@ -66,7 +66,7 @@ export function decide({ backup, jobs }: Pick<BackupObservation, 'backup' | 'job
   const last = lastAttempt(backup, now);
   const schedule = scheduleOf(backup);
   const due = schedule && lastUntil(schedule, now);
-  // a missed time counts once; one before the resource was there does not
+  // Several missed runs start one backup. Runs from before the resource was created are ignored.
   if (due && due.getTime() > Math.max(last, Date.parse(metadata.creationTimestamp ?? now.toISOString())))
     return { kind: 'start', why: 'scheduled' };
   if (status?.lastFailure) {
@@ -78,7 +78,7 @@ export function decide({ backup, jobs }: Pick<BackupObservation, 'backup' | 'job
   return { kind: 'wait', until: schedule && nextAfter(schedule, now) };
 }
 
-/** What keeps failing costs each time: room at the destination, and with a cold copy a node that is down. */
+/** Backs off, because each attempt uses space at the destination and, with a cold copy, stops a node. */
 function retryAt({ time, times = 1 }: NonNullable<QuorumBackupStatus['lastFailure']>): Date {
   const seconds = Math.min(RETRY_SECONDS * 2 ** (times - 1), LONGEST_RETRY_SECONDS);
   return new Date(Date.parse(time) + seconds * 1000);
@@ -98,8 +98,9 @@ function earliest(...times: readonly (Date | undefined)[]): Date {
 }
 
 /**
- * The name for the backup that begins now. Names count seconds, so one that follows another within a second takes the next free one:
- * it would otherwise be mistaken for that backup, and lose its snapshot when that one failed.
+ * Returns an unused name for a backup that starts now. Names have a resolution of one second, so the time advances
+ * until the name is free. A duplicate would be mistaken for the earlier backup, and would lose its snapshot if that
+ * backup had failed.
  * @param snapshots names of existing snapshots, which outlive an earlier QuorumBackup of this name
  */
 export function nextBackupName(
@@ -121,7 +122,7 @@ export function nextBackupName(
   }
 }
 
-/** Name of a backup, its Job and its folder: that of the resource and the time, UTC. */
+/** Returns the name of a backup, its Job and its folder: the resource's name followed by the UTC time. */
 export function backupName(backup: string, now: Date): string {
   return `${backup}-${now
     .toISOString()

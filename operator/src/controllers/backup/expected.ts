@@ -5,7 +5,7 @@ import { isLaterGenesis } from './sources.ts';
 
 type Expected = BackupConfig['expected'];
 
-/** What the trial compares the archive with: public halves and digests, as the network knows them, of what is backed up. */
+/** Returns the public keys, addresses and digests against which the restore test checks the archive. */
 export function expectedOf(observation: BackupObservation): Expected {
   const { nodes, leaving = [], tesseras, signers, sources, consortium, backup } = observation;
   const has = (name: string | undefined) => sources.some((source) => source.kind === 'Secret' && source.name === name);
@@ -40,7 +40,10 @@ function enodeId(enode: string | undefined): { enodeId?: string } {
   return id ? { enodeId: id } : {};
 }
 
-/** Of the first genesis as the Consortium recorded it; one that transitions made has the beginning of its own in its name. */
+/**
+ * Returns the expected digest of a genesis ConfigMap. The initial genesis has its digest in the Consortium's status. A
+ * genesis created by a transition has a digest prefix in its name.
+ */
 function genesisDigest(
   consortiumName: string,
   name: string,

@@ -25,7 +25,7 @@ import { isLaterGenesis, type MadeSince, type WantedObject, wantedObjects } from
 
 type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config'>;
 
-/** Reads everything about a QuorumBackup once, from the caches but for what users own. */
+/** Reads all inputs for a QuorumBackup. User-owned objects come from the API server, and the rest from the caches. */
 export async function gather(deps: GatherDeps, backup: QuorumBackup, prepared: boolean): Promise<BackupObservation> {
   const { spec, metadata } = backup;
   const namespace = metadata.namespace!;
@@ -68,7 +68,10 @@ function isLeaving({ metadata }: KubeObject): boolean {
   return metadata.deletionTimestamp !== undefined && metadata.finalizers?.includes(VOTE_OUT_FINALIZER) === true;
 }
 
-/** Keys of before are needed as long as there are payloads for them, and each genesis by the nodes that were given it. */
+/**
+ * Lists Tessera key Secrets and transition geneses. Old keys are needed while payloads are encrypted to them, and each
+ * genesis is needed by the nodes that use it.
+ */
 function madeSince({ informers }: GatherDeps, { spec, metadata }: QuorumBackup): MadeSince {
   const names = (type: ResourceType, wanted: (object: KubeObject) => boolean) =>
     informers
@@ -103,7 +106,7 @@ async function readObjects(
   return { sources, missing };
 }
 
-/** What the object is besides its data, so that it can be made again as it was. */
+/** Returns the object without its data, with the fields needed to recreate it. */
 function headOf({ metadata, type, immutable }: KubeObject, kind: 'Secret' | 'ConfigMap'): KubeObject {
   const { name, namespace, labels: own, annotations } = metadata;
   // Consent to delete this object must not apply to its restored copy.
@@ -163,7 +166,7 @@ async function missingPlaces(
   return missing;
 }
 
-/** What users bring is not in the caches: it is asked for. */
+/** Reads an object from the cache, falling back to the API server because user-owned objects are not cached. */
 async function find(
   deps: GatherDeps,
   type: ResourceType,
@@ -183,13 +186,13 @@ async function jobsOf(deps: GatherDeps, backup: QuorumBackup): Promise<JobReadin
     selector.every(([key, value]) => metadata.labels?.[key] === value) && !metadata.deletionTimestamp;
   const pods = deps.informers.of<KubeObject>(PODS).list(namespace).filter(mine);
   const jobs = [...deps.informers.of<KubeObject>(JOBS).list(namespace)];
-  // a Job that was made a moment ago may not be in the cache: without it another would begin, or its node be started while it copies
+  // A new Job may not be cached yet. Missing it would start a second backup, or restart the node during a copy.
   const running = backup.status?.running?.name;
   if (running !== undefined && !jobs.some(({ metadata }) => metadata.name === running)) {
     const live = await deps.client.get(JOBS, { namespace, name: running });
     if (live) jobs.push(live);
   }
-  // those of a resource of before, with the same name, are on their way out
+  // Ignore Jobs of a deleted QuorumBackup of the same name. They await garbage collection.
   const owned = ({ metadata }: KubeObject) =>
     metadata.ownerReferences?.some(({ uid }) => uid === backup.metadata.uid) === true;
   return jobs
@@ -248,7 +251,7 @@ interface Ended {
   };
 }
 
-/** What its containers said when they ended; of one that was killed, how. */
+/** Reads the outcome from the containers' termination messages, or from the exit code of a killed container. */
 function lastWords(pod: KubeObject): Outcome | undefined {
   const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])] as Ended[];
   for (const { state } of statuses) {
@@ -273,7 +276,7 @@ function parse(message: string): Outcome {
   }
 }
 
-/** For watches: the QuorumBackup that an object belongs to by its labels. */
+/** Maps a watched object to its QuorumBackup by its labels. */
 export function instanceOf({ metadata }: KubeObject): { namespace: string; name: string }[] {
   const instance = metadata.labels?.[labels.instance];
   const component = metadata.labels?.[labels.component];

@@ -4,7 +4,7 @@ import { Gauge, type Registry } from 'prom-client';
 import { reasons } from '../../domain/reasons/backup.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 
-/** `quorum_backup_*`: what alerts about backups look at, by namespace and name of the QuorumBackup. */
+/** Registers the `quorum_backup_*` gauges that the backup alerts use, one series per QuorumBackup. */
 export function backupMetrics(registry: Registry, backups: () => readonly QuorumBackup[]): void {
   const define = (name: string, help: string, value: (backup: QuorumBackup) => number | undefined) => {
     const gauge: Gauge = new Gauge({

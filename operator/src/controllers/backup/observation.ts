@@ -8,7 +8,7 @@ import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { DestinationSeen } from '../../domain/backup/looks.ts';
 import type { ResourceRequirements } from '../../domain/workload/resources.ts';
 
-/** What gather read: everything that a decision about one QuorumBackup rests on, at one moment. */
+/** All inputs to the decisions about one QuorumBackup, as read by `gather`. */
 export interface BackupObservation {
   readonly backup: QuorumBackup;
   readonly consortium?: Consortium | undefined;
@@ -17,39 +17,39 @@ export interface BackupObservation {
     readonly defaultQuorumImage?: string | undefined;
     readonly defaultTesseraImage?: string | undefined;
   };
-  /** The operator may read in the namespace. */
+  /** Whether the operator has permission to read the namespace. */
   readonly prepared: boolean;
   readonly nodes: readonly QuorumNode[];
-  /** Validators that are deleted and not voted out yet: until then the chain counts them, and their keys are needed. */
+  /** Deleted validators that are not voted out yet. The chain still counts them, so their keys are needed. */
   readonly leaving?: readonly QuorumNode[] | undefined;
   readonly tesseras: readonly TesseraNode[];
   readonly signers: readonly HsmSigner[];
-  /** Metadata and type of the Secrets and ConfigMaps that are to be backed up, as far as they exist; data is left out. */
+  /** Existing Secrets and ConfigMaps to back up, without their data. */
   readonly sources: readonly SourceObject[];
-  /** What is missing of destination and sources, in words. */
+  /** Messages about a missing destination or missing sources. */
   readonly missing: readonly { readonly what: 'destination' | 'source'; readonly message: string }[];
   /** Jobs of this resource, newest first. */
   readonly jobs: readonly JobReading[];
-  /** What was last seen at the destination. */
+  /** Result of the last destination check. */
   readonly destination?: DestinationSeen | undefined;
   readonly snapshot?: KubeObject | undefined;
-  /** What the trial of the snapshot has shown, as the backup says what it holds. */
+  /** Result of the snapshot's restore test, as text for the backup's list of contents. */
   readonly snapshotShown?: string | undefined;
-  /** Why there was no such trial, although restores are tried. */
+  /** Reason why the restore test could not open the snapshot. */
   readonly snapshotUnopened?: string | undefined;
-  /** Chain data of a node that is stopped for it. */
+  /** Chain data of the node that is stopped for a cold copy. */
   readonly copy?: ChainCopy | undefined;
 }
 
-/** What a cold copy reads, and what the trial opens it with. */
+/** Location of a node's chain data, and the geth with which the restore test opens it. */
 export interface ChainCopy {
   readonly node: string;
   readonly claimName: string;
-  /** Folder of the volume that is geth's data directory; its root when absent. */
+  /** Path of geth's data directory within the volume. Defaults to the root. */
   readonly folder?: string | undefined;
-  /** A block that the node had. */
+  /** Number of a block that the node had before it was copied. */
   readonly block: number;
-  /** Image with the geth of the node. */
+  /** The node's geth image. */
   readonly image: string;
   readonly resources?: ResourceRequirements | undefined;
 }
@@ -58,22 +58,22 @@ export interface SourceObject {
   readonly content: string;
   readonly kind: 'Secret' | 'ConfigMap';
   readonly name: string;
-  /** Without what the API server adds, and without data. */
+  /** The object without data and server-set fields. */
   readonly manifest: KubeObject;
 }
 
 export interface JobReading {
   readonly name: string;
   readonly uid: string;
-  /** RFC 3339. */
+  /** RFC 3339 timestamp. */
   readonly createdAt: string;
   readonly state: 'running' | 'succeeded' | 'failed';
-  /** The last words of its pod. */
+  /** Parsed termination message of the Job's pod. */
   readonly outcome?: Outcome | undefined;
-  /** What keeps a running pod from getting on. */
+  /** Reason why the pod of a running Job cannot start. */
   readonly trouble?: string | undefined;
-  /** It cannot start, and the pod settings have changed since it was created. */
+  /** Whether the Job cannot start and the pod settings have changed since it was created. */
   readonly outdated?: boolean | undefined;
-  /** Of a running Job with a cold copy: whether it copies. */
+  /** State of the `copy` container. Set only for a running Job with a cold copy. */
   readonly copy?: 'pending' | 'running' | 'done' | undefined;
 }

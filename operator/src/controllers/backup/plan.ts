@@ -20,15 +20,15 @@ interface EmbeddedTrial {
 export interface BackupPlan {
   readonly image: string;
   readonly config: BackupConfig;
-  /** Custom resources, as declared. */
+  /** Custom resources to back up, without status or server-set fields. */
   readonly resources: readonly unknown[];
   readonly volumes: readonly PlannedVolume[];
   readonly egress: readonly PolicyRule[];
   readonly serviceAccountName?: string | undefined;
   readonly chain?: ChainCopy | undefined;
-  /** Transaction managers whose embedded database the trial opens, each with what has H2. */
+  /** Tesseras whose embedded database the restore test opens, each with the image that contains H2. */
   readonly embedded: readonly EmbeddedTrial[];
-  /** What its containers may use, as far as the resource says. */
+  /** Container resources from `spec.resources`. */
   readonly requirements?: ResourceRequirements | undefined;
 }
 
@@ -38,12 +38,12 @@ const tlsFiles = {
   keyFile: `${backupPaths.tls}/tls.key`,
 };
 
-/** Name of the Secret with the certificate by which the Job asks doors. */
+/** Returns the name of the Secret with the Job's client certificate for gateways. */
 export function backupTlsName(backup: string): string {
   return `${backup}-backup-tls`;
 }
 
-/** What the Job does, by what there is. Pure: equal observations give equal plans. */
+/** Plans the backup Job. Equal observations give equal plans. */
 export function planOf(observation: BackupObservation, name: string, time: string): BackupPlan {
   const { backup, operator } = observation;
   const { spec, metadata } = backup;
@@ -160,7 +160,7 @@ export function planOf(observation: BackupObservation, name: string, time: strin
     ],
     chain: observation.copy,
     embedded: embedded.flatMap(({ metadata, spec: { image = operator.defaultTesseraImage, resources } }) =>
-      // without an image the manager does not run, and the container that reads its database says so
+      // Without an image Tessera is not running, which the container that fetches its database reports.
       image === undefined
         ? []
         : [{ manager: metadata.name, image, resources: resources as EmbeddedTrial['resources'] }],
@@ -169,12 +169,12 @@ export function planOf(observation: BackupObservation, name: string, time: strin
   };
 }
 
-/** It asks doors or companions, so it needs a certificate. */
+/** Whether the Job calls gateways or Tessera sidecars, and so needs a client certificate. */
 export function asksDoors(observation: BackupObservation): boolean {
   return signersOf(observation).length > 0 || embeddedOf(observation).length > 0;
 }
 
-/** Transaction managers whose database is a file on their own volume. */
+/** Returns the Tesseras to back up whose database is a file on their own volume. */
 function embeddedOf({ backup, tesseras }: BackupObservation): TesseraNode[] {
   return tesseras.filter(({ spec: { database } }) => database.embedded && wants(backup, 'TesseraDatabase'));
 }
@@ -234,7 +234,7 @@ function databaseVolumes({ metadata, spec: { database } }: TesseraNode, index: n
   const folder = `${backupPaths.databases}/${metadata.name}`;
   if (database.clusterRef) {
     const { name, certificate } = database.clusterRef;
-    // the Secret of the authority has its key, too, which is nobody's here
+    // Mount only the certificate: the CA's Secret also holds its private key.
     const ca = { secret: { secretName: `${name}-ca`, defaultMode: 0o440, items: [{ key: 'ca.crt', path: 'ca.crt' }] } };
     return [
       { name: `database-ca-${index}`, mountPath: `${folder}/ca`, source: ca, proof: false, readOnly: true },
@@ -263,7 +263,7 @@ interface Declared {
   readonly spec: unknown;
 }
 
-/** The resource as a person wrote it. */
+/** Returns the resource without status or server-set fields. */
 function declared({ apiVersion, kind, metadata, spec }: Declared): Declared {
   const { name, namespace, labels: own } = metadata;
   return {

@@ -7,8 +7,8 @@ import { judgeSnapshot, trySnapshot } from './snapshot-trial.ts';
 const HASH = `0x${'ab'.repeat(32)}`;
 const node = (gcMode = 'Archive') => ({ spec: { gcMode }, status: { genesisHash: HASH } }) as never;
 
-describe('what geth found in a snapshot', () => {
-  it('counts with the block that the node had; in mode Full with any', () => {
+describe('the restore test result of a snapshot', () => {
+  it("accepts a head at the node's last block, any head with gcMode Full, and a stand-in for geth", () => {
     const shown = { shown: 'ChainData (VolumeSnapshot, opened at block 1000)' };
     expect(judgeSnapshot({ state: 'read', found: HASH, head: 1000 }, node(), 1000)).toEqual(shown);
     expect(judgeSnapshot({ state: 'read', found: HASH, head: 1000 }, node('Full'), 1200)).toEqual(shown);
@@ -19,15 +19,15 @@ describe('what geth found in a snapshot', () => {
   });
 
   it.each([
-    ['data that geth does not open', { state: 'unreadable', words: 'Fatal: corrupted' }, 'Fatal: corrupted'],
+    ['data that geth cannot open', { state: 'unreadable', words: 'Fatal: corrupted' }, 'Fatal: corrupted'],
     ['data of another network', { state: 'read', found: '0x12', head: 1000 }, '0x12'],
-    ['a head whose state is lost', { state: 'read', found: HASH, head: 3 }, 'state is 3'],
+    ['data whose head was rewound because of lost state', { state: 'read', found: HASH, head: 3 }, 'state is 3'],
   ] as const)('refuses %s', (_, report, words) => {
     expect(judgeSnapshot(report, node(), 1000)).toEqual({ refused: expect.stringContaining(words) });
   });
 });
 
-describe('a snapshot of which the storage makes no volume', () => {
+describe('a snapshot that the storage driver cannot restore', () => {
   const snapshot = { metadata: { name: 's', namespace: 'demo-alpha' } } as KubeObject;
   const observation = {
     backup: {
@@ -45,7 +45,7 @@ describe('a snapshot of which the storage makes no volume', () => {
     status: { conditions: [unbound] },
   };
 
-  it('is kept after ten minutes, and the backup is told why nobody has opened it', async () => {
+  it('is reported as not opened, with the reason, after ten minutes', async () => {
     const deps = {
       informers: { of: ({ kind }: ResourceType) => ({ get: () => job, list: () => (kind === 'Pod' ? [pod] : [job]) }) },
     } as unknown as Parameters<typeof trySnapshot>[0];

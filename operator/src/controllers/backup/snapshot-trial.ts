@@ -18,26 +18,29 @@ import type { BackupObservation } from './observation.ts';
 import { blockOf } from './snapshot.ts';
 import { type Failure, failureOf } from './status.ts';
 
-/** Seconds until a pod has its volume: drivers that copy the whole snapshot first take minutes. */
+/** Seconds to wait for the pod's volume. Drivers that first copy the whole snapshot take minutes. */
 const BEGIN_SECONDS = 600;
-/** Characters of a reason: it travels in the last words of the Job. */
+/** Maximum length of a reason, which must fit into the backup Job's termination message. */
 const MOST_TOLD = 300;
 
 type Deps = Pick<ControllerDeps, 'client' | 'informers' | 'config'>;
 
-/** How far the trial of a snapshot is. */
+/** Progress of a snapshot's restore test. */
 export interface SnapshotTrial {
-  /** The trial goes on, or has failed: no backup begins. */
+  /** Set while the test is running or after it failed. It keeps the backup from starting. */
   readonly finding?: Finding | undefined;
-  /** geth does not open the snapshot. */
+  /** Set if the snapshot failed the test. */
   readonly failure?: Failure | undefined;
-  /** What the backup says that it holds. */
+  /** Description of the snapshot for the backup's list of contents. */
   readonly shown?: string | undefined;
-  /** Why nobody has opened it: then the backup is made all the same, and is not verified. */
+  /** Reason why the snapshot could not be tested. The backup still runs, but is not verified. */
   readonly unopened?: string | undefined;
 }
 
-/** Has geth open a volume that is made of the snapshot, before the backup that names it. The Job of the trial stays until removeTrials. */
+/**
+ * Runs a Job in which geth opens a volume restored from the snapshot, before the backup starts. The Job remains until
+ * `removeRestoreTests` deletes it.
+ */
 export async function trySnapshot(
   deps: Deps,
   observation: BackupObservation,
@@ -55,7 +58,7 @@ export async function trySnapshot(
     const plan = await planOf(deps, observation, snapshot, node);
     const trial = withPodSettings(snapshotTrialJob(frameOf(backup), plan), backupPodSettings(deps, backup));
     await deps.client.create(JOBS, trial).catch((error: unknown) => {
-      // of a moment ago, and not in the cache yet
+      // The Job may have just been created and not be cached yet.
       if (!(error instanceof KubeApiError && error.isAlreadyExists)) throw error;
     });
     return { finding };
@@ -103,7 +106,7 @@ function stateOf(pod: KubeObject | undefined): State | undefined {
   return (pod?.status?.containerStatuses as { state?: State }[] | undefined)?.[0]?.state;
 }
 
-/** Why the trial comes to no end; undefined while it may. */
+/** Returns why the restore test cannot finish, or undefined if it still can. */
 function stuck(job: KubeObject, pod: KubeObject | undefined, now: Date): string | undefined {
   const conditions = (job.status?.conditions ?? []) as { type: string; status: string; message?: string }[];
   const failed = conditions.find(({ type, status }) => type === 'Failed' && status === 'True');
@@ -114,12 +117,12 @@ function stuck(job: KubeObject, pod: KubeObject | undefined, now: Date): string 
   return `the restore test pod did not start within ${BEGIN_SECONDS / 60} minutes${trouble ? ` (${trouble})` : ''}. The storage driver may not support restoring volumes from snapshots`;
 }
 
-/** Words of a stand-in for geth, which has no blocks. */
+/** Matches the error of a stand-in for geth, which has no blocks. */
 const STAND_IN = /stand-in/i;
 
 /**
- * What geth found in the snapshot of a node.
- * @param block that the node had before the snapshot was made
+ * Evaluates geth's report on a node's snapshot.
+ * @param block a block that the node had before the snapshot was taken
  */
 export function judgeSnapshot(
   { state, found, head = 0, words = 'no error message' }: DataReport,
@@ -133,13 +136,16 @@ export function judgeSnapshot(
   const genesis = status?.genesisHash;
   if (genesis !== undefined && found !== genesis)
     return { refused: `its genesis hash is ${found ?? 'unknown'}, but the network has ${genesis}` };
-  // in mode Full the state of recent blocks is in memory only, and a node goes back to the last one that is written
+  // With gcMode Full, recent state is only in memory, so geth rewinds to the last state on disk.
   if (head < block && spec.gcMode !== 'Full')
     return { refused: `its last block with state is ${head}, but the node had reached block ${block}` };
   return { shown: `ChainData (VolumeSnapshot, opened at block ${head})` };
 }
 
-/** Removes trials, and with each the volume that was made for it. @param except the snapshot that is tried */
+/**
+ * Deletes restore test Jobs, and with them their ephemeral volumes.
+ * @param except the snapshot that is being tested
+ */
 export async function removeTrials(deps: Deps, backup: QuorumBackup, except: string | undefined): Promise<void> {
   const { name, namespace } = backup.metadata;
   for (const { metadata } of deps.informers.of<KubeObject>(JOBS).list(namespace)) {

@@ -49,7 +49,7 @@ const wanted = () =>
 const state = async () => (await client.get<KubeObject>(QUORUMBACKUPS, backup))?.status as QuorumBackupStatus;
 const snapshots = async () => (await client.list<KubeObject>(VOLUMESNAPSHOTS, { namespace })).items;
 const names = async () => (await snapshots()).map(({ metadata }) => metadata.name).sort();
-/** The snapshot that is made for the next backup. */
+/** Waits for the snapshot of the next backup. */
 const awaited = (besides: readonly string[] = []) =>
   eventually(
     async () => {
@@ -62,13 +62,13 @@ const awaited = (besides: readonly string[] = []) =>
 const jobNamed = (name: string) =>
   eventually(() => client.get<KubeObject>(JOBS, { namespace, name }), `Job ${name}`, 30_000);
 const READ = 'found=\nhead=00000000000003e8\nstate=read\n';
-/** The trial of a snapshot, which ends with these words of geth's container. */
+/** Finishes the snapshot's restore test with this termination message. */
 async function tried({ metadata: { name } }: KubeObject, report = READ): Promise<KubeObject> {
   const trial = await jobNamed(trialName(name));
   await end(trial, report);
   return trial;
 }
-/** The Job of the backup, which begins when the snapshot was opened. */
+/** Passes the snapshot's restore test and waits for the backup Job. */
 async function jobOf(snapshot: KubeObject): Promise<KubeObject> {
   await tried(snapshot);
   return jobNamed(snapshot.metadata.name);
@@ -77,7 +77,7 @@ const ask = (request: string) =>
   client.patch(QUORUMBACKUPS, backup, { metadata: { annotations: { [REQUEST_ANNOTATION]: request } } });
 const claimOf = ({ spec }: KubeObject): string => spec.source.persistentVolumeClaimName;
 
-/** The backup is made, and retention deleted those with these snapshots. */
+/** Completes the backup Job. `gone` names the snapshots of the backups that retention deleted. */
 async function succeed(job: KubeObject, gone: readonly string[] = []): Promise<void> {
   const { name } = job.metadata;
   const time = new Date().toISOString();
@@ -86,7 +86,7 @@ async function succeed(job: KubeObject, gone: readonly string[] = []): Promise<v
   await eventually(async () => (await state()).lastBackup?.name === name, `${name} is recorded`, 30_000);
 }
 
-/** In the place of the kubelet and the Job's controller. */
+/** Stands in for the kubelet and the Job controller. */
 async function end(job: KubeObject, words: Outcome | string): Promise<void> {
   const ok = typeof words === 'string' || words.ok;
   const message = typeof words === 'string' ? words : JSON.stringify(words);
@@ -136,8 +136,8 @@ afterAll(async () => {
   await client?.close();
 });
 
-describe('a snapshot of chain data (its controller is a stand-in)', { timeout: 120_000 }, () => {
-  it('is waited for, and its error is told', async () => {
+describe('a snapshot of chain data (with a stand-in snapshot controller)', { timeout: 120_000 }, () => {
+  it('delays the backup until it is ready, and has its error reported', async () => {
     await client.create(QUORUMBACKUPS, wanted());
     const snapshot = await awaited();
     expect(claimOf(snapshot)).toBe('data-own-0');
@@ -147,7 +147,7 @@ describe('a snapshot of chain data (its controller is a stand-in)', { timeout: 1
     expect(await client.get(JOBS, { namespace, name: snapshot.metadata.name })).toBeUndefined();
   });
 
-  it('is made anew of another node, by the claim that this one took over', async () => {
+  it('is retaken from the adopted PVC when nodeRef changes to another node', async () => {
     const before = await awaited();
     await client.patch(QUORUMBACKUPS, backup, { spec: { chainData: { nodeRef: { name: 'adopted' } } } });
     const snapshot = await awaited([before.metadata.name]);
@@ -159,10 +159,10 @@ describe('a snapshot of chain data (its controller is a stand-in)', { timeout: 1
     expect((await state()).snapshotAwaited).toBeUndefined();
   });
 
-  it('of before is never taken for a new one, also when the QuorumBackup was made again', async () => {
+  it('is not reused by a recreated QuorumBackup of the same name', async () => {
     const [before] = await snapshots();
     await client.delete(QUORUMBACKUPS, backup);
-    // Names count seconds: the earlier QuorumBackup has taken those of the next seconds too.
+    // Names have a resolution of one second, so also occupy the names of the next seconds.
     const now = Date.now();
     const taken = Array.from({ length: 15 }, (_, ahead) => backupName(NAME, new Date(now + ahead * 1000)));
     const copies = taken.filter((name) => name !== before!.metadata.name);
@@ -183,7 +183,7 @@ describe('a snapshot of chain data (its controller is a stand-in)', { timeout: 1
     expect(await names()).toEqual([before!.metadata.name, snapshot.metadata.name].sort());
   });
 
-  it('goes with the backup that retention deletes, and no other does', async () => {
+  it('is deleted only when retention deletes its backup', async () => {
     const [oldest, second] = await names();
     await ask('one');
     const snapshot = await awaited([oldest!, second!]);
@@ -193,7 +193,7 @@ describe('a snapshot of chain data (its controller is a stand-in)', { timeout: 1
     expect(await names()).toEqual([second!, snapshot.metadata.name].sort());
   });
 
-  it('is opened before its backup begins, on a volume that goes with the trial', async () => {
+  it('is restore-tested on an ephemeral volume before its backup starts', async () => {
     const before = await names();
     await ask('opened');
     const snapshot = await awaited(before);
@@ -214,12 +214,12 @@ describe('a snapshot of chain data (its controller is a stand-in)', { timeout: 1
     await succeed(job);
   });
 
-  it('that was never opened is in a backup all the same, which is told why', async () => {
+  it('is backed up with the reason recorded when its restore test cannot run', async () => {
     const before = await names();
     await ask('unopened');
     const snapshot = await awaited(before);
     await setSnapshot(client, snapshot, { readyToUse: true });
-    // its container was killed before it had a word
+    // The container exits without a termination message.
     await tried(snapshot, '');
     const job = await jobNamed(snapshot.metadata.name);
     const configuration = await client.get<KubeObject>(CONFIGMAPS, { namespace, name: snapshot.metadata.name });
@@ -230,7 +230,7 @@ describe('a snapshot of chain data (its controller is a stand-in)', { timeout: 1
     await succeed(job);
   });
 
-  it('that geth does not open is a backup that failed, and goes at once', async () => {
+  it('fails the backup and is deleted at once when geth cannot open it', async () => {
     const before = await names();
     await ask('damaged');
     const snapshot = await awaited(before);
@@ -243,7 +243,7 @@ describe('a snapshot of chain data (its controller is a stand-in)', { timeout: 1
     expect(await names()).toEqual(before);
   });
 
-  it('of a backup that failed stays until there is a newer one', async () => {
+  it('is kept after a failed backup until a newer snapshot exists', async () => {
     const before = await names();
     await ask('two');
     const failed = await awaited(before);

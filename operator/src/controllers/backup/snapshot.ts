@@ -18,22 +18,25 @@ const VOLUMESNAPSHOTS: ResourceType = {
   namespaced: true,
 };
 
-/** On a snapshot: uid and generation of the QuorumBackup that it was made for. */
+/** Snapshot annotation with the UID and generation of its QuorumBackup. */
 const MADE_FOR_ANNOTATION = `${GROUP}/made-for`;
-/** On a snapshot: a block that the node had before. */
+/** Snapshot annotation with a block that the node had before the snapshot was taken. */
 const BLOCK_ANNOTATION = `${GROUP}/block`;
 
 type Deps = Pick<ControllerDeps, 'client'>;
 
-/** How far the snapshot of the backup that begins is. */
+/** Progress of the snapshot for the next backup. */
 export interface SnapshotTurn {
-  /** What the status names: it is written before the snapshot is made, so that no other is ever taken for it. */
+  /**
+   * Snapshot name for the status. It is recorded before the snapshot is created, so no other snapshot can be mistaken
+   * for it.
+   */
   readonly awaited?: string | undefined;
   readonly finding?: Finding | undefined;
   readonly ready?: KubeObject | undefined;
 }
 
-/** Snapshots for QuorumBackups of this name; undefined where the cluster knows no such thing. */
+/** Lists the snapshots of QuorumBackups with this name. Returns undefined if the cluster has no VolumeSnapshot API. */
 async function snapshotsOf({ client }: Deps, { metadata }: QuorumBackup): Promise<KubeObject[] | undefined> {
   const labelSelector = Object.entries(backupSelector(metadata))
     .map(([key, value]) => `${key}=${value}`)
@@ -50,8 +53,8 @@ const waiting = (message: string): Finding => ({ kind: 'waiting', reason: reason
 const madeFor = ({ metadata }: QuorumBackup) => `${metadata.uid}/${metadata.generation}`;
 
 /**
- * The snapshot for the backup that begins: made first, and waited for. Its name is the backup's. The node runs on: a snapshot is what a
- * power cut would leave, and geth starts from that.
+ * Creates the snapshot for the next backup, named after that backup, and returns it once it is ready. The node keeps
+ * running: a snapshot is crash-consistent, and geth can start from that state.
  */
 export async function awaitSnapshot(deps: Deps, observation: BackupObservation, now: Date): Promise<SnapshotTurn> {
   const { backup, nodes } = observation;
@@ -86,13 +89,13 @@ export async function awaitSnapshot(deps: Deps, observation: BackupObservation, 
   return { awaited, finding: waiting(`VolumeSnapshot ${awaited} is not ready${error ? `: ${error}` : ''}.`) };
 }
 
-/** The one that the status awaits, as long as no Job has taken it. */
+/** Returns the awaited snapshot's name, unless a Job already uses it. */
 function unusedSnapshot({ backup, jobs }: BackupObservation): string | undefined {
   const awaited = backup.status?.snapshotAwaited;
   return jobs.some(({ name }) => name === awaited) ? undefined : awaited;
 }
 
-/** A block that the node had before the snapshot was made. */
+/** Returns a block that the node had before the snapshot was taken. */
 export function blockOf({ metadata }: KubeObject): number {
   return Number(metadata.annotations?.[BLOCK_ANNOTATION] ?? 0);
 }
@@ -102,7 +105,7 @@ function snapshotOf(backup: QuorumBackup, name: string, node: QuorumNode): KubeO
   return {
     apiVersion: 'snapshot.storage.k8s.io/v1',
     kind: 'VolumeSnapshot',
-    // without owner: it outlives the QuorumBackup, as everything does that was backed up
+    // No owner reference: like all backed-up data, the snapshot outlives the QuorumBackup.
     metadata: {
       name,
       namespace: backup.metadata.namespace!,
@@ -120,8 +123,9 @@ function snapshotOf(backup: QuorumBackup, name: string, node: QuorumNode): KubeO
 }
 
 /**
- * Names of snapshots that go: of the backups that retention has deleted, as the newest one told, and one that no backup waits for any more.
- * @param awaited the one that is waited for from now on, or that a Job has just taken
+ * Returns the snapshots to delete: those whose backups the newest Job's retention deleted, and a snapshot that is no
+ * longer awaited.
+ * @param awaited the snapshot that is now awaited, or that a Job has just started using
  */
 export function unneededSnapshots(
   observation: BackupObservation,
@@ -138,7 +142,7 @@ export function unneededSnapshots(
   ];
 }
 
-/** Deletes these, as far as they were made for QuorumBackups of this name. */
+/** Deletes the named snapshots if they belong to a QuorumBackup of this name. */
 export async function removeSnapshots(deps: Deps, backup: QuorumBackup, names: readonly string[]): Promise<void> {
   if (names.length === 0) return;
   for (const { metadata } of (await snapshotsOf(deps, backup)) ?? []) {

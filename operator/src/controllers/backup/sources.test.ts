@@ -34,8 +34,8 @@ const seen = (database: object = { embedded: {} }): BackupObservation =>
     jobs: [],
   }) as unknown as BackupObservation;
 
-describe('what is backed up', () => {
-  it('are keys that rotation made besides those of the spec, each once, and the genesis of every transition', () => {
+describe('the sources of a backup', () => {
+  it('include rotated Tessera keys once each, and the genesis of every transition', () => {
     const since = { tesseraKeys: ['t-key', 't-key-g2'], genesis: ['demo-genesis-0123456789ab'] };
     const names = wantedObjects(seen(), since).map(({ content, name }) => `${content} ${name}`);
     expect(names).toEqual([
@@ -50,10 +50,15 @@ describe('what is backed up', () => {
   });
 
   it.each([
-    ['the namespace of an organization', 'demo-alpha', {}, ['demo-genesis', 'organization-ca', 't-key']],
-    ['that of its transaction managers', 'demo-alpha-tessera', {}, ['t-key']],
-    ['one whose authority an issuer has', 'demo-alpha', { issuerRef: { name: 'ours' } }, ['demo-genesis', 't-key']],
-  ])('are missed only where they can be: %s', (_, namespace, spec, missed) => {
+    ["an organization's namespace", 'demo-alpha', {}, ['demo-genesis', 'organization-ca', 't-key']],
+    ['a dedicated Tessera namespace', 'demo-alpha-tessera', {}, ['t-key']],
+    [
+      'a namespace whose CA is an external issuer',
+      'demo-alpha',
+      { issuerRef: { name: 'ours' } },
+      ['demo-genesis', 't-key'],
+    ],
+  ])('are required only if they can exist in %s', (_, namespace, spec, missed) => {
     const organizations = [{ name: 'alpha', hosted: true, transactionManagers: 'Namespace' }];
     const consortium = { metadata: { name: 'demo' }, spec: { organizations, ...spec } } as unknown as Consortium;
     const { backup, ...rest } = seen();
@@ -67,11 +72,11 @@ describe('what is backed up', () => {
     ['demo-genesis', false],
     ['demo-genesis-of-mine', false],
     ['demo-two-genesis-0123456789ab', false],
-  ])('a genesis of transitions by its name: %s', (name, is) => {
+  ])("identify a transition's genesis by its name: %s", (name, is) => {
     expect(isLaterGenesis('demo', name)).toBe(is);
   });
 
-  it('is the database of a Cluster of CloudNativePG, by its own Secrets, without the key of its authority', () => {
+  it('include a CloudNativePG database, accessed with its own Secrets but not its CA key', () => {
     const plan = planOf(
       seen({ clusterRef: { name: 'pg', database: 'app', user: 'app' } }),
       'b-1',
@@ -102,7 +107,7 @@ describe('what is backed up', () => {
     expect(mutual.config.databases[0]).toMatchObject({ certFile: '/run/backup/databases/t/credentials/tls.crt' });
   });
 
-  it('is that of a server by host name, on the way to the pods whose labels are declared', () => {
+  it('include a Postgres host, with egress narrowed to the declared pod labels', () => {
     const postgres = { host: 'db.data.svc', port: 6432, name: 'd', user: 'u', certificate: {} };
     const egress = (database: object) => planOf(seen({ postgres: database }), 'b-1', 'now').egress;
     expect(egress(postgres)).toEqual([{ port: 6432, peers: [podsIn('data')] }]);

@@ -12,7 +12,7 @@ export interface WantedObject {
   readonly content: BackupContent;
   readonly kind: 'Secret' | 'ConfigMap';
   readonly name: string;
-  /** Backed up when it is there, and not missed when it is not. */
+  /** Whether the backup proceeds if the object does not exist. */
   readonly optional?: boolean;
 }
 
@@ -20,21 +20,21 @@ export function wants({ spec }: BackupObservation['backup'], content: BackupCont
   return spec.contents?.includes(content) ?? true;
 }
 
-/** Names of what rotation and transitions made besides, by labels and names. */
+/** Names of objects created by key rotation and transitions, which are not in any spec. */
 export interface MadeSince {
-  /** Secrets with keys of TesseraNodes of this organization. */
+  /** Key Secrets of this organization's TesseraNodes. */
   readonly tesseraKeys: readonly string[];
-  /** ConfigMaps with a genesis that transitions made. */
+  /** Genesis ConfigMaps created by transitions. */
   readonly genesis: readonly string[];
 }
 
-/** `<consortium>-genesis-<digest>`. */
+/** Whether the name has the form `<consortium>-genesis-<digest>`. */
 export function isLaterGenesis(consortium: string, name: string): boolean {
   const before = `${objectNames.genesis(consortium)}-`;
   return name.startsWith(before) && /^[0-9a-f]{12}$/.test(name.slice(before.length));
 }
 
-/** Every Secret and ConfigMap that the backup holds, by name: the Job mounts these, and can read no other. */
+/** Lists the Secrets and ConfigMaps to back up. The Job mounts these and can read no others. */
 export function wantedObjects(members: Members, since: MadeSince): WantedObject[] {
   const { backup, nodes, leaving = [], tesseras, signers } = members;
   const consortium = backup.spec.consortiumRef.name;
@@ -44,7 +44,7 @@ export function wantedObjects(members: Members, since: MadeSince): WantedObject[
     { content: 'Genesis', kind: 'ConfigMap', name: objectNames.members(consortium), optional: true },
     { content: 'Authority', kind: 'Secret', name: objectNames.organizationCa, optional: absent.authority },
     ...nodes.map(nodeKey),
-    // one that was voted out a moment ago may have taken its key along
+    // The key of a validator that was just voted out may already be deleted.
     ...leaving.map((node): WantedObject => ({ ...nodeKey(node), optional: true })),
     ...tesseras.flatMap(tesseraSecrets),
     ...since.tesseraKeys.map((name): WantedObject => ({ content: 'TesseraKeys', kind: 'Secret', name })),
@@ -61,8 +61,8 @@ export function wantedObjects(members: Members, since: MadeSince): WantedObject[
 }
 
 /**
- * Transaction managers in a namespace of their own have neither chain nor authority beside them, and the key of an issuer's authority is the
- * issuer's. What `spec.contents` names is missed all the same.
+ * Determines which objects are not expected to exist. A dedicated Tessera namespace has no genesis or CA, and an
+ * external issuer keeps its own CA key. Contents listed in `spec.contents` are always required.
  */
 function neverThere({ backup, consortium }: Members): { genesis: boolean; authority: boolean } {
   if (backup.spec.contents) return { genesis: false, authority: false };
@@ -75,7 +75,7 @@ function nodeKey({ metadata }: QuorumNode): WantedObject {
   return { content: 'NodeKeys', kind: 'Secret', name: objectNames.nodeKey(metadata.name) };
 }
 
-/** Keys as they lie in their Secrets: sealed ones stay sealed. A vault has its own backup. */
+/** Lists a Tessera's Secrets. Sealed keys stay sealed, and keys in a vault are left to the vault's own backup. */
 function tesseraSecrets({ metadata, spec }: TesseraNode): WantedObject[] {
   const keys = spec.keys.flatMap((key) => {
     const name =
@@ -83,7 +83,7 @@ function tesseraSecrets({ metadata, spec }: TesseraNode): WantedObject[] {
       (key.hsmSealed && (key.hsmSealed.secretRef?.name ?? `${metadata.name}-${key.name}-sealed`));
     return name === undefined ? [] : [name];
   });
-  // an embedded database opens with its password alone, so that goes wherever it does
+  // An embedded database cannot be opened without its password, so the two are backed up together.
   const password = {
     content: 'TesseraDatabase',
     kind: 'Secret',
@@ -96,7 +96,10 @@ function tesseraSecrets({ metadata, spec }: TesseraNode): WantedObject[] {
   ];
 }
 
-/** A SoftHSM token, packed and under its PINs; of a device there is nothing to copy but what tells of its keys. */
+/**
+ * Lists a signer's token and PIN Secrets. The token Secret holds the packed token for SoftHSM, and only key metadata
+ * for a hardware HSM.
+ */
 function signerSecrets({ metadata, spec }: HsmSigner): WantedObject[] {
   const secret = (name: string): WantedObject => ({ content: 'SignerToken', kind: 'Secret', name });
   return [
@@ -105,7 +108,7 @@ function signerSecrets({ metadata, spec }: HsmSigner): WantedObject[] {
   ];
 }
 
-/** A signer has a database once some door carries it. */
+/** Whether any gateway serves the signer. Until then, the signer has no data to back up. */
 export function hasDoor(signer: HsmSigner, { nodes }: Pick<Members, 'nodes'>): boolean {
   return (
     signer.spec.placement === 'Deployment' || nodes.some((node) => node.spec.signerRef?.name === signer.metadata.name)

@@ -11,7 +11,7 @@ import type { BackupObservation, JobReading } from './observation.ts';
 type Record = Omit<QuorumBackupStatus, 'conditions' | 'observedGeneration'>;
 export type Failure = NonNullable<QuorumBackupStatus['lastFailure']>;
 
-/** A failure as the status tells it, counted with those before it since a backup succeeded. */
+/** Builds the status entry for a failure, counting the failures since the last successful backup. */
 export function failureOf(
   { status }: QuorumBackup,
   name: string,
@@ -23,12 +23,12 @@ export function failureOf(
   return { name, time: seconds(now), reason, message: message.slice(0, 2048), times };
 }
 
-/** What became of backups, with what the newest finished Job said; what was recorded once stays. */
+/** Merges the result of the newest finished Job into the recorded status. Each Job is recorded once. */
 export function recorded(backup: QuorumBackup, jobs: readonly JobReading[], now: Date): Record {
   const { conditions: _, observedGeneration: __, ...before } = backup.status ?? {};
   const done = jobs.find(({ state }) => state !== 'running');
   if (!done || done.name === before.lastFailure?.name || done.name === before.lastBackup?.name) return before;
-  // a failure of which no Job is left may be newer than what the last one says; a Job's own time is by the second
+  // A failure recorded without a Job may be newer than this Job. Job timestamps have a resolution of one second.
   const known = before.lastFailure ?? before.lastBackup;
   if (known && !isInFuture(known.time, now) && Date.parse(done.createdAt) < Date.parse(seconds(new Date(known.time))))
     return before;
@@ -57,7 +57,7 @@ export function recorded(backup: QuorumBackup, jobs: readonly JobReading[], now:
   return { ...rest, lastFailure: failureOf(backup, done.name, said, now) };
 }
 
-/** What to do when the storage makes no volume of a snapshot. */
+/** Advice for when the storage driver cannot restore a snapshot. */
 const AFTER_UNOPENED =
   'Use storage that can restore volumes from snapshots, set spec.chainData.method to ColdCopy, or remove spec.chainData. Then request a new backup.';
 
@@ -69,7 +69,7 @@ function safe({ lastVerified }: Record, loss: string | undefined): string {
   return lastVerified ? ` The last verified backup is from ${lastVerified.time}.` : ' There is no verified backup.';
 }
 
-/** How it stands with the backups, in the terms of kstatus. */
+/** Computes the kstatus verdict of a QuorumBackup. */
 export function verdict(
   record: Record,
   observation: BackupObservation,
@@ -109,7 +109,7 @@ export function verdict(
         message: 'Backups are suspended. No backup has been taken yet.',
       };
     const due = step.kind === 'wait' && step.until ? ` The first is scheduled for ${seconds(step.until)}.` : '';
-    // nothing is wrong with a schedule whose first time has not come
+    // Waiting for the first scheduled run counts as ready.
     return step.kind === 'wait' && step.until
       ? { kind: 'ready', reason: reasons.BackupPending, message: `No backup has been taken yet.${due}` }
       : { kind: 'progressing', reason: reasons.BackupPending, message: `No backup has been taken yet.${due}` };
@@ -140,19 +140,22 @@ function goodOne(record: Record, { spec }: QuorumBackup): Record['lastBackup'] {
   return spec.restoreTest ? record.lastVerified : record.lastBackup;
 }
 
-/** That the last good one was not found at its destination, in words. A look from before the last backup was made says nothing of that. */
+/**
+ * Returns a message if the last good backup was not found at its destination. A check that ran before the last backup
+ * is ignored.
+ */
 function lossOf(record: Record, { backup, destination }: BackupObservation): string | undefined {
   const good = goodOne(record, backup);
   const last = record.lastBackup?.name;
   if (!good || !destination || destination.after !== last) return undefined;
   const { newest, damaged } = destination.found;
-  // where none is left that is verified, an archive whose trial failed may lie there
+  // If no verified archive is left, the newest archive may be one that failed its restore test.
   const counts = newest && (newest.verified || !backup.spec.restoreTest || newest.name === last);
   if (counts && Date.parse(newest.time) >= Date.parse(good.time)) return undefined;
   return `Backup ${good.name} from ${good.time} is ${damaged.includes(good.name) ? 'damaged at' : 'missing from'} its destination.`;
 }
 
-/** Older than the last two times that it was due. */
+/** Whether the backup predates the last two scheduled runs. */
 function tooOld(backup: QuorumBackup, time: string, now: Date): boolean {
   const schedule = scheduleOf(backup);
   const last = schedule && lastUntil(schedule, now);
@@ -168,7 +171,6 @@ function reasonOf(good: Record['lastBackup'], trouble: { lost: boolean; old: boo
   return good.verified ? reasons.BackupCurrent : reasons.BackupUnproved;
 }
 
-/** The whole status. */
 export function status(
   observation: BackupObservation,
   record: Record,

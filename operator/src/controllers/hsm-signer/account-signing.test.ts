@@ -29,7 +29,7 @@ test.each<[string, HsmSigner, DoorPolicies[], boolean | undefined, string | unde
   ['another account has signed', known, [gateway({ address: '0x01', verified: true })], undefined, undefined],
   ['one of two gateways fails', verifiedBefore, [signs, fails], undefined, 'SIGNATURE_WRONG'],
   ['an older gateway lacks the key', known, [gateway({ ready: false })], undefined, 'KEY_NOT_FOUND'],
-])('status of an account when %s', (_, declared, doors, verified, code) => {
+])('reports whether an account can sign when %s', (_, declared, doors, verified, code) => {
   const found = status(
     observation({ signer: declared, token: made, pin: pins, postgres: undefined, doors }),
     [],

@@ -1,4 +1,7 @@
-/** Whether the accounts can sign, from what the gateways report. The token Job's record only shows that a key once existed. */
+/**
+ * Derives from the gateways' reports whether accounts can sign. The token Job's record shows only that a key once
+ * existed.
+ */
 import type { HsmSigner, HsmSignerStatus } from '@quorum-operator/common/api/hsm-signer.ts';
 import { isProtected } from '@quorum-operator/common/contracts/hsm-keys.ts';
 import { reasons } from '../../domain/reasons/hsm-signer.ts';
@@ -38,7 +41,7 @@ function reportOf({ node, signing }: DoorPolicies, account: Account, exportable:
   return { kind: reported.verified ? 'signs' : 'untested' };
 }
 
-/** The verdict for accounts that cannot sign; undefined when there are none. */
+/** Returns the verdict for accounts that cannot sign, or undefined if there are none. */
 export function accountsVerdict(accounts: readonly Account[] = []): Verdict | undefined {
   const failing = accounts.filter(({ problem }) => problem !== undefined);
   if (failing.length === 0) return undefined;

@@ -5,7 +5,7 @@ import { apiServerAddresses } from './api-server.ts';
 import { tokenNetworkPolicy } from './build/token-access.ts';
 import type { SignerFrame } from './frame.ts';
 
-/** A stand-in API server whose discovery of cilium.io answers with the given status. */
+/** Fake API server that responds to discovery of cilium.io with the given HTTP status. */
 function cluster(code: number): KubeClient {
   const slice = { endpoints: [{ addresses: ['fd00::2'] }], ports: [{ port: 6443 }] };
   const service = { spec: { clusterIPs: ['10.96.0.1'], ports: [{ port: 443 }] } };
@@ -30,10 +30,10 @@ test("the token Job reaches only the API server's addresses", async () => {
   expect(await egress(404)).toEqual(byAddress);
 });
 
-test("on Cilium it also reaches the endpoint's port at any address", async () => {
+test("on Cilium, the token Job also reaches the API server's port at any address", async () => {
   expect(await egress(200)).toStrictEqual([...byAddress, { ports: [{ port: 6443, protocol: 'TCP' }] }]);
 });
 
-test('a failed discovery is an error, not a guess', async () => {
+test('a failed Cilium discovery throws an error', async () => {
   await expect(egress(503)).rejects.toThrow('503');
 });

@@ -8,8 +8,9 @@ import type { ApiServerAddress } from './observation.ts';
 type Client = Pick<KubeClient, 'get' | 'send'>;
 
 /**
- * The endpoints of Service default/kubernetes and its cluster IPs: network plugins differ in which of them a policy sees.
- * Cilium sees the endpoint, but matches no ipBlock against a Kubernetes node's address, so there its port is allowed to any destination.
+ * Returns the endpoints and cluster IPs of Service default/kubernetes, because network plugins differ in which of them
+ * a policy matches. Cilium matches the endpoint, but never matches an ipBlock against a Kubernetes node's address, so
+ * on Cilium the port is allowed to any destination.
  */
 export async function apiServerAddresses(client: Client): Promise<ApiServerAddress[]> {
   const key = { namespace: 'default', name: 'kubernetes' };

@@ -46,7 +46,7 @@ import { replacementConfig, wantedSerials } from './replacement.ts';
 
 type ChildDeps = Pick<ControllerDeps, 'client' | 'applier' | 'informers' | 'events' | 'now' | 'config'>;
 
-/** Applies a manifest against what the cache holds; null tells the applier that there is nothing yet. */
+/** Applies a manifest against the cached object. `null` means that the object does not exist yet. */
 function apply(deps: ChildDeps, type: ResourceType, manifest: KubeObject) {
   return deps.applier.apply(type, manifest, cached(deps, type, manifest.metadata.namespace!, manifest.metadata.name));
 }
@@ -55,19 +55,19 @@ function cached(deps: ChildDeps, type: ResourceType, namespace: string, name: st
   return deps.informers.of<KubeObject>(type).get({ namespace, name }) ?? null;
 }
 
-/** What a signer has from its first moment. */
+/** Applies the objects that do not depend on the token: the Services and the policies ConfigMap. */
 export async function applyGround(deps: ChildDeps, observation: SignerObservation): Promise<void> {
   const frame = frameOf(observation.signer);
   await apply(deps, SERVICES, signerService(frame));
   await apply(deps, SERVICES, signerOpsService(frame));
-  // doors would refuse what is not valid, and a door that starts anew would have nothing to go by
+  // Keep the last valid policies. Gateways reject invalid ones, so a restarted gateway would have none.
   if (policiesProblem(observation.signer) === undefined) {
     await apply(deps, CONFIGMAPS, policiesConfigMap(frame, observation.signer.spec));
   }
   await followDeletionPolicy(deps, frame);
 }
 
-/** Whether the Secrets with keys go when the HsmSigner goes: by `deletionPolicy`, also when that changes later. */
+/** Sets or removes the owner references of the PIN and token Secrets to match the current `deletionPolicy`. */
 export async function followDeletionPolicy(deps: ChildDeps, frame: SignerFrame): Promise<void> {
   await Promise.all(
     [objectNames.pin(frame.name), objectNames.token(frame.name)].map((name) => followPolicy(deps, frame, name)),
@@ -84,7 +84,7 @@ async function followPolicy(deps: ChildDeps, frame: SignerFrame, name: string): 
   await deps.client.patch(SECRETS, key, { metadata: { ownerReferences: wanted } });
 }
 
-/** PINs, unless the user brings them, and the empty Secret for the token; PINs only while no token is known. */
+/** Creates the empty token Secret. Also generates PINs, unless the user supplies them or a token is already known. */
 export async function createSecrets(deps: ChildDeps, observation: SignerObservation): Promise<void> {
   const frame = frameOf(observation.signer);
   const { pin, signer, token } = observation;
@@ -94,7 +94,7 @@ export async function createSecrets(deps: ChildDeps, observation: SignerObservat
   if (token.kind === 'absent') await deps.applier.createOnly(SECRETS, tokenSecret(frame), null);
 }
 
-/** Everything that the Job needs, then the Job. */
+/** Creates the token Job and its prerequisites. */
 export async function makeToken(deps: ChildDeps, observation: SignerObservation): Promise<void> {
   const frame = frameOf(observation.signer);
   const plan = tokenPlan(observation);
@@ -127,15 +127,15 @@ function tokenPlan(observation: SignerObservation): TokenPlan {
   };
 }
 
-/** Removes a Job with its pods. */
+/** Deletes a Job and its pods. */
 export async function deleteJob(deps: ChildDeps, job: KubeObject): Promise<void> {
   const { name, namespace, uid } = job.metadata;
   await deps.client.delete(JOBS, { name, namespace: namespace! }, { uid: uid!, propagationPolicy: 'Background' });
 }
 
 /**
- * Takes away what only the Job needed, its rights first and the Job last: while the Job is there, the rest is looked for.
- * A right to write the token's Secret must not stay behind.
+ * Deletes the token Job and its supporting objects. The Job goes last, because cleanup is retried only while it exists,
+ * and the permission to write the token Secret must not be left behind.
  */
 export async function removeTokenJob(deps: ChildDeps, observation: SignerObservation, job: KubeObject): Promise<void> {
   const { name, namespace } = observation.signer.metadata;
@@ -147,7 +147,7 @@ export async function removeTokenJob(deps: ChildDeps, observation: SignerObserva
   await deleteJob(deps, job);
 }
 
-/** The database and the certificate that opens it. */
+/** Applies the database, if the operator provisions it, and the certificates for connecting to it. */
 export async function applyDatabase(deps: ChildDeps, observation: SignerObservation): Promise<EnsuredCertificate[]> {
   const { provision, postgres } = observation.signer.spec.database;
   const frame = frameOf(observation.signer);
@@ -160,7 +160,7 @@ export async function applyDatabase(deps: ChildDeps, observation: SignerObservat
     const issued = postgres?.certificate && !postgres.certificate.secretRef;
     const certificates = await Promise.all([
       issued ? ensureCertificate(deps, { ...client, commonName: postgres.user }) : keepCertificate(deps, client),
-      // the database that the operator ran before runs on
+      // A previously provisioned database keeps running, so keep renewing its certificate.
       keepCertificate(deps, server),
     ]);
     return certificates.filter((certificate) => certificate !== undefined);
@@ -220,14 +220,14 @@ function postgresPlan({ signer, consortium, operator }: SignerObservation, live:
   const provision = signer.spec.database.provision!;
   const image = provision.image ?? operator.defaultPostgresImage;
   if (!image) throw new Error(`HsmSigner ${signer.metadata.name} has no Postgres image`);
-  // The claim template of an existing StatefulSet cannot change; a larger volume is asked for at the claim.
+  // A StatefulSet's claim template is immutable. A larger size is requested on the PVC instead.
   const size: unknown = live?.spec?.volumeClaimTemplates?.[0]?.spec?.resources?.requests?.storage;
   const storage = { ...provision.storage, size: typeof size === 'string' ? size : String(provision.storage.size) };
   const regions = regionsOf(consortium, signer.spec.organization);
   return { image, storage, deletionPolicy: signer.spec.deletionPolicy, regions };
 }
 
-/** The database is not part of the chain's quorum, so an outdated server is replaced at once. */
+/** Deletes an outdated Postgres pod at once. The database does not count towards the chain's quorum. */
 async function replaceOutdatedPod(deps: ChildDeps, { postgres }: SignerObservation): Promise<void> {
   const { statefulSet, pod } = postgres ?? {};
   if (!statefulSet || !pod || pod.metadata.deletionTimestamp) return;

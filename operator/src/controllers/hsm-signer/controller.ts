@@ -21,7 +21,6 @@ import { reconcileSigner } from './reconcile.ts';
 
 const CONCURRENCY = 4;
 
-/** The controller of HsmSigners. */
 export function hsmSignerController(deps: ControllerDeps): Controller {
   const doors = new DoorPolicyWatch(deps);
   return new Controller({
@@ -49,14 +48,14 @@ function watches(deps: ControllerDeps): Watch[] {
       informer: deps.informers.of<KubeObject>(CONFIGMAPS),
       keys: (configMap: KubeObject) => {
         const { name, namespace } = configMap.metadata;
-        // The first object that the Consortium's controller puts into a namespace tells that it is prepared.
+        // The Consortium controller creates this ConfigMap first, so it signals that the namespace is prepared.
         if (name === objectNames.organizationCa) return all(namespace, () => true);
         const directory = all(namespace, ({ spec }) => name === objectNames.members(spec.consortiumRef.name));
         return [...directory, ...instanceKeys(configMap)];
       },
     },
     {
-      // the doors of its organization's nodes, which signers with pods of their own ask
+      // Signers with their own Deployment call the gateways of their organization's nodes.
       informer: deps.informers.of<KubeObject>(QUORUMNODES),
       keys: (node: KubeObject) => all(node.metadata.namespace, ({ spec }) => spec.placement === 'Deployment'),
     },
@@ -68,7 +67,10 @@ function watches(deps: ControllerDeps): Watch[] {
   ];
 }
 
-/** The signer that an object belongs to by its labels; keys have no owner to go by. Pods of nodes name the signer they carry. */
+/**
+ * Maps an object to its signer by labels, because key Secrets have no owner reference. Node pods carry the label of the
+ * signer that they serve.
+ */
 function instanceKeys({ metadata }: KubeObject): Key[] {
   const carried = metadata.labels?.[labels.signer];
   if (carried) return [{ namespace: metadata.namespace!, name: carried }];

@@ -1,4 +1,4 @@
-/** Events about where the keys are, which condition Ready does not show. */
+/** Events about key custody that the Ready condition does not show. */
 import { isDeepStrictEqual } from 'node:util';
 import type { HsmSigner, HsmSignerStatus } from '@quorum-operator/common/api/hsm-signer.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
@@ -17,7 +17,7 @@ const PROOFS = {
   FirstLogin: 'The account keys are not visible without account-pin; gateways match them at the first login.',
 } as const;
 
-/** The event for a token that the status reports for the first time. */
+/** Returns the event for a token that the status reports for the first time. */
 export function tokenEvents(
   { metadata, spec, status }: HsmSigner,
   { token, accounts = [] }: HsmSignerStatus,
@@ -29,7 +29,7 @@ export function tokenEvents(
   return [{ type: 'Normal', reason: reasons.TokenMade, message }];
 }
 
-/** What changed between two statuses. */
+/** Returns events for a token replacement or exportable keys that are new in `after`. */
 export function custodyEvents(before: HsmSignerStatus | undefined, after: HsmSignerStatus): CustodyEvent[] {
   const events: CustodyEvent[] = [];
   const { replacement, token, service, accounts = [] } = after;

@@ -1,4 +1,4 @@
-/** What a signer needs when it logs in to Postgres with a password. */
+/** Support for a signer that logs in to Postgres with a password. */
 import { randomBytes } from 'node:crypto';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
@@ -15,7 +15,10 @@ export function readPassword(secret: KubeObject | undefined, key: string): Passw
   return secretText(secret, key)?.trim() ? 'present' : 'noKey';
 }
 
-/** It blocks nothing: the volume is optional, so pods start and connect once the password is there. */
+/**
+ * Reports a missing database password. The finding blocks nothing: the volume is optional, so pods start and connect
+ * once the password exists.
+ */
 export function databasePasswordGiven({ signer, databasePassword }: SignerObservation): Finding | undefined {
   const reference = signer.spec.database.postgres?.passwordSecretRef;
   if (!reference || databasePassword === 'present') return undefined;
@@ -29,8 +32,9 @@ export function databasePasswordGiven({ signer, databasePassword }: SignerObserv
 }
 
 /**
- * Gateways store keyed fingerprints of PINs and wrong passwords in the database. With a client certificate, its private key is the key.
- * A database password cannot serve: the database's administrator may know it. Losing this Secret loses only the fingerprints.
+ * Builds the Secret that keys the fingerprints of PINs and wrong passwords, which gateways store in the database. With
+ * a client certificate, its private key serves instead. The database password cannot, because the database
+ * administrator may know it. Losing this Secret loses only the fingerprints.
  */
 export function fingerprintKeySecret(frame: SignerFrame): KubeObject {
   return manifest(

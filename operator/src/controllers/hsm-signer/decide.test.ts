@@ -30,39 +30,39 @@ const device = (spec: object = {}, status?: HsmSignerStatus) =>
     status,
   );
 
-it('says how a PIN is tried again that was locked, and right all along', () => {
+it('explains how to retry a correct PIN that the token had locked', () => {
   const refused = { signer: device(), pin: pins, job: job('Failed', '2026-01-01T00:00:00Z', 'PodFailurePolicy') };
   expect(headline(decide(observation(refused)))?.message).toMatch(/unlock.*delete.*Job/);
 });
 
-describe('what stands in the way', () => {
+describe('the headline finding of an HsmSigner', () => {
   it.each<[string, Partial<SignerObservation>, string | undefined]>([
-    ['nothing', {}, undefined],
+    ['a valid new signer', {}, undefined],
     ['no Consortium', { consortium: undefined }, 'ConsortiumNotFound'],
-    ['an organization that is not listed', { signer: signer({ organization: 'zulu' }) }, 'OrganizationUnknown'],
-    ['an organization elsewhere', { signer: signer({ organization: 'remote' }) }, 'OrganizationNotHosted'],
+    ['an unlisted organization', { signer: signer({ organization: 'zulu' }) }, 'OrganizationUnknown'],
+    ['an organization that is not hosted', { signer: signer({ organization: 'remote' }) }, 'OrganizationNotHosted'],
     [
-      'another namespace',
+      'the wrong namespace',
       { consortium: { ...consortium, metadata: { name: 'other' } } as typeof consortium },
       'NamespaceMismatch',
     ],
     [
-      'another environment',
+      "an environment that differs from the Consortium's",
       {
         consortium: { ...consortium, spec: { ...consortium.spec, environment: 'Production' } } as typeof consortium,
       },
       'EnvironmentMismatch',
     ],
-    ['a namespace that is not prepared', { prepared: false }, 'OrganizationNotPrepared'],
-    ['pods of its own, and no genesis yet', { signer: signer({ placement: 'Deployment' }) }, 'GenesisNotReady'],
-    ['nothing, with any other module', { signer: device(), pin: pins }, undefined],
+    ['an unprepared namespace', { prepared: false }, 'OrganizationNotPrepared'],
+    ['placement Deployment and no genesis yet', { signer: signer({ placement: 'Deployment' }) }, 'GenesisNotReady'],
+    ['a vendor module and its PINs', { signer: device(), pin: pins }, undefined],
     [
-      'no image of SoftHSM',
+      'no SoftHSM image',
       { operator: { namespace: 'o', sidecarImage: 's', defaultPostgresImage: 'p' } },
       'ImageMissing',
     ],
     [
-      'no image of Postgres',
+      'no Postgres image',
       { operator: { namespace: 'o', sidecarImage: 's', defaultSofthsmImage: 'h' } },
       'ImageMissing',
     ],
@@ -79,36 +79,40 @@ describe('what stands in the way', () => {
       'DatabaseCredentialsNotFound',
     ],
     [
-      'no PIN Secret of the user',
+      'a missing user-supplied PIN Secret',
       { signer: signer({ token: { pinSecretRef: { name: 'pins' } } }) },
       'PinSecretNotFound',
     ],
-    ['a PIN Secret without all keys', { pin: { ...pins, missing: ['so-pin'] } }, 'PinSecretInvalid'],
-    ['no address of the API server', { apiServer: [] }, 'ApiServerUnknown'],
-    ['nothing, with token and PIN', { signer: known, token: made, pin: pins, apiServer: [] }, undefined],
-    ['a token Secret that is gone', { signer: known, pin: pins }, 'KeyLost'],
-    ['a token Secret that is empty', { signer: known, pin: pins, token: { kind: 'empty' } }, 'KeyLost'],
-    ['a PIN Secret that is gone', { signer: known, token: made }, 'KeyLost'],
-    ['a PIN Secret that is gone although status says nothing', { token: made }, 'KeyLost'],
+    ['a PIN Secret that lacks a key', { pin: { ...pins, missing: ['so-pin'] } }, 'PinSecretInvalid'],
+    ['no API server address', { apiServer: [] }, 'ApiServerUnknown'],
     [
-      "the service token's PIN gone from its Secret",
+      'an existing token and PINs, and no API server address',
+      { signer: known, token: made, pin: pins, apiServer: [] },
+      undefined,
+    ],
+    ['a deleted token Secret', { signer: known, pin: pins }, 'KeyLost'],
+    ['an emptied token Secret', { signer: known, pin: pins, token: { kind: 'empty' } }, 'KeyLost'],
+    ['a deleted PIN Secret', { signer: known, token: made }, 'KeyLost'],
+    ['a deleted PIN Secret and an empty status', { token: made }, 'KeyLost'],
+    [
+      'service-pin removed from the PIN Secret',
       { signer: known, token: made, pin: { ...pins, missing: ['service-pin'] } },
       'KeyLost',
     ],
     [
-      "nothing, when the users have taken the account token's PIN out",
+      'account-pin and so-pin removed from the PIN Secret',
       { signer: known, token: made, pin: { ...pins, missing: ['account-pin', 'so-pin'] } },
       undefined,
     ],
     [
-      'no PIN for the keys that were added',
+      'added keys and no account-pin',
       { signer: grown, token: made, pin: { ...pins, missing: ['account-pin'] } },
       'PinSecretInvalid',
     ],
-    ['a device whose Secret is gone: it still has the keys', { signer: device({}, knownStatus), pin: pins }, undefined],
-    ['no security officer at a device', { signer: device(), pin: { ...pins, missing: ['so-pin'] } }, undefined],
+    ['a hardware HSM whose token Secret was deleted', { signer: device({}, knownStatus), pin: pins }, undefined],
+    ['a hardware HSM without so-pin', { signer: device(), pin: { ...pins, missing: ['so-pin'] } }, undefined],
     [
-      'a device that holds another key under the name',
+      "a hardware HSM with a different key under the account's name",
       {
         signer: device({}, { ...knownStatus, accounts: [{ ...account, address: `0x${'ee'.repeat(20)}` }] }),
         token: made,
@@ -117,17 +121,17 @@ describe('what stands in the way', () => {
       'KeyLost',
     ],
     [
-      'a device of another serial',
+      'a hardware HSM with a different serial',
       { signer: device({ token: { serial: '42', pinSecretRef: { name: 'pins' } } }), token: made, pin: pins },
       'TokenMismatch',
     ],
     [
-      'a PIN that the token refused',
+      'a PIN that the token rejected',
       { signer: device(), pin: pins, job: job('Failed', '2026-01-01T00:00:00Z', 'PodFailurePolicy') },
       'PinRefused',
     ],
     [
-      'nothing, once the refused PIN has changed',
+      'a rejected PIN that has since been changed',
       {
         signer: device(),
         pin: { ...pins, version: '8' },
@@ -136,7 +140,7 @@ describe('what stands in the way', () => {
       undefined,
     ],
     [
-      'another token',
+      'a token other than the recorded one',
       {
         signer: signer({}, { ...knownStatus, token: { label: 'alpha-signer', serial: 'eeee' } }),
         token: made,
@@ -146,7 +150,7 @@ describe('what stands in the way', () => {
     ],
     ['a damaged token Secret', { signer: known, token: { kind: 'invalid', message: 'x' }, pin: pins }, 'TokenInvalid'],
     [
-      'a token of another label',
+      'a token with a different label',
       { signer: signer({ token: { label: 'other' } }), token: made, pin: pins },
       'TokenMismatch',
     ],
@@ -159,11 +163,11 @@ describe('what stands in the way', () => {
       },
       'KeysNotInToken',
     ],
-  ])('%s', (_, changes, reason) => {
+  ])('matches the expected reason, if any, with %s', (_, changes, reason) => {
     expect(reasonOf(changes)).toBe(reason);
   });
 
-  it('a lost key names the Secret, the account and the way back', () => {
+  it('names the Secret, the account and the remedy when a key is lost', () => {
     const finding = headline(decide(observation({ signer: known, pin: pins })))!;
     expect(finding.kind).toBe('stalled');
     expect(finding.message).toContain('Secret alpha-signer-token');
@@ -172,38 +176,38 @@ describe('what stands in the way', () => {
   });
 });
 
-describe('the token', () => {
+describe('the next step for the token', () => {
   const step = (changes: Partial<SignerObservation>) => {
     const seen = observation(changes);
     return tokenStep(seen, decide(seen), now);
   };
   it.each<[string, Partial<SignerObservation>, unknown]>([
-    ['is made when nothing is there', {}, { kind: 'make' }],
-    ['is being made', { job: job(), pin: pins, token: { kind: 'empty' } }, { kind: 'make' }],
-    ['is never made again when it was lost', { signer: known }, { kind: 'none' }],
-    ['is never made over a damaged one', { token: { kind: 'invalid', message: 'x' }, pin: pins }, { kind: 'none' }],
+    ['creates a token when none exists', {}, { kind: 'make' }],
+    ['continues while the Job is running', { job: job(), pin: pins, token: { kind: 'empty' } }, { kind: 'make' }],
+    ['never recreates a lost token', { signer: known }, { kind: 'none' }],
+    ['never overwrites a damaged token', { token: { kind: 'invalid', message: 'x' }, pin: pins }, { kind: 'none' }],
     ['waits for the Consortium', { consortium: undefined }, { kind: 'none' }],
-    ['is there: the Job and its rights go', { token: made, pin: pins, job: job('Complete') }, { kind: 'cleanUp' }],
-    ['is there: a Job that still runs is left alone', { token: made, pin: pins, job: job() }, { kind: 'none' }],
-    ['is there', { token: made, pin: pins }, { kind: 'none' }],
-    ['gets the keys that were added', { signer: grown, token: made, pin: pins }, { kind: 'make' }],
     [
-      'waits for the PIN that making keys needs',
+      'removes the completed Job and its RBAC once the token exists',
+      { token: made, pin: pins, job: job('Complete') },
+      { kind: 'cleanUp' },
+    ],
+    ['leaves a running Job alone once the token exists', { token: made, pin: pins, job: job() }, { kind: 'none' }],
+    ['does nothing when the token exists and there is no Job', { token: made, pin: pins }, { kind: 'none' }],
+    ['generates keys that were added to the spec', { signer: grown, token: made, pin: pins }, { kind: 'make' }],
+    [
+      'waits for account-pin before generating keys',
       { signer: grown, token: made, pin: { ...pins, missing: ['account-pin'] } },
       { kind: 'none' },
     ],
     [
-      'gets no more attempts with a PIN that it refused',
+      'does not retry a rejected PIN',
       { signer: device(), pin: pins, job: job('Failed', '2026-01-01T00:00:00Z', 'PodFailurePolicy') },
       { kind: 'none' },
     ],
+    ['retries the same PIN after the user deletes the Job', { signer: device(), pin: pins }, { kind: 'make' }],
     [
-      'gets one with the same PIN when somebody deleted the Job: it was locked, and is no more',
-      { signer: device(), pin: pins },
-      { kind: 'make' },
-    ],
-    [
-      'gets one with a PIN that was changed, at once',
+      'retries at once when the PIN changes',
       {
         signer: device(),
         pin: { ...pins, version: '8' },
@@ -212,7 +216,7 @@ describe('the token', () => {
       expect.objectContaining({ kind: 'retry', afterSeconds: 0 }),
     ],
     [
-      'of a device is looked at again when the Secret that tells of it is gone',
+      'rereads a hardware HSM when its token Secret was deleted',
       { signer: device({}, knownStatus), pin: pins },
       { kind: 'make' },
     ],
@@ -220,7 +224,7 @@ describe('the token', () => {
     expect(step(changes)).toEqual(expected);
   });
 
-  it('a Job that failed stays for a minute, then another one tries', () => {
+  it('keeps a failed Job for a minute before retrying', () => {
     const failed = { job: job('Failed'), pin: pins, token: { kind: 'empty' } } as const;
     expect(step(failed)).toMatchObject({ kind: 'retry', afterSeconds: 30 });
     expect(step({ ...failed, job: job('Failed', '2025-12-31T23:00:00Z') })).toMatchObject({
@@ -230,7 +234,7 @@ describe('the token', () => {
   });
 });
 
-describe('status', () => {
+describe('the HsmSigner status', () => {
   const statusOf = (changes: Partial<SignerObservation>) => {
     const seen = observation(changes);
     const findings = decide(seen);
@@ -243,7 +247,7 @@ describe('status', () => {
   };
   const there = { token: made, pin: pins } as const;
 
-  it('is ready with a token and, where it runs one, a database', () => {
+  it('is ready once the token exists and any provisioned database is ready', () => {
     expect(verdictOf(there)).toMatchObject({ kind: 'progressing', reason: 'DatabaseStarting' });
     expect(verdictOf({ ...there, postgres: { pod: readyPod(false) } })).toMatchObject({ reason: 'DatabaseStarting' });
     const terminated = { exitCode: 1, message: 'The volume holds data of PostgreSQL 15.\n' };
@@ -264,7 +268,7 @@ describe('status', () => {
     expect(verdictOf({ postgres: { pod: readyPod() } })).toMatchObject({ kind: 'progressing', reason: 'TokenPending' });
   });
 
-  it('names token, accounts and database', () => {
+  it('lists the token, accounts and database', () => {
     const { token, accounts, service, database, conditions } = statusOf({ ...there, postgres: { pod: readyPod() } });
     expect(token).toEqual({ label: 'alpha-signer', serial: SERIAL });
     expect(accounts).toEqual([account]);
@@ -283,7 +287,7 @@ describe('status', () => {
     ]);
   });
 
-  it('lists a retired key, which signs no more, and not a key that the spec has no more', () => {
+  it('marks a retired key and omits a key that was removed from the spec', () => {
     const retired = signer({ keys: [{ name: 'default', retired: true }, { name: 'new' }] }, knownStatus);
     const file = { ...made.file, keys: [...made.file.keys, { ...made.file.keys[0]!, name: 'new' }] };
     const changes = { signer: retired, token: { kind: 'made', file } as const, pin: pins, postgres: undefined };
@@ -294,7 +298,7 @@ describe('status', () => {
     expect(statusOf({ ...changes, signer: known }).accounts).toHaveLength(1);
   });
 
-  it('tells that keys are being made, and why they could not be, while the token serves', () => {
+  it('reports pending or failed key generation while TokenPresent stays true', () => {
     const growing = { ...there, signer: grown, postgres: undefined };
     expect(verdictOf(growing)).toMatchObject({ kind: 'progressing', reason: 'KeysNotInToken' });
     expect(verdictOf({ ...growing, job: job('Failed') })).toMatchObject({ kind: 'failing', reason: 'TokenJobFailed' });
@@ -303,7 +307,7 @@ describe('status', () => {
     );
   });
 
-  it('keeps token and accounts when they are lost', () => {
+  it('keeps the token and accounts when they are lost', () => {
     const lost = statusOf({ signer: known });
     expect(lost).toMatchObject({ token: knownStatus.token, accounts: knownStatus.accounts });
     expect(lost.conditions).toContainEqual(
@@ -314,7 +318,7 @@ describe('status', () => {
     );
   });
 
-  it('does not take over another token than the known one', () => {
+  it('keeps the recorded token when the Secret holds a different one', () => {
     const other = { ...made, file: { ...made.file, serial: 'eeee' } };
     expect(statusOf({ signer: known, token: other, pin: pins }).token).toEqual(knownStatus.token);
   });

@@ -30,7 +30,7 @@ import {
   wantedSerials,
 } from './replacement.ts';
 
-/** Looks at one thing; undefined when it is as it should be. */
+/** A single check. Returns undefined if it passes. */
 export type Policy = (observation: SignerObservation) => Finding | undefined;
 
 const waiting = (reason: Reason, message: string, blocks: Finding['blocks']): Finding => ({
@@ -55,7 +55,7 @@ export const consortiumExists: Policy = ({ signer, consortium }) =>
         'children',
       );
 
-/** The resource says where it belongs, and the Consortium must say the same. */
+/** Checks the signer's organization, namespace and environment against the Consortium. */
 export const membershipAgrees: Policy = ({ signer, consortium }) => {
   if (!consortium) return undefined;
   const { organization: name, environment } = signer.spec;
@@ -133,7 +133,7 @@ export const namespacePrepared: Policy = ({ signer, consortium, prepared }) =>
 const RESTORE =
   'The operator never regenerates keys. Restore the Secret from your backup. To abandon the account, delete this HsmSigner and its Secrets, and create an HsmSigner with a different name.';
 
-/** What was made once is never made again: another PIN or token would be another account. */
+/** Reports a lost token or PIN. Neither is regenerated, because that would create different accounts. */
 export const keyNotLost: Policy = (observation) => {
   const { signer, pin, token } = observation;
   if (!tokenKnown(observation)) return undefined;
@@ -141,7 +141,7 @@ export const keyNotLost: Policy = (observation) => {
     (signer.status?.accounts ?? []).map((account) => account.address).join(', ') || "the signer's accounts";
   const secret = objectNames.token(signer.metadata.name);
   const known = signer.status?.token;
-  // a device still has them: the Job finds them there, by their addresses
+  // A hardware HSM still holds the keys, and the Job finds them again by address.
   if (isSoftHsm(signer) && (token.kind === 'absent' || token.kind === 'empty')) {
     return stalled(
       reasons.KeyLost,
@@ -149,7 +149,8 @@ export const keyNotLost: Policy = (observation) => {
       'token',
     );
   }
-  // Until the Job has proved a declared replacement, `replacementAccepted` keeps the Secret's content out of the status.
+  // Until the Job has verified a declared replacement, `replacementAccepted` keeps the Secret's content out of the
+  // status.
   const unproved = replacementPending(observation) && !replacementRecorded(observation);
   if (token.kind === 'made' && known && !unproved && token.file.serial !== wantedSerials(observation).account) {
     const replace = isSoftHsm(signer)
@@ -174,7 +175,7 @@ export const keyNotLost: Policy = (observation) => {
   return undefined;
 };
 
-/** An account that status knows with another key. */
+/** Describes the first account whose address in the token differs from that in the status. */
 function exchangedKey({ signer, token }: SignerObservation): string | undefined {
   if (token.kind !== 'made') return undefined;
   for (const { name, address } of signer.status?.accounts ?? []) {
@@ -215,7 +216,10 @@ export const tokenValid: Policy = ({ signer, token }) => {
   return undefined;
 };
 
-/** A conflict freezes the accounts in status. A refusal by the Job blocks nothing: the Job retries until the key is there. */
+/**
+ * Checks imported keys. A conflict freezes the accounts in the status. A refusal by the Job blocks nothing, because the
+ * Job retries until the key exists.
+ */
 export const importedKeysAccepted: Policy = (observation) => {
   const conflict = importConflict(observation);
   if (conflict !== undefined) return stalled(reasons.ImportedKeyRefused, conflict, 'token');
@@ -224,7 +228,7 @@ export const importedKeysAccepted: Policy = (observation) => {
   return stalled(reasons.ImportedKeyRefused, importRefusal, 'nothing');
 };
 
-/** Status, and with it every gateway, stays on the known token until the Job has proved the new one. */
+/** Keeps the status, and so every gateway, on the known token until the Job has verified its replacement. */
 const replacementAccepted: Policy = (observation) => {
   const problem = replacementProblem(observation);
   if (problem !== undefined) return stalled(reasons.ReplacementRefused, problem, 'token');
@@ -236,7 +240,10 @@ const replacementAccepted: Policy = (observation) => {
   return waiting(reasons.ReplacementPending, message, blocks);
 };
 
-/** Each attempt generates and deletes keys, so the next one waits for a change. */
+/**
+ * Reports a service PIN that can sign for accounts. Each attempt generates and deletes keys, so a retry waits for a
+ * change.
+ */
 const loginsSeparated: Policy = (observation) => {
   const { signer, job, jobMessage } = observation;
   if (!jobNeeded(observation) || finalExit(observation) !== 'notSeparated') return undefined;
@@ -256,7 +263,7 @@ const jobStarts: Policy = (observation) => {
   return waiting(reason, `The pod of Job ${job.metadata.name} cannot start: ${jobTrouble}`, 'nothing');
 };
 
-/** Keys that were added to the spec; the token that is there serves meanwhile. */
+/** Reports keys that are in the spec but not yet in the token. The existing keys keep signing. */
 export const keysInToken: Policy = (observation) => {
   if (observation.token.kind !== 'made') return undefined;
   const missing = missingKeys(observation);
@@ -267,7 +274,7 @@ export const keysInToken: Policy = (observation) => {
   return waiting(reasons.KeysNotInToken, `Job ${job} is ${verb} ${missing.join(', ')} in the token.`, 'nothing');
 };
 
-/** The user's own PINs, for the Job. Generated ones are simply made. */
+/** Checks that the PINs that the Job needs exist. The operator creates them unless `pinSecretRef` is set. */
 export const pinsGiven: Policy = (observation) => {
   const { signer, pin } = observation;
   if (!jobNeeded(observation)) return undefined;
@@ -296,7 +303,10 @@ export const pinsGiven: Policy = (observation) => {
   );
 };
 
-/** A token locks after a few wrong PINs, so the next attempt is a person's: it comes when the Secret has changed, or the Job is gone. */
+/**
+ * Reports a rejected PIN. A token locks after a few wrong PINs, so the operator retries only after the user changes the
+ * Secret or deletes the Job.
+ */
 export const pinAccepted: Policy = (observation) => {
   const { signer, job } = observation;
   if (finalExit(observation) !== 'pinRefused') return undefined;
@@ -308,7 +318,7 @@ export const pinAccepted: Policy = (observation) => {
   );
 };
 
-/** Advice on the account-pin that the Job needs once `signer pin rotate` has run. */
+/** Returns advice on the account-pin that the Job needs after `signer pin rotate`. */
 function afterPinRotation(observation: SignerObservation): string {
   if (replacementPending(observation))
     return ' If pin rotate has replaced account-pin, remove it from the Secret: a replacement does not need it.';
@@ -318,7 +328,10 @@ function afterPinRotation(observation: SignerObservation): string {
     : ' If pin rotate has set a random PIN, set a known one with pin rotate --pin-file, and put it in the Secret.';
 }
 
-/** Why the Job ended for good with the current PINs. Its condition names the exit code even after its pods are gone. */
+/**
+ * Returns why the Job failed permanently with the current PINs. The Job's condition has the exit code even after its
+ * pods are gone.
+ */
 function finalExit({ job, pin, jobMessage }: SignerObservation): 'pinRefused' | 'notSeparated' | undefined {
   const failed = jobCondition(job, 'Failed');
   if (failed?.reason !== 'PodFailurePolicy') return undefined;
@@ -341,7 +354,7 @@ export const apiServerKnown: Policy = (observation) =>
         observation.token.kind === 'made' ? 'nothing' : 'token',
       );
 
-/** In the order in which a person would want to know. */
+/** Checks in order of reporting priority. */
 const policies: readonly Policy[] = [
   consortiumExists,
   membershipAgrees,
@@ -363,27 +376,27 @@ const policies: readonly Policy[] = [
   apiServerKnown,
 ];
 
-/** Everything that stands in the way, in order. */
+/** Returns all findings, in order of priority. */
 export function decide(observation: SignerObservation): Finding[] {
   return [...policies.flatMap((policy) => policy(observation) ?? []), ...podFindings(observation)];
 }
 
-/** What to tell first: a fault that needs a person before one that passes. */
+/** Picks the finding to report. A stalled finding takes precedence over a waiting one. */
 export function headline(findings: readonly Finding[]): Finding | undefined {
   return findings.find((finding) => finding.kind === 'stalled') ?? findings[0];
 }
 
-/** Seconds that a failed Job stays, so that its logs can be read, before another one tries. */
+/** Seconds to keep a failed Job before retrying, so that its logs can be read. */
 export const JOB_RETRY_SECONDS = 60;
 
-/** What is to be done about the token next. */
+/** Next action for the token Job. */
 export type TokenStep =
   | { readonly kind: 'none' }
-  /** Make what the Job needs, and the Job. */
+  /** Create the Job and its prerequisites. */
   | { readonly kind: 'make' }
-  /** The Job has given up; remove it, after a while. */
+  /** The Job finished without success. Delete it after `afterSeconds`. */
   | { readonly kind: 'retry'; readonly afterSeconds: number; readonly message: string }
-  /** The token is there: take the Job and its rights away. */
+  /** The token exists. Delete the Job and its RBAC. */
   | { readonly kind: 'cleanUp' };
 
 export function tokenStep(observation: SignerObservation, findings: readonly Finding[], now: Date): TokenStep {
@@ -394,7 +407,7 @@ export function tokenStep(observation: SignerObservation, findings: readonly Fin
   if (findings.some(stands)) return { kind: 'none' };
   if (observation.jobOutdated)
     return { kind: 'retry', afterSeconds: 0, message: 'it could not start with the previous pod settings' };
-  // A Job that is complete has made what it was told; what is missing was asked for later, or somebody emptied the Secret.
+  // A completed Job also needs a retry: keys were added after it started, or the Secret was emptied.
   const ended = jobCondition(job, 'Failed') ?? jobCondition(job, 'Complete');
   if (!ended) return { kind: 'make' };
   const age = (now.getTime() - Date.parse(ended.lastTransitionTime ?? '')) / 1000;
@@ -409,7 +422,7 @@ export function tokenStep(observation: SignerObservation, findings: readonly Fin
   };
 }
 
-/** Findings that leave the rest alone while there is a token, and the Job still cannot run. */
+/** Reasons that block the Job even when their finding blocks nothing else. */
 const standsInJobsWay = new Set<Reason>([
   reasons.PinSecretInvalid,
   reasons.PinSecretNotFound,

@@ -26,7 +26,7 @@ const backupTo = (s3: object) =>
     }),
   }) as QuorumBackup;
 
-it('access keys give the configuration of release 0.1.0, and no ServiceAccount', () => {
+it('access keys produce the same configuration as release 0.1.0, and no ServiceAccount', () => {
   const { config, serviceAccountName } = destinationOf(backupTo({ credentialsSecretRef: { name: 'keys' } }));
   expect(serviceAccountName).toBeUndefined();
   expect(config).toStrictEqual({
@@ -59,7 +59,7 @@ it('egress is allowed to an STS endpoint at another address', () => {
   ]);
 });
 
-it('virtual-hosted addressing reaches the program', () => {
+it("virtual-hosted addressing is passed to the Job's configuration", () => {
   const { config } = destinationOf(backupTo({ addressing: 'VirtualHosted', webIdentity: { roleArn } }));
   expect(destinationSchema.parse(config)).toMatchObject({ virtualHosted: true });
 });

@@ -17,19 +17,21 @@ import { containerSecurityContext, podDefaults } from '../../../domain/workload/
 import type { ChainCopy } from '../observation.ts';
 import type { BackupPlan } from '../plan.ts';
 
-/** What the trial takes besides the databases that it loads: the rest of its memory is theirs. MiB. */
+/** Memory reserved for the restore test's process, in MiB. The rest of the limit holds the restored databases. */
 const PROGRAM_MEBIBYTES = 768n;
-/** Of `parseQuantity`. */
+/** One MiB in the unit of `parseQuantity`. */
 const MEBIBYTE = parseQuantity('1Mi')!;
 
-/** A backup of many gigabytes takes hours; one that hangs must end. */
+/** Long enough for a backup of many gigabytes, which takes hours. Stops a Job that hangs. */
 const DEADLINE_SECONDS = 6 * 3600;
 
 function head(frame: BackupFrame, apiVersion: string, kind: string, name: string) {
   return { apiVersion, kind, name, namespace: frame.namespace, labels: backupLabels(frame), owner: frame.owner };
 }
 
-/** ConfigMap `<backup>`: what the Job does, and the custom resources that it takes along. Nothing in it is secret. */
+/**
+ * Builds ConfigMap `<backup>` with the Job's configuration and the custom resources to back up. It holds no secrets.
+ */
 export function backupConfigMap(frame: BackupFrame, plan: BackupPlan): KubeObject {
   return manifest(head(frame, 'v1', 'ConfigMap', plan.config.name), {
     immutable: true,
@@ -40,7 +42,10 @@ export function backupConfigMap(frame: BackupFrame, plan: BackupPlan): KubeObjec
   });
 }
 
-/** NetworkPolicy `<resource>-backup`: the Job reaches its destination, the doors and databases that it reads, and nothing else. */
+/**
+ * Builds NetworkPolicy `<resource>-backup`, which limits egress to the destination and the gateways and databases that
+ * the Job reads.
+ */
 export function backupNetworkPolicy(frame: BackupFrame, plan: BackupPlan): KubeObject {
   return manifest(head(frame, 'networking.k8s.io/v1', 'NetworkPolicy', `${frame.name}-backup`), {
     spec: policySpec(backupSelector(frame), [], plan.egress),
@@ -48,9 +53,11 @@ export function backupNetworkPolicy(frame: BackupFrame, plan: BackupPlan): KubeO
 }
 
 /**
- * Job of one backup. Its pod has no permissions at the API server: what it reads is mounted, each Secret by its name. The first container
- * reads and writes; the second sees none of the Secrets and only what lies at the destination, with a key that the first one made for
- * this trial and that exists in the pod's memory alone.
+ * Builds the Job for one backup. The pod has no API permissions, so each Secret is mounted by name.
+ *
+ * The `write` container reads the sources and writes the archive. The `prove` container mounts no source Secret. It
+ * decrypts the stored archive with a key that `write` generates for this restore test and that exists only in the pod's
+ * memory.
  */
 export function backupJob(frame: BackupFrame, plan: BackupPlan): KubeObject {
   const labels = backupLabels(frame);
@@ -77,7 +84,7 @@ export function backupJob(frame: BackupFrame, plan: BackupPlan): KubeObject {
   });
 }
 
-/** Name of the container that copies chain data: when it has ended, the node is started again. */
+/** Name of the container that copies chain data. The node restarts when this container exits. */
 export const COPY_CONTAINER = 'copy';
 
 function initContainers(frame: BackupFrame, plan: BackupPlan): Record<string, unknown>[] {
@@ -90,7 +97,7 @@ function initContainers(frame: BackupFrame, plan: BackupPlan): Record<string, un
   return [...before, container(frame, plan, 'write'), ...trial];
 }
 
-/** Reads the volume of the node with the user id of geth, whose files these are; it is mounted read-only. */
+/** Builds the container that copies the node's volume. It runs with geth's user ID, which owns the files. */
 function copyContainer(frame: BackupFrame, plan: BackupPlan, { folder }: ChainCopy): Record<string, unknown> {
   return {
     ...container(frame, plan, 'copy'),
@@ -106,8 +113,8 @@ function copyContainer(frame: BackupFrame, plan: BackupPlan, { folder }: ChainCo
 }
 
 /**
- * geth of the node opens what was unpacked and gives out a block that the node had. It ends well whatever geth says: the container after
- * it judges, and tells the reason in its words.
+ * Builds the container in which the node's geth image opens the unpacked chain data and exports a known block. It
+ * always exits with 0: the `prove` container evaluates geth's exit code and reports the failure.
  */
 function headContainer(
   frame: BackupFrame,
@@ -119,7 +126,7 @@ function headContainer(
   const geth = `geth --datadir ${trial} --cache 128 export ${trial}/${block} "$BLOCK" "$BLOCK"`;
   const script = `${geth} > ${trial}/${log} 2>&1; echo $? > ${trial}/${exit}`;
   return {
-    // what the container before it unpacked belongs to the sidecar's user
+    // The `unpack` container wrote the files as the sidecar's user.
     ...gethScript('head', image, script, { BLOCK: String(config.chain!.block) }, uids.sidecar),
     resources: containerResources('geth', frame.environment, resources),
     volumeMounts: [
@@ -129,12 +136,12 @@ function headContainer(
   };
 }
 
-/** Where Tessera's launcher looks for jars, H2's among them. */
+/** Classpath of Tessera's launcher, which includes the H2 jar. */
 const TESSERA_JARS = '/tessera/lib/*';
 
 /**
- * H2 of the image that wrote an embedded database reads all of it, with Java's options by which Tessera runs. It ends well whatever H2 says, as
- * the one above.
+ * Builds the container that reads a whole embedded database, using H2 from the image that wrote it and Tessera's JVM
+ * options. It always exits with 0: the `prove` container evaluates the result.
  */
 function databaseContainer(
   frame: BackupFrame,
@@ -181,7 +188,10 @@ function container(frame: BackupFrame, plan: BackupPlan, step: BackupStep): Reco
   };
 }
 
-/** In memory, since what was decrypted goes to no disk; so it is part of what the container may use. */
+/**
+ * Builds the restore test's scratch volume. It is memory-backed to keep decrypted data off disk, so it counts against
+ * the container's memory limit.
+ */
 function scratch(frame: BackupFrame, plan: BackupPlan): Record<string, unknown> {
   const { limits } = containerResources('backup', frame.environment, plan.requirements);
   const size = parseQuantity(limits?.memory)! / MEBIBYTE - PROGRAM_MEBIBYTES;
@@ -191,9 +201,9 @@ function scratch(frame: BackupFrame, plan: BackupPlan): Record<string, unknown> 
 function volumes(frame: BackupFrame, plan: BackupPlan): Record<string, unknown>[] {
   return [
     { name: 'config', configMap: { name: plan.config.name, defaultMode: 0o444 } },
-    // the trial's key: memory, and gone with the pod
+    // Holds the restore test's key, in memory only.
     { name: 'proof', emptyDir: { medium: 'Memory', sizeLimit: '1Mi' } },
-    // the archive, encrypted, until it is at the destination
+    // Holds the encrypted archive until it is uploaded.
     { name: 'spool', emptyDir: {} },
     ...(plan.config.restoreTest ? [scratch(frame, plan)] : []),
     ...(plan.chain

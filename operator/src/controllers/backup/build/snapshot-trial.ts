@@ -8,23 +8,24 @@ import { containerResources } from '../../../domain/workload/resources.ts';
 import { podDefaults } from '../../../domain/workload/security.ts';
 import type { ChainCopy } from '../observation.ts';
 
-/** Not that of backups: their Jobs are counted by it. */
+/** Component label of restore test Jobs. It differs from that of backup Jobs, which are selected by component. */
 export const TRIAL_COMPONENT = 'backup-trial';
 
-/** A driver may fetch a large volume block by block while geth reads. */
+/** Generous, because a CSI driver may fetch a large volume lazily while geth reads it. */
 const DEADLINE_SECONDS = 3600;
 
 export interface SnapshotTrialPlan {
   /** Name of the VolumeSnapshot. */
   readonly snapshot: string;
   readonly chain: ChainCopy;
-  /** Of the volume that is made of it. */
+  /** Size of the volume restored from the snapshot. */
   readonly size: string;
   readonly storageClassName?: string | undefined;
 }
 
 /**
- * Name of the Job. Its pod's claim is called after the pod and the volume, so data-…-0: as those of nodes are, which admission lets no client mount.
+ * Returns the Job's name. An ephemeral PVC is named after its pod and volume, so the PVC matches `data-…-0` like a
+ * node's PVC, which the admission policy forbids clients to mount.
  */
 export function trialName(snapshot: string): string {
   return `data-${snapshot}`;
@@ -32,8 +33,9 @@ export function trialName(snapshot: string): string {
 const VOLUME = '0';
 
 /**
- * Shell script that has geth open chain data as a power cut would leave it, and give out block 0 and the last one: `name=value` lines in the report. When it opens
- * the data, geth goes back to the last block whose state is there, public and private; that one is the last from then on.
+ * Shell script that opens crash-consistent chain data with geth and exports block 0 and the head block. It writes
+ * `name=value` lines to the report. On opening, geth rewinds the head to the last block that has both public and
+ * private state.
  * Environment: DATA, SCRATCH, REPORT.
  */
 export const SNAPSHOT_SCRIPT = `
@@ -57,8 +59,8 @@ say state=read
 const paths = { data: '/run/trial/data', scratch: '/tmp', report: '/dev/termination-log' } as const;
 
 /**
- * Job `data-<backup>`: geth of the node opens a volume that is made of the snapshot. The volume is the pod's own (a generic ephemeral one), so the cluster makes it
- * for the pod and removes it with the pod.
+ * Builds Job `data-<backup>`, in which the node's geth image opens a volume restored from the snapshot. The volume is a
+ * generic ephemeral volume, so Kubernetes creates and deletes it with the pod.
  */
 export function snapshotTrialJob(frame: BackupFrame, plan: SnapshotTrialPlan): KubeObject {
   const { chain, snapshot, size, storageClassName } = plan;

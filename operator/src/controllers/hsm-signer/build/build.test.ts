@@ -27,7 +27,7 @@ const apiServer = [
   { address: '192.0.2.1', port: 6443 },
   { address: '2001:db8::1', port: 6443 },
 ];
-/** As for a network HSM with a client of its vendor's. */
+/** Plan for a network HSM with a vendor's client library. */
 const vendor: TokenPlan = {
   ...plan,
   module: modulePlan(
@@ -75,34 +75,34 @@ const manifests: Record<string, KubeObject[]> = {
   ],
 };
 
-it.each(Object.entries(manifests))('%s: the manifests are as reviewed', async (name, objects) => {
+it.each(Object.entries(manifests))('%s: the manifests match the golden file', async (name, objects) => {
   await expect(goldenText(objects)).toMatchFileSnapshot(`../../../../test/golden/hsm-signer/${name}.yaml`);
 });
 
-it("the Job's configuration is one that the Job takes", () => {
+it("the token Job's configuration matches its schema", () => {
   for (const each of [plan, vendor]) expect(() => tokenConfigSchema.parse(tokenConfig(frame, each))).not.toThrow();
 });
 
-it('PINs are long, random, and of characters that every token takes', () => {
+it('generated PINs are unique and have 32 base64url characters', () => {
   const pins = new Set(Array.from({ length: 100 }, generatePin));
   expect(pins.size).toBe(100);
   for (const pin of pins) expect(pin).toMatch(/^[A-Za-z0-9_-]{32}$/);
 });
 
-it('keys and PINs have an owner only where deletion is to destroy them', () => {
+it('PIN and token Secrets have an owner only with deletionPolicy Delete', () => {
   expect(pinSecret(frame).metadata.ownerReferences).toBeUndefined();
   expect(tokenSecret(frame).metadata.ownerReferences).toBeUndefined();
   const destroyed = frameOf(signer({ deletionPolicy: 'Delete' }));
   expect(pinSecret(destroyed).metadata.ownerReferences?.[0]?.uid).toBe('uid-of-signer');
 });
 
-it('no pod of these carries the label by which the Service finds signing doors', () => {
+it('token Job and Postgres pods lack the label that selects signing gateways', () => {
   for (const object of [tokenJob(frame, plan), postgresStatefulSet(frame, database)]) {
     expect(Object.keys(object.spec.template.metadata.labels)).not.toContain('quorum-operator.io/signer');
   }
 });
 
-it('the database and its volume stay in the regions that may keep the data of the organization', () => {
+it("the database is scheduled only in the organization's allowed regions", () => {
   const spec = (regions: string[]) => postgresStatefulSet(frame, { ...database, regions }).spec.template.spec;
   expect(spec([])).not.toHaveProperty('affinity');
   const terms = spec(['eu-2', 'eu-1']).affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution;
@@ -111,7 +111,7 @@ it('the database and its volume stay in the regions that may keep the data of th
   ]);
 });
 
-it("the database is in directory data of its claim, as in 0.1.0, and outside the official images' VOLUME", () => {
+it("the database is in directory data of its PVC, as in 0.1.0, and outside the official images' VOLUME", () => {
   const [{ volumeMounts }] = postgresStatefulSet(frame, database).spec.template.spec.containers;
   const claim = volumeMounts.find(({ name }: { name: string }) => name === 'data');
   expect(claim).not.toHaveProperty('subPath');
@@ -122,7 +122,7 @@ it("the database is in directory data of its claim, as in 0.1.0, and outside the
   expect(claim.mountPath).not.toMatch(/^\/var(\/|$)/);
 });
 
-it('every container is restricted: own user, no privilege, read-only root', () => {
+it('every container is non-root and unprivileged, with a read-only root filesystem', () => {
   for (const object of [tokenJob(frame, plan), postgresStatefulSet(frame, database)]) {
     const { initContainers = [], containers } = object.spec.template.spec;
     for (const container of [...initContainers, ...containers]) {
@@ -136,7 +136,7 @@ it('every container is restricted: own user, no privilege, read-only root', () =
   }
 });
 
-it('keys are opened at a name that leads to doors which are not ready, too', () => {
+it('the key-opening URL also resolves to gateways that are not ready', () => {
   const { metadata, spec } = signerOpsService(frame);
   expect(keyOpeningUrl('alpha-signer', 'demo-alpha')).toBe(`https://${metadata.name}.${metadata.namespace}.svc:9443`);
   expect(spec).toMatchObject({ clusterIP: 'None', publishNotReadyAddresses: true });

@@ -10,7 +10,9 @@ import {
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { type SignerFrame, signerLabels } from '../frame.ts';
 
-/** ConfigMap `<signer>-policies`: mounted as a folder, so that doors see a change without a restart. */
+/**
+ * Builds ConfigMap `<signer>-policies`. It is mounted as a directory so that gateways see changes without a restart.
+ */
 export function policiesConfigMap(frame: SignerFrame, { policies, keys }: HsmSigner['spec']): KubeObject {
   return manifest(
     {

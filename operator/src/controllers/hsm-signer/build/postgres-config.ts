@@ -4,25 +4,25 @@ import { DATABASE, DATABASE_USER } from '../../../domain/gateway/signer.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { type SignerFrame, signerLabels } from '../frame.ts';
 
-/** Where things are in the database's container. */
+/** Paths in the database container. */
 export const postgresPaths = {
   config: '/etc/quorum/postgres',
   tls: '/etc/quorum/tls',
   organizationCa: '/etc/quorum/organization-ca',
   /**
-   * Outside /var/lib/postgresql, where the official images declare a VOLUME: containerd mounts a temporary directory there, which
-   * would hide that part of the claim.
+   * Outside /var/lib/postgresql, where the official images declare a VOLUME. containerd mounts a temporary directory
+   * there, which would hide that part of the PVC.
    */
   volume: '/data',
-  /** Directory `data` of the claim, as in release 0.1.0. */
+  /** Directory `data` of the PVC, as in release 0.1.0. */
   data: '/data/data',
   run: '/run/postgresql',
   terminationMessage: '/dev/termination-log',
 } as const;
 
 /**
- * Common name of the client certificate that opens the database. It holds dots, which no name of a node has: a node's own
- * certificate, from the same authority, must not open the database.
+ * Returns the common name of the database's client certificate. It contains dots, which no node name does, so a node's
+ * certificate from the same CA cannot log in.
  */
 export function databaseCommonName(signer: string): string {
   return `${signer}.signer.database`;
@@ -122,7 +122,9 @@ before=$(tls)
 exec postgres -D "$data" -c config_file=${postgresPaths.config}/postgresql.conf
 `;
 
-/** ConfigMap `<signer>-postgres`: settings, who may connect, and how the server is started. Nothing in it is secret. */
+/**
+ * Builds ConfigMap `<signer>-postgres` with the settings, authentication rules and start script. It holds no secrets.
+ */
 export function postgresConfigMap(frame: SignerFrame): KubeObject {
   return manifest(
     {

@@ -48,7 +48,7 @@ interface Caller {
 
 const own: Caller = { certificate: databaseCommonName('alpha-signer') };
 
-describe.runIf(runnable)('the database, started as its pod starts it', () => {
+describe.runIf(runnable)("the signer database, started by its pod's script", () => {
   let folder: string;
   let server: ChildProcess;
   let output = '';
@@ -68,7 +68,7 @@ describe.runIf(runnable)('the database, started as its pod starts it', () => {
     await vi.waitFor(() => expect(output).toMatch(/ready to accept connections/), { timeout: 60_000, interval: 100 });
   }
 
-  /** The termination message of a start that must fail. */
+  /** Runs the start script, expects it to fail, and returns its termination message. */
   async function refusal(): Promise<string> {
     await expect(run('/bin/sh', [script()], asInPod)).rejects.toMatchObject({ code: 1 });
     return readFileSync(place(postgresPaths.terminationMessage), 'utf8');
@@ -124,10 +124,10 @@ describe.runIf(runnable)('the database, started as its pod starts it', () => {
       mkdirSync(place(path), { recursive: true });
       chownSync(place(path), user.uid, user.gid);
     }
-    // What containerd leaves in a claim of release 0.1.0: the mount point of the official image's VOLUME, owned by root.
+    // In a PVC from release 0.1.0, containerd leaves the root-owned mount point of the official image's VOLUME.
     mkdirSync(place(postgresPaths.data));
     for (const [path, text] of Object.entries(files)) writeFileSync(place(path), text);
-    // As the kubelet leaves a file of a Secret: of root, readable by the pod's group.
+    // Like the kubelet, make the Secret's file owned by root and readable by the pod's group.
     chownSync(place(`${postgresPaths.tls}/tls.key`), 0, user.gid);
     chmodSync(place(`${postgresPaths.tls}/tls.key`), 0o440);
 
@@ -168,7 +168,7 @@ describe.runIf(runnable)('the database, started as its pod starts it', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it("opens to the signer's certificate, with TLS, and lets it make tables", async () => {
+  it("accepts the signer's certificate over TLS 1.3 and lets it create tables as a non-superuser", async () => {
     await query('CREATE TABLE kept (value int); INSERT INTO kept VALUES (42)', own);
     expect(await query('SELECT version FROM pg_stat_ssl WHERE pid = pg_backend_pid()', own)).toBe('TLSv1.3');
     expect(await query('SELECT rolsuper FROM pg_roles WHERE rolname = current_user', own)).toBe('f');
@@ -186,21 +186,21 @@ describe.runIf(runnable)('the database, started as its pod starts it', () => {
   });
 
   it.each<[string, Caller]>([
-    ["a node's certificate from the same authority, even of a node called signer", { certificate: 'signer' }],
+    ["a node's certificate from the same CA, even if the node is named signer", { certificate: 'signer' }],
     ["another signer's certificate", { certificate: databaseCommonName('bravo-signer') }],
-    ['a certificate of another authority', { ...own, issuer: 'stranger' }],
+    ['a certificate from another CA', { ...own, issuer: 'stranger' }],
     ['the right certificate as superuser', { ...own, role: 'postgres', database: 'postgres' }],
     ['a connection without TLS', { ...own, mode: 'disable' }],
   ])('refuses %s', async (_, caller) => {
     await expect(query('SELECT 1', caller)).rejects.toThrow(/FATAL|certificate|alert/);
   });
 
-  it('takes a new certificate and another authority while a connection stays open', async () => {
+  it('reloads its certificate and CA without dropping an open connection', async () => {
     const now = new Date();
     const fresh = await createAuthority({ commonName: 'alpha', unit: 'since now', now, days: 1 });
     const issue = (authority: Authority, commonName: string, usage: 'server' | 'client') =>
       issueCertificate({ authority, now, days: 1, commonName, dnsNames: ['localhost'], usages: [usage] });
-    /** Arguments of psql for a caller with files of his own. */
+    /** Issues a client certificate and returns the psql arguments that use it. */
     const caller = async (name: string, authority: Authority, trusted: Authority): Promise<string[]> => {
       const { certificatePem, keyPem } = await issue(authority, own.certificate, 'client');
       writeFileSync(join(folder, `${name}.crt`), certificatePem);
@@ -225,13 +225,13 @@ describe.runIf(runnable)('the database, started as its pod starts it', () => {
     await ask(1);
     await expect(once(after)).rejects.toThrow();
 
-    // Both authorities, as in a rotation; the server's own certificate follows.
+    // As in a CA rotation: trust both CAs, then renew the server certificate.
     writeFileSync(place(`${postgresPaths.organizationCa}/ca.crt`), fresh.certificatePem + trust.certificatePem);
     const renewed = await issue(fresh, 'db', 'server');
     writeFileSync(place(`${postgresPaths.tls}/tls.key`), renewed.keyPem);
     writeFileSync(place(`${postgresPaths.tls}/tls.crt`), renewed.certificatePem);
     await vi.waitFor(() => once(after), { timeout: 30_000, interval: 200 });
-    // Whoever trusts the old one alone no longer connects, and whoever is connected stays so.
+    // A client that trusts only the old CA cannot connect, but the open connection survives.
     await expect(once(before)).rejects.toThrow(/certificate/);
     await ask(2);
     expect(new Set(said.trim().split('\n')).size).toBe(1);
@@ -255,7 +255,7 @@ describe.runIf(runnable)('the database, started as its pod starts it', () => {
     expect(await query('SELECT value FROM kept', own)).toBe('42');
   });
 
-  it('finds its data again after the kubelet applied fsGroup to the volume', async () => {
+  it('starts with its data after the kubelet applies fsGroup to the volume', async () => {
     await stop(server);
     await run('chmod', ['-R', 'g+rwX', place(postgresPaths.volume)]);
     await startAndWait();

@@ -15,11 +15,11 @@ export interface PostgresPlan {
   readonly image: string;
   readonly storage: { readonly size: string; readonly storageClassName?: string | undefined };
   readonly deletionPolicy: 'Retain' | 'Delete';
-  /** Regions that may keep the organization's data; empty: any. */
+  /** Regions allowed to hold the organization's data. Empty allows any. */
   readonly regions: readonly string[];
 }
 
-/** Annotation of the pod by which a change of settings becomes a change of its template. */
+/** Pod annotation that changes the pod template whenever the settings change. */
 const CONFIG_ANNOTATION = 'quorum-operator.io/config-hash';
 
 function head(frame: SignerFrame, apiVersion: string, kind: string) {
@@ -43,7 +43,7 @@ export function postgresService(frame: SignerFrame): KubeObject {
   });
 }
 
-/** NetworkPolicy `<signer>-postgres`: pods whose sidecar signs for this signer, and nobody else; the server calls nobody. */
+/** Builds NetworkPolicy `<signer>-postgres`, which allows ingress only from this signer's gateways, and no egress. */
 export function postgresNetworkPolicy(frame: SignerFrame): KubeObject {
   const doors = podsHere({ [labels.signer]: frame.name });
   return manifest(head(frame, 'networking.k8s.io/v1', 'NetworkPolicy'), {
@@ -52,8 +52,8 @@ export function postgresNetworkPolicy(frame: SignerFrame): KubeObject {
 }
 
 /**
- * StatefulSet `<signer>-postgres` (Development): one server, one volume. Its pod is replaced by this controller only,
- * as everything of ours is.
+ * Builds StatefulSet `<signer>-postgres` (Development only) with one server and one volume. It uses `OnDelete`, so this
+ * controller decides when the pod restarts.
  */
 export function postgresStatefulSet(frame: SignerFrame, plan: PostgresPlan): KubeObject {
   const podLabels = signerLabels(frame, 'postgres');
@@ -91,19 +91,19 @@ function container(plan: PostgresPlan): Record<string, unknown> {
     name: 'postgres',
     image: plan.image,
     imagePullPolicy: 'IfNotPresent',
-    // The database holds who transacted what and, later, sealed credentials: no dumps of its memory either.
+    // Disable core dumps: the database holds transaction history and sealed credentials.
     command: hardenedCommand('/bin/sh'),
     args: [`${postgresPaths.config}/start.sh`],
     ...REPORT_ERRORS,
     securityContext: containerSecurityContext(uids.postgres),
     resources: { requests: { cpu: '50m', memory: '128Mi' }, limits: { memory: '512Mi' } },
     ports: [{ name: 'postgres', containerPort: ports.postgres, protocol: 'TCP' }],
-    // A fast shutdown: Postgres takes SIGTERM for "wait until the last client has gone".
+    // Request a fast shutdown. On SIGTERM, Postgres would wait for all clients to disconnect.
     lifecycle: {
       preStop: { exec: { command: ['pg_ctl', 'stop', '-D', postgresPaths.data, '-m', 'fast', '--no-wait'] } },
     },
-    // A program that a probe starts in a container costs a tenth of a second of a core: often while somebody waits, and seldom after. Half an hour
-    // is for what a crash left to be replayed.
+    // An exec probe costs about 0.1 CPU seconds, so probe often only during startup. The 30-minute limit allows for
+    // crash recovery.
     startupProbe: { exec: { command: ready }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 900 },
     readinessProbe: { exec: { command: ready }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 2 },
     livenessProbe: {
@@ -126,7 +126,7 @@ function container(plan: PostgresPlan): Record<string, unknown> {
 function volumes(frame: SignerFrame): Record<string, unknown>[] {
   return [
     { name: 'config', configMap: { name: objectNames.postgres(frame.name), defaultMode: 0o444 } },
-    // Files of a Secret belong to root and the pod's group; Postgres takes a key in such a file up to mode 0640.
+    // Secret files belong to root and the pod's group. Postgres accepts such a key file with a mode up to 0640.
     { name: 'tls', secret: { secretName: objectNames.postgresTls(frame.name), defaultMode: SECRET_MODE } },
     { name: 'organization-ca', configMap: { name: objectNames.organizationCa, defaultMode: 0o444 } },
     { name: 'run', emptyDir: { sizeLimit: '8Mi' } },

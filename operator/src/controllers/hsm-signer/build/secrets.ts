@@ -7,14 +7,14 @@ import { manifest } from '../../../domain/workload/manifest.ts';
 import { type SignerFrame, signerLabels } from '../frame.ts';
 import { PIN_KEYS } from '../readings.ts';
 
-/** 192 bits, of characters that every token takes. */
+/** Generates a 192-bit PIN from characters that every token accepts. */
 export function generatePin(): string {
   return randomBytes(24).toString('base64url');
 }
 
 /**
- * Secret `<signer>-pin`. Created once and never applied over. Without owner, unless deletion is to destroy keys: it
- * outlives the HsmSigner as the token does.
+ * Builds Secret `<signer>-pin`, which is created once and never overwritten. Like the token, it outlives the HsmSigner
+ * unless `deletionPolicy` is Delete.
  */
 export function pinSecret(frame: SignerFrame, pin: () => string = generatePin): KubeObject {
   return manifest(
@@ -31,7 +31,7 @@ export function pinSecret(frame: SignerFrame, pin: () => string = generatePin): 
   );
 }
 
-/** Secret `<signer>-token`, empty: the Job may patch this one by name, and may create nothing. */
+/** Builds the empty Secret `<signer>-token`. The token Job may patch this Secret but cannot create any. */
 export function tokenSecret(frame: SignerFrame): KubeObject {
   return manifest(
     {

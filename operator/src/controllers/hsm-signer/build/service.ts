@@ -3,7 +3,7 @@ import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { type SignerFrame, signerLabels } from '../frame.ts';
 
-/** Service `<signer>`: all ready doors of the organization that sign, so that no client depends on one node. */
+/** Builds Service `<signer>`, which selects all ready signing gateways so that no client depends on one node. */
 export function signerService(frame: SignerFrame): KubeObject {
   return manifest(
     {
@@ -26,8 +26,8 @@ export function signerService(frame: SignerFrame): KubeObject {
 }
 
 /**
- * Service `<signer>-ops`: the ops ports of all doors that sign, ready or not. Transaction managers have their keys opened
- * there, and a node is not ready before its transaction manager is. Headless, so that whoever asks can ask each door.
+ * Builds Service `<signer>-ops` for the ops ports of all signing gateways, ready or not. Tessera has its keys unsealed
+ * there, and a node is not ready until its Tessera is. The Service is headless so that a client can try each gateway.
  */
 export function signerOpsService(frame: SignerFrame): KubeObject {
   return manifest(

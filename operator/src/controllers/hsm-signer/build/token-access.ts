@@ -18,12 +18,12 @@ function head(frame: SignerFrame, apiVersion: string, kind: string) {
   };
 }
 
-/** ServiceAccount `<signer>-token`, for the Job alone; nothing mounts its token by default. */
+/** Builds ServiceAccount `<signer>-token` for the token Job. Its API token is not mounted automatically. */
 export function tokenServiceAccount(frame: SignerFrame): KubeObject {
   return manifest(head(frame, 'v1', 'ServiceAccount'), { automountServiceAccountToken: false });
 }
 
-/** Role `<signer>-token`: read and patch the one Secret that receives the token. */
+/** Builds Role `<signer>-token`, which may read and patch only the token Secret. */
 export function tokenRole(frame: SignerFrame): KubeObject {
   return manifest(head(frame, `${RBAC}/v1`, 'Role'), {
     rules: [
@@ -45,7 +45,10 @@ export function tokenRoleBinding(frame: SignerFrame): KubeObject {
   });
 }
 
-/** NetworkPolicy `<signer>-token`: the Job reaches the API server, the HSM, and nothing else; nobody reaches the Job. */
+/**
+ * Builds NetworkPolicy `<signer>-token`, which allows the Job egress only to the API server and the HSM, and no
+ * ingress.
+ */
 export function tokenNetworkPolicy(
   frame: SignerFrame,
   apiServer: readonly ApiServerAddress[],

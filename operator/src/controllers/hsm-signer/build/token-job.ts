@@ -12,7 +12,7 @@ import { containerSecurityContext, podDefaults, SECRET_MODE } from '../../../dom
 import { type SignerFrame, signerLabels } from '../frame.ts';
 import { GENERATION_ANNOTATION, PIN_VERSION_ANNOTATION } from '../observation.ts';
 
-/** Without serial: the only token with this label. */
+/** Identifies a PKCS#11 token. Without a serial, the label must be unique. */
 interface TokenName {
   readonly label: string;
   readonly serial?: string | undefined;
@@ -22,9 +22,9 @@ export interface TokenPlan {
   readonly sidecarImage: string;
   readonly module: ModulePlan;
   readonly pinSecret: string;
-  /** Its resourceVersion: a PIN that was refused is not tried again. */
+  /** resourceVersion of the PIN Secret, recorded so that a rejected PIN is not tried again. */
   readonly pinVersion?: string | undefined;
-  /** Of the HsmSigner: a Job that refused the signer is replaced when the spec changes. */
+  /** Generation of the HsmSigner. A Job that refused the signer is replaced when the spec changes. */
   readonly generation?: number | undefined;
   readonly exportable?: boolean | undefined;
   readonly replacement?: TokenConfig['replacement'];
@@ -33,7 +33,7 @@ export interface TokenPlan {
   readonly keys: readonly {
     readonly name: string;
     readonly label: string;
-    /** Of a key that was made before. */
+    /** Address of a key that was generated earlier. */
     readonly address?: string | undefined;
     readonly imported?: { readonly address: string } | undefined;
   }[];
@@ -46,13 +46,13 @@ const paths = {
   apiServer: '/var/run/secrets/quorum-operator',
 } as const;
 
-/** Label of the key that signs checkpoints; the service user may share a device with others. */
+/** Label of the key that signs checkpoints. The service user may share a device with other users. */
 const SERVICE_KEY_LABEL = 'service';
 
-/** Seconds that the Job's own API token lives; the shortest that Kubernetes issues. */
+/** Lifetime of the Job's API token. This is the minimum that Kubernetes issues. */
 const TOKEN_SECONDS = 600;
 
-/** Content of the Job's configuration; it names files, never a PIN. */
+/** Returns the Job's configuration. It contains the paths of PIN files, never a PIN. */
 export function tokenConfig(frame: SignerFrame, plan: TokenPlan): TokenConfig {
   return {
     modulePath: moduleFile(plan.module),
@@ -82,7 +82,7 @@ function tokenName({ label, serial }: TokenName): { label: string; serial?: stri
   return serial === undefined ? { label } : { label, serial };
 }
 
-/** ConfigMap `<signer>-token`: what the Job is to make. */
+/** Builds ConfigMap `<signer>-token` with the Job's configuration. */
 export function tokenConfigMap(frame: SignerFrame, plan: TokenPlan): KubeObject {
   return manifest(
     {
@@ -98,9 +98,11 @@ export function tokenConfigMap(frame: SignerFrame, plan: TokenPlan): KubeObject 
 }
 
 /**
- * Job `<signer>-token`: makes the keys that are missing, with SoftHSM the token, too, and tells of them in Secret
- * `<signer>-token`. Created, not applied: a Job's template cannot change, and a key that is there is left alone however
- * often it runs. A refused PIN ends it for good: tokens lock after a few.
+ * Builds Job `<signer>-token`, which generates missing keys (and, with SoftHSM, the token) and records them in Secret
+ * `<signer>-token`.
+ *
+ * The Job is created, not applied, because a Job's template is immutable. Reruns leave existing keys unchanged. A
+ * rejected PIN fails the Job without retries, because tokens lock after a few wrong PINs.
  */
 export function tokenJob(frame: SignerFrame, plan: TokenPlan): KubeObject {
   const labels = signerLabels(frame, 'signer-token');
@@ -168,7 +170,7 @@ function container(frame: SignerFrame, plan: TokenPlan): Record<string, unknown>
       { name: 'config', mountPath: paths.config, readOnly: true },
       ...moduleMounts(plan.module),
       { name: 'pin', mountPath: paths.pin, readOnly: true },
-      // a device's client may keep logs and caches, there as in the doors' pods
+      // An HSM client library may write logs and caches to /tmp, as it does in gateway pods.
       plan.module.softhsm ? { name: 'softhsm', mountPath: paths.softhsm } : { name: 'tmp', mountPath: '/tmp' },
       { name: 'api-server', mountPath: paths.apiServer, readOnly: true },
     ],
@@ -180,7 +182,7 @@ function volumes(frame: SignerFrame, plan: TokenPlan): Record<string, unknown>[]
     { name: 'config', configMap: { name: objectNames.token(frame.name), defaultMode: 0o444 } },
     ...moduleVolumes(plan.module),
     { name: 'pin', secret: { secretName: plan.pinSecret, defaultMode: SECRET_MODE } },
-    // The token lies unpacked in memory only, never on a node's disk.
+    // Keep the unpacked token in memory, off the Kubernetes node's disk.
     plan.module.softhsm
       ? { name: 'softhsm', emptyDir: { medium: 'Memory', sizeLimit: '8Mi' } }
       : { name: 'tmp', emptyDir: { sizeLimit: '64Mi' } },
