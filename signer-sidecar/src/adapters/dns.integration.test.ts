@@ -21,7 +21,7 @@ async function standIn(answers: boolean) {
   return { state, server, resolvConf };
 }
 
-test("asks for a name in the pod's cluster domain, and accepts any answer", async () => {
+test("queries a name in the pod's cluster domain and accepts any response", async () => {
   const { state, server, resolvConf } = await standIn(true);
   expect(await checkDns({ resolvConf })).toEqual({ reachable: true, servers: [server] });
   expect(state.queries[0]).toMatch(/kubernetes.default.svc.corp.test/s);

@@ -10,7 +10,7 @@ const NO_ANSWER = new Set(['ETIMEOUT', 'ECONNREFUSED']);
 export interface DnsOptions {
   /** Contents of resolv.conf. Default: those of /etc/resolv.conf. */
   readonly resolvConf?: string;
-  /** For the first of three attempts. Default: 1500. */
+  /** Timeout of the first of three attempts. Default: 1500. */
   readonly timeoutMs?: number;
 }
 
@@ -34,7 +34,7 @@ export async function checkDns(options: DnsOptions = {}): Promise<DnsStatus | un
   return { reachable: true, servers };
 }
 
-/** For the termination message of a container that failed: says so if DNS does not answer. */
+/** Describes a DNS outage for a failed container's termination message. Undefined if DNS answers. */
 export async function dnsProblem(options?: DnsOptions): Promise<string | undefined> {
   const status = await checkDns(options);
   return status?.reachable === false ? dnsFailure(hostname(), status.servers) : undefined;
@@ -54,7 +54,7 @@ export class DnsWatch {
     void check();
   }
 
-  /** The field of a status response; empty before the first result. */
+  /** The `dns` field of a status response. Empty before the first result. */
   status(): { dns?: DnsStatus } {
     return this.#status ? { dns: this.#status } : {};
   }

@@ -1,37 +1,42 @@
-/** Charges the answers of nodes while they are read: to their request, and to the gateway (ADR 0042). */
+/** Accounts for the memory of node responses while they are read, per request and per gateway (ADR 0042). */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { answerTooLarge, memoryExhausted, type RpcError } from '../../base/errors.ts';
 import { type Charge, MemoryPool } from '../../base/memory-pool.ts';
 
 const MIB = 1024 * 1024;
 
-/** Size limit of all answers to one request. An answer is in memory several times over while it is parsed and written. */
+/**
+ * Size limit of all responses to one request. Parsing and writing a response takes several times its size in memory.
+ */
 export const MAX_ANSWER_BYTES = 32 * MIB;
 
-/** Size limit of the answer to one of the gateway's own calls, such as a full block for the ledger. */
+/** Size limit of a response to the gateway's own call, such as a full block for the ledger. */
 const MAX_OWN_BYTES = 48 * MIB;
 
 /**
- * Answers that are being read from a node or wait for a client. One pool per process, like the heap. Whatever one user holds, the
- * largest answer of another still fits.
+ * Memory for responses that are being read from a node or wait for a client. There is one pool per process. The largest
+ * allowed response still fits while another user holds a full share.
  */
 export const answerMemory = new MemoryPool({ limit: 66 * MIB, reserve: 14 * MIB, share: 0.5 });
 
-/** A user's answer of this size is never refused. It is no larger than its refusal. */
+/** A response to a user up to this size is never refused, because the error would be as large. */
 const TINY_BYTES = 1024;
 
-/** An answer of this size to the gateway's own call is never refused. The number of connections bounds them. */
+/** A response to the gateway's own call up to this size is never refused. The connection limit bounds their total. */
 const OWN_BYTES = 512 * 1024;
 
-/** One answer on its way from a node. */
+/** Memory accounting for one response while it is read from a node. */
 export interface Reading {
-  /** @returns why the answer must be abandoned; its bytes are then returned already */
+  /** @returns the error if the response must be abandoned. Its bytes are then already released. */
   add(bytes: number): RpcError | undefined;
-  /** @param kept the answer is complete and stays in memory */
+  /** @param kept whether the response is complete and stays in memory */
   end(kept: boolean): void;
 }
 
-/** Starts a reading. @param abort called when another request takes the room */
+/**
+ * Starts accounting for a response.
+ * @param abort called when the response is evicted for another request
+ */
 export type Meter = (abort: (error: RpcError) => void) => Reading;
 
 /** The bytes that were read for one part of a request. */
@@ -42,7 +47,7 @@ interface Scope {
 
 const scopes = new AsyncLocalStorage<Scope>();
 
-/** One request's room for answers. Must end with `close`. */
+/** One request's memory budget for node responses. The owner must call `close`. */
 export class AnswerBudget {
   readonly #charge: Charge;
   readonly #aborts = new Set<() => void>();
@@ -54,13 +59,13 @@ export class AnswerBudget {
     this.#charge = pool.open(user);
   }
 
-  /** The meter of the request that the caller works for. */
+  /** Returns the meter of the request in the current async context. */
   static current(): Meter | undefined {
     const scope = scopes.getStore();
     return scope === undefined || scope.budget.#closed ? undefined : (abort) => scope.budget.#read(scope, abort);
   }
 
-  /** The user of that request. */
+  /** Returns the user of the request in the current async context. */
   static currentUser(): string | undefined {
     const scope = scopes.getStore();
     return scope === undefined ? undefined : scope.budget.#charge.user;
@@ -91,21 +96,21 @@ export class AnswerBudget {
     if (refusal !== undefined) throw refusal;
   }
 
-  /** Runs `work` after the request's earlier work, so that the results of a batch do not compete for its room. */
+  /** Runs `work` after the request's earlier work, so that the results of a batch do not compete for its budget. */
   inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
     const result = this.#last === undefined ? work() : this.#last.then(work, work);
-    // Without the result, which the budget must not keep in memory.
+    // Drop the result, so that the budget does not keep it in memory.
     this.#last = result.then(ignore, ignore);
     return result;
   }
 
-  /** Readings that outlast the request end with their next bytes. */
+  /** Releases the budget. A response that is still being read is aborted at its next chunk. */
   close(): void {
     this.#closed = true;
     this.#charge.release();
   }
 
-  /** @param total size of the answer with these bytes */
+  /** @param total size of the response, including `bytes` */
   #take(bytes: number, total: number): RpcError | undefined {
     if (this.#closed) return total <= TINY_BYTES ? undefined : memoryExhausted();
     if (total <= TINY_BYTES) this.#charge.force(bytes);
@@ -142,7 +147,7 @@ export class AnswerBudget {
   }
 }
 
-/** The meter of the gateway's own calls and of sends. They take their room from users' large reads, and are never evicted. */
+/** Creates a meter for sends and the gateway's own calls. These can evict users' large reads and are never evicted. */
 export function ownMeter(maxBytes: number = MAX_OWN_BYTES): Meter {
   return () => {
     const charge = answerMemory.open(undefined);
@@ -159,7 +164,10 @@ export function ownMeter(maxBytes: number = MAX_OWN_BYTES): Meter {
   };
 }
 
-/** Charges a text that has been read already to the request that the caller works for. @throws RpcError as `keep` */
+/**
+ * Charges text that was already read to the request in the current async context.
+ * @throws RpcError `answer_too_large`, `memory_exhausted`
+ */
 export function charged(text: string): string {
   const reading = AnswerBudget.current()?.(ignore);
   const refusal = reading?.add(text.length);

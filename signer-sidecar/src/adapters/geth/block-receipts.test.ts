@@ -6,7 +6,7 @@ const first = { ...block, transactionHash: '0x01', status: '0x1', gasUsed: '0x52
 const row = { hash: '0x01', status: 1, gasUsed: 21_000, createdContract: null };
 const answerWith = (...transactions: object[]) => ({ data: { block: { transactions } } });
 
-test('GraphQL rows become JSON-RPC receipts', async () => {
+test('converts GraphQL rows to JSON-RPC receipts', async () => {
   const creation = { hash: '0x02', status: '0x0', gasUsed: '0x10', createdContract: { address: '0xc0' } };
   expect(await readBlockReceipts(first, async () => answerWith(row, creation))).toEqual([
     first,
@@ -19,13 +19,13 @@ const { status: _, ...withoutStatus } = first;
 test.each([
   ['the transaction is in no block', null, answerWith(row)],
   ['the chain is before Byzantium', withoutStatus, answerWith({ ...row, status: 0 })],
-  ['the node answers as JSON-RPC', first, { error: { code: -32600, message: 'invalid request' } }],
+  ['the node returns a JSON-RPC error', first, { error: { code: -32600, message: 'invalid request' } }],
   ['the block is gone', first, { data: { block: null } }],
   ['a resolver failed', first, { ...answerWith(row), errors: [{ message: 'panic' }] }],
   ['a row has no status', first, answerWith(row, { ...row, hash: '0x02', status: null })],
   ['the block lacks the transaction', first, answerWith({ ...row, hash: '0x02' })],
   ['the status differs from the receipt', first, answerWith({ ...row, status: 0 })],
   ['the gas differs from the receipt', first, answerWith({ ...row, gasUsed: 1 })],
-])('nothing is taken from GraphQL when %s', async (_, receipt, answer) => {
+])('discards the GraphQL result when %s', async (_, receipt, answer) => {
   expect(await readBlockReceipts(receipt, async () => answer)).toBeUndefined();
 });

@@ -1,7 +1,7 @@
 /**
- * All receipts of a block in one request. For each `eth_getTransactionReceipt` GoQuorum decodes the whole block again (ReadTransaction in
- * core/rawdb), so asking one by one costs the node seconds of CPU for a full block. It has no `eth_getBlockReceipts`; its GraphQL endpoint
- * reads the block once (ADR 0039).
+ * Reads all receipts of a block in one request. GoQuorum decodes the whole block for each `eth_getTransactionReceipt`
+ * (ReadTransaction in core/rawdb), which costs seconds of CPU for a full block. It has no `eth_getBlockReceipts`, but
+ * its GraphQL endpoint reads the block once (ADR 0039).
  */
 import { z } from 'zod';
 
@@ -15,7 +15,7 @@ export interface BlockReceipt {
   contractAddress: string | null;
 }
 
-/** With fewer receipts wanted from a block, asking one by one is cheaper. */
+/** Minimum number of receipts needed from a block for a whole-block read to be cheaper than single calls. */
 export const WORTH_A_BLOCK = 32;
 
 const QUERY =
@@ -37,9 +37,10 @@ const answer = z.object({
 });
 
 /**
- * @param receipt the JSON-RPC receipt of one of the block's transactions. It names the block, and the answer must agree with it.
+ * @param receipt the JSON-RPC receipt of one transaction. It identifies the block, and the GraphQL result must match
+ * it.
  * @param graphql posts a request to the node's GraphQL endpoint
- * @returns in block order; undefined when the receipts must be asked for one by one
+ * @returns the receipts in block order, or undefined if they must be fetched one by one
  */
 export async function readBlockReceipts(
   receipt: Partial<BlockReceipt> | null,

@@ -20,15 +20,18 @@ test.each([
     { privatefor: [], privateFrom: 'x' },
   ],
   ['no object', 'no object'],
-])('the node gets %j as %j', (sent, passed) => {
+])('normalizes %j to %j', (sent, passed) => {
   expect(normalized(sent)).toEqual([passed, 'latest']);
 });
 
-test.each(['eth_call', 'eth_estimateGas', 'eth_createAccessList'])('%s refuses two different calldata', (method) => {
-  expect(() => normalized({ data: '0x01', input: '0x02' }, method)).toThrow('differ');
-  expect(() => normalized({ data: '0x', Input: '0x02' }, method)).toThrow('differ');
-});
+test.each(['eth_call', 'eth_estimateGas', 'eth_createAccessList'])(
+  '%s refuses different values in data and input',
+  (method) => {
+    expect(() => normalized({ data: '0x01', input: '0x02' }, method)).toThrow('differ');
+    expect(() => normalized({ data: '0x', Input: '0x02' }, method)).toThrow('differ');
+  },
+);
 
-test('other methods keep their parameters', () => {
+test('leaves the parameters of other methods unchanged', () => {
   expect(normalized({ input: '0x01' }, 'eth_getLogs')).toEqual([{ input: '0x01' }, 'latest']);
 });

@@ -1,11 +1,11 @@
-/** The transaction in the parameters of a simulated call, from the forms that clients send to the one that GoQuorum reads. Pure. */
+/** Converts the transaction of a simulated call from the forms that clients send to the form that GoQuorum reads. */
 import { invalidParams } from '../../base/errors.ts';
 import type { RpcCall } from '../../base/jsonrpc.ts';
 import { asksNothingPrivate, isValidPrivateField } from '../../base/private-args.ts';
 
 const SIMULATIONS = new Set(['eth_call', 'eth_estimateGas', 'eth_createAccessList']);
 
-/** The transaction of eth_call or one of its relatives; undefined for other methods and for malformed parameters. */
+/** Returns the transaction of a simulated call, or undefined for other methods and malformed parameters. */
 export function simulatedBy({
   method,
   params,

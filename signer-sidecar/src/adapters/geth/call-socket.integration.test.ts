@@ -18,7 +18,7 @@ const answerTo = ({ id, params }: Call, way: string) =>
 const call = (name: string, method = 'eth_call') => ({ id: 'same', method, params: [name] });
 const resultOf = async (text: Promise<string | undefined>) => JSON.parse((await text) ?? '{}').result;
 
-/** A stand-in for geth that says by which way a call came. Over the WebSocket it keeps calls named `held` unanswered. */
+/** Starts a geth stand-in whose results name the transport. WebSocket calls named `held` get no response. */
 async function startNode() {
   const server = createServer(async (request, response) =>
     response.end(answerTo((await json(request)) as Call, 'http')),
@@ -49,7 +49,7 @@ async function busyUpstream() {
   return { upstream, waiting, ...held[0]! };
 }
 
-test('concurrent calls with the same id get their own answers, and a slow one holds up no other', async () => {
+test('matches responses to concurrent calls with the same id, without waiting for a slow call', async () => {
   const { upstream, waiting, socket, call: slow } = await busyUpstream();
   const answers = await Promise.all(['a', 'b'].map((name) => upstream.pass(call(name))));
   socket.send(answerTo(slow, 'ws'));
@@ -68,14 +68,14 @@ test('other methods and large calls stay on HTTP', async () => {
 test.each<[string, (socket: WebSocket) => void]>([
   ['breaks', (socket) => socket.terminate()],
   ['carries something that is not JSON', (socket) => socket.send('<html>')],
-  ['carries too large an answer', (socket) => socket.send(Buffer.alloc(MAX_ANSWER_BYTES + 1, '0'))],
+  ['carries an oversized response', (socket) => socket.send(Buffer.alloc(MAX_ANSWER_BYTES + 1, '0'))],
 ])('calls are repeated over HTTP when the socket %s', async (_, fault) => {
   const { waiting, socket } = await busyUpstream();
   fault(socket);
   expect(await resultOf(waiting)).toBe('http held');
 });
 
-test('a call without an answer fails as an unavailable node', async () => {
+test('fails with node_unavailable when a call times out', async () => {
   const socket = new CallSocket(`ws://${(await startNode()).host}`, { timeoutMs: 50, maxAnswerBytes: 1_000 });
   onTestFinished(() => socket.close());
   const failure = await vi.waitUntil(() => socket.pass(call('held')).catch((error: unknown) => error), 30_000);

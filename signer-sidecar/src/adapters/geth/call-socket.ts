@@ -1,15 +1,16 @@
 /**
- * One WebSocket to the pod's own node that concurrent `eth_call`s share. geth runs each message in its own goroutine, so a slow call holds
- * up no other, as it would in a batch. Many calls fit in one write and one read, which saves both processes most of what HTTP costs them.
+ * A WebSocket to the pod's own node, shared by concurrent `eth_call`s. geth runs each message in its own goroutine, so
+ * a slow call does not block others as it would in a batch. Many calls fit in one write and one read, which saves both
+ * processes most of the HTTP overhead.
  */
 import type { Socket } from 'node:net';
 import { WebSocket } from 'ws';
 import { upstreamUnavailable } from '../../base/errors.ts';
 import type { RpcCall, RpcId } from '../../base/jsonrpc.ts';
 
-/** As many as the HTTP pool has connections. */
+/** Equal to the number of connections in the HTTP pool. */
 const MAX_PENDING = 64;
-/** Characters. Larger calls would delay the others, and only HTTP reports the node's own size limit. */
+/** In characters. Larger calls would delay the others, and only HTTP reports the node's own size limit. */
 const MAX_REQUEST = 16 * 1024;
 const RECONNECT_MS = 5_000;
 
@@ -34,14 +35,14 @@ export class CallSocket {
   }
 
   /**
-   * Only for calls that change nothing: after a lost connection the node may have run one that has no answer.
-   * @returns the answer's text; undefined when the caller must use HTTP
+   * Sends a call, which must be read-only: after a lost connection, the node may have run it without responding.
+   * @returns the response text, or undefined if the caller must use HTTP
    * @throws RpcError `node_unavailable` after the timeout
    */
   async pass({ id, method, params }: RpcCall): Promise<string | undefined> {
     const webSocket = this.#webSocket ?? this.#connect();
     if (webSocket?.readyState !== WebSocket.OPEN || this.#pending.size >= MAX_PENDING) return undefined;
-    // Users choose their ids, so two calls may have the same.
+    // Users choose their ids, so the ids can collide.
     const ownId = ++this.#lastId;
     const request = JSON.stringify({ jsonrpc: '2.0', id: ownId, method, params });
     if (request.length > MAX_REQUEST) return undefined;
@@ -56,7 +57,7 @@ export class CallSocket {
     });
   }
 
-  /** The calls of one turn of the event loop leave in one write. */
+  /** Combines the calls of one event loop iteration into one write. */
   #cork(socket: Socket): void {
     if (socket.writableCorked > 0) return;
     socket.cork();

@@ -1,4 +1,4 @@
-/** The few calls of an ERC-20 token that a transfer needs, encoded by hand. */
+/** Encodes the ERC-20 calls that a transfer needs. */
 import { notAToken } from '../../base/errors.ts';
 import { type ChainClient, UpstreamRpcError } from './upstream.ts';
 
@@ -9,32 +9,35 @@ const TRANSFER_TOPIC = '0xddf252ad1be2c89b69c2b068fc378daa952ba7f163c4a11628f55a
 
 const word = (value: string) => value.replace(/^0x/, '').toLowerCase().padStart(64, '0');
 
-/** Data of `transfer(receiver, amount)`, 0x and hex. @param amount base units */
+/**
+ * Encodes `transfer(receiver, amount)` as hex with 0x.
+ * @param amount in base units
+ */
 export function transferData(receiver: string, amount: bigint): string {
   return `${SELECTOR.transfer}${word(receiver)}${word(amount.toString(16))}`;
 }
 
-/** What a call's data moves, if it is `transfer(address,uint256)`; base units. */
+/** Returns the amount in base units if the calldata is `transfer(address,uint256)`. */
 export function transferredAmount(data: string): bigint | undefined {
   if (!data.startsWith(SELECTOR.transfer) || data.length < 2 + 2 * 68) return undefined;
   return BigInt(`0x${data.slice(2 + 2 * 36, 2 + 2 * 68)}`);
 }
 
-/** The recipient in a call's data, if the call is `transfer(address,uint256)`. */
+/** Returns the recipient if the calldata is `transfer(address,uint256)`. */
 export function transferRecipient(data: string): string | undefined {
   return transferredAmount(data) === undefined ? undefined : `0x${data.slice(2 + 2 * 16, 2 + 2 * 36)}`;
 }
 
 /**
- * Base units that an account has of a token.
- * @param block quantity, or `latest`
+ * Returns an account's token balance in base units.
+ * @param block a hex quantity or `latest`
  * @throws RpcError when there is no token at that address
  */
 export async function balanceOf(chain: ChainClient, token: string, owner: string, block = 'latest'): Promise<bigint> {
   return BigInt(`0x${await ask(chain, token, `${SELECTOR.balanceOf}${word(owner)}`, 'balanceOf', block)}`);
 }
 
-/** @throws RpcError when the token does not say */
+/** @throws RpcError when the contract does not return valid decimals */
 export async function decimals(chain: ChainClient, token: string): Promise<number> {
   const value = BigInt(`0x${await ask(chain, token, SELECTOR.decimals, 'decimals', 'latest')}`);
   if (value > 77n) throw notAToken(token, 'decimals');
@@ -57,11 +60,11 @@ async function ask(chain: ChainClient, to: string, data: string, what: string, b
 export interface Log {
   address: string;
   topics: string[];
-  /** 0x and hex. */
+  /** Hex with 0x. */
   data: string;
 }
 
-/** Whether a receipt shows that the token moved something from this account. */
+/** Whether the logs contain a Transfer event of the token from `owner`. */
 export function movedFrom(logs: readonly Log[], token: string, owner: string): boolean {
   return logs.some(
     ({ address, topics }) =>
@@ -70,8 +73,8 @@ export function movedFrom(logs: readonly Log[], token: string, owner: string): b
 }
 
 /**
- * Base units that a receipt shows to have come to an account: of a token that takes a fee on the way less than was sent. What a token
- * writes into its events is its own word.
+ * Sums the token's Transfer events to `receiver`, in base units. The sum is below the amount sent if the token takes a
+ * fee. Events are only as reliable as the token contract.
  */
 export function cameTo(logs: readonly Log[], token: string, receiver: string): bigint {
   return logs

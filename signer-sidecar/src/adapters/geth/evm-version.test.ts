@@ -6,21 +6,21 @@ test.each([
   ['invalid opcode: SHR', true],
   ['invalid opcode: opcode 0xfe not defined', false],
   ['execution reverted: invalid opcode', false],
-])('"%s" is about a missing opcode: %s', (message, expected) => {
+])('"%s" reports a missing opcode: %s', (message, expected) => {
   expect(isMissingOpcode(message)).toBe(expected);
 });
 
 test.each<[string, string, EvmVersion, number | undefined]>([
-  ['PUSH0 behind the check for value', '0x6080604052348015600f57600080fd5b505f', 'berlin', 0x5f],
-  ['PUSH0 where it exists', '0x5f5ff3', 'shanghai', undefined],
+  ['PUSH0 after the call value check', '0x6080604052348015600f57600080fd5b505f', 'berlin', 0x5f],
+  ['PUSH0 in a version that has it', '0x5f5ff3', 'shanghai', undefined],
   ['MCOPY', '0x5f5f5f5e', 'shanghai', 0x5e],
-  ['a pushed byte', '0x615f5f00', 'istanbul', undefined],
+  ['push data', '0x615f5f00', 'istanbul', undefined],
   ['runtime code and arguments', '0x60006000f3fe5f5f', 'istanbul', undefined],
-])('constructor scan: %s', (_, code, version, opcode) => {
+])('the constructor scan handles %s', (_, code, version, opcode) => {
   expect(missingOpcodeIn(code, version)).toBe(opcode);
 });
 
-test('a node that does not answer the probes: the advice claims no version, and the next error asks again', async () => {
+test('gives generic advice when the probes fail, and probes again on the next error', async () => {
   let asked = 0;
   const away = () => {
     asked += 1;

@@ -1,6 +1,6 @@
 /**
- * Which `evmVersion` of solc a chain runs, and what to say about an opcode that it lacks. The version is measured on the node's EVM, so it
- * follows the forks of the genesis as they activate, and a gateway needs no copy of the genesis.
+ * Detects the solc `evmVersion` that a chain supports, and explains missing-opcode errors. Probing the node's EVM
+ * follows forks as they activate and needs no copy of the genesis.
  */
 import type { ChainClient, UpstreamAnswer } from './upstream.ts';
 import { UpstreamRpcError } from './upstream.ts';
@@ -61,7 +61,10 @@ const BALANCE_GAS = { berlin: 2_600, tangerineWhistle: 400 };
 const MEASURED_FOR_MS = 60_000;
 const measured = new WeakMap<ChainClient, { at: number; version: Promise<EvmVersion | undefined> }>();
 
-/** Asks the node at most once a minute. Never rejects. @returns undefined when the node does not answer the probes */
+/**
+ * Probes the node at most once a minute. Never rejects.
+ * @returns undefined if the probes fail
+ */
 export function evmVersionOf(chain: ChainClient): Promise<EvmVersion | undefined> {
   const known = measured.get(chain);
   if (known !== undefined && performance.now() - known.at < MEASURED_FOR_MS) return known.version;
@@ -86,7 +89,7 @@ async function measure(chain: ChainClient): Promise<EvmVersion> {
   return VERSIONS.findLast((version) => passed.includes(version)) ?? 'homestead';
 }
 
-/** @throws Error for a failure that says nothing about the opcode, such as a timeout */
+/** @throws Error for a failure unrelated to the opcode, such as a timeout */
 function ran(answer: UpstreamAnswer): boolean {
   if ('result' in answer) return true;
   if (isMissingOpcode(answer.error.message)) return false;
@@ -97,7 +100,7 @@ export function isBefore(version: EvmVersion, other: EvmVersion): boolean {
   return VERSIONS.indexOf(version) < VERSIONS.indexOf(other);
 }
 
-/** In geth's words or anvil's. 0xfe is invalid in every version: Solidity before 0.8 uses it for a failed `assert`. */
+/** Matches geth's and anvil's messages. 0xfe is invalid in every version: Solidity before 0.8 uses it for `assert`. */
 export function isMissingOpcode(message: string): boolean {
   return /^(invalid opcode(?!: (opcode 0xfe|INVALID))|EVM error:? (NotActivated|OpcodeNotFound))/.test(message);
 }
@@ -108,8 +111,8 @@ interface NodeError {
 }
 
 /**
- * A node's error about a missing opcode, with the chain's version. The message keeps the node's words as its beginning and names the
- * version too, because most tools print nothing else.
+ * Adds the chain's EVM version to a missing-opcode error. The version is also appended to the node's message, because
+ * most tools print only the message.
  */
 export async function withEvmVersion(chain: ChainClient, method: string, error: NodeError): Promise<UpstreamRpcError> {
   const evmVersion = await evmVersionOf(chain);
@@ -126,7 +129,7 @@ export async function withEvmVersion(chain: ChainClient, method: string, error: 
   return explained;
 }
 
-/** For `catch`: throws what it is given, and names the version if that is about a missing opcode. */
+/** Rethrows an error, adding the EVM version if it reports a missing opcode. */
 export async function rethrowWithEvmVersion(chain: ChainClient, thrown: unknown): Promise<never> {
   if (!(thrown instanceof UpstreamRpcError) || !isMissingOpcode(thrown.message)) throw thrown;
   throw await withEvmVersion(chain, String(thrown.data.method), thrown.upstream);
@@ -137,9 +140,9 @@ const [PUSH1, PUSH32, JUMPDEST] = [0x60, 0x7f, 0x5b];
 const ENDS = new Set([0x00, 0x56, 0xf3, 0xfd, 0xfe, 0xff]);
 
 /**
- * The first opcode of a constructor that the version lacks, found without running it. The scan stops at the first byte that can be neither
- * reached nor jumped to, which is where compilers put the runtime code and the arguments.
- * @param creation 0x and hex
+ * Finds the first constructor opcode that `version` lacks, without running the code. The scan stops at the first
+ * unreachable byte, which is where compilers put the runtime code and the arguments.
+ * @param creation hex with 0x
  */
 export function missingOpcodeIn(creation: string, version: EvmVersion): number | undefined {
   const code = Buffer.from(creation.slice(2), 'hex');

@@ -1,4 +1,4 @@
-/** Errors of nodes with what to do, and that ethers, viem and web3.js take them for what they are without it. */
+/** Tests the advice added to node errors, and that it does not change how ethers, viem and web3.js classify them. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -38,7 +38,7 @@ test.each([
   ['eth_sendRawTransaction', -32000, 'Gas price not 0', 'eth_gasPrice', false],
   ['eth_sendRawTransaction', -32000, 'txpool is full', 'Retry', true],
   ['eth_getProof', -32000, 'words of a later version', 'rejected this eth_getProof call', false],
-])('%s, %i %s: "… %s …"', (method, code, message, action, retryable) => {
+])('%s error %i "%s" gets advice containing "%s"', (method, code, message, action, retryable) => {
   expect(adviceFor(method, code, message)).toMatchObject({
     reason: 'node',
     method,
@@ -54,11 +54,11 @@ test.each([
   '{"jsonrpc":"2.0","id":1,"error":null,"result":12345678901234567890}',
   '{"jsonrpc":"2.0","id":1,"error":"no object"}',
   '{"error": no JSON',
-])('%s stays byte for byte', (text) => {
+])('leaves %s unchanged', (text) => {
   expect(advisedText('eth_call', text)).toBe(text);
 });
 
-test('a long result costs no more than a short one', async ({ signal }) => {
+test('neither parses nor scans a long result', async ({ signal }) => {
   const text = `{"jsonrpc":"2.0","id":1,"result":"0x${'00'.repeat(20_000_000)}"}`;
   const parse = vi.spyOn(JSON, 'parse');
   advisedText('eth_getLogs', text);
@@ -74,7 +74,7 @@ test('a long result costs no more than a short one', async ({ signal }) => {
   }
 });
 
-describe('clients', () => {
+describe('client libraries', () => {
   const own = new Interface(['error Paused(uint256 until)']);
   const errors: Record<string, { code: number; message: string; data?: string }> = {
     'a reason': {
@@ -92,7 +92,7 @@ describe('clients', () => {
   const laterGeth = { code: 3, message: 'execution reverted', data: '0x' };
   const address = `0x${'11'.repeat(20)}` as const;
   const functions = ['function look() view returns (uint256)', 'error Paused(uint256 until)'] as const;
-  /** A node at `/node`, and the same with what to do at `/door`. */
+  /** Serves node errors unchanged at `/node`, and with advice at `/door`. */
   const server = createServer(async (request, response) => {
     let text = '';
     for await (const chunk of request) text += chunk;
@@ -121,9 +121,9 @@ describe('clients', () => {
       () => expect.unreachable('it was refused'),
       (error: Error) => error,
     );
-  /** Class, code, words and decoded bytes of an error and of what caused it. */
+  /** Extracts the class, code, message and decoded data of an error and its causes. */
   const seen = (error: unknown): unknown => {
-    // web3.js makes a cause of every object in `data`, an empty one of ours
+    // web3.js turns any object in `data` into a cause. For our advice, that cause is empty.
     if (!(error instanceof Error) || error.message === 'Error') return undefined;
     const { code, reason, revert, data, shortMessage, errorName, errorArgs } = error as Error & Record<string, unknown>;
     const decoded = typeof data === 'object' && data !== null && 'errorName' in data ? data.errorName : undefined;
@@ -173,13 +173,13 @@ describe('clients', () => {
 
   describe.each(Object.keys(ask))('%s', (client) => {
     const same = Object.keys(errors).filter((kind) => client !== 'viem' || kind !== 'no reason');
-    test.each(same)('%s: the same error as from the node', async (kind) => {
+    test.each(same)('throws the same error with and without advice for %s', async (kind) => {
       const [node, door] = await Promise.all([answers(client, `node/${kind}`), answers(client, `door/${kind}`)]);
       expect(door.map(seen)).toEqual(node.map(seen));
     });
   });
 
-  test('viem finds a revert without a reason by its class, too, as it does with a later geth', async () => {
+  test('viem classifies a revert without a reason as a contract revert, as with a later geth', async () => {
     const isFound = async (path: string) => {
       const [error] = (await answers('viem', path)) as [BaseError];
       return error.walk((one) => one instanceof ContractFunctionRevertedError) !== null;

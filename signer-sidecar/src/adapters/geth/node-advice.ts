@@ -1,4 +1,4 @@
-/** What to do about an error of a node. Nodes seldom say it, and every other error of a door does. */
+/** Adds a suggested action to node errors, which rarely have one. All other gateway errors include an action. */
 import { codes, type ErrorData } from '../../base/errors.ts';
 import type { RpcResponse } from '../../base/jsonrpc.ts';
 
@@ -11,7 +11,7 @@ interface NodeError {
 export const USE_PRICE_ZERO =
   'Gas is free on this chain (eth_gasPrice is 0). Send a legacy transaction with gasPrice 0, or omit the fee fields.';
 
-/** By GoQuorum's words, most of which are geth's. The first that fits is it. */
+/** Matched against GoQuorum's error messages, most of which come from geth. The first match wins. */
 const advice: { words: RegExp; action: string; retryable?: true; essential?: true }[] = [
   {
     words: /revert/i,
@@ -78,7 +78,7 @@ const advice: { words: RegExp; action: string; retryable?: true; essential?: tru
   },
 ];
 
-/** What accompanies an error that a node answered `method` with; `reason` is the same for all, as `code` and `message` are the node's. */
+/** Builds the `data` for a node's error. `reason` is always `node`, because `code` and `message` are passed through. */
 export function adviceOn(method: string, { code, message }: NodeError): ErrorData {
   const found = code === codes.invalidParams ? undefined : advice.find(({ words }) => words.test(message));
   const action =
@@ -92,7 +92,7 @@ export function adviceOn(method: string, { code, message }: NodeError): ErrorDat
   };
 }
 
-/** A node's response with what to do. What the node gave as `data` stays: clients decode a contract's own bytes there. */
+/** Adds advice to an error response. Existing `data` is kept, because clients decode revert data from it. */
 export function advised(method: string, response: RpcResponse): RpcResponse {
   if (!('error' in response) || typeof response.error?.message !== 'string') return response;
   const { error } = response;
@@ -100,7 +100,9 @@ export function advised(method: string, response: RpcResponse): RpcResponse {
   return { ...response, error: { ...error, data: adviceOn(method, error) } };
 }
 
-/** The same for a response as text, which stays byte for byte where nothing is added. A result, which may be long, is not read. */
+/**
+ * Applies `advised` to a response text, which is unchanged if nothing is added. Results can be long and are not parsed.
+ */
 export function advisedText(method: string, text: string): string {
   if (/"(result|error)"\s*:/.exec(text)?.[1] !== 'error') return text;
   try {

@@ -19,22 +19,22 @@ test.each([
   ['only replay-protected (EIP-155) transactions allowed over RPC', 'refused'],
   ['transaction type not supported', 'refused'],
   ['transaction underpriced', 'refused'],
-])('%s: %s', (message, kind) => {
+])('classifies "%s" as %s', (message, kind) => {
   expect(outcomeOf({ error: { code: -32000, message } }).kind).toBe(kind);
 });
 
-test('of a private one, too, a node that did not answer may have it; unknown words are a refusal', () => {
+test('retries a private transaction after no response, and treats an unknown error as a refusal', () => {
   const kind = (message: string) => privateOutcomeOf({ error: { code: -32603, message } }).kind;
   expect(kind('the node did not answer this call')).toBe('later');
   expect(kind('404 status: unknown payload')).toBe('refused');
 });
 
-test('what a node refuses that was asked after one without an answer is not refused for good', () => {
+test('treats a refusal as retryable if an earlier node did not respond', () => {
   const error = { code: -32000, message: 'Gas price not 0' };
   expect(outcomeOf({ error, unsure: true }).kind).toBe('later');
 });
 
-test('a hash', () => {
+test('distinguishes a newly accepted transaction from an already known one', () => {
   expect(outcomeOf({ result: '0x1' })).toEqual({ kind: 'accepted', known: false });
   expect(outcomeOf({ error: { code: -32000, message: 'already known' } })).toEqual({ kind: 'accepted', known: true });
 });

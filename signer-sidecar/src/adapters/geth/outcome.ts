@@ -1,14 +1,14 @@
-/** What a node's answer to eth_sendRawTransaction means for the transaction and its nonce. */
+/** Classifies a node's response to eth_sendRawTransaction. */
 import type { UpstreamAnswer } from './upstream.ts';
 
 export type Outcome =
-  /** The node has it. `known`: it had it already. */
+  /** The node has the transaction. `known` is true if it had it before this call. */
   | { kind: 'accepted'; known: boolean }
   /** Another transaction has its nonce: mined (too low), or in the pool (underpriced). */
   | { kind: 'taken'; message: string }
-  /** Not now: the pool is full, the node has a problem of its own. It is sent again later. */
+  /** A temporary failure, such as a full pool. The transaction is sent again later. */
   | { kind: 'later'; message: string }
-  /** Never, as it is. */
+  /** The node will never accept this transaction. */
   | { kind: 'refused'; message: string };
 
 /** GoQuorum's refusal of a `privacyFlag` other than 0. */
@@ -32,14 +32,16 @@ const patterns: [RegExp, Outcome['kind']][] = [
   ],
 ];
 
-/** Unknown words count as `later`: the transaction stays, is sent again, and its error is seen in metrics and log. */
+/**
+ * Unknown errors count as `later`: the transaction is kept and resent, and the error appears in metrics and the log.
+ */
 export function outcomeOf(answer: UpstreamAnswer): Outcome {
   return outcome(answer, 'later');
 }
 
 /**
- * For a private transaction unknown words count as `refused`: they are the transaction manager's, which is asked before
- * the transaction gets into any pool.
+ * For a private transaction, unknown errors count as `refused`. They come from Tessera, which geth calls before the
+ * transaction enters the pool.
  */
 export function privateOutcomeOf(answer: UpstreamAnswer): Outcome {
   return outcome(answer, 'refused');

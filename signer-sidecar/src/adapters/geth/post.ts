@@ -11,15 +11,19 @@ export interface PostAnswer {
   readonly text: string;
 }
 
-/** The same JSON in ASCII. One other character would make V8 hold the whole answer with two bytes per character. */
+/**
+ * Escapes JSON to ASCII. A single other character can make V8 store the whole response with two bytes per character.
+ */
 function escaped(json: string): Buffer {
   const escapeOne = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
   return Buffer.from(json.replace(/[\u0080-\uffff]/g, escapeOne));
 }
 
 /**
- * Posts JSON and collects the answer. It uses `dispatch`, because `request` builds a stream and an async resource for each answer.
- * @throws RpcError when `meter` refuses the answer, with the rest unread; undici's error when there is no whole answer
+ * Posts JSON and collects the response. Uses `dispatch`, because `request` creates a stream and an async resource for
+ * each response.
+ * @throws RpcError when `meter` refuses the response, leaving the rest unread; undici's error for an incomplete
+ * response
  */
 export function postJson(dispatcher: Dispatcher, path: string, body: Buffer, meter: Meter): Promise<PostAnswer> {
   return new Promise((resolve, reject) => {

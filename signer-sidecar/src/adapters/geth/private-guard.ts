@@ -1,14 +1,14 @@
 /**
- * GoQuorum signs the plain payload of a private call that comes in the field `input` (only `data` is replaced by
- * Tessera's hash), so it would be on the chain for all to read. Nothing that is private passes the door to a node but a
- * signed transaction whose data is a digest that the transaction manager knows; plain payloads end here.
+ * Keeps plaintext private payloads from reaching a node. GoQuorum replaces only `data` with Tessera's hash, so a
+ * payload in `input` would be published on the chain. The gateway forwards a private transaction only if it is signed
+ * and its data is a digest that Tessera has stored.
  */
 import { Transaction } from 'ethers';
 import { invalidParams, privateRefused } from '../../base/errors.ts';
 
 const DIGEST_BYTES = 64;
 
-/** geth's JSON decoder matches field names without regard to case, so does this. */
+/** Lower case, because geth's JSON decoder matches field names case-insensitively. */
 const privateFields = new Set([
   'privatefor',
   'privatefrom',
@@ -19,7 +19,7 @@ const privateFields = new Set([
   'privacygroupid',
 ]);
 
-/** True when an argument, at any depth that a call can have, names a field of private transactions. */
+/** Whether `value` contains a private transaction field at any depth that a call can have. */
 export function namesPrivateFields(value: unknown, depth = 0): boolean {
   if (typeof value !== 'object' || value === null || depth > 64) return false;
   if (Array.isArray(value)) return value.some((item) => namesPrivateFields(item, depth + 1));
@@ -38,8 +38,8 @@ export function refusePrivate(params: unknown): void {
 }
 
 /**
- * A raw legacy transaction with v 37 or 38 is private to GoQuorum whatever was meant (EIP-155 for chain id 1), and
- * what it carries as data would be plain text on the chain.
+ * Refuses a raw legacy transaction with v 37 or 38. GoQuorum treats it as private even if EIP-155 with chain ID 1 was
+ * meant, and its data would be plaintext on the chain.
  * @throws RpcError
  */
 export function refusePrivateRaw(params: unknown): void {
@@ -62,7 +62,7 @@ export function publicCallOf(params: unknown): { to: string | null; data: string
   }
 }
 
-/** Of a transaction, as the first parameter. @throws RpcError */
+/** Decodes the raw transaction in the first parameter. @throws RpcError */
 function rawOf(params: unknown): Uint8Array {
   const raw = Array.isArray(params) ? params[0] : undefined;
   if (typeof raw === 'string' && /^0x([0-9a-fA-F]{2})+$/.test(raw)) return Buffer.from(raw.slice(2), 'hex');
@@ -72,8 +72,8 @@ function rawOf(params: unknown): Uint8Array {
 }
 
 /**
- * A signed private transaction, its data of the length of a digest.
- * @returns the digest, 0x and hex: whether the transaction manager knows it is still to be found out
+ * Validates a signed private transaction and extracts its payload digest.
+ * @returns the digest as hex with 0x. The caller must still check that Tessera has the payload.
  * @throws RpcError
  */
 export function privateDigest(params: unknown): string {
@@ -95,7 +95,7 @@ export function privateDigest(params: unknown): string {
   return `0x${Buffer.from(data).toString('hex')}`;
 }
 
-/** v of a legacy transaction, undefined for typed ones and for what is not RLP (geth refuses these by itself). */
+/** Returns `v` of a legacy transaction. Undefined for typed transactions and invalid RLP, which geth refuses itself. */
 export function legacyV(raw: Uint8Array): number | undefined {
   const v = legacyFields(raw)?.[6];
   return v === undefined ? undefined : number(v);

@@ -3,7 +3,7 @@ import { tooLargeForNode } from '../../base/errors.ts';
 import { receiptsOf } from './receipts.ts';
 import type { ChainClient } from './upstream.ts';
 
-/** A node that takes so many calls in one request, and has a receipt for every second transaction. */
+/** A node that accepts `limit` calls per batch and has a receipt for every second transaction. */
 function nodeThatTakes(limit: number): { chain: ChainClient; requests: number[] } {
   const requests: number[] = [];
   const chain: ChainClient = {
@@ -28,13 +28,13 @@ const expected = transactions.map(({ id }, index) =>
   index % 2 === 0 ? { id, blockNumber: index, receiptStatus: 1, gasUsed: 21_000 } : undefined,
 );
 
-test('however many there are, no request asks for more than 50', async () => {
+test('requests at most 50 receipts per batch', async () => {
   const { chain, requests } = nodeThatTakes(1_000);
   expect(await receiptsOf(chain, transactions)).toEqual(expected);
   expect(requests).toEqual([50, 50, 20]);
 });
 
-test('a node that takes fewer is asked for fewer; one that takes none at all is an error', async () => {
+test('splits batches that the node refuses, and fails if it refuses a single call', async () => {
   expect(await receiptsOf(nodeThatTakes(7).chain, transactions)).toEqual(expected);
   await expect(receiptsOf(nodeThatTakes(0).chain, transactions)).rejects.toMatchObject({
     data: { reason: 'too_large' },
@@ -46,7 +46,7 @@ test.each([
   { blockSize: 100, blocks: 1, singles: 20 },
   { blockSize: 3, blocks: 2, singles: 114 },
 ])(
-  'in blocks of $blockSize, $blocks are read whole and $singles receipts one by one',
+  'with blocks of $blockSize transactions, reads $blocks whole blocks and $singles single receipts',
   async ({ blockSize, ...asked }) => {
     const seen = { blocks: 0, singles: 0 };
     const blockOf = (hash: unknown) => Math.floor(Number(hash) / blockSize);

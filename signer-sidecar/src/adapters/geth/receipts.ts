@@ -2,7 +2,7 @@ import type { MinedTransaction } from '../store/transactions.ts';
 import { WORTH_A_BLOCK } from './block-receipts.ts';
 import { type ChainClient, isTooMuch, type UpstreamAnswer } from './upstream.ts';
 
-/** Another door takes 100 calls in one request, unless its node says otherwise. */
+/** Another gateway accepts 100 calls per batch, unless its node is configured differently. */
 const ASK_AT_ONCE = 50;
 
 interface Receipt {
@@ -13,7 +13,7 @@ interface Receipt {
 
 type Call = Parameters<ChainClient['batch']>[0][number];
 
-/** In smaller requests when a node takes or answers fewer at once. */
+/** Sends a batch, halving it while the request or response is too large. */
 export async function askInParts(chain: ChainClient, calls: Call[]): Promise<UpstreamAnswer[]> {
   try {
     return await chain.batch(calls);
@@ -24,7 +24,7 @@ export async function askInParts(chain: ChainClient, calls: Call[]): Promise<Ups
   }
 }
 
-/** What became of each, undefined where there is no receipt. Cheapest when they are in nonce order. */
+/** Fetches each transaction's outcome, or undefined if it has no receipt. Cheapest with transactions in nonce order. */
 export async function receiptsOf(
   chain: ChainClient,
   transactions: readonly { id: string; hash: string }[],
@@ -52,7 +52,10 @@ export async function receiptsOf(
   });
 }
 
-/** Reads whole blocks while they hold many of the hashes. The first may hold few: an earlier call can have settled the others. */
+/**
+ * Reads whole blocks while they contain many of the hashes. The first block may contain few, because an earlier call
+ * can have settled the rest.
+ */
 async function byBlock(chain: ChainClient, hashes: readonly string[]): Promise<Map<string, Receipt>> {
   const receipts = new Map<string, Receipt>();
   const open = new Set(hashes);

@@ -21,7 +21,7 @@ async function scans(users: string) {
   return { started, ends, outcomes };
 }
 
-test('one user leaves a place for others, and the user with the fewest scans goes next', async () => {
+test('keeps a slot free for other users and starts the user with the fewest scans next', async () => {
   const { started, ends } = await scans('aaaaabc');
   expect(started.join('')).toBe('aaab');
   ends[0]!(Promise.reject(new Error('failed')));

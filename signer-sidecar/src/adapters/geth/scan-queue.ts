@@ -1,10 +1,10 @@
 /**
- * Limits the scans that a node runs at a time. GoQuorum builds a whole answer in memory, at many times its size, before the gateway sees
- * a byte, and it goes on when the gateway hangs up.
+ * Limits concurrent scans on a node. GoQuorum builds the whole response in memory, at many times its size, before
+ * sending a byte, and it continues after the gateway disconnects.
  */
 import { nodeBusy } from '../../base/errors.ts';
 
-/** Reads whose work and answer have no bound at the node. */
+/** Read methods for which the node bounds neither the work nor the response size. */
 const SCANS = new Set(['eth_getLogs', 'eth_getProof', 'txpool_content', 'txpool_inspect']);
 
 export const SCAN_LIMITS = { atOnce: 4, perUser: 3, waitMs: 15_000 } as const;
@@ -23,7 +23,10 @@ export class ScanQueue {
   readonly #running: (string | undefined)[] = [];
   readonly #waiting = new Set<Waiting>();
 
-  /** @param user undefined for another gateway, which may use all places @throws RpcError `node_busy` when the wait is too long */
+  /**
+   * @param user undefined for another gateway, which may use all slots
+   * @throws RpcError `node_busy` when the wait is too long
+   */
   async run<Result>(user: string | undefined, scan: () => Promise<Result>): Promise<Result> {
     await new Promise<void>((start, reject) => {
       const timer = setTimeout(() => {

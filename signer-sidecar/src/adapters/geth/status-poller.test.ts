@@ -2,7 +2,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { StatusPoller } from './status-poller.ts';
 import type { ChainClient, UpstreamAnswer } from './upstream.ts';
 
-/** A node that answers each method so, and others with null. */
+/** Polls a node that returns the given responses, and null for other methods. */
 function statusWith(answers: Readonly<Record<string, UpstreamAnswer>>) {
   const chain: ChainClient = {
     call: async () => null,
@@ -13,13 +13,13 @@ function statusWith(answers: Readonly<Record<string, UpstreamAnswer>>) {
 
 const error = (code: number, message: string) => ({ eth_getProof: { error: { code, message } } });
 
-describe('the state of the last block', () => {
-  it('is there when geth gives a proof out of it, and is not when geth lacks a part of it', async () => {
+describe('headState', () => {
+  it('is true when geth returns a proof, and false when a trie node is missing', async () => {
     expect(await statusWith({ eth_getProof: { result: { accountProof: [] } } })).toMatchObject({ headState: true });
     expect(await statusWith(error(-32000, 'missing trie node 56e8…'))).toMatchObject({ headState: false });
   });
 
-  it('is not known of a node that cannot be asked', async () => {
+  it('is absent when the node lacks eth_getProof', async () => {
     expect(await statusWith(error(-32601, 'the method eth_getProof does not exist'))).not.toHaveProperty('headState');
   });
 });

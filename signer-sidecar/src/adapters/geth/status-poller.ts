@@ -1,4 +1,4 @@
-/** What the node says of itself, put together from a handful of calls to geth. */
+/** Builds the node's status from a batch of calls to geth. */
 
 import type { NodeStatus, SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { ChainClient, UpstreamAnswer } from './upstream.ts';
@@ -6,11 +6,10 @@ import type { ChainClient, UpstreamAnswer } from './upstream.ts';
 const MAX_AGE_MS = 2_000;
 /** Longer than geth takes to import a full block or to give up on a slow peer. */
 const STALLED_AFTER_MS = 30_000;
-/** Over how many blocks the sealers are counted. */
+/** Number of recent blocks over which sealers are counted. */
 const SEALERS_WINDOW = 100;
-/** Whose balance is asked for does not matter: geth has to open public and private state of the block, and reads the trie itself. */
+/** Any address works: geth must open the block's public and private state and read the trie in either case. */
 const ANYBODY = `0x${'0'.repeat(40)}`;
-/** JSON-RPC's code for a method that there is not. */
 const NO_SUCH_METHOD = -32601;
 
 const calls = {
@@ -40,7 +39,7 @@ export class StatusPoller {
     this.#signer = signer;
   }
 
-  /** At most two seconds old; many who ask at once cost one look. Never rejects. */
+  /** Returns a status at most two seconds old. Concurrent callers share one poll. Never rejects. */
   get(): Promise<NodeStatus> {
     const now = performance.now();
     if (this.#last === undefined || now - this.#last.at > MAX_AGE_MS) this.#last = { at: now, status: this.#look() };
@@ -82,7 +81,7 @@ export class StatusPoller {
     return this.#syncingAt !== undefined && now - this.#syncingAt.since >= STALLED_AFTER_MS;
   }
 
-  /** istanbul_status counts who sealed; without the istanbul API there is nothing to say. */
+  /** Counts blocks per sealer with istanbul_status. Empty if the node lacks the istanbul API. */
   async #sealers(block: unknown): Promise<Pick<NodeStatus, 'sealers' | 'sealersWindow'>> {
     const head = quantity((block as { number?: unknown } | undefined)?.number);
     if (head === undefined || head < 1) return {};
@@ -98,7 +97,7 @@ export class StatusPoller {
   }
 }
 
-/** Whether geth could read the state that it was asked for; undefined of a node that has no such method. */
+/** Whether geth could read the requested state. Undefined if the node lacks the method. */
 function isThere(answer: UpstreamAnswer): boolean | undefined {
   if (!('error' in answer)) return answer.result !== null;
   return answer.error.code === NO_SUCH_METHOD ? undefined : false;

@@ -1,4 +1,4 @@
-/** Answers of a node that are more than a door can hold. */
+/** Tests node responses that exceed the gateway's size limit. */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -42,14 +42,14 @@ const call = { id: 1, method: 'eth_getLogs', params: [{ fromBlock: '0x0' }] };
 test.each<[string, (upstream: Upstream) => Promise<unknown>]>([
   ['a call', (upstream) => upstream.pass(call)],
   ['a batch', (upstream) => upstream.passBatch([call])],
-  ['several calls of our own', (upstream) => upstream.batch([call, call])],
-])('an answer to %s that is too large is not read to its end, and the node counts as up', async (_, ask) => {
+  ["the gateway's own batch", (upstream) => upstream.batch([call, call])],
+])('stops reading an oversized response to %s and keeps the node marked up', async (_, ask) => {
   await expect(node.ask(ask)).rejects.toMatchObject({ data: { reason: 'answer_too_large' } });
   expect(sent).toBeLessThan(MAX_PIECES);
   expect(node.up).toBe(true);
 });
 
-test('one that comes over a WebSocket, as of a filter, ends that and not the door', async () => {
+test('closes the WebSocket on an oversized message without crashing the gateway', async () => {
   const sockets = new WebSocketServer({ host: '127.0.0.1', port: 0 });
   await once(sockets, 'listening');
   sockets.on('connection', (socket) => socket.send(Buffer.alloc(MAX_ANSWER_BYTES + 1, '0')));
@@ -65,7 +65,7 @@ test('one that comes over a WebSocket, as of a filter, ends that and not the doo
   }
 });
 
-test('the empty answer of a geth that is stopping counts as no answer, so another node is asked', async () => {
+test('reports node_unavailable for the empty response of a stopping geth', async () => {
   const stopping = createServer((_, response) => response.end()).listen(0, '127.0.0.1');
   await once(stopping, 'listening');
   const upstream = new Upstream(`http://127.0.0.1:${(stopping.address() as AddressInfo).port}`);

@@ -1,4 +1,6 @@
-/** A node, geth on loopback or another door: a pool of connections, calls of our own, and the passing of users' calls. */
+/**
+ * Client for one upstream node: geth on loopback, or another gateway. Carries the gateway's own calls and users' calls.
+ */
 import { buildConnector, errors, Pool } from 'undici';
 import {
   answerTooLarge,
@@ -17,7 +19,10 @@ import { adviceOn } from './node-advice.ts';
 import { postJson } from './post.ts';
 import { isScan, ScanQueue } from './scan-queue.ts';
 
-/** geth's answer to one call. An error is `unsure` when another node was asked before and left without an answer: it may have done it. */
+/**
+ * geth's response to one call. An error is `unsure` if an earlier node got the call and did not respond, because that
+ * node may have executed it.
+ */
 export type UpstreamAnswer =
   | { result: unknown }
   | { error: { code: number; message: string; data?: unknown }; unsure?: true };
@@ -26,7 +31,7 @@ export function unsure(answer: UpstreamAnswer): UpstreamAnswer {
   return 'error' in answer ? { ...answer, unsure: true } : answer;
 }
 
-/** An error that geth itself answered `method` with, passed to the client as it is. */
+/** An error that geth returned for `method`. The client receives its code and message unchanged. */
 export class UpstreamRpcError extends RpcError {
   override name = 'UpstreamRpcError';
   readonly upstream: { code: number; message: string; data?: unknown };
@@ -37,24 +42,32 @@ export class UpstreamRpcError extends RpcError {
   }
 }
 
-/** What transactions, status and repair need of a node. */
+/** The node operations that sending, status polling and repair use. */
 export interface ChainClient {
-  /** @throws UpstreamRpcError (geth refused), RpcError (geth does not answer) */
+  /** @throws UpstreamRpcError if geth returns an error, RpcError if it does not respond */
   call(method: string, params: unknown[]): Promise<unknown>;
-  /** One HTTP request, answered in order, each with a result or an error of its own. @throws RpcError, see isTooMuch */
+  /**
+   * Sends one HTTP request and returns a result or error per call, in order. @throws RpcError, see `isBatchTooLarge`
+   */
   batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamAnswer[]>;
   /**
-   * One and the same node for several questions whose answers must fit together: of two nodes one may be behind. Absent
-   * where there is one node only.
+   * Returns a client bound to one node, for calls whose results must be consistent, since another node may lag. Absent
+   * if there is only one node.
    */
   pinned?(): ChainClient;
-  /** All receipts of the block that holds a transaction. Never rejects. @returns undefined when they must be asked for one by one */
+  /**
+   * Reads all receipts of the block that holds a transaction. Never rejects.
+   * @returns undefined if they must be fetched one by one
+   */
   blockReceipts?(transactionHash: string): Promise<BlockReceipt[] | undefined>;
 }
 
-/** What users' calls are passed to. */
+/** Forwards users' calls to a node. */
 export interface CallPasser {
-  /** @returns the answer's text. @throws RpcError when it does not answer */
+  /**
+   * @returns the response text
+   * @throws RpcError if the node does not respond
+   */
   pass(call: RpcCall): Promise<string>;
   passBatch(calls: RpcCall[]): Promise<RpcResponse[]>;
 }
@@ -62,33 +75,33 @@ export interface CallPasser {
 export interface UpstreamOptions {
   connections?: number;
   timeoutMs?: number;
-  /** Of the same geth. Concurrent `eth_call`s share one connection to it. */
+  /** WebSocket URL of the same geth. Concurrent `eth_call`s share one connection to it. */
   webSocketUrl?: string;
-  /** Of another door: asked at each connection, so that renewed certificates are used. */
+  /** TLS credentials for another gateway. Called for each connection, so that renewed certificates are used. */
   tls?: () => { ca: string; cert: string; key: string };
 }
 
-/** A larger answer ends the shared WebSocket, whose calls are then repeated over HTTP, where they are charged while they are read. */
+/** A larger response closes the shared WebSocket. Its calls are repeated over HTTP, where responses are metered. */
 const MAX_SHARED_BYTES = 1024 * 1024;
 
-/** The gateway's own calls whose answers a user's contract decides, and which precede any send. */
+/** The gateway's own calls that precede a send. A user's contract controls the size of their responses. */
 const SIMULATIONS = new Set(['eth_call', 'eth_estimateGas', 'eth_createAccessList']);
 
-/** Users' reads that a node gets at a time. It holds the whole answer to each in memory. */
+/** Limit of concurrent user reads per node. The node holds each whole response in memory. */
 const READ_CONNECTIONS = 16;
 
-/** The connections that a request uses, and who is charged for its answer. */
+/** The connection pool for a request, and the meter for its response. */
 interface Lane {
   readonly pool: Pool;
   readonly meter: Meter;
 }
 
-/** Whether fewer calls at once may be answered. */
+/** Whether the request or its response was too large, so that a smaller batch may succeed. */
 export function isTooMuch(error: unknown): boolean {
   return error instanceof RpcError && (error.data.reason === 'too_large' || error.data.reason === 'answer_too_large');
 }
 
-/** Errors with which a door says that it cannot answer now; another one may. */
+/** Reasons with which a gateway reports that it is temporarily unavailable. Another gateway may succeed. */
 const passing = new Set(['node_unavailable', 'overloaded', 'draining', 'rate_limited']);
 
 export class Upstream implements ChainClient, CallPasser {
@@ -119,13 +132,13 @@ export class Upstream implements ChainClient, CallPasser {
     this.#readPool = new Pool(origin, { ...poolOptions, connections: options.connections ?? READ_CONNECTIONS });
   }
 
-  /** Several calls have a lower limit, because the caller can ask for fewer. */
+  /** A batch has a lower size limit, because the caller can split it. */
   #ownLane(calls: { method: string }[]): Lane {
     const request = calls.every(({ method }) => SIMULATIONS.has(method)) ? AnswerBudget.current() : undefined;
     return { pool: this.#pool, meter: request ?? ownMeter(calls.length > 1 ? MAX_ANSWER_BYTES : undefined) };
   }
 
-  /** The answers to sends are small, and are not charged to the request, whose budget may be spent. */
+  /** Responses to sends are small. They are not charged to the request, whose budget may be spent. */
   #userLane(calls: RpcCall[]): Lane {
     if (calls.every(({ method }) => method === 'eth_sendRawTransaction')) return this.#ownLane(calls);
     return { pool: this.#readPool, meter: AnswerBudget.current() ?? ownMeter(MAX_ANSWER_BYTES) };
@@ -158,7 +171,7 @@ export class Upstream implements ChainClient, CallPasser {
       .catch(() => undefined);
   }
 
-  /** Passes one call of a user; the answer's text is geth's own, so that nothing is lost in numbers. */
+  /** Forwards one user call. Returns geth's response as text, so that large numbers keep their precision. */
   async pass(call: RpcCall): Promise<string> {
     if (isScan(call)) return this.#scan(() => this.#passOverHttp(call));
     if (call.method !== 'eth_call') return this.#passOverHttp(call);
@@ -176,12 +189,12 @@ export class Upstream implements ChainClient, CallPasser {
       { jsonrpc: '2.0', id: call.id, method: call.method, params: call.params },
       this.#userLane([call]),
     );
-    // the answers of a door that has no node now are few and short, so that only these are looked into
+    // Errors of a gateway without a node are short, so only short responses are parsed.
     if (this.#isDoor && text.length < 2_000 && text.includes('"retryable":true')) this.#mustAnswer(parse(text));
     return text;
   }
 
-  /** Passes several calls of a user in one request. Scans go one by one, so that the node stops when the request's budget is spent. */
+  /** Forwards a user's batch in one request. Scans are sent one by one, so that they stop once the budget is spent. */
   async passBatch(calls: RpcCall[]): Promise<RpcResponse[]> {
     const others = calls.filter((call) => !isScan(call));
     const together = others.length === 0 ? [] : await this.#passTogether(others);
@@ -192,7 +205,7 @@ export class Upstream implements ChainClient, CallPasser {
     return responses;
   }
 
-  /** A node that hangs is found by `KnownNode.look`, which then also ends this wait. */
+  /** A timeout counts as busy, not down. The health check in `KnownNode` detects a hung node and aborts this wait. */
   #scan<Answer>(send: () => Promise<Answer>): Promise<Answer> {
     return this.#scans.run(AnswerBudget.currentUser(), send).catch((error: Error) => {
       throw error.cause instanceof errors.HeadersTimeoutError ? nodeBusy() : error;
@@ -239,8 +252,9 @@ export class Upstream implements ChainClient, CallPasser {
   }
 
   /**
-   * A gateway also reports the failure of a single call by status. One that rejects our certificate has not answered. One that denies
-   * a single method has: counting it as down would abort every other request that waits for it.
+   * Whether a non-200 status still carries a JSON-RPC response, as a gateway's failure of a single call does. A
+   * rejected certificate does not. A denied method does: marking that gateway down would abort all other pending
+   * requests to it.
    */
   #isAnswer(status: number, text: string): boolean {
     if (!this.#isDoor) return false;
@@ -253,7 +267,7 @@ export class Upstream implements ChainClient, CallPasser {
   }
 }
 
-/** As bytes, so that the text of a large request does not stay in the heap while the node works. */
+/** Encodes to bytes, so that a large request's text does not stay in the heap while the node works. */
 function bytesOf(request: unknown): Buffer {
   return Buffer.from(JSON.stringify(request));
 }

@@ -6,7 +6,7 @@ const delays = (random: number) =>
     restartDelayMs(failures, { firstMs: 250, maxMs: 30_000, random: () => random }),
   );
 
-test('each failure doubles the wait, up to a bound; half of it is left to chance', () => {
+test('doubles the delay with each failure up to the limit, and jitters half of it', () => {
   expect(delays(1)).toEqual([250, 500, 1_000, 30_000, 30_000]);
   expect(delays(0)).toEqual([125, 250, 500, 15_000, 15_000]);
 });

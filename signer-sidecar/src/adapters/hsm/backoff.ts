@@ -1,4 +1,4 @@
-/** Delays between restarts: doubling, with jitter so that the sidecars of an organization do not meet at the HSM. */
+/** Exponential restart backoff. Jitter keeps an organization's gateways from reconnecting to the HSM all at once. */
 export interface BackOffOptions {
   readonly firstMs: number;
   readonly maxMs: number;

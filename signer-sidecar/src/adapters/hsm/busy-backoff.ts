@@ -4,7 +4,7 @@ const FIRST_PAUSE_MS = 5;
 const MAX_PAUSE_MS = 250;
 /** A signature is retried for at most this long, and for at most half of the time until its deadline. */
 const RETRY_MS = 2_000;
-/** "Busy" is also what some modules answer when the device is gone. Without a signature for this long, it counts as gone. */
+/** Some modules also report "busy" when the device is gone. After this long without a signature, it counts as gone. */
 export const GONE_AFTER_MS = 20_000;
 
 /**
@@ -24,7 +24,7 @@ export interface BusyJob {
 export class BusyBackoff {
   #pauseMs = FIRST_PAUSE_MS;
   #pauseUntil = 0;
-  /** The first rejection since the last signature. */
+  /** Time of the first rejection since the last signature. */
   #since: number | undefined;
 
   /** Milliseconds until the HSM may be called again. */

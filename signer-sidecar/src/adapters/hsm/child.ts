@@ -6,12 +6,15 @@ import { spareSessions } from './sessions.ts';
 import { softHsmConfigFile } from './softhsm.ts';
 import type { HsmOptions } from './types.ts';
 
-/** Threads of libuv's pool beyond one a session: file reads and the like must not wait for the HSM. */
+/** libuv threads in addition to one per session, so that file I/O does not wait for the HSM. */
 const SPARE_THREADS = 2;
-/** The most that libuv takes. */
+/** libuv's maximum pool size. */
 const MAX_THREADS = 1024;
 
-/** The HSM process holds little, and shares the pod's memory and cores with the gateway. MiB, and threads that help V8 (see the Dockerfile). */
+/**
+ * Heap sizes in MiB and V8 helper threads (see the Dockerfile). The HSM process holds little data, and shares the pod's
+ * memory and cores with the gateway.
+ */
 const LIMITS = ['--max-semi-space-size=4', '--max-old-space-size=96', '--v8-pool-size=1'];
 
 export interface HsmChild {
@@ -20,12 +23,12 @@ export interface HsmChild {
 }
 
 /**
- * Starts the HSM process with an environment of its own (no variables of ours, no arguments that tell anything) and one
- * socket to it. The size of libuv's thread pool is only taken from the environment, so it is set here.
+ * Spawns the HSM process with one socket to the gateway. It inherits no environment and has no sensitive arguments.
+ * libuv's thread pool size is set here, because it can only come from the environment.
  */
 export function spawnHsmChild(options: HsmOptions, onOutput: (line: string) => void): HsmChild {
   const env: Record<string, string> = {
-    MALLOC_ARENA_MAX: '2', // an arena of 64 MB for each of so many threads is too much for a pod
+    MALLOC_ARENA_MAX: '2', // a 64 MB arena per thread would exceed the pod's memory
     ...options.environment,
     UV_THREADPOOL_SIZE: String(threadsFor(options)),
   };
@@ -42,15 +45,16 @@ export function spawnHsmChild(options: HsmOptions, onOutput: (line: string) => v
 }
 
 /**
- * SoftHSM computes in this process and waits for nobody: a thread for each processor, of which the main one is one (see SigningPool).
- * More would take turns, and each that is woken with nothing of its own left in the processor's caches costs a twentieth of a signature.
+ * Sizes the thread pool. SoftHSM computes in-process and never blocks, so it gets one thread per core, counting the
+ * main thread (see SigningPool). More threads would compete, and each wake-up with cold CPU caches costs 5% of a
+ * signature.
  */
 function threadsFor({ sessions, softhsm }: HsmOptions): number {
   if (softhsm !== undefined) return Math.max(1, Math.min(sessions, availableParallelism() - 1));
   return Math.min(MAX_THREADS, sessions + spareSessions(sessions) + SPARE_THREADS);
 }
 
-/** In source this module is a TypeScript file beside the worker; in the image all is one bundle with subcommands. */
+/** From source, the worker is a sibling TypeScript file. In the image, it is a subcommand of the single bundle. */
 function entry(): string[] {
   const here = fileURLToPath(import.meta.url);
   if (here.endsWith('.ts')) return [fileURLToPath(new URL('./worker-main.ts', import.meta.url))];

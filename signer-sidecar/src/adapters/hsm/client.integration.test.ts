@@ -44,7 +44,7 @@ async function startReady(changes: Partial<HsmOptions> = {}, tuning = quick): Pr
   return started;
 }
 
-/** Pids of HSM processes that are children of this one. */
+/** Returns the PIDs of this process's HSM child processes. */
 function children(): number[] {
   const found: number[] = [];
   for (const name of readdirSync('/proc').filter((entry) => /^\d+$/.test(entry))) {
@@ -53,7 +53,7 @@ function children(): number[] {
       const command = readFileSync(`/proc/${name}/cmdline`, 'utf8');
       if (Number(parent) === process.pid && command.includes('worker-main')) found.push(Number(name));
     } catch {
-      // It ended between the listing and the reading.
+      // The process exited after the listing.
     }
   }
   return found;
@@ -67,7 +67,7 @@ async function expectGood(client: HsmClient, digest: Uint8Array, key = client.ke
 }
 
 describe('signing', () => {
-  it('finds the keys that were made, with their attributes', async () => {
+  it('finds the generated keys and their attributes', async () => {
     const hsm = await startReady();
     const names = token.record.keys.map((key) => key.address).sort();
     expect(
@@ -79,13 +79,13 @@ describe('signing', () => {
     expect(hsm.keys()[0]!.attributes).toMatchObject({ sensitive: true, extractable: false, modifiable: false });
   });
 
-  it('signs 500 random digests at once, low-s, each recovering to its own key', async () => {
+  it('signs 500 random digests concurrently, each low-s and recovering to its key', async () => {
     const hsm = await startReady({ signTimeoutMs: 60_000 });
     const jobs = Array.from({ length: 500 }, (_, i) => expectGood(hsm, randomBytes(32), hsm.keys()[i % 2]));
     await Promise.all(jobs);
   });
 
-  it('refuses what is not 32 bytes, and unknown keys, without asking the HSM', async () => {
+  it('refuses unknown keys and digests that are not 32 bytes, without calling the HSM', async () => {
     const hsm = await startReady();
     const id = hsm.keys()[0]!.id;
     for (const length of [0, 1, 31, 33, 64]) {
@@ -95,7 +95,7 @@ describe('signing', () => {
     await expectGood(hsm, randomBytes(32));
   });
 
-  it('lets signatures in flight end when it is stopped, then refuses', async () => {
+  it('finishes pending signatures on stop, then refuses new ones', async () => {
     const hsm = await startReady();
     const id = hsm.keys()[0]!.id;
     const jobs = Array.from({ length: 40 }, () => hsm.sign(id, randomBytes(32)));
@@ -106,8 +106,8 @@ describe('signing', () => {
   });
 });
 
-describe('what is wrong is said', () => {
-  it('names the tokens it sees when the serial is another', async () => {
+describe('error reporting', () => {
+  it('lists the available tokens when the serial does not match', async () => {
     const hsm = await start({ tokenSerial: '0123456789abcdef' });
     await vi.waitFor(() => expect(hsm.lastError()?.code).toBe('TOKEN_NOT_FOUND'), 30_000);
     expect(hsm.lastError()?.message).toContain(token.record.serial);
@@ -115,12 +115,12 @@ describe('what is wrong is said', () => {
     await expect(hsm.sign('00', randomBytes(32))).rejects.toThrow(/label accounts .*serial 0123456789abcdef/);
   });
 
-  it('says when the module is not there', async () => {
+  it('reports a missing module', async () => {
     const hsm = await start({ modulePath: '/nowhere/module.so' });
     await vi.waitFor(() => expect(hsm.lastError()?.code).toBe('MODULE_NOT_LOADED'), 30_000);
   });
 
-  it('waits before it starts another process', async () => {
+  it('backs off before restarting the HSM process', async () => {
     const slow = { ...quick, restartFirstMs: 600_000, restartMaxMs: 600_000 };
     const hsm = await start({ modulePath: '/nowhere/module.so' }, slow);
     await vi.waitFor(() => expect(hsm.lastError()?.code).toBe('MODULE_NOT_LOADED'), 30_000);
@@ -128,7 +128,7 @@ describe('what is wrong is said', () => {
     expect(children()).toEqual([]);
   });
 
-  it('tries a wrong PIN exactly once, waits for its file to change, and works with the right one', async () => {
+  it('tries a wrong PIN once, then logs in after the PIN file is corrected', async () => {
     const right = readFileSync(token.pinFile, 'utf8');
     const logins = () => logged.filter((line) => line.includes('logging in')).length;
     const processes = () => logged.filter((line) => line.includes('HSM process exited')).length;
@@ -152,8 +152,8 @@ describe('what is wrong is said', () => {
   });
 });
 
-describe('a process that dies or hangs', () => {
-  it('is replaced when killed under load; no signature is wrong, requests fail clearly or succeed', async () => {
+describe('an HSM process that dies or hangs', () => {
+  it('is replaced when killed under load, and each request succeeds or fails as retryable', async () => {
     const hsm = await startReady();
     const key = hsm.keys()[0]!;
     const failed: unknown[] = [];
@@ -181,8 +181,8 @@ describe('a process that dies or hangs', () => {
     await expectGood(hsm, randomBytes(32), key);
   });
 
-  it('is killed and replaced when it hangs; the request ends at its deadline', async () => {
-    // Only the request's deadline can end it: the test would time out before the silence of the process is noticed.
+  it('is killed and replaced when it hangs, and the request times out', async () => {
+    // The ping timeout exceeds the test's, so only the request's deadline can detect the hang.
     const hsm = await startReady({ signTimeoutMs: 2_000 }, { ...quick, pingTimeoutMs: 3_600_000 });
     const key = hsm.keys()[0]!;
     const [pid] = children();
@@ -193,7 +193,7 @@ describe('a process that dies or hangs', () => {
     await expectGood(hsm, randomBytes(32), key);
   });
 
-  it('is noticed by its silence although nobody signs', async () => {
+  it('is replaced after a missed ping while idle', async () => {
     const hsm = await startReady({}, { ...quick, pingTimeoutMs: 1_500 });
     const [pid] = children();
     process.kill(pid!, 'SIGSTOP');
@@ -201,7 +201,7 @@ describe('a process that dies or hangs', () => {
     await vi.waitFor(() => expect(hsm.ready()).toBe(true), 30_000);
   });
 
-  it('recovers when the token files vanish, since each start unpacks them afresh', async () => {
+  it('recovers from deleted token files by unpacking the archive again', async () => {
     const hsm = await startReady({}, { ...quick, healthIntervalMs: 200 });
     rmSync(`${token.options.softhsm!.directory}/tokens`, { recursive: true });
     // The process crashes or reports a lost session, depending on which call finds the files missing.
@@ -211,7 +211,7 @@ describe('a process that dies or hangs', () => {
   });
 });
 
-it('the HSM process gets no environment of ours and tells nothing in its arguments', async () => {
+it('the HSM process inherits no environment and has no token label in its arguments', async () => {
   process.env.CANARY_VARIABLE = 'canary-value';
   try {
     await startReady();

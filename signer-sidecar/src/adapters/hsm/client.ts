@@ -10,10 +10,12 @@ export type { HsmTuning } from './tuning.ts';
 export type { AccountHsm, HsmClient, HsmOptions, HsmSignature } from './types.ts';
 
 /**
- * Starts the HSM process and returns at once; `ready()` turns true when it has logged in and made a first signature (none while there is no
- * audit entry for one): by itself with `pinFile`, else as soon as somebody opens a credential (until then `idle()` is true). The process is
- * started again, with growing pauses, whenever it dies or hangs. While there is none, signatures are refused immediately (an open circuit)
- * instead of waiting for their deadline.
+ * Starts the HSM process and returns immediately. `ready()` becomes true after the login and a test signature, which is
+ * skipped while no audit entry can be written for it. With `pinFile`, the login is automatic. Otherwise it happens when
+ * a user opens a credential, and `idle()` is true until then.
+ *
+ * The process is restarted with backoff when it dies or hangs. Meanwhile, signing fails immediately (an open circuit)
+ * instead of waiting for the deadline.
  */
 export async function startHsm(
   options: HsmOptions,

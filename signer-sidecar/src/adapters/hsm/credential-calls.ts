@@ -7,7 +7,7 @@ import {
 import { HsmError, type HsmErrorCode } from './errors.ts';
 import type { ControlToParent, KeyTested, Unwrapped } from './wire.ts';
 
-/** A full queue of derivations takes less. A login has its own deadline. */
+/** Longer than a full queue of key derivations takes. A login has its own deadline. */
 const TIMEOUT_MS = 30_000;
 
 type Result = CredentialResults[CredentialOp] | Unwrapped | KeyTested;
@@ -19,7 +19,7 @@ interface Pending {
   readonly timer: NodeJS.Timeout;
 }
 
-/** Questions about credentials that the HSM process has not answered yet. */
+/** Pending credential requests to the HSM process. */
 export class CredentialCalls {
   readonly #pending = new Map<number, Pending>();
   readonly #loggingIn: () => boolean;

@@ -3,7 +3,10 @@ import type { SigningPool } from './pool.ts';
 
 const DRAIN_MS = 5_000;
 
-/** A signature that hangs must not keep the token logged in for ever: then the process is replaced. */
+/**
+ * Waits for pending signatures. On timeout the process is replaced, so that a hung signature cannot keep the token
+ * logged in.
+ */
 export async function drained(pool: SigningPool): Promise<void> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {

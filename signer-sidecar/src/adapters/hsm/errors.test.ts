@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { fromPkcs11, HsmError, type HsmErrorCode } from './errors.ts';
 
-/** As the native binding writes them: name and number. */
+/** The native binding reports a result as `name:number`. */
 test.each<[result: string, code: HsmErrorCode, retryable: boolean, words: RegExp]>([
   ['CKR_PIN_INCORRECT:160', 'PIN_INCORRECT', false, /wrong/],
   ['CKR_PIN_INVALID:161', 'PIN_INCORRECT', false, /form/],
@@ -21,7 +21,7 @@ test.each<[result: string, code: HsmErrorCode, retryable: boolean, words: RegExp
   ['CKR_OBJECT_HANDLE_INVALID:130', 'SESSION_LOST', true, /stale/],
   ['CKR_KEY_HANDLE_INVALID:96', 'SESSION_LOST', true, /stale/],
   ['CKR_CRYPTOKI_NOT_INITIALIZED:400', 'SESSION_LOST', true, /not initialised/],
-  // never taken for "it is initialised" or "the PIN is right"
+  // These must not be treated as a successful initialization or login.
   ['CKR_CRYPTOKI_ALREADY_INITIALIZED:401', 'HSM_FAILURE', false, /without locking/],
   ['CKR_USER_ALREADY_LOGGED_IN:256', 'HSM_FAILURE', false, /verify/],
   ['CKR_DEVICE_ERROR:48', 'HSM_FAILURE', true, /internal error/],
@@ -33,21 +33,21 @@ test.each<[result: string, code: HsmErrorCode, retryable: boolean, words: RegExp
   ['CKR_KEY_TYPE_INCONSISTENT:99', 'HSM_FAILURE', false, /elliptic curve/],
   ['CKR_KEY_FUNCTION_NOT_PERMITTED:104', 'HSM_FAILURE', false, /CKA_SIGN/],
   ['CKR_DATA_LEN_RANGE:33', 'BAD_REQUEST', false, /length/],
-  // of a vendor, or of a later version of PKCS#11: perhaps it passes
+  // Unknown results, from a vendor or a later PKCS#11 version, may be transient.
   ['CKR_VENDOR_DEFINED_7:2147483655', 'HSM_FAILURE', true, /CKR_VENDOR_DEFINED_7/],
   ['the file is not there', 'HSM_FAILURE', false, /the file is not there/],
-])('%s is %s, to be tried again: %s', (result, code, retryable, words) => {
+])('maps %s to %s, retryable: %s', (result, code, retryable, words) => {
   const cause = new Error(`${result}\n    at pkcs11_binding.cpp:42`);
   const error = fromPkcs11(cause, 'C_Sign');
   expect(error).toMatchObject({ name: 'HsmError', code, retryable, cause });
-  // says the step, the word of the standard for whoever looks it up, and nothing of the binding's insides
+  // The message names the step and the PKCS#11 result, and omits the binding's internals.
   expect(error.message).toMatch(words);
   expect(error.message).toMatch(/^C_Sign: /);
   if (result.startsWith('CKR_')) expect(error.message).toContain(result.split(':')[0]);
   expect(error.message).not.toContain('.cpp');
 });
 
-test('what is clear already stays as it is', () => {
+test('returns an HsmError unchanged', () => {
   const error = new HsmError('KEY_NOT_FOUND', 'The token has no key.');
   expect(fromPkcs11(error, 'C_Sign')).toBe(error);
 });

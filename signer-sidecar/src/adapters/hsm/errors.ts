@@ -1,7 +1,7 @@
-/** Every kind of failure that the HSM side reports, closed so that callers can map each one to an answer. */
+/** All HSM failures. The set is closed so that callers can map each code to a response. */
 export type HsmErrorCode =
   | 'HSM_UNAVAILABLE'
-  /** Nobody is logged in: no session of a user is open here. */
+  /** The token is logged out because no user session is open at this gateway. */
   | 'NO_SESSION'
   | 'HSM_TIMEOUT'
   | 'HSM_OVERLOADED'
@@ -17,9 +17,9 @@ export type HsmErrorCode =
   | 'SESSION_LOST'
   | 'SIGNATURE_WRONG'
   | 'BAD_REQUEST'
-  /** The token did not decrypt: it fails, or what it was given is not for it. */
+  /** Decryption failed: either the token is faulty, or the ciphertext is for another key. */
   | 'NOT_OPENED'
-  /** It is logged in, and no audit entry could be written to test whether it signs. */
+  /** The token is logged in but untested, because the test signature's audit entry could not be written. */
   | 'NOT_TESTED'
   | 'ARCHIVE_INVALID';
 
@@ -31,7 +31,7 @@ const retryableCodes = new Set<HsmErrorCode>([
   'SIGNATURE_WRONG',
 ]);
 
-/** A failure of the HSM side. `retryable`: the same request may succeed later without anybody changing anything. */
+/** An HSM failure. `retryable` means that the same request may succeed later without any intervention. */
 export class HsmError extends Error {
   readonly code: HsmErrorCode;
   readonly retryable: boolean;
@@ -44,7 +44,7 @@ export class HsmError extends Error {
   }
 }
 
-/** `retryable` where it is another than that of the code. */
+/** `retryable` is set only where it overrides the code's default. */
 const byResult: Record<string, { code: HsmErrorCode; hint: string; retryable?: boolean }> = {
   CKR_PIN_INCORRECT: { code: 'PIN_INCORRECT', hint: 'the PIN is wrong and will not be retried until its file changes' },
   CKR_PIN_INVALID: { code: 'PIN_INCORRECT', hint: 'the PIN has a format that the token does not accept' },
@@ -103,7 +103,7 @@ export function isBusy({ message }: HsmError): boolean {
   return /\(CKR_(FUNCTION_FAILED|OPERATION_ACTIVE)\)$/.test(message);
 }
 
-/** Turns whatever the native binding threw into an HsmError that names the PKCS#11 result and the step it came from. */
+/** Converts an error of the native binding to an HsmError that names the PKCS#11 result and the failed step. */
 export function fromPkcs11(error: unknown, step: string): HsmError {
   if (error instanceof HsmError) return error;
   const text = error instanceof Error ? error.message : String(error);

@@ -1,9 +1,9 @@
 import { statSync } from 'node:fs';
 
-/** Of a file that is not there, or that nobody named. */
+/** The version of a missing or unconfigured file. */
 export const ABSENT = 'absent';
 
-/** Changes when a file is written again or a Secret's volume is switched to a new version. */
+/** Returns a value that changes when the file is rewritten or its Secret volume is updated. */
 export function fileVersion(file: string | undefined): string {
   if (file === undefined) return ABSENT;
   try {

@@ -1,4 +1,4 @@
-/** Other programs' objects on the token, and other users of it. */
+/** Tests tokens that are shared with other programs and other HSM users. */
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import type { TokenKey } from '@quorum-operator/common/contracts/token-file.ts';
@@ -89,7 +89,7 @@ describe('on SoftHSM', () => {
     rmSync(token.directory, { recursive: true, force: true });
   });
 
-  it('the gateway signs beside keys of other kinds, and beside keys with its id or label', async () => {
+  it('the gateway signs despite keys of other types and keys with the same id or label', async () => {
     const { name: _, ...key } = ours;
     expect((await start(options, { keys: [{ id: 'ffff' }, ours] })).keys()).toEqual([key]);
     await Promise.all(Array.from({ length: 8 }, () => expectSigns(ours)));
@@ -109,7 +109,7 @@ describe('on SoftHSM', () => {
   });
 
   it.skipIf(process.env.QUORUM_NIGHTLY !== '1')(
-    'the gateway signs beside 2,000 other objects (QUORUM_NIGHTLY=1)',
+    'the gateway signs on a token with 2,000 other objects (QUORUM_NIGHTLY=1)',
     async () => {
       for (let index = 0; index < 1_000; index++)
         generate('secp256k1', randomBytes(4).toString('hex'), `other ${index}`);
@@ -153,7 +153,7 @@ describe('on the stand-in', () => {
 
   const touched = (): Set<string> => new Set(device.log().flatMap((line) => /^touch (.*)/.exec(line)?.[1] ?? []));
 
-  it('the token Job, the login and the health checks touch configured keys only; the serial may be blank', async () => {
+  it('the token Job, login and health checks access only configured keys, also with a blank serial', async () => {
     const { keys, service, serial } = bench.record;
     expect(serial).toBe('');
     const started = await start(device.options(ACCOUNTS, { tokenSerial: serial }), { keys });

@@ -1,4 +1,7 @@
-/** The PIN of a file while nobody can say whether the token has refused it: real processes, at a device that counts and at SoftHSM. */
+/**
+ * Tests logins from a PIN file while the database of refused PINs is down. Uses real HSM processes with SoftHSM and
+ * with a stand-in that counts attempts.
+ */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import pino from 'pino';
@@ -31,7 +34,7 @@ afterEach(async () => {
   device.remove();
 });
 
-/** A container of the pod with this name starts; the one before has ended. */
+/** Simulates a container restart in the named pod. */
 async function start(pod: string, pins: PinMemory, options: HsmOptions = device.options(TOKEN)): Promise<HsmClient> {
   await client?.stop();
   client = await startHsm(options, log, quick, { pins, goodPin: new GoodPin(join(device.directory, pod)) });
@@ -41,7 +44,7 @@ const ready = () => vi.waitFor(() => expect(client!.ready()).toBe(true), 30_000)
 const fails = (code: string) => vi.waitFor(() => expect(client!.lastError()?.code).toBe(code), 30_000);
 const asked = (what: 'login' | 'refused') => device.log().filter((line) => line === `${what} ${TOKEN.serial}`).length;
 
-it('one that logged in from this pod does so again, in containers that follow each other and when the HSM was restarted', async () => {
+it('reuses a PIN that logged in from this pod, across container and HSM restarts', async () => {
   await start('one', new OwnPinMemory());
   await ready();
   for (let restart = 0; restart < 3; restart += 1) {
@@ -56,7 +59,7 @@ it('one that logged in from this pod does so again, in containers that follow ea
   expect(asked('login')).toBe(before + 1);
 });
 
-it('one that never did is not shown to the token: not in a new pod, nor after the file has changed', async () => {
+it('does not try an unproven PIN in a new pod or after the PIN file changes', async () => {
   await start('one', new OwnPinMemory());
   await ready();
   const before = asked('login');
@@ -68,7 +71,7 @@ it('one that never did is not shown to the token: not in a new pod, nor after th
   expect([asked('login'), asked('refused')]).toEqual([before, 0]);
 });
 
-it('one that was changed at the token is shown once a pod, however often its containers start', async () => {
+it('tries a PIN that was changed on the token once per pod, despite container restarts', async () => {
   await start('one', new OwnPinMemory());
   await ready();
   await client!.stop();
@@ -82,7 +85,7 @@ it('one that was changed at the token is shown once a pod, however often its con
   expect(asked('refused')).toBe(1);
 });
 
-it('one that was refused with the database is not shown again without it, where it was tried and where it was not', async () => {
+it('does not retry a refused PIN in any pod after the database goes down', async () => {
   const shared = new OwnPinMemory();
   for (const pod of ['one', 'two']) {
     await start(pod, shared);
@@ -101,7 +104,7 @@ it('one that was refused with the database is not shown again without it, where 
   expect(asked('refused')).toBe(1);
 });
 
-it('nor is it shown when the token tells that somebody has shown it a wrong one', async () => {
+it('does not retry a proven PIN when the token reports a wrong attempt', async () => {
   const token = await makeTestToken();
   try {
     const { softhsm } = token.options;
@@ -112,7 +115,7 @@ it('nor is it shown when the token tells that somebody has shown it a wrong one'
     await start('two', new OwnPinMemory(), { ...token.options, pinFile: wrong });
     await fails('PIN_INCORRECT');
     await client!.stop();
-    // each process unpacks a token of its own: all that follow have the one that was shown the wrong PIN
+    // Each process unpacks its own token. Repack it so that later processes see the wrong attempt.
     writeFileSync(softhsm!.archiveFile, await packDirectory(join(softhsm!.directory, 'tokens')));
     await start('one', away, token.options);
     await fails('HSM_UNAVAILABLE');
@@ -123,7 +126,7 @@ it('nor is it shown when the token tells that somebody has shown it a wrong one'
   }
 });
 
-it('an attempt that the token did not answer with a refusal is given back', () => {
+it('restores the attempt when the token did not refuse the PIN', () => {
   const pin = new GoodPin(join(device.directory, 'note'));
   pin.keep('1');
   expect([pin.take('2'), pin.take('1'), pin.take('1')]).toEqual([false, true, false]);

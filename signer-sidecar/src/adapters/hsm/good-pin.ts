@@ -2,26 +2,29 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { ABSENT } from './file-version.ts';
 
 /**
- * Remembers that the PIN in a file has logged in from this pod. It may be shown to the token again while nobody can say whether the token
- * has refused it since. One that never logged in may not: each sidecar would spend an attempt on it, and tokens lock after three.
+ * Records that the PIN file has logged in from this pod. That PIN may be retried while the database of refused PINs is
+ * unavailable. An unproven PIN may not: every gateway would spend an attempt on it, and tokens lock after three.
  */
 export class GoodPin {
   readonly #file: string;
   #taken: string | undefined;
 
-  /** @param file where that is noted, in a folder that outlives the container and not the pod; it has nothing of the PIN */
+  /** @param file the marker file, on a volume that outlives the container but not the pod. It holds no PIN data. */
   constructor(file: string) {
     this.#file = file;
   }
 
-  /** It has logged in. @param version `fileVersion` of the PIN's file, from before it was read */
+  /**
+   * Records a successful login.
+   * @param version `fileVersion` of the PIN file, taken before the file was read
+   */
   keep(version: string): void {
     this.#taken = undefined;
     if (version === ABSENT) return;
     try {
       writeFileSync(this.#file, version, { mode: 0o600 });
     } catch {
-      // it is not shown without the database then
+      // Without the marker, the PIN is not tried while the database is down.
     }
   }
 
@@ -35,8 +38,8 @@ export class GoodPin {
   }
 
   /**
-   * Whether it may be shown to the token. That is forgotten before the attempt, not after: containers that restart in a loop spend one
-   * together.
+   * Claims the single attempt, and returns whether the PIN may be tried. The marker is removed before the attempt, so
+   * that a crash-looping container spends only one attempt in total.
    */
   take(version: string): boolean {
     if (!this.has(version)) return false;
@@ -49,13 +52,15 @@ export class GoodPin {
     return true;
   }
 
-  /** The token has refused it, here or at another sidecar. */
+  /** Drops the marker after the token refused the PIN, at this gateway or another. */
   forget(): void {
     this.#taken = undefined;
     rmSync(this.#file, { force: true });
   }
 
-  /** The token was asked and has not refused it: it was away, for example. */
+  /**
+   * Restores the marker after an attempt that did not end in a refusal, for example because the token was unreachable.
+   */
   giveBack(): void {
     if (this.#taken !== undefined) this.keep(this.#taken);
   }

@@ -1,4 +1,7 @@
-/** What a token signs to show that it works, against the audit log: a real process at a device that notes each digest. */
+/**
+ * Compares the token's test signatures with the audit log, using a real HSM process and a stand-in that records
+ * digests.
+ */
 import pino from 'pino';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { NetworkHsm } from '../../../test/network-hsm/network-hsm.ts';
@@ -45,7 +48,7 @@ const ready = () => vi.waitFor(() => expect(client.ready()).toBe(true), patience
 const signatures = (count: number) =>
   vi.waitFor(() => expect(device.signed().length).toBeGreaterThanOrEqual(count), patience);
 
-/** Digests that the log tells, each once: an auditor has no more than this. */
+/** Derives the test digests from the audit log alone, as an auditor would. */
 async function told(): Promise<string[]> {
   const rows = await store.query<{ entry: string }>('SELECT entry FROM audit ORDER BY sequence');
   return rows.flatMap(({ entry }) => {
@@ -60,7 +63,7 @@ async function told(): Promise<string[]> {
   });
 }
 
-/** What was signed is read first: an entry that came after its signature is missed. */
+/** Reads the signed digests before the log, so that a signature made before its audit entry can be caught. */
 async function expectTold(): Promise<void> {
   const signed = device.signed();
   const digests = await told();
@@ -68,7 +71,7 @@ async function expectTold(): Promise<void> {
   expect(new Set(signed).size).toBe(signed.length);
 }
 
-test('each login and each quiet time is tested by signatures, all of which the audit log tells before', async () => {
+test('signs a test digest after each login and idle period, with the audit entry written first', async () => {
   expect(signedAtLogin).toBe(1);
   await signatures(2 * PER_ENTRY + 1);
   await expectTold();
@@ -79,13 +82,13 @@ test('each login and each quiet time is tested by signatures, all of which the a
   await expectTold();
 });
 
-test('without the audit log nothing is signed, at a login neither, and this is said; the token is ready, and tested once it can be', async () => {
+test('stays ready and reports NOT_TESTED without signing while the audit log is unavailable', async () => {
   await store.query('ALTER TABLE audit RENAME TO elsewhere');
   const untested = () => vi.waitFor(() => expect(client.lastError()?.code).toBe('NOT_TESTED'), patience);
   await untested();
   device.control({ removed: 1 });
   await vi.waitFor(() => expect(client.ready()).toBe(false), patience);
-  const signed = device.signed().length; // what was asked for before has ended
+  const signed = device.signed().length; // earlier requests have finished by now
   device.control({ removed: 0, restart: 2 });
   await ready();
   await untested();
@@ -98,7 +101,7 @@ test('without the audit log nothing is signed, at a login neither, and this is s
   await expectTold();
 });
 
-test('a token that does not sign is found by a health check', async () => {
+test('a health check detects a token that fails to sign', async () => {
   device.control({ fail_sign: 0x30 });
   await vi.waitFor(() => expect(client.ready()).toBe(false), patience);
   await vi.waitFor(() => expect(client.lastError()?.code).toMatch(/^HSM_/), patience);

@@ -1,4 +1,7 @@
-/** Whether a login can sign for an address. Seeing a public key proves nothing: CloudHSM and SoftHSM show those to other users. */
+/**
+ * Tests whether a login can sign for an address. A visible public key proves nothing: CloudHSM and SoftHSM show public
+ * keys to other users.
+ */
 import { computeAddress } from 'ethers/transaction';
 import { KeyType, ObjectClass, type PrivateKey, type Session, type SessionObject } from 'graphene-pk11';
 import secp256k1 from 'secp256k1/bindings.js';
@@ -13,7 +16,7 @@ export interface KeyName {
 
 /**
  * - `absent`: the login sees no private key with this id.
- * - `visible`: it sees one, and no signature was requested.
+ * - `visible`: the login sees the key, and no signature was requested.
  * - `refused`: the token refused to sign, or the signature is by another key.
  * - `signs`: the signature recovers to the address.
  */

@@ -8,11 +8,11 @@ import type { KeyTestResult } from './types.ts';
 /** The logged-in token, as the tests use it. */
 export interface TestedToken {
   sign(keyId: string, digest: Uint8Array): Promise<unknown>;
-  /** Runs the health check, which also ends the pool's series of failures. */
+  /** Runs the health check. A success also resets the pool's count of consecutive failures. */
   isHealthy(): Promise<boolean>;
 }
 
-/** Failures that say nothing about the key. */
+/** Failures that are unrelated to the key. */
 const TRANSIENT: ReadonlySet<HsmErrorCode> = new Set([
   'HSM_UNAVAILABLE',
   'NO_SESSION',

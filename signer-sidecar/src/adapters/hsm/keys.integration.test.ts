@@ -1,4 +1,4 @@
-/** Keys as they are made on a real SoftHSM, and on modules that take less in a template. */
+/** Tests key generation on real SoftHSM, and on modules that accept fewer template attributes. */
 import { rmSync } from 'node:fs';
 import {
   type ITemplate,
@@ -33,7 +33,7 @@ afterAll(() => {
   rmSync(token.directory, { recursive: true, force: true });
 });
 
-it('a key signs and does nothing else', () => {
+it('a generated key can only sign', () => {
   const key = findPrivateKey(session, token.record.keys[0]!.id);
   const uses = ['sign', 'signRecover', 'decrypt', 'unwrap', 'derive'] as const;
   const told = Object.assign({}, ...uses.map((use) => readAttribute(key, { [use]: null })));
@@ -41,7 +41,7 @@ it('a key signs and does nothing else', () => {
 });
 
 it.each(['decrypt', 'unwrap', 'signRecover', 'derive'])(
-  'a key that may %s, too, is told from one that only signs',
+  'a key that also allows %s is not reported as signOnly',
   (use) => {
     const id = Buffer.from(use);
     const common = { token: true, label: use, id, keyType: KeyType.EC };
@@ -63,7 +63,7 @@ it.each(['decrypt', 'unwrap', 'signRecover', 'derive'])(
   },
 );
 
-it('two keys with the same id and label: neither is signed with', () => {
+it('refuses to choose between two keys with the same id and label', () => {
   const before = listKeys(session);
   const id = Buffer.from('twice');
   for (const label of ['same', 'same']) generateKey(session, label, id);
@@ -78,7 +78,7 @@ it.each([
   ['decrypt', ['derive', 'modifiable']],
   ['modifiable', ['derive', 'decrypt', 'unwrap']],
   ['derive', []],
-])('a module that takes no %s in a template is asked for as much as it takes', (refused, taken) => {
+])('keeps as many restrictions as possible when a module rejects %s in a template', (refused, taken) => {
   const made: ITemplate[] = [];
   const generateKeyPair = (_mechanism: unknown, _publicKey: ITemplate, privateKey: ITemplate) => {
     if (refused in privateKey) throw new Error('CKR_ATTRIBUTE_TYPE_INVALID:18');

@@ -1,6 +1,6 @@
 import type { HsmKey, HsmKeyAttributes } from '@quorum-operator/common/contracts/hsm-keys.ts';
 import { keccak256 } from 'ethers/crypto';
-import { computeAddress } from 'ethers/transaction'; // all of ethers would slow each start of the HSM process
+import { computeAddress } from 'ethers/transaction'; // importing all of ethers would slow each start of the HSM process
 import {
   type ITemplate,
   KeyGenMechanism,
@@ -15,13 +15,13 @@ import { fromPkcs11, HsmError } from './errors.ts';
 /** DER of the object identifier 1.3.132.0.10. */
 const SECP256K1 = NamedCurve.getByName('secp256k1').value;
 
-/** What a module says that does not know an attribute of a template, or does not let it be set. */
+/** Results of a module that does not know a template attribute or does not allow setting it. */
 export const TEMPLATE_REFUSED =
   /CKR_(ATTRIBUTE_TYPE_INVALID|ATTRIBUTE_VALUE_INVALID|ATTRIBUTE_READ_ONLY|TEMPLATE_INCONSISTENT)/;
 
 /**
- * What a key must not do, said outright: what a template leaves out is the module's choice, and SoftHSM's is that a key decrypts and
- * unwraps, too. Not every module takes all of these: then fewer are asked for.
+ * Key restrictions, strictest first, because not every module accepts all of them. They must be explicit: the module
+ * chooses the default of an omitted attribute, and SoftHSM's defaults allow decrypting and unwrapping.
  */
 const FORBIDDEN: readonly ITemplate[] = [
   { derive: false, modifiable: false, decrypt: false, unwrap: false, signRecover: false },
@@ -33,9 +33,9 @@ const FORBIDDEN: readonly ITemplate[] = [
 ];
 
 /**
- * Makes a key on the token that signs and does nothing else, and whose value no call returns.
- * @param id becomes CKA_ID of both halves
- * @param exportable the token may export it under a wrapping key (CKA_EXTRACTABLE)
+ * Generates a sensitive, sign-only key pair on the token.
+ * @param id CKA_ID of both the public and the private key
+ * @param exportable whether the token may export the key under a wrapping key (CKA_EXTRACTABLE)
  * @throws HsmError
  */
 export function generateKey(session: Session, label: string, id: Buffer, exportable = false): void {
@@ -68,7 +68,7 @@ export interface ConfiguredKey {
   readonly address?: string | undefined;
 }
 
-/** Objects that match a template, as one session sees them. @throws HsmError */
+/** Finds the objects that match a template in this session. @throws HsmError */
 export function findObjects(session: Session, template: ITemplate): SessionObject[] {
   try {
     return [...session.find(template)];
@@ -82,7 +82,7 @@ function findEc(session: Session, kind: ObjectClass, template: ITemplate): Sessi
   return findObjects(session, { class: kind, keyType: KeyType.EC, ...template });
 }
 
-/** Whether an object passes a test. An object that cannot be read does not; a lost session or token is still an error. */
+/** Whether an object passes a test. An unreadable object fails it, but a lost session or token still throws. */
 function passes(object: SessionObject, test: (object: SessionObject) => boolean): boolean {
   try {
     return test(object);
@@ -105,7 +105,7 @@ function narrow(objects: SessionObject[], ...tests: ((object: SessionObject) => 
 
 const labelOf = (object: SessionObject): string => readAttribute(object, { label: null }).label ?? '';
 const maySign = (object: SessionObject): boolean => readAttribute(object, { sign: null }).sign === true;
-// CKA_EC_PARAMS and CKA_ECDSA_PARAMS are one number: what is asked by the first name is answered by the second.
+// CKA_EC_PARAMS and CKA_ECDSA_PARAMS have the same number, so the binding returns `paramsEC` as `paramsECDSA`.
 const onSecp256k1 = (object: SessionObject): boolean =>
   readAttribute(object, { paramsEC: null }).paramsECDSA?.equals(SECP256K1) === true;
 
@@ -123,7 +123,7 @@ function hasAddress(object: SessionObject, address: string): boolean {
 }
 
 /**
- * The private key with this CKA_ID, in this session. PKCS#11 allows several: then the curve, CKA_SIGN and the label decide.
+ * Finds the private key with this CKA_ID. PKCS#11 allows duplicates, which are narrowed by curve, CKA_SIGN and label.
  * @throws HsmError KEY_NOT_FOUND, KEY_AMBIGUOUS
  */
 export function findPrivateKey(session: Session, id: string, label?: string): SessionObject {
@@ -209,8 +209,8 @@ export function uncompressedPoint(point: Buffer): Buffer | undefined {
 }
 
 /**
- * What the token says of a key. Asked here and not by the properties of PrivateKey, of which some turn any error into
- * a default: an attribute that a module does not report counts as the worse of the two.
+ * Reads a key's attributes. An attribute that the module does not report gets the less safe value. The properties of
+ * PrivateKey are avoided, because some turn any error into a default.
  */
 function readAttributes(key: SessionObject): HsmKeyAttributes {
   const told = readEach(key, KEY_ATTRIBUTES);
@@ -244,7 +244,7 @@ const KEY_ATTRIBUTES: readonly (keyof ITemplate)[] = [
   'signRecover',
 ];
 
-/** In one round trip to the device if the module knows them all, otherwise one by one. */
+/** Reads attributes in one round trip if the module knows them all, and otherwise one by one. */
 function readEach(object: SessionObject, names: readonly (keyof ITemplate)[]): ITemplate {
   try {
     return object.getAttribute(Object.fromEntries(names.map((name) => [name, null])));
@@ -254,9 +254,8 @@ function readEach(object: SessionObject, names: readonly (keyof ITemplate)[]): I
 }
 
 /**
- * Reads one attribute, asked for as `{ name: null }`. Several at once would fail together when a module does not know
- * one of them.
- * @returns the attribute, or an empty template when the module does not know it or does not tell it
+ * Reads one attribute, given as `{ name: null }`. A read of several fails entirely if the module does not know one.
+ * @returns the attribute, or an empty template if it is unknown or sensitive
  * @throws HsmError
  */
 export function readAttribute(object: SessionObject, asked: ITemplate): ITemplate {

@@ -9,26 +9,26 @@ let liveness: Liveness;
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
-  vi.advanceTimersByTime(1); // at 0 nothing would be later than a signature that never was
+  vi.advanceTimersByTime(1); // Liveness starts with a last signature time of 0
   hangs.mockClear();
   liveness = new Liveness(defaultTuning, watched);
 });
 afterEach(() => vi.useRealTimers());
 
-/** A signature was asked for, and its deadline has passed. */
+/** Simulates a signing request that misses its deadline. */
 function timeOut(): void {
   const sentAt = performance.now();
   vi.advanceTimersByTime(5_000);
   liveness.timedOut(sentAt);
 }
 
-test('a process that has signed nothing since, and does not now, hangs', () => {
+test('reports a hang when nothing is signed after a request times out', () => {
   timeOut();
   vi.advanceTimersByTime(10_000);
   expect(hangs.mock.calls).toEqual([['stopped signing']]);
 });
 
-test('one whose answers are only late does not: the whole machine may have paused', () => {
+test('reports no hang when responses are only late, as after a host pause', () => {
   timeOut();
   vi.advanceTimersByTime(100);
   liveness.signed();
@@ -39,7 +39,7 @@ test('one whose answers are only late does not: the whole machine may have pause
   expect(hangs).toHaveBeenCalledOnce();
 });
 
-test('one that has been replaced meanwhile is not blamed for the one before', () => {
+test('reports no hang for a timeout of the previous process', () => {
   timeOut();
   liveness.rest();
   vi.advanceTimersByTime(10_000);

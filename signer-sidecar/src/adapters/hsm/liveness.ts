@@ -1,31 +1,31 @@
 import type { HsmTuning } from './tuning.ts';
 
-/** What is done about an HSM process that is watched. */
+/** Callbacks through which `Liveness` checks and replaces the HSM process. */
 interface Watched {
-  /** Whether it has anything to answer to. */
+  /** Whether the process is expected to respond to pings. */
   asked(): boolean;
   ping(): void;
-  /** It does not do what it should: it is to be replaced. */
+  /** The process hangs and must be replaced. */
   hangs(why: string): void;
-  /** It has gone on for a while: what was wrong before it counts no more. */
+  /** The process has run long enough for earlier failures to be forgotten. */
   stable(): void;
-  /** Time to see which keys there are. */
+  /** Rereads the token's keys. */
   look(): void;
-  /** Nothing was signed for a while: it is to be seen whether something can be. */
+  /** Makes a test signature after an idle period. */
   test(): void;
 }
 
-/** After a pause of the whole machine answers come right behind their deadline. Milliseconds. */
+/** Grace period after a timeout. After a pause of the whole host, responses arrive just after their deadline. */
 const LATE_MS = 1_000;
 
-/** Whether the HSM process lives: its event loop turns, and it signs. */
+/** Monitors that the HSM process responds to pings and signs. */
 export class Liveness {
   readonly #tuning: HsmTuning;
   readonly #watched: Watched;
   #lastSigned = 0;
   #pingSent: number | undefined;
   #timers: NodeJS.Timeout[] = [];
-  /** Runs while it is seen whether answers are only late. */
+  /** Timer of the grace period for late responses. */
   #late: NodeJS.Timeout | undefined;
 
   constructor(tuning: HsmTuning, watched: Watched) {
@@ -33,17 +33,17 @@ export class Liveness {
     this.#watched = watched;
   }
 
-  /** Whatever it said, it is alive. */
+  /** Records any message from the process, which counts as a ping response. */
   heard(): void {
     this.#pingSent = undefined;
   }
 
-  /** It made a signature, or said why not. */
+  /** Records a response to a signing request, successful or not. */
   signed(): void {
     this.#lastSigned = performance.now();
   }
 
-  /** From now on. */
+  /** Starts or restarts monitoring. */
   watch(): void {
     this.rest();
     this.#pingSent = undefined;
@@ -54,7 +54,7 @@ export class Liveness {
     );
   }
 
-  /** Until the next `watch`. */
+  /** Stops monitoring until the next `watch`. */
   rest(): void {
     for (const timer of this.#timers) clearTimeout(timer);
     this.#timers = [];
@@ -62,7 +62,10 @@ export class Liveness {
     this.#late = undefined;
   }
 
-  /** A signature may hang alone, others going on; when nothing was signed since, and nothing is now, the whole process hangs. */
+  /**
+   * Handles a signing timeout. A single signature can hang while others continue, so the process counts as hung only if
+   * it signs nothing between the request and the end of the grace period.
+   */
   timedOut(sentAt: number): void {
     if (this.#lastSigned >= sentAt || this.#late !== undefined) return;
     this.#late = setTimeout(() => {
@@ -72,13 +75,13 @@ export class Liveness {
   }
 
   #look(): void {
-    // before a signature that may fail for them
+    // Reread the keys first, because a changed key can fail the test signature.
     this.#watched.look();
     if (performance.now() - this.#lastSigned >= this.#tuning.healthIntervalMs) this.#watched.test();
   }
 
   #ping(): void {
-    // After the next poll of the sockets, so that a pause of our own is not taken for one of the HSM process.
+    // Run after the next socket poll, so that a pause of this process is not blamed on the HSM process.
     setImmediate(() => {
       if (!this.#watched.asked()) return;
       const now = performance.now();

@@ -30,7 +30,7 @@ async function killedInLogin(): Promise<void> {
   logins.processEnded();
 }
 
-it('each step has the whole deadline, and the step that misses it is named', () => {
+it('gives each step the full deadline and names the step that misses it', () => {
   for (let key = 0; key < 16; key++) {
     logins.step('reading a key');
     vi.advanceTimersByTime(loginTimeoutMs - 1);
@@ -43,7 +43,7 @@ it('each step has the whole deadline, and the step that misses it is named', () 
   expect([logins.inProgress, hangs.mock.calls]).toEqual([true, [['C_SetPIN']]]);
 });
 
-it('the claim on a PIN is renewed until the token answers', async () => {
+it('renews the claim on a PIN until the token responds', async () => {
   await ask();
   logins.step('C_Login');
   await vi.advanceTimersByTimeAsync(3 * loginRenewMs);
@@ -52,13 +52,13 @@ it('the claim on a PIN is renewed until the token answers', async () => {
   expect(renew).toHaveBeenCalledTimes(3);
 });
 
-it('a process that ends before C_Login has spent no attempt', async () => {
+it('spends no attempt when the process exits before C_Login', async () => {
   await ask();
   logins.processEnded();
   expect(await ask()).toBe('yes');
 });
 
-it('an unproven PIN is held after a killed login, until another pod gets an answer for it', async () => {
+it('blocks an unproven PIN after a killed login, until another pod gets a result for it', async () => {
   await killedInLogin();
   for (let restart = 1; restart <= 3; restart++) {
     logins.step('preparing the login');
@@ -73,12 +73,12 @@ it('an unproven PIN is held after a killed login, until another pod gets an answ
   expect(await ask()).toBe('yes');
 });
 
-it('another PIN is tried after a killed login', async () => {
+it('tries a different PIN after a killed login', async () => {
   await killedInLogin();
   expect(await ask('another')).toBe('yes');
 });
 
-it('a PIN that has logged in is repeated with care after a killed login', async () => {
+it('conditionally retries a proven PIN after a killed login', async () => {
   await ask();
   logins.tried('pin', false);
   logins.loggedIn();
@@ -86,7 +86,7 @@ it('a PIN that has logged in is repeated with care after a killed login', async 
   expect(await ask()).toBe('good-unanswered');
 });
 
-it('so is a sealed PIN', async () => {
+it('conditionally retries a sealed PIN after a killed login', async () => {
   create(false);
   await killedInLogin();
   expect(await ask()).toBe('good-unanswered');

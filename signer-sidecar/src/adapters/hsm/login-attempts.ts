@@ -7,7 +7,10 @@ import type { LoginStep, MayLogIn } from './wire.ts';
 export interface LoginAttemptParts {
   readonly pins: PinMemory;
   readonly goodPin: GoodPin | undefined;
-  /** The PIN comes from a file. Other PINs were accepted by the token before they were sealed, or are typed for one attempt. */
+  /**
+   * Whether the PIN comes from a file. Other PINs were accepted by the token before they were sealed, or are typed in
+   * for one attempt.
+   */
   readonly fromFile: boolean;
   readonly tuning: Pick<HsmTuning, 'loginTimeoutMs' | 'loginRenewMs'>;
   readonly log: Logger;
@@ -15,27 +18,28 @@ export interface LoginAttemptParts {
   hangs(step: LoginStep): void;
 }
 
-/** PINs are named by `pinFingerprint` throughout. */
+/** One login attempt. PINs are identified by `pinFingerprint` throughout. */
 interface Attempt {
   readonly pin: string;
-  /** Repeated by the supervisor, and never accepted by the token as far as this pod knows. */
+  /** Whether the supervisor retries this PIN automatically although this pod has no record of a successful login. */
   readonly unproven: boolean;
   /** C_Login was called. */
   shown: boolean;
 }
 
 /**
- * The gateway's side of a login: its deadline, and whether a PIN may be shown to the token.
+ * The gateway's side of a login: enforces its deadline and decides whether a PIN may be tried.
  *
- * If the HSM process ends inside C_Login, the token may have counted a wrong attempt that nobody saw. A PIN that has logged in before is
- * then repeated unless the token reports a wrong attempt. An unproven PIN is not repeated: this pod keeps its claim on the PIN, which
- * also stops the other pods, until one of them logs in with it, the file changes, or this pod restarts.
+ * If the HSM process exits inside C_Login, the token may have counted an unreported wrong attempt. A PIN that has
+ * logged in before is then retried, unless the token reports a wrong attempt. An unproven PIN is not retried. This pod
+ * keeps its claim on it, which also blocks the other pods, until one of them logs in with it, the file changes, or this
+ * pod restarts.
  */
 export class LoginAttempts {
   readonly #parts: LoginAttemptParts;
   #deadline: NodeJS.Timeout | undefined;
   #renewal: NodeJS.Timeout | undefined;
-  /** Counts ended HSM processes. */
+  /** Number of HSM processes that have exited. */
   #process = 0;
   #attempt: Attempt | undefined;
   #unanswered: Attempt | undefined;
@@ -46,12 +50,15 @@ export class LoginAttempts {
     this.#parts = parts;
   }
 
-  /** The HSM process may be blocked in a slow call and answer nothing else. */
+  /** Whether a login step is running. The HSM process may then be blocked in a slow call and unable to respond. */
   get inProgress(): boolean {
     return this.#deadline !== undefined;
   }
 
-  /** Each step gets the whole deadline, so the number of keys does not matter. @param step undefined: the last step has ended */
+  /**
+   * Starts a step. Each step gets the full deadline, so the number of keys does not matter.
+   * @param step undefined when the last step has finished
+   */
   step(step: LoginStep | undefined): void {
     clearTimeout(this.#deadline);
     this.#deadline = step && setTimeout(() => this.#parts.hangs(step), this.#parts.tuning.loginTimeoutMs);
@@ -61,7 +68,7 @@ export class LoginAttempts {
 
   /**
    * @param pinVersion `fileVersion` of the PIN file
-   * @returns undefined when the process that asked has ended
+   * @returns undefined if the requesting HSM process has exited
    */
   async mayLogIn(pin: string, brought: boolean, pinVersion: string): Promise<MayLogIn | undefined> {
     const { pins, goodPin, fromFile, log } = this.#parts;
@@ -73,7 +80,7 @@ export class LoginAttempts {
     try {
       may = (await pins.mayTry(pin, brought)) ? 'yes' : 'no';
       if (may === 'no') goodPin?.forget();
-      // the process that asked is gone: nobody shows the token this PIN
+      // The requesting process has exited, so release the claim on the PIN.
       if (may === 'yes' && this.#process !== process) await pins.tried(pin, false);
     } catch (error) {
       log.warn({ err: error }, 'cannot check whether the token has already rejected this PIN');
@@ -88,7 +95,7 @@ export class LoginAttempts {
     return unanswered === undefined ? may : 'good-unanswered';
   }
 
-  /** C_Login has returned. */
+  /** Records the result of C_Login. */
   tried(pin: string, refused: boolean): void {
     const { pins, goodPin, log } = this.#parts;
     this.#finish();
@@ -116,7 +123,7 @@ export class LoginAttempts {
     this.step(undefined);
   }
 
-  /** Gives up any claim. */
+  /** Stops renewing the claim on a PIN. */
   stop(): void {
     clearInterval(this.#renewal);
   }
@@ -130,7 +137,7 @@ export class LoginAttempts {
     // Without the database the claim lapses, but then no other pod can take it either.
     const held = await this.#parts.pins.renew?.(pin).catch(() => true);
     if (held !== false || this.#attempt !== undefined || this.#unanswered?.pin !== pin) return;
-    // Another pod got an answer for this PIN.
+    // Another pod got a result for this PIN.
     this.#unanswered = undefined;
     this.#finish();
   }

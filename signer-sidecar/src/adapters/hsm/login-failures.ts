@@ -1,9 +1,9 @@
-/** What a login or a change of PIN that failed is called. */
+/** Errors for a failed login or PIN change. */
 import { CredentialError } from '../sealing/types.ts';
 import { HsmError } from './errors.ts';
 import type { MayLogIn } from './wire.ts';
 
-/** @param cause the module's own error; absent when it was not asked again */
+/** @param cause the module's error; absent if the login was not retried */
 export function locked(cause?: unknown): CredentialError {
   const message = "The token's PIN is locked. Ask the HSM's security officer to unlock it.";
   return new CredentialError('PIN_LOCKED', message, cause === undefined ? undefined : { cause });
@@ -18,7 +18,7 @@ const NOT_TRIED = {
     "The token did not respond to the last login and now reports a wrong PIN, so the login is not retried. Verify the PIN by logging in with the HSM vendor's tools.",
 };
 
-/** Why the token is not asked. */
+/** Builds the error for a login that is not attempted. */
 export function notTried(why: Exclude<MayLogIn, 'yes'>): Error {
   if (why === 'no') {
     return new CredentialError('PIN_REFUSED', 'The token has already rejected this PIN, so the login is not retried.');
@@ -26,12 +26,12 @@ export function notTried(why: Exclude<MayLogIn, 'yes'>): Error {
   return new HsmError('HSM_UNAVAILABLE', NOT_TRIED[why === 'good-before' ? 'unknown' : why]);
 }
 
-/** Of C_SetPIN. */
+/** Maps a C_SetPIN failure to a CredentialError. */
 export function changeFailed(error: unknown): CredentialError {
   const text = error instanceof Error ? error.message : String(error);
   const result = /CKR_[A-Z0-9_]+/.exec(text)?.[0] ?? 'no PKCS#11 result';
   const unsupported = result === 'CKR_FUNCTION_NOT_SUPPORTED';
-  // somebody else has changed it since this process logged in
+  // Another client changed the PIN after this process logged in.
   if (result === 'CKR_PIN_INCORRECT') {
     return new CredentialError('PIN_MISMATCH', "The token's PIN has changed since this process logged in.");
   }

@@ -3,24 +3,26 @@ import type { Credential } from '../sealing/sealing.ts';
 import type { HsmError } from './errors.ts';
 import type { LoginStep, MayLogIn } from './wire.ts';
 
-/** What a login tells the process that it is in. */
+/** Callbacks from a login to the HSM process that runs it. */
 export interface LoginEvents {
-  /** The step begins now; undefined: the last one has ended. */
+  /** A step begins. `undefined` means that the last step has finished. */
   step(step: LoginStep | undefined): void;
-  /** Logged in; these keys can sign. */
+  /** The login succeeded, and these keys can sign. */
   ready(keys: readonly HsmKey[]): void;
-  /** No more signatures from now on; those begun are waited for. */
+  /** A logout begins. Pending signatures finish, and new ones are refused. */
   idle(why: string): void;
-  /** Asked before each login, by fingerprint; see PinMemory. */
+  /** Called with the PIN's fingerprint before each login. See PinMemory. */
   mayTry(pin: string, brought: boolean): Promise<MayLogIn>;
   tried(pin: string, refused: boolean): void;
-  /** The process cannot go on with this token. */
+  /** The token is unusable, and the process must exit. */
   broken(error: HsmError): void;
   log(level: 'info' | 'warn', message: string): void;
 }
 
-/** A PIN to log in with. `version` says which of two different ones is the newer. */
+/** A PIN and the token that it belongs to. */
 export type LoginCredential = Pick<Credential, 'pin' | 'tokenLabel' | 'tokenSerial'> & {
-  /** Somebody has just brought the PIN, and his attempts are counted: the token is asked although it refused this PIN before. */
+  /**
+   * Whether a user just supplied the PIN. It is then tried even if refused before, because users' attempts are counted.
+   */
   readonly brought?: boolean | undefined;
 };

@@ -20,15 +20,15 @@ import type { HsmOptions } from './types.ts';
 import type { LoginStep } from './wire.ts';
 
 const HOLD_CHECK_MS = 500;
-/** A token that says its PIN is locked is not asked again so long: perhaps somebody unlocks it. */
+/** Delay before retrying a token that reports a locked PIN, in case it has been unlocked. */
 const LOCKED_MS = 60_000;
 /** Reading a key blocks signing, so the periodic check pauses after each key for this many times as long as the key took. */
 const KEY_CHECK_PAUSE = 4;
 const WRONG_PIN_SEEN: number = TokenFlag.USER_PIN_COUNT_LOW | TokenFlag.USER_PIN_FINAL_TRY;
 
 /**
- * The one login of this process at its token. It lasts as long as somebody holds it. "Already logged in" is never taken for
- * "the PIN is right": a PIN is compared with the one that logged in, and the token is not asked.
+ * This process's single login to its token, which lasts while any hold is active. While logged in, a PIN is compared
+ * with the one that logged in. The token cannot verify it, because it reports "already logged in" for any PIN.
  */
 export class TokenLogin {
   readonly #options: HsmOptions;
@@ -39,23 +39,23 @@ export class TokenLogin {
   readonly #token: TokenSlot;
   #session: Session | undefined;
   #pool: SigningPool | undefined;
-  /** Of the PIN that logged in; the PIN itself is not kept. */
+  /** MAC of the PIN that logged in. The PIN itself is not kept. */
   #mac: Buffer | undefined;
-  /** The same for the last login; it outlasts a logout. */
+  /** MAC of the last login's PIN, kept after a logout. */
   #lastMac: Buffer | undefined;
   #version = 0;
-  /** Which packed token is unpacked: that of this credential version, 0 for the one that was mounted. */
+  /** Credential version of the unpacked SoftHSM archive, or 0 for the mounted archive. */
   #unpacked = 0;
-  /** SoftHSM: the PIN was changed in the token that is unpacked here, and nobody has shown yet that this token was stored. */
+  /** SoftHSM only: the PIN was changed in the unpacked token, and the new archive is not yet known to be stored. */
   #unstored = false;
   #lockedUntil = 0;
   #stepping = false;
   #warnedOfLimit = false;
-  /** Keys that are being opened, on sessions of their own. */
+  /** Pending decryptions, each on its own session. */
   readonly #unwrapping = new Set<Promise<Buffer>>();
   #lock: Promise<unknown> = Promise.resolve();
 
-  /** @param configured undefined: all secp256k1 keys of the token */
+  /** @param configured the keys to use, or undefined for all secp256k1 keys on the token */
   constructor(options: HsmOptions, configured: readonly ConfiguredKey[] | undefined, events: LoginEvents) {
     this.#options = options;
     this.#configured = configured;
@@ -64,7 +64,7 @@ export class TokenLogin {
     setInterval(() => this.#checkHolds(), HOLD_CHECK_MS).unref();
   }
 
-  /** Undefined while nobody is logged in. */
+  /** Undefined while logged out. */
   get pool(): SigningPool | undefined {
     return this.#pool;
   }
@@ -73,12 +73,16 @@ export class TokenLogin {
     return this.#token.token;
   }
 
-  /** Finds the token, without any PIN. @throws HsmError */
+  /** Finds the token without logging in. @throws HsmError */
   present(): Promise<void> {
     return this.#token.open();
   }
 
-  /** The keys as the token has them now; undefined when nobody is logged in, or not to the end. Signatures go on meanwhile. @throws HsmError */
+  /**
+   * Rereads the keys while signing continues.
+   * @returns undefined if logged out before the read finishes
+   * @throws HsmError
+   */
   async keys(): Promise<HsmKey[] | undefined> {
     const [pool, session] = [this.#pool, this.#session];
     if (pool === undefined || session === undefined) return undefined;
@@ -92,10 +96,10 @@ export class TokenLogin {
         if (this.#pool !== pool) return undefined;
       }
     } catch (error) {
-      // devices end sessions that are quiet for long. Another one for the next look: until then signatures show whether the login is lost, too
+      // Devices close idle sessions, so open another for the next check. If the login is lost too, signing will fail.
       if (fromPkcs11(error, 'reading keys').code === 'SESSION_LOST') {
         this.#session = this.#openSession();
-        closeQuietly(session); // afterwards: closing the last session logs out
+        closeQuietly(session); // only now, because closing the last session logs out
       }
       throw error;
     }
@@ -107,16 +111,16 @@ export class TokenLogin {
     return this.#configured?.toSorted((a, b) => (a.id < b.id ? -1 : 1)) ?? listKeyIds(session).map((id) => ({ id }));
   }
 
-  /** Whether the token is still there. @throws HsmError */
+  /** Checks that the token is still present. @throws HsmError */
   look(): void {
     this.#token.look();
   }
 
   /**
-   * Logs in, or, when that has been done, makes sure that it was with this PIN.
-   * @param version of two different PINs the one with the higher version counts
-   * @param archive SoftHSM: the packed token that belongs to this PIN; undefined: the mounted one
-   * @throws CredentialError when the PIN is not the one; HsmError when the token cannot be used
+   * Logs in, or verifies that the current login used this PIN.
+   * @param version credential version. If two PINs differ, the higher version wins.
+   * @param archive SoftHSM only: the token archive for this PIN, or undefined for the mounted archive
+   * @throws CredentialError for a wrong PIN, HsmError if the token is unusable
    */
   async login(credential: LoginCredential, version: number, hold: Hold, archive?: Buffer): Promise<void> {
     await this.#exclusive(async () => {
@@ -140,7 +144,8 @@ export class TokenLogin {
         this.#version = Math.max(this.#version, version);
         return;
       }
-      // one that was not stored is given up: its PIN would come into force, and the only token with it would end with this process
+      // Abandon a PIN change that was not stored. Otherwise the new PIN would take effect, and the only token with that
+      // PIN would be lost with this process.
       if (!this.#unstored && version <= this.#version) {
         throw new CredentialError('PIN_MISMATCH', "The PIN differs from the one used for the token's current login.");
       }
@@ -155,7 +160,10 @@ export class TokenLogin {
     this.#version = version;
   }
 
-  /** Unpacks the SoftHSM token of this credential version. On a device, another PIN may be another user's. */
+  /**
+   * Unpacks the SoftHSM token of this credential version. On a device, a different PIN may belong to another HSM user,
+   * which requires a module reset.
+   */
   async #prepare(mac: Buffer, version: number, archive: Buffer | undefined): Promise<void> {
     this.#step('preparing the login');
     try {
@@ -205,7 +213,8 @@ export class TokenLogin {
     const fingerprint = pinFingerprint(serial || `labelled ${label}`, pin);
     const may = await this.#events.mayTry(fingerprint, brought);
     if (may === 'no' || may === 'unknown' || may === 'unanswered') throw notTried(may);
-    // perhaps the PIN was changed at the token, and another sidecar has found out; some tokens never tell
+    // The PIN may have been changed on the token, and another gateway may have tried it. Not all tokens set these
+    // flags.
     if (may !== 'yes' && (slot.getToken().flags & WRONG_PIN_SEEN) !== 0) throw notTried(may);
     this.#events.log('info', `logging in to token ${describeToken(this.token)}`);
     try {
@@ -225,14 +234,14 @@ export class TokenLogin {
       return locked(error);
     }
     if (error.code !== 'PIN_INCORRECT') {
-      // a token that neither takes nor refuses a PIN: a fresh process looks for it again
+      // The token neither accepted nor refused the PIN. A new process will search for the token again.
       this.#events.broken(error);
       return error;
     }
     return new CredentialError('PIN_REFUSED', error.message, { cause: error });
   }
 
-  /** Ends a hold; the last one logs out. */
+  /** Releases a hold. Releasing the last one logs out. */
   release(id: string): void {
     if (this.#holds.delete(id)) this.#checkHolds();
   }
@@ -243,7 +252,7 @@ export class TokenLogin {
     if (this.#holds.size > 0 || this.#mac === undefined) return;
     this.#exclusive(async () => {
       if (this.#holds.size === 0) await this.#logout('the last session was closed');
-    }).catch(() => undefined); // the process ends: `broken` has said why
+    }).catch(() => undefined); // `broken` has reported the error, and the process exits
   }
 
   async #logout(why: string): Promise<void> {
@@ -265,9 +274,9 @@ export class TokenLogin {
   }
 
   /**
-   * Changes the PIN of the token that is logged in with the old one.
-   * @returns SoftHSM: the token as it is now, packed
-   * @throws CredentialError PIN_CHANGE_UNSUPPORTED, PIN_CHANGE_REFUSED: the old PIN is still the one
+   * Changes the PIN. The current login must have used the old PIN.
+   * @returns SoftHSM only: an archive of the changed token
+   * @throws CredentialError PIN_CHANGE_UNSUPPORTED or PIN_CHANGE_REFUSED, in which case the old PIN remains valid
    */
   async changePin(oldPin: Buffer, newPin: Buffer, version: number): Promise<Buffer | undefined> {
     return this.#exclusive(async () => {
@@ -299,8 +308,8 @@ export class TokenLogin {
   }
 
   /**
-   * Opens what was wrapped for the token.
-   * @throws HsmError NOT_OPENED when the token does not say why it did not open it
+   * Decrypts a key that was wrapped for the token's sealing key.
+   * @throws HsmError NOT_OPENED if the token gives no specific reason for a failure
    */
   unwrap(wrapped: Buffer): Promise<Buffer> {
     const opening = this.#unwrap(wrapped);
@@ -314,7 +323,7 @@ export class TokenLogin {
       return await unwrap(session, wrapped);
     } catch (error) {
       if (error instanceof HsmError && error.code !== 'HSM_FAILURE') throw error;
-      // modules say the most general things to a ciphertext that is not theirs, and the same when they fail themselves
+      // Modules return the same generic errors for a foreign ciphertext as for their own failures.
       throw new HsmError('NOT_OPENED', (error as Error).message, { cause: error, retryable: true });
     } finally {
       session.close();
@@ -331,23 +340,25 @@ export class TokenLogin {
     }
   }
 
-  /** Lengths in bytes that the token takes. */
+  /** Returns the token's PIN length limits, in bytes. */
   pinLengths(): { min: number; max: number } {
     const { minPinLen, maxPinLen } = this.#token.slot.getToken();
     return { min: minPinLen, max: maxPinLen };
   }
 
-  /** Ends everything: drains, then finalises the module. */
+  /** Drains pending work, then finalizes the module. */
   async stop(): Promise<void> {
     const pool = this.#pool;
     this.#pool = undefined;
     await pool?.drain();
-    // finalising under one crashes the process, as it does under a signature
+    // Finalizing during a decryption crashes the process, as it does during a signature.
     await Promise.allSettled(this.#unwrapping);
     this.#token.close();
   }
 
-  /** A session beside the pool's; on a device that has run out, an idle one of the pool makes room. @throws HsmError */
+  /**
+   * Opens a session outside the pool. If the device has none left, closes an idle pool session first. @throws HsmError
+   */
   #openSession(): Session {
     if (this.#pool === undefined) throw new HsmError('HSM_UNAVAILABLE', 'The HSM process is starting or logged out.');
     try {
@@ -373,7 +384,7 @@ export class TokenLogin {
     return createHmac('sha256', this.#macKey).update(pin).digest();
   }
 
-  /** One after the other: a login, a logout and a change of PIN never overlap. */
+  /** Serializes logins, logouts and PIN changes. */
   #exclusive<T>(work: () => Promise<T>): Promise<T> {
     const run = this.#lock.then(work).finally(() => this.#step(undefined));
     this.#lock = run.catch(() => undefined);

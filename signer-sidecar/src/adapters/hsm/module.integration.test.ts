@@ -24,19 +24,19 @@ afterEach(() => {
   module = undefined;
 });
 
-it('the module is initialised with locking: without, SoftHSM corrupts its memory under asynchronous signatures', async () => {
+it('initializes the module with locking, which SoftHSM needs for asynchronous signatures', async () => {
   const initialize = vi.spyOn(pkcs11.PKCS11.prototype, 'C_Initialize');
   module = openModule(SOFTHSM_MODULE);
   await expect(findSlot(module, { label: 'accounts', serial: 'none' }, 2, 1)).rejects.toMatchObject({
     code: 'TOKEN_NOT_FOUND',
   });
-  // As it asks for locking itself, nobody can forget to.
+  // `initialize` itself sets the flag, so no caller can omit it.
   module.finalize();
   module.initialize();
   expect(initialize.mock.calls).toEqual(Array(3).fill([{ flags: pkcs11.CKF_OS_LOCKING_OK }]));
 });
 
-it('a module that somebody initialised before is refused, as that may have been without locking', () => {
+it('refuses an already initialized module, which may lack locking', () => {
   const other = Module.load(SOFTHSM_MODULE);
   other.initialize();
   try {
@@ -49,13 +49,13 @@ it('a module that somebody initialised before is refused, as that may have been 
   expect(() => openModule(SOFTHSM_MODULE)).toThrow(/CKR_CRYPTOKI_ALREADY_INITIALIZED/);
 });
 
-it('signatures are made by the very library that the set-up used', () => {
+it('slots use the library instance that was initialized', () => {
   module = openModule(SOFTHSM_MODULE);
   expect(module.lib).toBeInstanceOf(pkcs11.PKCS11);
   expect(tokensOf(module)[0]!.slot.module.lib).toBe(module.lib);
 });
 
-it('sessions are read-write; a login on top of another is an error, whatever its PIN', async () => {
+it('opens read-write sessions, and refuses a second login with any PIN', async () => {
   module = openModule(SOFTHSM_MODULE);
   const slot = await findSlot(module, token.record, 1);
   expect(openSession(slot).flags).toBe(SessionFlag.SERIAL_SESSION | SessionFlag.RW_SESSION);
@@ -66,11 +66,11 @@ it('sessions are read-write; a login on top of another is an error, whatever its
   }
 });
 
-it('a process that is forked off is not logged in: SoftHSM would let it sign', () => {
+it('configures SoftHSM so that a forked process does not inherit the login', () => {
   expect(readFileSync(process.env.SOFTHSM2_CONF!, 'utf8')).toMatch(/^library\.reset_on_fork = true$/m);
 });
 
-it('a login that fails leaves no session open: HSMs have few', async () => {
+it('closes the session of a failed login', async () => {
   module = openModule(SOFTHSM_MODULE);
   const slot = await findSlot(module, token.record, 1);
   const opened = vi.spyOn(slot.lib, 'C_OpenSession');

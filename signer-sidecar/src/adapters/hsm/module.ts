@@ -5,9 +5,9 @@ import pkcs11 from 'pkcs11js';
 import { fromPkcs11, HsmError } from './errors.ts';
 
 /**
- * A module that cannot be initialised but with operating system locking: without, SoftHSM runs without mutexes and
- * asynchronous signatures corrupt its heap. For the same reason CKR_CRYPTOKI_ALREADY_INITIALIZED is an error here, where
- * the inherited method takes it for success: whoever was first may not have asked for locking.
+ * A module that is always initialized with OS locking. Without it, SoftHSM uses no mutexes, and asynchronous signatures
+ * corrupt its heap. Unlike the inherited method, this treats CKR_CRYPTOKI_ALREADY_INITIALIZED as an error, because the
+ * earlier caller may not have requested locking.
  */
 class LockingModule extends Module {
   override initialize(): void {
@@ -17,9 +17,9 @@ class LockingModule extends Module {
 }
 
 /**
- * Loads and initialises a PKCS#11 module with operating system locking. One a process: C_Initialize and C_Login belong
- * to the process, not to a caller.
- * @throws HsmError MODULE_NOT_LOADED; HSM_FAILURE also when this process has initialised the module before
+ * Loads and initializes a PKCS#11 module with OS locking. Call it once per process: C_Initialize and C_Login are
+ * process-wide.
+ * @throws HsmError MODULE_NOT_LOADED, or HSM_FAILURE, for example if this process already initialized the module
  */
 export function openModule(path: string): Module {
   let module: LockingModule;
@@ -61,14 +61,14 @@ function initialize(module: Module): void {
   }
 }
 
-/** `accounts (serial 0042)`. Some modules, such as opencryptoki, report a blank serial number. */
+/** Formats a token as `accounts (serial 0042)`. Some modules, such as opencryptoki, report a blank serial number. */
 export function describeToken({ label, serial }: { label: string; serial: string }): string {
   return `${label} (${serial === '' ? 'no serial' : `serial ${serial}`})`;
 }
 
 /**
- * Finds the slot whose token has this label and this serial; `''` selects a token with a blank serial. A token whose file is being
- * rewritten by a login elsewhere is not seen for a moment, so it is looked for again after a fresh initialisation.
+ * Finds the slot of the token with this label and serial. `''` selects a blank serial. A token is briefly invisible
+ * while a login elsewhere rewrites its file, so the search is retried after reinitializing the module.
  * @throws HsmError TOKEN_NOT_FOUND, TOKEN_AMBIGUOUS
  */
 export async function findSlot(
@@ -133,9 +133,9 @@ function notFound(module: Module, token: { label: string; serial: string }): Hsm
 }
 
 /**
- * Logs in once for the whole process. "Already logged in" is an error here: it would accept any PIN.
- * @param beforeAttempt called right before the token gets the PIN
- * @returns the session that holds the login; as the last session's end logs out, it is kept and never signs
+ * Logs in for the whole process. "Already logged in" is an error, because it would accept any PIN.
+ * @param beforeAttempt called immediately before the token receives the PIN
+ * @returns the login session. Keep it open and do not sign on it: closing the last session logs out.
  * @throws HsmError PIN_INCORRECT, PIN_LOCKED
  */
 export function login(
@@ -149,13 +149,13 @@ export function login(
     beforeAttempt?.();
     session.login(pin, user);
   } catch (error) {
-    closeQuietly(session); // HSMs have few, and whoever asks may go on asking
+    closeQuietly(session); // HSMs have few sessions, and the caller may retry
     throw fromPkcs11(error, 'C_Login');
   }
   return session;
 }
 
-/** Opens a read-write session; some HSMs know no other kind. */
+/** Opens a read-write session. Some HSMs support no other kind. */
 export function openSession(slot: Slot): Session {
   try {
     return slot.open(SessionFlag.SERIAL_SESSION | SessionFlag.RW_SESSION);
@@ -164,12 +164,12 @@ export function openSession(slot: Slot): Session {
   }
 }
 
-/** Never throws: for sessions that are given up. */
+/** Closes a session and ignores errors. */
 export function closeQuietly(session: Session): void {
   try {
     session.close();
   } catch {
-    // A session that cannot be closed is gone already, which is what was wanted.
+    // A session that cannot be closed is already gone.
   }
 }
 

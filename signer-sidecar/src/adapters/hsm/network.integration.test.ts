@@ -1,4 +1,4 @@
-/** A network HSM in every state that such a one gets into, by the stand-in module; real signatures, a real process. */
+/** Tests network HSM failures with the stand-in module, real signatures and a real HSM process. */
 import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import { makeNetworkKeys } from '../../../test/token/network-fixture.ts';
 import { type HsmOptions, type HsmTuning, startHsm } from './client.ts';
 
 const TOKEN = { label: 'partition 7', serial: '0042', pin: 'crypto-user:correct horse' };
-/** The same label in another slot: the serial decides. */
+/** A token with the same label in another slot. Only the serial differs. */
 const OTHER = { label: 'partition 7', serial: '0043', pin: 'another' };
 const HALF_ORDER = 0x7fffffffffffffffffffffffffffffff5d576e7357a4501ddfe92f46681b20a0n;
 const quick: Partial<HsmTuning> = { restartFirstMs: 20, restartMaxMs: 200, healthIntervalMs: 200 };
@@ -52,12 +52,12 @@ async function good(hsm = client): Promise<void> {
   expect(recoverAddress(digest, Signature.from({ r, s, yParity }))).toBe(key.address);
 }
 
-/** Signs until it works again. */
+/** Retries signing until it succeeds. */
 async function recovered(): Promise<void> {
   await vi.waitFor(() => good(), { timeout: 30_000, interval: 30 });
 }
 
-it('signs with the keys of the token that has this label and this serial, many at once', async () => {
+it('selects the token by label and serial, and signs concurrently', async () => {
   const hsm = await start({ sessions: 16, signTimeoutMs: HOUR_MS });
   expect(
     hsm
@@ -66,15 +66,15 @@ it('signs with the keys of the token that has this label and this serial, many a
       .sort(),
   ).toEqual(['default', 'second']);
   await Promise.all(Array.from({ length: 48 }, () => good(hsm)));
-  expect(logins()).toBe(2); // one for making the keys
-  // No signature returns from here on, so all that the device has begun are in it at the same time.
+  expect(logins()).toBe(2); // includes the login that generated the keys
+  // All signatures hang from here on, so the device's log counts concurrent calls.
   device.control({ hang_every: 1, hang_ms: HOUR_MS });
   const hanging = Promise.allSettled(Array.from({ length: 16 }, () => good(hsm)));
   const begun = () => device.log().filter((line) => line.startsWith('hangs ')).length;
   try {
     await vi.waitFor(() => expect(begun()).toBeGreaterThanOrEqual(16), 30_000);
   } finally {
-    // stop() would wait for them, and the health check of the next process must not hang
+    // stop() would wait for the hung signatures, and the next process's health check must not hang.
     device.control({ hang_every: 0 });
     process.kill(hsm.pid()!, 'SIGKILL');
     await hanging;
@@ -91,7 +91,7 @@ it('stops when the HSM process dies while signatures are pending', async () => {
   expect(await pending).toBe('HSM_UNAVAILABLE');
 });
 
-it('takes public keys as modules give them: with DER around the point, or bare', async () => {
+it('accepts public keys as DER-wrapped or bare points', async () => {
   const hsm = await start();
   const wrapped = hsm.keys();
   await hsm.stop();
@@ -99,7 +99,7 @@ it('takes public keys as modules give them: with DER around the point, or bare',
   expect((await start()).keys()).toEqual(wrapped);
 });
 
-it('sessions that are lost are opened again, in the same process and with the same login', async () => {
+it('reopens lost sessions without a new login', async () => {
   await start();
   const before = logins();
   device.control({ drop_sessions: 1 });
@@ -107,7 +107,7 @@ it('sessions that are lost are opened again, in the same process and with the sa
   expect(logins()).toBe(before);
 });
 
-it('a key that another program makes is seen while signatures are made without a pause, also after sessions were lost', async () => {
+it("detects another program's new key under constant load, also after losing sessions", async () => {
   const hsm = await start();
   device.control({ drop_sessions: 1 });
   await recovered();
@@ -124,10 +124,10 @@ it('a key that another program makes is seen while signatures are made without a
     signing = false;
     await Promise.all(always);
   }
-  expect(logins()).toBe(before + 1); // of who made it
+  expect(logins()).toBe(before + 1); // the other program's login
 });
 
-it('an HSM that was restarted is logged in to again, and its key handles are found again', async () => {
+it('logs in again and refreshes key handles after an HSM restart', async () => {
   await start();
   device.control({ restart: 1 });
   await recovered();
@@ -135,7 +135,7 @@ it('an HSM that was restarted is logged in to again, and its key handles are fou
   await Promise.all(Array.from({ length: 30 }, () => good()));
 });
 
-it('a token that is taken away is a clear error at once; when it is back, signatures are', async () => {
+it('fails immediately while the token is removed, and signs again when it returns', async () => {
   const hsm = await start();
   device.control({ removed: 1 });
   await vi.waitFor(() => expect(hsm.ready()).toBe(false), 30_000);
@@ -146,7 +146,7 @@ it('a token that is taken away is a clear error at once; when it is back, signat
   await good();
 });
 
-it('errors of the device open the circuit and end when they do', async () => {
+it('opens the circuit on device errors and recovers when they stop', async () => {
   const hsm = await start();
   device.control({ fail_sign: CKR_DEVICE_ERROR });
   await expect(good()).rejects.toMatchObject({ code: expect.stringMatching(/^HSM_/) });
@@ -179,22 +179,22 @@ it('an HSM that is busy during the health check of a login is not replaced', asy
   await start({ signTimeoutMs: 3_000 });
   device.control({ fail_sign: 0 });
   await good();
-  expect(logins()).toBe(2); // one for making the keys
+  expect(logins()).toBe(2); // includes the login that generated the keys
 });
 
-it('a signature over another digest never leaves the HSM process', async () => {
+it('never returns a signature over the wrong digest', async () => {
   await start();
   device.control({ wrong_digest_every: 3 });
   const results = await Promise.allSettled(Array.from({ length: 60 }, () => good()));
-  // good() would fail on a wrong one; those that cannot be had say so
+  // good() asserts that a signature is valid, so any rejection must be SIGNATURE_WRONG.
   for (const result of results) {
     if (result.status === 'rejected') expect(result.reason).toMatchObject({ code: 'SIGNATURE_WRONG', retryable: true });
   }
   expect(results.filter(({ status }) => status === 'fulfilled').length).toBeGreaterThan(20);
 });
 
-it('signatures that hang on all sessions hold up no others, and end at their deadline', async () => {
-  // a health check would hang, too
+it('signatures that hang on all sessions time out without blocking later ones', async () => {
+  // Disable the health check, which would hang too.
   const hsm = await start({ sessions: 2, signTimeoutMs: 6_000 }, { ...quick, healthIntervalMs: 600_000 });
   device.control({ hang_every: 1, hang_ms: 7_000 });
   const codes: string[] = [];
@@ -208,16 +208,16 @@ it('signatures that hang on all sessions hold up no others, and end at their dea
   expect(hsm.ready()).toBe(true);
 });
 
-it('a session more than the HSM gives is done without', async () => {
+it('keeps signing when the HSM refuses an additional session', async () => {
   device.control({ max_sessions: 5 });
-  const hsm = await start({ sessions: 4 }); // and the one that holds the login
+  const hsm = await start({ sessions: 4 }); // plus the login session
   device.control({ hang_every: 10, hang_ms: 200 });
   const results = await Promise.allSettled(Array.from({ length: 60 }, () => good(hsm)));
   expect(results.filter(({ status }) => status === 'fulfilled').length).toBeGreaterThan(40);
   expect(hsm.ready()).toBe(true);
 });
 
-it('a wrong PIN is tried once, not until the token locks', async () => {
+it('tries a wrong PIN only once', async () => {
   await start();
   await client.stop();
   writeFileSync(device.pinFile(TOKEN.serial), 'wrong');
@@ -227,7 +227,7 @@ it('a wrong PIN is tried once, not until the token locks', async () => {
   expect(device.log().filter((line) => line.startsWith('refused'))).toHaveLength(1);
 });
 
-it('a token whose PIN is locked is logged in to once it was unlocked, with the PIN as it was', async () => {
+it('logs in with the unchanged PIN after a locked token is unlocked', async () => {
   await start();
   await client.stop();
   const failures = join(device.directory, 'tokens', TOKEN.serial, 'failures');
@@ -239,7 +239,7 @@ it('a token whose PIN is locked is logged in to once it was unlocked, with the P
   await ready();
 });
 
-it("the process gets the module's variables and a thread a session", async () => {
+it("the HSM process gets the module's environment variables and one thread per session", async () => {
   await start({ sessions: 12 });
   const found = readdirSync('/proc').flatMap((pid) => {
     try {

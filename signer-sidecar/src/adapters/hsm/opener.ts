@@ -1,4 +1,4 @@
-/** Opens credentials: what a session or a password unlocks, and the token with it. In the HSM process only. */
+/** Decrypts credentials with a session secret or password, and logs in with them. Runs only in the HSM process. */
 import { hash } from 'node:crypto';
 import { type Kdf, newSalt } from '../sealing/kdf.ts';
 import {
@@ -24,7 +24,7 @@ import {
 } from '../sealing/types.ts';
 import type { LoginCredential } from './login-types.ts';
 
-/** The token as the vault uses it; see hsm/login.ts. */
+/** The token operations that the vault uses. See hsm/login.ts. */
 export interface VaultToken {
   readonly token: { label: string; serial: string };
   login(credential: LoginCredential, version: number, hold: Hold, archive?: Buffer): Promise<void>;
@@ -32,14 +32,14 @@ export interface VaultToken {
   pinLengths(): { min: number; max: number };
 }
 
-/** What a proof opened. Everything in it is wiped when the request is answered. */
+/** Secrets decrypted with a proof. They are wiped when the request completes. */
 export interface Opened {
   readonly user: UserRef;
   /** Empty when the proof is a user's session. */
   readonly organizationKey: Buffer;
-  /** In the order in which they are to be tried. */
+  /** In the order in which to try them. */
   readonly credentials: { version: number; credential: Credential; archive?: string | undefined }[];
-  /** The password's key under today's count of iterations, when the row had fewer. */
+  /** The organization key rewrapped with the current iteration count, if the stored row had fewer. */
   readonly upgraded?: WrapRow | undefined;
 }
 
@@ -56,7 +56,7 @@ export class Opener {
     this.#iterations = iterations;
   }
 
-  /** Opens what the proof opens, does the work, and wipes. */
+  /** Decrypts the credentials with `proof`, runs `work`, and wipes the secrets. */
   async with<T>(
     proof: OpenProof,
     rows: readonly CredentialRow[],
@@ -93,7 +93,7 @@ export class Opener {
     { user, wrap, password }: Extract<OpenProof, { kind: 'password' }>,
     rows: readonly CredentialRow[],
   ): Promise<Opened> {
-    // the same work for everybody: who is unknown or disabled does not show by time either
+    // Derive a key for unknown and disabled users too, so that timing does not reveal them.
     const salt = wrap === undefined ? standInSalt(user) : Buffer.from(wrap.salt, 'base64');
     const iterations = wrap?.iterations ?? this.#iterations;
     const derived = await this.#kdf.derive(password, salt, iterations);
@@ -115,14 +115,14 @@ export class Opener {
     return { user, organizationKey, credentials, upgraded };
   }
 
-  /** What a row of fewer iterations has cost less than today's, so that nobody shows by time to be enrolled since long. */
+  /** Runs the iterations that an older row lacks, so that timing does not reveal a user who enrolled long ago. */
   async #spend(password: string, salt: Buffer, iterations: number): Promise<void> {
     if (iterations <= 0) return;
-    // without room for it the password is as wrong, and counts as such
+    // A full derivation queue must not hide the wrong password, which still counts.
     wipe(await this.#kdf.derive(password, salt, iterations).catch(() => undefined));
   }
 
-  /** The organization key under a key of the password, with a new salt. */
+  /** Encrypts the organization key with a key derived from the password and a new salt. */
   async wrap(user: UserRef, key: Buffer, password: string, keyVersion: number, version: number): Promise<WrapRow> {
     const row = { keyVersion, version, iterations: this.#iterations, salt: newSalt() };
     const derived = await this.#kdf.derive(password, Buffer.from(row.salt, 'base64'), row.iterations);
@@ -134,8 +134,8 @@ export class Opener {
   }
 
   /**
-   * Logs in with the first credential that the token takes: the second is there only while a change of the PIN was begun of
-   * which nobody knows whether it reached the token.
+   * Logs in with the first credential that the token accepts. A second credential exists only while the outcome of a
+   * PIN change is unknown.
    */
   async login({ user, credentials }: Opened, hold: Hold): Promise<number> {
     let refused: unknown;
@@ -158,18 +158,21 @@ export class Opener {
   }
 }
 
-/** For a user without a wrapped key. It is constant, so that their repeated passwords are treated like an enrolled user's. */
+/**
+ * Salt for a user without a wrapped key. It is constant, so that repeated passwords are treated like an enrolled
+ * user's.
+ */
 function standInSalt({ organization, issuer, subject }: UserRef): Buffer {
   return hash('sha256', JSON.stringify([organization, issuer, subject]), 'buffer').subarray(0, 16);
 }
 
-/** @throws CredentialError WRONG_PASSWORD, whatever the reason */
+/** @throws CredentialError WRONG_PASSWORD for any failure */
 function unwrapped(derived: Buffer, user: UserRef, wrap: WrapRow | undefined): Buffer {
   const fingerprint = wrongKeyFingerprint(derived);
   try {
     if (wrap !== undefined) return open(derived, context.wrap(user, wrap), wrap.sealed);
   } catch {
-    // the same answer as for a user who is not there
+    // Fall through to the same error as for an unknown user.
   } finally {
     wipe(derived);
   }

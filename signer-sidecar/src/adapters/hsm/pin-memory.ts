@@ -1,17 +1,17 @@
 /**
- * Remembers which PINs the token has refused: tokens lock after a few wrong ones, so none is shown to it twice. Asked in the sidecar;
- * the HSM process, which has the PIN, gives it a name (`pinFingerprint`).
+ * Records the PINs that the token has refused, so that none is tried twice: tokens lock after a few wrong attempts.
+ * Runs in the gateway, which gets only a `pinFingerprint` from the HSM process.
  */
 export interface PinMemory {
   /**
-   * Asked before each login, and followed by `tried`.
-   * @param brought somebody has just brought this PIN, and his attempts are counted: it is tried although it was refused before, since
-   * the token may have it again
-   * @returns whether the token may be asked
-   * @throws Error when that cannot be known now
+   * Called before each login, and followed by `tried`.
+   * @param brought whether a user just supplied the PIN. It is then tried even if refused before, because the token's
+   * PIN may have been changed back and users' attempts are counted.
+   * @returns whether the PIN may be tried
+   * @throws Error if that cannot be determined now
    */
   mayTry(pin: string, brought: boolean): Promise<boolean>;
-  /** What came of it; a PIN that is not refused is forgotten. */
+  /** Records the result of a login. A PIN that was not refused is forgotten. */
   tried(pin: string, refused: boolean): Promise<void>;
   /**
    * Extends the claim that `mayTry` gave, so that no other gateway tries the PIN during a slow login.
@@ -20,7 +20,7 @@ export interface PinMemory {
   renew?(pin: string): Promise<boolean>;
 }
 
-/** That of one sidecar, for as long as it runs. */
+/** An in-memory PinMemory for the lifetime of one gateway process. */
 export class OwnPinMemory implements PinMemory {
   readonly #refused = new Set<string>();
 

@@ -39,8 +39,8 @@ export function readPin(file: string, softHsmDirectory?: string): string {
 }
 
 /**
- * A name for a PIN at a token, so that nobody spends another of the few attempts that a token allows on one that was refused. PINs are
- * short: it stays in the memory of the sidecar, and what is written anywhere is a hash of it under a key.
+ * Identifies a PIN on a token, so that a refused PIN does not use up more of the token's few attempts. PINs are short,
+ * so the fingerprint stays in the gateway's memory, and only a keyed hash of it is stored.
  */
 export function pinFingerprint(serial: string, pin: string | Buffer): string {
   return createHmac('sha256', `token ${serial}`).update(pin).digest('hex');

@@ -10,7 +10,7 @@ import { type PoolEvents, SigningPool } from './pool.ts';
 import { spareSessions } from './sessions.ts';
 import { finishSignature } from './signature.ts';
 
-/** A library in memory whose faults the tests choose; SoftHSM itself is tried in client.integration.test.ts. */
+/** An in-memory PKCS#11 library with injectable faults. client.integration.test.ts covers SoftHSM. */
 class FakeLibrary {
   readonly secret = randomBytes(32);
   readonly publicKey = Buffer.from(secp256k1.publicKeyCreate(this.secret, false));
@@ -19,24 +19,24 @@ class FakeLibrary {
   readonly held: (() => void)[] = [];
   /** Sessions of the signatures that were held, in order. */
   readonly hung: number[] = [];
-  /** What the next signatures do, in order; 'good' when the list is empty. */
+  /** Outcomes of the next signatures, in order. The default is 'good'. */
   faults: ('good' | 'hold' | 'hold-error' | 'error' | 'init-error' | 'busy' | 'other-digest' | 'high-s')[] = [];
   refuseSessions = false;
   maxSessions = Number.POSITIVE_INFINITY;
   searches = 0;
   onSearch = (): void => {};
-  /** Sessions open, and then find no keys. */
+  /** Makes key searches fail, although sessions open. */
   refuseFind = false;
-  /** So many of the next searches are rejected by a busy HSM. */
+  /** Number of upcoming searches to reject as busy. */
   busySearches = 0;
-  /** Sessions that were asked for in vain. */
+  /** Number of refused C_OpenSession calls. */
   refused = 0;
-  /** Memory that the native side would keep bare pointers to, a signature each. */
+  /** The buffers of each signature, to which the native binding would keep raw pointers. */
   given: [input: Buffer, output: Buffer][] = [];
   #next = 1;
   #fault: string = 'good';
 
-  /** Lets signatures that were held end. */
+  /** Completes the held signatures. */
   release(): void {
     for (const finish of this.held.splice(0)) finish();
   }
@@ -75,12 +75,12 @@ class FakeLibrary {
   }
   C_SignInit(session: Buffer, _: unknown, key: Buffer): void {
     if (!this.open.has(session.readUInt32LE(0))) throw new Error('CKR_SESSION_HANDLE_INVALID:179');
-    // handles are small numbers: with that of another session or token a module fails, or signs with another key
+    // Handles are small numbers. Given another session's or token's handle, a module fails or signs with the wrong key.
     if (!key.equals(keyIn(session))) throw new Error('CKR_GENERAL_ERROR:5');
     this.#fault = this.faults.shift() ?? 'good';
     if (this.#fault === 'init-error') throw new Error('CKR_SESSION_CLOSED:176');
   }
-  /** Signatures that the calling thread waited for. */
+  /** Number of synchronous signatures. */
   waitedFor = 0;
   C_Sign(session: Buffer, input: Buffer, output: Buffer, done?: (error: Error | null, signature: Buffer) => void) {
     this.given.push([input, output]);
@@ -124,10 +124,10 @@ function handleOf(value: number): Buffer {
   return handle;
 }
 
-/** Handle of the key in a session; each has its own. */
+/** Returns the key's handle, which differs per session. */
 const keyIn = (session: Buffer) => handleOf(1_000 + session.readUInt32LE(0));
 
-/** The other valid signature of the same r: what an HSM returns half of the time. */
+/** Returns the other valid signature with the same r, which an HSM produces half of the time. */
 function negated(signature: Uint8Array): Buffer {
   const s = BigInt(`0x${Buffer.from(signature.subarray(32)).toString('hex')}`);
   const high = (ORDER - s).toString(16).padStart(64, '0');
@@ -144,7 +144,7 @@ beforeEach(async () => {
   await prepare(2);
 });
 
-/** Makes the pool open this many sessions. The clock stands still, so no preparation is followed by a pause. */
+/** Makes the pool open this many sessions. The clock is frozen, so the pool does not pause between them. */
 async function prepare(sessions: number): Promise<void> {
   const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
   await Promise.all(Array.from({ length: sessions }, () => sign()));
@@ -179,7 +179,7 @@ function sign(
 }
 
 describe('a signature', () => {
-  it('that is high-s comes out low-s', async () => {
+  it('is normalized to low-s', async () => {
     library.faults = ['high-s'];
     const digest = randomBytes(32);
     const signature = await sign(digest);
@@ -187,7 +187,7 @@ describe('a signature', () => {
     expect(secp256k1.ecdsaVerify(signature, digest, library.publicKey)).toBe(true);
   });
 
-  it('over another digest never leaves: it is made again, and given up when it is wrong again', async () => {
+  it('over the wrong digest is retried once and never returned', async () => {
     library.faults = ['other-digest'];
     const digest = randomBytes(32);
     expect(secp256k1.ecdsaVerify(await sign(digest), digest, library.publicKey)).toBe(true);
@@ -195,33 +195,33 @@ describe('a signature', () => {
     await expect(sign(digest)).rejects.toMatchObject({ code: 'SIGNATURE_WRONG' });
   });
 
-  it.each([0, 31, 33, 64])('of %i bytes is not asked for', async (length) => {
+  it.each([0, 31, 33, 64])('is refused for a digest of %i bytes', async (length) => {
     await expect(sign(randomBytes(length))).rejects.toMatchObject({ code: 'BAD_REQUEST' });
   });
 
-  it('is made in memory of its session alone, which stays while the session does and is nobody else’s meanwhile', async () => {
+  it('uses buffers that its session owns exclusively and reuses', async () => {
     library.faults = ['hold', 'hold'];
     const [one, two] = [randomBytes(32), randomBytes(32)];
     const digests = [Buffer.from(one), Buffer.from(two)];
     const signed = [sign(digests[0]!), sign(digests[1]!)];
-    // what the caller does with its own bytes once they are handed over changes nothing under the HSM
+    // The digest is copied, so the caller cannot change it while the HSM reads it.
     const [first, second] = library.given as [[Buffer, Buffer], [Buffer, Buffer]];
     for (const digest of digests)
       expect(library.given.flat().every((memory) => memory.buffer !== digest.buffer)).toBe(true);
     const memories = [...first, ...second];
     expect(new Set(memories.map(({ buffer }) => buffer)).size).toBe(4);
-    // not a slice of a slab that Buffer shares out
+    // The buffers must not be slices of Buffer's shared pool.
     for (const { byteOffset, byteLength, buffer } of memories)
       expect([byteOffset, byteLength]).toEqual([0, buffer.byteLength]);
     expect([first[0], second[0]]).toEqual([one, two]);
     library.release();
     await Promise.all(signed);
     for (let again = 0; again < 20; again++) await sign();
-    // the same memory again, held by the session: nothing is made and let go a signature
+    // Later signatures reuse the same buffers.
     expect(new Set(library.given.flat()).size).toBe(4);
   });
 
-  it('by another key is not taken for ours', () => {
+  it('by another key, or malformed, is rejected', () => {
     const digest = randomBytes(32);
     const { signature } = secp256k1.ecdsaSign(digest, randomBytes(32));
     expect(() => finishSignature(Buffer.from(signature), digest, library.publicKey)).toThrow(
@@ -243,17 +243,17 @@ describe('sessions', () => {
     await Promise.all(Array.from({ length: 20 }, () => sign()));
   });
 
-  it('one that hangs holds nobody else up, and is not closed under its signature', async () => {
+  it('that hang block no other signature and are not closed mid-signature', async () => {
     library.faults = ['hold'];
     const hung = sign();
     await Promise.all(Array.from({ length: 50 }, () => sign()));
-    // the other one may be: a pause of this process makes it look slow
+    // The other session may be closed, because a pause of this process makes it look slow.
     expect(library.open.has(library.hung[0]!)).toBe(true);
     library.release();
     await hung;
   });
 
-  it('that hang are replaced after a while, and are one too many when they come back', async () => {
+  it('that hang are replaced, and the surplus is closed when they return', async () => {
     library.faults = ['hold', 'hold'];
     const hung = [sign(), sign()];
     await Promise.all(Array.from({ length: 20 }, () => sign()));
@@ -264,7 +264,7 @@ describe('sessions', () => {
     await Promise.all(Array.from({ length: 20 }, () => sign()));
   });
 
-  it('that hang are not replaced beyond a bound, nor when the HSM gives no more sessions', async () => {
+  it('that hang are replaced only up to a limit, and only while the HSM has sessions', async () => {
     library.faults = Array.from({ length: 20 }, () => 'hold' as const);
     const jobs = Array.from({ length: 20 }, () => sign());
     const bounded = () => expect(library.open.size).toBe(2 + spareSessions(2));
@@ -288,7 +288,7 @@ describe('sessions', () => {
     expect(broken).toEqual([]);
   });
 
-  it('nobody waits for any more: a job past its deadline is not started', async () => {
+  it('do not start a job that is past its deadline', async () => {
     library.faults = ['hold', 'hold'];
     const hung = [sign(), sign()];
     const late = sign(randomBytes(32), performance.now() + 10);
@@ -298,13 +298,13 @@ describe('sessions', () => {
     await Promise.all(hung);
   });
 
-  it('failing again and again report that the process should be replaced', async () => {
+  it('that fail repeatedly mark the process as broken', async () => {
     library.faults = Array.from({ length: 8 }, () => 'error' as const);
     await Promise.allSettled([sign(), sign()]);
     expect(broken.length).toBeGreaterThan(0);
   });
 
-  it('that hung and fail together, while others signed, do not report it', async () => {
+  it('that hang and then fail together do not mark the process as broken if others signed', async () => {
     library.faults = Array.from({ length: 8 }, () => 'hold-error' as const);
     const hung = Array.from({ length: 8 }, () => sign());
     await vi.waitFor(() => expect(library.hung).toHaveLength(8), 30_000);
@@ -315,7 +315,7 @@ describe('sessions', () => {
     expect(broken).toEqual([]);
   });
 
-  it('in which the keys are not found are closed again', async () => {
+  it('are closed when their key search fails', async () => {
     library.faults = ['error'];
     const failing = sign();
     library.refuseFind = true;
@@ -323,7 +323,7 @@ describe('sessions', () => {
     expect(library.open.size).toBe(1);
   });
 
-  it('that are all lost and cannot be opened again report it', async () => {
+  it('that are all lost and cannot be reopened mark the process as broken', async () => {
     library.faults = ['error'];
     const failing = sign();
     library.refuseSessions = true;
@@ -397,17 +397,17 @@ describe('a busy HSM', () => {
   });
 });
 
-describe('sessions are opened on demand', () => {
+describe('opening sessions on demand', () => {
   afterEach(() => vi.useRealTimers());
 
-  it('one signature at a time needs one session, and one search per key', async () => {
+  it('sequential signatures need one session and one search per key', async () => {
     newPool(64);
     expect([library.open.size, library.searches]).toEqual([0, 0]);
     for (const keyIndex of [0, 1, 0, 1]) await sign(undefined, undefined, keyIndex);
     expect([library.open.size, library.searches]).toEqual([1, 2]);
   });
 
-  it('a burst on a slow device makes one search per turn of the event loop, and reaches all sessions', async () => {
+  it('a burst on a slow device runs one search per event loop iteration until all sessions are open', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
     let now = 0;
     const clock = vi.spyOn(performance, 'now').mockImplementation(() => now);
@@ -459,7 +459,7 @@ describe('a module that computes in this process', () => {
     library.faults = ['hold'];
   });
 
-  it('signs on this thread what waits for the others, a signature a turn of the event loop', async () => {
+  it('signs queued jobs on the main thread, one per event loop iteration', async () => {
     const held = sign();
     const digests = Array.from({ length: 5 }, () => randomBytes(32));
     const signatures = Promise.all(digests.map((digest) => sign(digest)));
@@ -486,7 +486,7 @@ describe('a module that computes in this process', () => {
     await held;
   });
 
-  it('refuses what waits when it is drained', async () => {
+  it('refuses queued jobs when drained', async () => {
     const held = sign();
     const waiting = sign();
     const draining = pool.drain();

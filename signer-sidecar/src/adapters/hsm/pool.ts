@@ -12,16 +12,16 @@ export interface SignJob extends BusyJob {
   readonly keyIndex: number;
   /** 32 bytes; the caller must not change them before `done`. */
   readonly digest: Uint8Array;
-  /** `performance.now()` after which nobody waits for the answer any more. */
+  /** `performance.now()` after which the caller no longer waits for the result. */
   readonly deadline: number;
-  /** Set by the pool when a lost session made it start again. */
+  /** Set by the pool when it retries the job after a lost session. */
   retried?: boolean;
-  /** The signature buffer is the session's own: copy it before returning. */
+  /** The signature buffer belongs to the session. Copy it before returning. */
   done(error: HsmError | undefined, signature: Buffer | undefined, parity: 0 | 1): void;
 }
 
 export interface PoolEvents {
-  /** Signatures fail again and again, no session can be opened, or a key is gone: the process should end. */
+  /** The process must exit: signatures keep failing, no session can be opened, or a key is gone. */
   broken(error: HsmError): void;
   /** The HSM refused a session; the pool continues with `limit` for a while. */
   limited(limit: number, error: HsmError): void;
@@ -29,16 +29,17 @@ export interface PoolEvents {
 
 const MECHANISM: Mechanism = { mechanism: MechanismEnum.ECDSA };
 /**
- * Failures in a row, over all sessions, after which the process is better replaced than repaired. Those that began before a signature that
- * went well do not count: calls that hung come back with an error all at once, long after the HSM signs again.
+ * Consecutive failures, over all sessions, after which the process is replaced. Calls that began before the last
+ * successful signature do not count: hung calls fail all at once, long after the HSM has recovered.
  */
 const MAX_CONSECUTIVE_FAILURES = 4;
 
 /**
- * Signs on a bounded number of sessions at once; the rest waits in order. A signature that hangs takes its session with it,
- * so another one is opened in its place, up to a bound: those who wait must not wait for the one that hangs. C_SignInit and C_Sign are called on the binding
- * itself: the asynchronous signature of the layer above hands it a copy of the digest that nobody holds, which garbage
- * collection frees under the HSM.
+ * Signs on a bounded number of sessions and queues the remaining jobs in order. A hung signature blocks its session, so
+ * the pool opens a replacement, up to a limit.
+ *
+ * C_SignInit and C_Sign are called directly on the binding. The wrapper library's asynchronous signing passes an
+ * unreferenced copy of the digest, which the garbage collector can free while the HSM reads it.
  */
 export class SigningPool {
   readonly #lib: PKCS11;
@@ -57,18 +58,18 @@ export class SigningPool {
   /** Set while a job waits for the pause between two preparations, or for a busy HSM. */
   #pause: NodeJS.Timeout | undefined;
   #relief: NodeJS.Timeout | undefined;
-  /** Signs on this thread; only where the module computes in this process. */
+  /** The session that signs on the main thread. Used only if the module computes in this process. */
   #own: SigningSession | undefined;
   #ownTurn = false;
   #failures = 0;
-  /** When the last signature began that went well, `performance.now()`. */
+  /** Start time of the last successful signature, from `performance.now()`. */
   #goodAt = 0;
   #closed = false;
   #drained: (() => void) | undefined;
 
   /**
    * Does not call the module: sessions are opened, and keys found, when a signature needs them.
-   * @param computes whether the module computes in this process and waits for no device: this thread then signs as well, on a session more
+   * @param computes whether the module computes in this process. The main thread then also signs, on an extra session.
    */
   constructor(slot: Slot, keys: readonly HsmKey[], sessions: number, events: PoolEvents, computes = false) {
     this.#lib = slot.module.lib;
@@ -79,7 +80,7 @@ export class SigningPool {
     this.#computes = computes;
   }
 
-  /** Whether signatures are being made, or wait for it. */
+  /** Whether any signature is running or queued. */
   get busy(): boolean {
     return this.#running.size > 0 || this.#head < this.#waiting.length;
   }
@@ -99,12 +100,12 @@ export class SigningPool {
     this.#dispatch();
   }
 
-  /** Makes room on a device that has run out of sessions. @returns whether a session was idle */
+  /** Frees a session on a device that has none left. @returns whether an idle session was closed */
   closeIdleSession(): boolean {
     return this.#sessions.closeIdle();
   }
 
-  /** Takes no more jobs and resolves when none is in flight: closing a session under a signature crashes the process. */
+  /** Refuses new jobs and resolves when none is in flight. Closing a session during a signature crashes the process. */
   drain(): Promise<void> {
     this.#closed = true;
     for (const job of this.#waiting.splice(0).slice(this.#head)) {
@@ -121,7 +122,7 @@ export class SigningPool {
 
   #refusal(job: SignJob): HsmError | undefined {
     if (this.#closed) return new HsmError('HSM_UNAVAILABLE', 'The HSM process is stopping.');
-    // SoftHSM cuts longer input to 32 bytes without a word, and pads shorter.
+    // SoftHSM silently truncates longer input to 32 bytes and pads shorter input.
     if (job.digest.length !== 32) {
       return new HsmError('BAD_REQUEST', `The digest must be 32 bytes long, but has ${job.digest.length} bytes.`);
     }
@@ -136,7 +137,7 @@ export class SigningPool {
    * @param stalled nothing is being signed, so a pause before the first preparation would gain nothing
    */
   #dispatch(stalled = false): void {
-    if (this.#dispatching) return; // a signature that fails at once comes back here
+    if (this.#dispatching) return; // re-entered when a signature fails synchronously
     this.#dispatching = true;
     try {
       for (let urgent = stalled; this.#startFirst(urgent); ) urgent = false;
@@ -186,7 +187,7 @@ export class SigningPool {
     else if (!this.#retry(job, error)) this.#events.broken(error);
   }
 
-  /** Frees the places of sessions whose signatures hang while others wait. */
+  /** Replaces sessions whose signatures hang while jobs are queued. */
   #relieve(): void {
     if (this.#relief !== undefined || this.#sessions.hasRoom || this.#sessions.replaced >= this.#maxReplaced) return;
     const oldest = [...this.#running].find(({ replaced }) => !replaced);
@@ -202,14 +203,17 @@ export class SigningPool {
     ).unref();
   }
 
-  /** A preparation delays every answer by its own duration, which must not look like a hang and cause the next one. */
+  /**
+   * Duration after which a signature counts as hung. Preparing a session delays all results by its own duration, which
+   * must not look like a hang and trigger another preparation.
+   */
   get #slowMs(): number {
     return Math.max(SLOW_MS, SLOW_TIMES * Math.max(this.#averageMs, this.#sessions.preparationMs));
   }
 
   /**
-   * Signs what waits while all others are busy, one signature a turn of the event loop, so that what the others have made goes out in
-   * between. Handing a signature to another thread and back costs a twentieth of it, which is saved here.
+   * Signs queued jobs on the main thread while all workers are busy, one per event loop iteration so that the workers'
+   * results are sent in between. This saves the handoff to a thread, which costs 5% of a signature.
    */
   #signHere(): void {
     if (this.#ownTurn) return;
@@ -245,7 +249,7 @@ export class SigningPool {
         signature = this.#lib.C_Sign(handle, signing.input, signing.output);
       } else {
         this.#lib.C_Sign(handle, signing.input, signing.output, (error, made) => {
-          // This closure is what keeps the session's buffers alive while the native side writes to them.
+          // This closure keeps the session's buffers alive while the binding writes to them.
           if (error) this.#failed(signing, job, fromPkcs11(error, 'C_Sign'));
           else this.#signed(signing, job, made);
         });
@@ -278,7 +282,7 @@ export class SigningPool {
     this.#settle();
   }
 
-  /** Any error may leave an operation active on the session for ever, so the session goes. */
+  /** Discards the session, because any error can leave an operation active on it. */
   #failed(signing: SigningSession, job: SignJob, error: HsmError): void {
     const busy = isBusy(error);
     if (!busy && signing.startedAt > this.#goodAt) this.#failures++;
@@ -310,7 +314,7 @@ export class SigningPool {
     } else this.#sessions.discard(signing);
   }
 
-  /** Puts a job first in line, once. @returns false when it has failed instead */
+  /** Requeues a job at the front, at most once. @returns false if the job failed instead */
   #retry(job: SignJob, error: HsmError): boolean {
     if (!error.retryable || job.retried || this.#closed || job.deadline <= performance.now()) {
       job.done(error, undefined, 0);
@@ -321,7 +325,7 @@ export class SigningPool {
     return true;
   }
 
-  /** The next job somebody still waits for; it stays at the head. */
+  /** Returns the first unexpired job without removing it. */
   #first(): SignJob | undefined {
     if (this.#head > 1024) {
       this.#waiting.splice(0, this.#head);

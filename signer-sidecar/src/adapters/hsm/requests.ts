@@ -10,16 +10,13 @@ interface Pending {
   readonly deadline: number;
   readonly sentAt: number;
   /**
-   * Let go with the answer, not with the entry: a Map that grows anew keeps its former table, each of those the next one, and so V8
-   * took what thousands of answered requests held for old, and looked through all memory once a second.
+   * Cleared on completion, because removing the entry is not enough. After a rehash, a Map's old tables reference the
+   * newer ones, so V8 promoted thousands of completed requests to the old generation and ran a full GC every second.
    */
   answer: Answer | undefined;
 }
 
-/**
- * Signatures that are waited for. All have the same time-out, so the order in which they came is the order in which
- * they expire, and one timer serves all.
- */
+/** Pending signing requests. All have the same timeout, so they expire in arrival order and share one timer. */
 export class Requests {
   readonly #pending = new Map<number, Pending>();
   readonly #timeoutMs: number;
@@ -37,7 +34,7 @@ export class Requests {
     return this.#pending.size;
   }
 
-  /** Registers a request; `send` is given its id, which is never used again in the life of the sidecar's counter. */
+  /** Registers a request and calls `send` with its id. Ids are not reused until the 32-bit counter wraps. */
   add(send: (id: number) => void): Promise<HsmSignature> {
     const id = this.#nextId;
     this.#nextId = id === 0xffff_ffff ? 1 : id + 1;
@@ -62,7 +59,7 @@ export class Requests {
     for (const answer of answers) answer?.reject(error);
   }
 
-  /** Resolves when nothing is waited for, at the latest when the last one expires. */
+  /** Resolves when no request is pending, at the latest when the last one expires. */
   async settled(): Promise<void> {
     while (this.#pending.size > 0) await new Promise((resolve) => setTimeout(resolve, 5));
   }
@@ -77,7 +74,7 @@ export class Requests {
   }
 
   #arm(delayMs: number): void {
-    // Answers that have arrived already are read first: a pause of our own must not turn them into time-outs.
+    // Read responses that have already arrived first, so that a pause of this process does not cause timeouts.
     this.#timer = setTimeout(() => setImmediate(() => this.#expire()), Math.max(1, Math.ceil(delayMs)));
   }
 
