@@ -27,7 +27,7 @@ function file(name: string, text: string): string {
 
 const whole = file('whole.ndjson', `${lines.join('\n')}\n`);
 
-test('an export is verified, with the checkpoint out of a log', async () => {
+test('verifies an export against a checkpoint from a gateway log', async () => {
   const logLine = JSON.stringify({ level: 30, time: 'now', ...last, msg: 'audit checkpoint' });
   const checkpoint = file('door.log', `{"msg":"door open"}\nnot JSON with "checkpoint"\n${logLine}\n{"msg":"bye"}\n`);
   const report = await verifyAuditFile({ file: whole, publicKeys, checkpoint });
@@ -44,7 +44,7 @@ test('an export is verified, with the checkpoint out of a log', async () => {
   expect((await verifyAuditFile({ file: rest, publicKeys, since: short })).ok).toBe(true);
 });
 
-test('a changed byte, a carriage return, an empty line: found', async () => {
+test('detects a changed byte, a carriage return and an empty line', async () => {
   for (const changed of [
     lines.join('\n').replace('alice', 'alicf'),
     lines.join('\r\n'),
@@ -57,7 +57,7 @@ test('a changed byte, a carriage return, an empty line: found', async () => {
   }
 });
 
-test('what cannot be used is said', async () => {
+test('rejects a missing or malformed key, a log without a checkpoint and a missing file', async () => {
   await expect(verifyAuditFile({ file: whole, publicKeys: [] })).rejects.toThrow('needs --public-key');
   await expect(verifyAuditFile({ file: whole, publicKeys: ['0x04'] })).rejects.toThrow(/key.*0x04…/);
   const none = file('none.log', '{"msg":"door open"}\n');
@@ -67,7 +67,7 @@ test('what cannot be used is said', async () => {
   await expect(verifyAuditFile({ file: join(folder, 'gone'), publicKeys })).rejects.toThrow('ENOENT');
 });
 
-test('the command: exit code 0 for a good export, 1 for a bad one', async () => {
+test('exits with 0 for an intact export and 1 for a modified export', async () => {
   const main = fileURLToPath(new URL('./main.ts', import.meta.url));
   const run = (args: string[]) =>
     new Promise<{ code: number; out: string }>((resolve) => {
@@ -85,7 +85,7 @@ test('the command: exit code 0 for a good export, 1 for a bad one', async () => 
   ]);
 });
 
-test('anchors are read as a node answers them; those of others do not count', async () => {
+test('reads anchors from a JSON-RPC response and ignores those from other accounts', async () => {
   const account = `0x${'ab'.repeat(20)}`;
   const input = anchorData({ number: last.checkpoint.number + 5, hash: 'cd'.repeat(32) });
   const anchors = file('anchors.json', JSON.stringify({ result: { transactions: [{ from: account, input }] } }));
@@ -98,7 +98,7 @@ test('anchors are read as a node answers them; those of others do not count', as
   await expect(verifyAuditFile({ file: whole, publicKeys, anchors })).rejects.toThrow('--anchor-account');
 });
 
-test('keys come from the status of a signer, the service token first, and never an imported one', async () => {
+test('reads keys from the HsmSigner status, with the service key first and no imported keys', async () => {
   const status = {
     service: { publicKey: '0x04aa' },
     accounts: [{ publicKey: '0x04bb' }, { publicKey: '0x04cc', imported: true }],

@@ -15,22 +15,22 @@ import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { count } from './table.ts';
 
 export interface VerifyArguments {
-  /** An export, `-` for standard input. */
+  /** Path of the export, or `-` for standard input. */
   file: string;
   publicKeys: readonly string[];
-  /** File with the last checkpoint that is known from elsewhere: a line of the sidecar's log, or an earlier export. */
+  /** Gateway log or earlier export that contains the last known checkpoint. */
   checkpoint?: string | undefined;
   /** File with the checkpoint after which the export begins. */
   since?: string | undefined;
-  /** File with what a node answers: blocks with their transactions, or transactions. */
+  /** File with JSON-RPC responses: transactions, or blocks with their transactions. */
   anchors?: string | undefined;
-  /** Whose transactions count as anchors. */
+  /** Accounts whose transactions count as anchors. */
   anchorAccounts?: readonly string[];
 }
 
 /**
- * `audit verify`: works by the files alone, and holds no more of the export in memory than a line.
- * @throws Error when a file cannot be read or holds no checkpoint, or a public key is none
+ * Verifies an audit export offline, holding one line in memory at a time.
+ * @throws Error when a file is unreadable or has no checkpoint, or a public key is malformed
  */
 export async function verifyAuditFile(given: VerifyArguments): Promise<AuditReport> {
   const { file, publicKeys, checkpoint, since } = given;
@@ -48,7 +48,7 @@ export async function verifyAuditFile(given: VerifyArguments): Promise<AuditRepo
   return verifyAudit(linesOf(file), options);
 }
 
-/** JSON or a line of it each: what eth_getBlockByNumber (with transactions) or eth_getTransactionByHash answered. */
+/** Reads eth_getBlockByNumber (with transactions) or eth_getTransactionByHash responses, as JSON or JSON lines. */
 async function readAnchors({ anchors: file, anchorAccounts = [] }: VerifyArguments): Promise<Anchor[] | undefined> {
   if (file === undefined) return undefined;
   if (anchorAccounts.length === 0)
@@ -71,9 +71,9 @@ async function readAnchors({ anchors: file, anchorAccounts = [] }: VerifyArgumen
   return found;
 }
 
-/** Lines as they are, cut at line feeds alone: a carriage return that somebody added is a change. */
+/** Splits at line feeds only, so that an added carriage return is detected as a change. */
 async function* linesOf(file: string): AsyncGenerator<string> {
-  // opened when it is read: nobody would hear its error before
+  // Open the file lazily: before iteration starts, the stream has no error listener.
   const input = file === '-' ? process.stdin.setEncoding('utf8') : createReadStream(file, 'utf8');
   let rest = '';
   for await (const chunk of input) {
@@ -84,7 +84,7 @@ async function* linesOf(file: string): AsyncGenerator<string> {
   if (rest !== '') yield rest;
 }
 
-/** The last checkpoint in a file: of an export, or of a log, whose lines hold more fields than the checkpoint's. */
+/** Returns the last checkpoint in an export or a log. Extra fields of a log line are dropped. */
 async function readCheckpoint(file: string): Promise<SignedCheckpoint> {
   const lines = (await readFile(file, 'utf8')).split('\n').reverse();
   for (const line of lines) {
@@ -94,15 +94,15 @@ async function readCheckpoint(file: string): Promise<SignedCheckpoint> {
       const signed = { checkpoint, hash, signature };
       if (isSignedCheckpoint(signed)) return signed;
     } catch {
-      // a line of something else
+      // Not a JSON line.
     }
   }
   throw new Error(`${file} contains no checkpoint. Pass an export, or a gateway log with an "audit checkpoint" line`);
 }
 
 /**
- * Keys that have signed, or sign, the checkpoints of a signer: its service token's, and its accounts', which signed before
- * there was one. From the cluster as it is now: who doubts the cluster gives the key that he noted down.
+ * Returns the keys that may have signed a signer's checkpoints: the service token's key, and the account keys that were
+ * used before the token existed. This trusts the live cluster; --public-key does not.
  * @param name `<namespace>/<name>`
  */
 export async function keysOfSigner(client: KubeClient, name: string): Promise<string[]> {
@@ -116,7 +116,6 @@ export async function keysOfSigner(client: KubeClient, name: string): Promise<st
   return keys;
 }
 
-/** For people. */
 export function renderAudit(report: AuditReport): string {
   const { entries, checkpoints, last, anchors, uncovered, heads, faults, faultsTotal } = report;
   const lines = [

@@ -6,7 +6,7 @@ const backup = (status: object, spec: object = {}) =>
   ({ metadata: { name: 'nightly', namespace: 'demo-alpha' }, spec, status }) as unknown as QuorumBackup;
 const condition = (type: string, status: string, message = '') => ({ type, status, message });
 
-it('one line a QuorumBackup: what was made, whether it was proved, and how it stands', () => {
+it('prints one row per QuorumBackup with its last backup, verification and message', () => {
   const good = backup(
     {
       lastBackup: { name: 'nightly-20260301030000', size: 5_347_738, verified: true },
@@ -26,7 +26,7 @@ it('one line a QuorumBackup: what was made, whether it was proved, and how it st
   );
 });
 
-it('no QuorumBackup is said, and only the condition makes one current', () => {
+it('reports an empty list, and counts a backup as current only by BackupsCurrent', () => {
   expect(renderBackups([])).toContain('No QuorumBackup');
   expect(isCurrent(backup({ conditions: [condition('BackupsCurrent', 'True')] }))).toBe(true);
   expect(isCurrent(backup({ conditions: [condition('BackupsCurrent', 'False'), condition('Ready', 'True')] }))).toBe(
@@ -34,7 +34,7 @@ it('no QuorumBackup is said, and only the condition makes one current', () => {
   );
 });
 
-it('a backup with a snapshot that nobody has opened is not told as proved', () => {
+it('shows a backup with an untested snapshot as not verified', () => {
   const last = { name: 'nightly-1', size: 1, verified: false, untried: 'VolumeSnapshot nightly-1 of m: no volume' };
   const partly = backup({ lastBackup: last });
   expect(isProved(partly)).toBe(false);

@@ -1,4 +1,3 @@
-/** `kubectl quorum backup`: one at once, and what there is. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import { REQUEST_ANNOTATION } from '@quorum-operator/common/api/backup.ts';
@@ -12,7 +11,6 @@ import { allNamespacesOption } from './namespaces.ts';
 import { cluster, clusterOptions, outputOption } from './options.ts';
 import { oneLine, table } from './table.ts';
 
-/** One line per QuorumBackup. */
 export function renderBackups(backups: readonly QuorumBackup[], namespace?: string): string {
   if (backups.length === 0)
     return `No QuorumBackup found${namespace ? ` in namespace ${namespace}` : ''}. Nothing is backed up${namespace ? ' there' : ''}.\n`;
@@ -36,7 +34,7 @@ export function isCurrent({ status }: Pick<QuorumBackup, 'status'>): boolean {
   );
 }
 
-/** The last backup did not fail, nor was there a part of it that no restore could try. */
+/** Whether the last backup succeeded and its restore test skipped no part. */
 export function isProved({ status }: Pick<QuorumBackup, 'status'>): boolean {
   return !status?.lastFailure && !status?.lastBackup?.untried;
 }
@@ -59,7 +57,10 @@ async function request(client: KubeClient, namespace: string, name: string): Pro
   return asked;
 }
 
-/** @throws Error when the QuorumBackup is gone, or the time is over */
+/**
+ * Polls until the requested backup has finished.
+ * @throws Error on timeout, or when the QuorumBackup does not exist
+ */
 async function finished(
   client: KubeClient,
   key: { namespace: string; name: string },

@@ -71,7 +71,7 @@ Permissions: list on checklistreports. --sign needs access to the gateway (docs/
   },
 });
 
-/** @returns the reports, and a sentence when no operator updates them */
+/** @returns the reports, and a staleness warning if the operator has stopped */
 async function read(
   values: Values,
   name: string | undefined,

@@ -1,13 +1,16 @@
 /** Builds commander commands from typed definitions, with this program's exit codes and error messages. */
 import { Argument, Command, CommanderError, Help, Option } from 'commander';
 
-/** Help text without its final full stop, or that with a default value. An array as default makes the option repeatable; the first choice is the default. */
+/**
+ * Help text without a final full stop, optionally with a default or choices. An array default makes the option
+ * repeatable. The first choice is the default.
+ */
 type OptionDefinition =
   | string
   | readonly [help: string, fallback: string | readonly []]
   | { readonly help: string; readonly choices: readonly string[] };
 
-/** By commander's flag syntax, such as `-n, --namespace <NS>`. */
+/** Options keyed by commander's flag syntax, such as `-n, --namespace <NS>`. */
 type Options = Readonly<Record<string, OptionDefinition>>;
 
 type LongName<Flags> = Flags extends `${string}--${infer Rest}`
@@ -36,9 +39,9 @@ export interface Definition<O extends Options = Options> {
   /** The forms of the command, without its name. */
   readonly usage?: readonly string[];
   readonly description?: string;
-  /** By purpose: the arguments after the command's name. */
+  /** Arguments after the command's name, keyed by the example's purpose. */
   readonly examples?: Readonly<Record<string, string>>;
-  /** In commander's syntax. A missing `<required>` argument shows the help. */
+  /** Positional arguments in commander's syntax. A missing `<required>` argument shows the help. */
   readonly arguments?: string;
   /** First arguments that share the command's options, for help and completion. */
   readonly actions?: Readonly<Record<string, string>>;
@@ -71,7 +74,7 @@ export function command<const O extends Options>(typed: Definition<O>): Runnable
   return Object.assign(execute, { definition });
 }
 
-/** @param args what the command is going to parse @param finish receives the exit code */
+/** @param args the arguments that the command will parse @param finish receives the exit code */
 export function toCommander(
   definition: Definition,
   args: readonly string[] = [],
@@ -101,7 +104,7 @@ export function toCommander(
   if (definition.arguments) built.arguments(definition.arguments);
   for (const [flags, declared] of Object.entries(options)) built.addOption(toOption(flags, declared, args));
   for (const subcommand of subcommands) {
-    // A subcommand comes first: `logs -n demo verify` asks for the logs of a node with that name.
+    // A subcommand must be the first argument: `logs -n demo verify` prints the logs of a node named verify.
     const position = args.indexOf(subcommand.name.split(' ').at(-1)!);
     if (position <= 0 || !run) built.addCommand(toCommander(subcommand, args.slice(1), finish));
   }

@@ -1,6 +1,6 @@
 import { command, type Definition, type Runnable } from './command-line.ts';
 
-/** kubectl asks an executable of this name on the PATH what may follow. */
+/** kubectl completes a plugin's arguments by running kubectl_complete-quorum from the PATH. */
 const script = `#!/bin/sh
 # Shell completion for "kubectl quorum". Save this as an executable file named kubectl_complete-quorum on your PATH.
 exec kubectl-quorum __complete "$@"
@@ -16,7 +16,10 @@ export const completion: Runnable = command({
   },
 });
 
-/** kubectl's format: one word per line, a tab before its description, then :4 (no files) or :0 (a file may follow). */
+/**
+ * Lists completions in kubectl's format: one word per line, a tab before its description, then :4 (no files) or :0 (a
+ * file may follow).
+ */
 export function complete({ subcommands = [] }: Definition, words: readonly string[]): string {
   const chosen = words.length === 2 ? subcommands.find(({ name }) => name === words[0]) : undefined;
   const candidates =

@@ -1,8 +1,8 @@
 import { BlockList, isIP } from 'node:net';
 
 /**
- * The proxy that kubectl takes from the environment for an API server (Go's `httpproxy` rules). undici's EnvHttpProxyAgent differs:
- * it ignores CIDR ranges in NO_PROXY, proxies loopback addresses, and uses HTTP_PROXY for HTTPS.
+ * Returns the proxy that kubectl would use for an API server (Go's `httpproxy` rules). undici's EnvHttpProxyAgent
+ * differs: it ignores CIDR ranges in NO_PROXY, proxies loopback addresses, and uses HTTP_PROXY for HTTPS.
  */
 export function environmentProxy(server: string, env: NodeJS.ProcessEnv): string | undefined {
   const url = new URL(server);

@@ -83,7 +83,10 @@ async function verify(path: string): Promise<number> {
   return problems.length === 0 ? 0 : 1;
 }
 
-/** The gateway; with an http:// URL, a node on loopback that has none. `use` also gets the node's name, if it is known. */
+/**
+ * Connects to the gateway, or directly to a node on loopback for an http:// URL. `use` also receives the node's name,
+ * if known.
+ */
 async function withSource(
   values: Values,
   use: (source: Source, node: string | undefined) => Promise<void>,
@@ -137,7 +140,7 @@ async function writeGenesis(folder: ExportFolder, genesis: string, tell: (words:
 
 type Data = KubeObject & { data?: Record<string, string> };
 
-/** Genesis with transitions, and the member directory, as the cluster has them for the node. */
+/** Reads the node's genesis (including transitions) and the member directory from the cluster. */
 async function declared(values: Values): Promise<{ genesis?: string | undefined; members?: unknown }> {
   const file = values['genesis-file'];
   if (file !== undefined) return { genesis: decodeGenesisFile(await readFile(file)) };

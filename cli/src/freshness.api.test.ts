@@ -79,7 +79,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-test('while the operator holds its Lease, status is current', async () => {
+test('shows the status as current while the operator holds its Lease', async () => {
   const { code, stdout } = await run(`status ${consortium} --exit-code`);
   expect(stdout).not.toContain('stale');
   expect(code).toBeUndefined();
@@ -99,13 +99,13 @@ test('-n and -A select namespaces as in kubectl', async () => {
   expect(rollout.stdout).toMatch(new RegExp(`^No QuorumNode .* ${other}\\.\n$`));
 });
 
-test('a user who may not read the Lease gets the status and a warning', async () => {
+test('prints the status with a warning for a user who cannot read the Lease', async () => {
   const { code, stdout } = await run(`status -n ${namespace}`, member);
   expect(stdout).toMatch(/^Status may be stale: .*get Lease .*statusReaders\.groups.*\/one +Member +yes/s);
   expect(code).toBeUndefined();
 });
 
-test('after the operator has stopped, every command says so, also to an organization', async () => {
+test("reports stale status in every command after the operator stops, also to an organization's user", async () => {
   await grant(operatorNamespace, 'lease', `--verb=get --resource=leases --resource-name=${LEASE_NAME}`);
   await elector.release();
   const [status, rollout, validators, organization, json] = await Promise.all([

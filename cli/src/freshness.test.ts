@@ -30,7 +30,7 @@ test.each([
   ['last renewed by a fast clock', [lease(-600)], 'stopped', 'renewed:'],
   ['deleted', [undefined], 'stopped', 'uninstalled'],
   ['not readable', [forbidden], 'unknown', 'get Lease ops/quorum-operator'],
-])('a Lease that is %s', async (_, reads, state, text) => {
+])("determines the operator's state from a Lease that is %s", async (_, reads, state, text) => {
   const get = async () => {
     const read = reads.length > 1 ? reads.shift() : reads[0];
     if (read instanceof Error) throw read;
@@ -46,7 +46,7 @@ test.each([
 test.each([
   [2, /^$/],
   [1, /^Status is stale: QuorumNode a\/b .*generation 2\b.*generation 1\.\n\n$/],
-])('condition Ready of generation %i on a resource at generation 2', (observedGeneration, text) => {
+])('compares a Ready condition of generation %i with a resource at generation 2', (observedGeneration, text) => {
   const ready = { type: 'Ready', status: 'False' as const, reason: 'R', message: '', lastTransitionTime: '' };
   const node = {
     kind: 'QuorumNode',

@@ -9,16 +9,16 @@ export interface Reported {
   readonly status?: { readonly conditions?: Condition[] | undefined; readonly operatorNamespace?: string | undefined };
 }
 
-/** Whether stored status describes the present. Part of the JSON output. */
+/** Whether stored status is current. Part of the JSON output. */
 export interface Freshness {
-  /** False also when the state of the operator is `unknown`. */
+  /** An operator in state `unknown` does not make the status stale. */
   readonly stale: boolean;
   readonly operator: OperatorState;
   /** One sentence per resource whose status the operator has not updated. */
   readonly outdated: readonly string[];
 }
 
-/** @param more further outdated resources */
+/** @param more additional entries for `outdated` */
 export function freshnessOf(
   operator: OperatorState,
   objects: readonly Reported[],
@@ -28,7 +28,7 @@ export function freshnessOf(
   return { stale: operator.state === 'stopped' || outdated.length > 0, operator, outdated };
 }
 
-/** Never throws. @param more as in freshnessOf */
+/** Reads the operator's Lease and evaluates freshness. Never throws. @param more additional entries for `outdated` */
 export async function readFreshness(
   client: KubeClient,
   objects: readonly Reported[],
@@ -39,7 +39,8 @@ export async function readFreshness(
 }
 
 /**
- * The operator has not seen the latest spec. `status.observedGeneration` cannot show that: it also lags while a change is in progress.
+ * Whether the operator has yet to observe the latest spec. `status.observedGeneration` cannot show that, because it
+ * also lags while a change is in progress.
  */
 export function isOutdated(object: Reported): boolean {
   return (seenGeneration(object) ?? 0) < (object.metadata.generation ?? 0);
@@ -58,7 +59,7 @@ function whyOutdated(object: Reported): string {
     : `${subject} is at generation ${generation}, and its status describes generation ${seen}.`;
 }
 
-/** Lines to print above stored status, followed by an empty one. Empty when the status is known to be current. */
+/** Renders the warnings that precede stored status, and a blank line. Empty if the status is known to be current. */
 export function renderFreshness({ operator, outdated }: Freshness): string {
   const lines = [
     ...(operator.state === 'stopped' ? [`Status is stale: ${operator.message}`] : []),
@@ -68,7 +69,7 @@ export function renderFreshness({ operator, outdated }: Freshness): string {
   return lines.length === 0 ? '' : `${lines.join('\n')}\n\n`;
 }
 
-/** For output that has no place for it: writes the lines of renderFreshness to standard error. */
+/** Writes the freshness warnings to standard error, for output formats that cannot contain them. */
 export async function warnIfStale(client: KubeClient, objects: readonly Reported[]): Promise<Freshness> {
   const freshness = await readFreshness(client, objects);
   process.stderr.write(renderFreshness(freshness));

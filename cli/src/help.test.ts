@@ -6,7 +6,7 @@ import { program } from './commands.ts';
 const root = join(import.meta.dirname, '../..');
 const { commands } = await program();
 
-test('the reference is the help of all commands', async () => {
+test('docs/kubectl-quorum.md matches the help of all commands', async () => {
   const parts = commands.flatMap((command) =>
     [command, ...command.commands].map((each) => {
       const title = each === command ? each.name() : `${command.name()} ${each.name()}`;
@@ -18,7 +18,7 @@ test('the reference is the help of all commands', async () => {
   await expect([head, ...parts].join('\n')).toMatchFileSnapshot(join(root, 'docs/kubectl-quorum.md'));
 });
 
-test('commands and options that the documentation writes are there', () => {
+test('the documentation uses only commands and options that exist', () => {
   const pages = ['README.md', 'cli/README.md'].concat(
     ['docs', 'examples', 'charts'].flatMap((folder) => {
       const files = readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).filter(

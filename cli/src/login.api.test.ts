@@ -1,4 +1,4 @@
-/** The CLI logs in as kubectl does, against a real API server. */
+/** Tests that the CLI authenticates like kubectl, against a real API server. */
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -45,7 +45,7 @@ function kubeconfig(user: object = admin.users[0].user, settings: object = {}, n
   return write(name, JSON.stringify({ ...admin, clusters, users: [{ ...admin.users[0], user }] }));
 }
 
-/** A kubeconfig whose plugin runs `script`, records the run, and prints the next of `statuses`. */
+/** Writes a kubeconfig whose exec plugin runs `script`, records the run, and prints the next of `statuses`. */
 function withPlugin(statuses: object[], script = '', settings: object = {}): string {
   const apiVersion = 'client.authentication.k8s.io/v1';
   write('answers', statuses.map((status) => JSON.stringify({ apiVersion, kind: 'ExecCredential', status })).join('\n'));
@@ -101,7 +101,7 @@ test('a plugin prompts on stderr and reads the terminal', () => {
   expect(runs()).toEqual([{ interactive: true }]);
 });
 
-test('the time at a prompt does not count towards the deadline of a request', async () => {
+test('time spent at a login prompt does not count towards the request timeout', async () => {
   const client = cluster({ kubeconfig: withPlugin([certificate]) });
   onTestFinished(() => client.close());
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });

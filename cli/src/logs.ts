@@ -63,7 +63,7 @@ Permissions: list on pods and get on pods/log in the selected namespaces.`,
 
 type Show = (source: Source, line: Line, text: string) => void;
 
-/** Without follow all lines are put into their order first. One container that cannot be read does not keep the others back. */
+/** Prints the lines, sorted by time unless following. An unreadable container does not block the others. */
 async function print(
   streams: LogStreams,
   sources: readonly Source[],

@@ -4,7 +4,7 @@ import { explain } from './rights.ts';
 import { cleanUp } from './route/cleanup.ts';
 import { version } from './version.ts';
 
-/** kubectl accepts these before the command, as in `kubectl quorum -n demo-alpha status`. */
+/** Moves global flags behind the command. kubectl accepts them first, as in `kubectl quorum -n demo-alpha status`. */
 function commandFirst(args: readonly string[]): string[] {
   let at = 0;
   for (;;) {
@@ -28,7 +28,7 @@ async function main(args: string[]): Promise<number> {
   return (await rootCommand([first]))(first === 'help' ? ['--help'] : args);
 }
 
-// `… | head` closes the pipe: nothing to complain of
+// A closed pipe, as with `| head`, is not an error.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code !== 'EPIPE') throw error;
   void cleanUp().then(() => process.exit(process.exitCode ?? 0));

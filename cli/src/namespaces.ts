@@ -13,7 +13,7 @@ export const namespaceOptions = {
 
 /**
  * @returns the selected namespaces; empty for all
- * @throws Error for a value that cannot be the name of a namespace
+ * @throws Error for an invalid namespace name
  */
 export function namespacesOf(values: ValuesOf<typeof namespaceOptions>): string[] {
   if (values['all-namespaces']) return [];
@@ -26,7 +26,7 @@ export function namespacesOf(values: ValuesOf<typeof namespaceOptions>): string[
   return namespaces;
 }
 
-/** The namespace of an organization's nodes; undefined if it runs in another cluster. */
+/** Returns the namespace of an organization's nodes, or undefined if they run in another cluster. */
 export function namespaceOf({ spec, status, metadata }: Consortium, organization: string): string | undefined {
   const declared = spec.organizations.find(({ name }) => name === organization);
   if (declared?.hosted === false) return undefined;
@@ -39,8 +39,8 @@ interface Member {
 }
 
 /**
- * The names of the organizations that the namespaces select.
- * @param members the resources in those namespaces; an organization's Tessera may have a namespace of its own
+ * Lists the organizations that the namespaces select.
+ * @param members the resources in those namespaces; an organization's Tessera may have its own namespace
  */
 export function organizationsIn(
   consortium: Consortium,
@@ -58,7 +58,7 @@ export function organizationsIn(
     );
 }
 
-/** What a command prints instead of an empty table. */
+/** Formats the message that replaces an empty table. */
 export function noneFound(what: string, namespaces: readonly string[]): string {
   const where = namespaces.length === 0 ? 'this cluster' : `namespace ${namespaces.join(' or ')}`;
   return `No ${what} found in ${where}.\n`;

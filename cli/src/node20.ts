@@ -1,6 +1,7 @@
 /**
- * What Node.js 20 lacks of the APIs that the plugin and its libraries use. scripts/bundle.mjs puts this first in the single file,
- * so that the plugin runs on any Node.js that can start the demo. On Node.js 22.19 and newer it changes nothing.
+ * Polyfills for the APIs that the plugin and its libraries use and Node.js 20 lacks. scripts/bundle.mjs puts this
+ * module first in the bundle, so that the plugin runs on any Node.js that can start the demo. It has no effect on
+ * Node.js 22.19 and newer.
  */
 import workerThreads from 'node:worker_threads';
 import zlib from 'node:zlib';

@@ -22,9 +22,9 @@ type LeaseReader = Pick<KubeClient, 'get' | 'list'>;
 const RECHECK = { times: 5, everyMs: 1_000 } as const;
 
 /**
- * Reads the leader Lease. One that looks expired is watched for a few seconds, because the operator's clock may differ from this
- * one. Never throws.
- * @param namespaces where the operator runs according to `status.operatorNamespace`; empty: all namespaces are searched
+ * Determines the operator's state from the leader Lease. A Lease that appears expired is polled for a few seconds,
+ * because the operator's clock may differ from the local one. Never throws.
+ * @param namespaces values of `status.operatorNamespace`; if empty, all namespaces are searched
  */
 export async function operatorState(
   client: LeaseReader,

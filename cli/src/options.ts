@@ -9,7 +9,7 @@ export const clusterOptions = {
 
 export const outputOption = { '-o, --output <FORMAT>': { help: 'Output format', choices: ['text', 'json'] } } as const;
 
-/** Access as kubectl has it. Unlike the operator, the CLI honours proxy variables. */
+/** Resolves cluster access as kubectl does. Unlike the operator, the CLI honours proxy variables. */
 export function accessOf(kubeconfig: string | undefined, context: string | undefined): AccessSource {
   const source = clusterAccess(kubeconfig, context);
   return {
@@ -20,7 +20,7 @@ export function accessOf(kubeconfig: string | undefined, context: string | undef
   };
 }
 
-/** The cluster that the options name. */
+/** Creates a client from `--kubeconfig` and `--context`. */
 export function cluster({ kubeconfig, context }: { kubeconfig?: string; context?: string }): KubeClient {
   return new KubeClient(accessOf(kubeconfig, context), { userAgent: 'kubectl-quorum' });
 }

@@ -3,7 +3,7 @@ import { questionQuery, renderAnswer } from './query.ts';
 
 const now = new Date('2026-01-31T12:00:00Z');
 
-test('times are RFC 3339, days, or so long before now; anything else is refused with an example', () => {
+test('accepts RFC 3339 times, dates and ages, and refuses other values', () => {
   expect(questionQuery({ since: '24h', until: '2026-01-31T13:00:00+02:00' }, now).toString()).toBe(
     new URLSearchParams({ since: '2026-01-30T12:00:00.000Z', until: '2026-01-31T11:00:00.000Z' }).toString(),
   );
@@ -12,7 +12,7 @@ test('times are RFC 3339, days, or so long before now; anything else is refused 
   expect(() => questionQuery({ until: '5' }, now)).toThrow('--until 5');
 });
 
-test('an answer is a table that says its range and how far the ledger was observed', () => {
+test('renders results as a table with the time range and the last observed block', () => {
   const rows = [
     { account: '0xa', public: 3, last_seen: null },
     { account: '0xbb', public: 12, last_seen: '2026-01-31T11:59:00.000Z' },

@@ -60,7 +60,7 @@ function blocksOf(rest: string[]): { from: number; to: number } {
   throw new Error('usage: kubectl quorum query rescan FROM TO, where FROM and TO are block numbers');
 }
 
-/** @throws Error for a time that is none */
+/** @throws Error for an invalid time */
 export function questionQuery(
   { since, until, limit }: { since?: string | undefined; until?: string | undefined; limit?: string | undefined },
   now: Date,
@@ -88,7 +88,7 @@ function timeOf(name: string, given: string, now: Date): string {
   return time.toISOString();
 }
 
-/** A table: one line a row, columns as wide as what is in them. */
+/** Renders a query result as a table. */
 export function renderAnswer({ question, organization, since, until, block, rows, more }: Answer): string {
   const range = `${since ?? 'the beginning'} to ${until ?? 'now'}`;
   const head = `${question} of ${organization}, ${range}${block === null ? '' : `, observed up to block ${block}`}`;
@@ -108,7 +108,7 @@ export function renderAnswer({ question, organization, since, until, block, rows
 
 function cellOf(value: unknown): string {
   if (value === null || value === undefined) return '-';
-  // a node's public key is told by its beginning; -o json has all of it
+  // Abbreviate node public keys. -o json prints them in full.
   if (typeof value === 'string' && /^[0-9a-f]{128}$/.test(value)) return `${value.slice(0, 16)}…`;
   return String(value);
 }

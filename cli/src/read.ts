@@ -15,17 +15,17 @@ import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/type
 import { organizationsIn } from './namespaces.ts';
 import { type MissingRight, missingRight } from './rights.ts';
 
-/** A network as it was read; any part may be empty. */
+/** The resources read from the cluster. Any list may be empty. */
 export interface NetworkState {
   readonly consortiums: readonly Consortium[];
   readonly quorumNodes: readonly QuorumNode[];
   readonly tesseraNodes: readonly TesseraNode[];
   readonly hsmSigners: readonly HsmSigner[];
-  /** What could not be read, and so is not shown. */
+  /** Permissions that the user lacks. The affected resources are omitted. */
   readonly missing: readonly MissingRight[];
 }
 
-/** When a checklist was written last, and how often it is to be. */
+/** A ChecklistReport's last write time and update interval. */
 export type Kept = Pick<ChecklistReport, 'generatedAt' | 'heartbeatSeconds'>;
 
 export interface Found<T> {
@@ -34,8 +34,8 @@ export interface Found<T> {
 }
 
 /**
- * All objects of a kind: in the whole cluster, or in the given namespaces alone. What the caller may not read is no error.
- * @throws KubeApiError for refusals that are not RBAC's, KubeConnectionError
+ * Lists a kind in the given namespaces, or cluster-wide. RBAC denials are returned in `missing`.
+ * @throws KubeApiError for other API errors, KubeConnectionError
  */
 export async function listReadable<T extends KubeObject>(
   client: KubeClient,
@@ -57,7 +57,10 @@ export async function listReadable<T extends KubeObject>(
   return { items: lists.flatMap(({ items }) => items), missing: lists.flatMap(({ missing }) => missing) };
 }
 
-/** The four kinds. With rights in namespaces alone, name these; the Consortium itself is cluster-scoped. */
+/**
+ * Reads Consortiums, nodes and signers. Users with only namespaced permissions must pass `namespaces`; Consortiums are
+ * cluster-scoped.
+ */
 export async function readNetwork(client: KubeClient, namespaces: readonly string[] = []): Promise<NetworkState> {
   const [consortiums, quorumNodes, tesseraNodes, hsmSigners] = await Promise.all([
     listReadable<Consortium & KubeObject>(client, CONSORTIUMS),
@@ -74,7 +77,7 @@ export async function readNetwork(client: KubeClient, namespaces: readonly strin
   };
 }
 
-/** When the checklist of each consortium was written last, by the name of the consortium; empty for those who may not read it. */
+/** Reads each ChecklistReport's heartbeat, keyed by Consortium name. Empty if the user may not list reports. */
 export async function readChecklistTimes(client: KubeClient): Promise<ReadonlyMap<string, Kept>> {
   const { items } = await listReadable<ChecklistReport & KubeObject>(client, CHECKLISTREPORTS);
   return new Map(
@@ -82,12 +85,12 @@ export async function readChecklistTimes(client: KubeClient): Promise<ReadonlyMa
   );
 }
 
-/** The namespaced resources. */
+/** Lists the namespaced resources. */
 export function membersOf(state: NetworkState): (QuorumNode | TesseraNode | HsmSigner)[] {
   return [...state.quorumNodes, ...state.tesseraNodes, ...state.hsmSigners];
 }
 
-/** The state with the namespaced resources of one Consortium only. */
+/** Keeps only the namespaced resources of one Consortium. */
 export function withMembers(state: NetworkState, consortium: string): NetworkState {
   const belongs = ({ spec }: QuorumNode | TesseraNode | HsmSigner): boolean => spec.consortiumRef.name === consortium;
   return {
@@ -99,7 +102,7 @@ export function withMembers(state: NetworkState, consortium: string): NetworkSta
 }
 
 /**
- * The state without the other Consortiums, but with all namespaced resources.
+ * Keeps only the named Consortium, and all namespaced resources.
  * @throws Error when Consortiums can be listed and none has this name
  */
 export function named(state: NetworkState, name: string | undefined): NetworkState {
@@ -113,7 +116,7 @@ export function named(state: NetworkState, name: string | undefined): NetworkSta
   return { ...state, consortiums };
 }
 
-/** What a command shows: the named network, and only Consortiums with an organization in the namespaces. */
+/** Filters the state to the named network and to Consortiums with an organization in the namespaces. */
 export function selected(state: NetworkState, name: string | undefined, namespaces: readonly string[]): NetworkState {
   const own = name === undefined ? state : withMembers(named(state, name), name);
   const consortiums = own.consortiums.filter(

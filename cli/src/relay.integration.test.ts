@@ -39,22 +39,22 @@ const through = (serverName: string, port = (relay.address() as AddressInfo).por
     serverName,
   }).call('GET', '/v1/users');
 
-test('a door is reached through it, and its certificate is checked as ever', async () => {
+test('reaches a gateway through the relay and still verifies its certificate', async () => {
   expect(await through('localhost')).toEqual({ users: 0 });
   await expect(through('somebody.else.svc')).rejects.toThrow(/--ca-file.*--tls-server-name/);
 });
 
-test('a door that is not reached is said, with the way to it', async () => {
+test('explains how to allow access when the gateway is unreachable', async () => {
   const closed = await startRelay({ host: '127.0.0.1', port: 9 }, 0);
   const { port } = closed.address() as AddressInfo;
-  // the relay is there, the door behind it is not
+  // The relay listens, but its target does not.
   await expect(through('localhost', port)).rejects.toThrow(/spec\.rpc\.clients.*kubectl quorum relay --help/);
   closed.close();
   await once(closed, 'close');
   await expect(through('localhost', port)).rejects.toThrow(/ECONNREFUSED.*spec\.rpc\.clients/);
 });
 
-test('as a program it says where it leads, and ends when it is told to', async () => {
+test('the relay command prints its target and exits with 0 on SIGTERM', async () => {
   const main = fileURLToPath(new URL('./main.ts', import.meta.url));
   const child = execFile(process.execPath, [main, 'relay', '--to', 'door.example:8443', '--listen', '0']);
   const [line] = await once(child.stdout!, 'data');

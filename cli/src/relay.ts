@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { command, INCOMPLETE, type Runnable } from './command-line.ts';
 
-/** @param port 0: any. @returns once it listens, on loopback alone */
+/** Starts a TCP relay on loopback and resolves once it listens. @param port 0 for any free port */
 export async function startRelay(to: { host: string; port: number }, port: number): Promise<Server> {
   const server = createServer((client) => {
     const door = connect(to);
@@ -15,7 +15,7 @@ export async function startRelay(to: { host: string; port: number }, port: numbe
   return server;
 }
 
-/** What comes in here goes out there, and with the end of one the other ends. */
+/** Pipes one socket to another, and destroys the destination when the source closes. */
 function join(from: Socket, to: Socket): void {
   from.pipe(to);
   from.on('error', () => to.destroy());
@@ -42,7 +42,7 @@ Other commands start a temporary relay automatically. Use this command to run a 
       throw new Error(`--to ${values.to}: expected HOST:PORT, such as alpha-signer.demo-alpha.svc:8443`);
     if (!/^\d{1,5}$/.test(values.listen) || Number(values.listen) > 65_535)
       throw new Error(`--listen ${values.listen}: expected a port number`);
-    // the first process of a container ends by a signal only when it says so
+    // PID 1 in a container ignores signals that it has no handler for.
     for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => process.exit(0));
     const server = await startRelay({ host, port: Number(port) }, Number(values.listen));
     const { port: own } = server.address() as AddressInfo;

@@ -50,7 +50,7 @@ const identityOf = (name: string) =>
     40_000,
   );
 
-/** The archive of what a backup of the organization holds. */
+/** Writes a backup archive with the organization's node keys, CA and genesis. */
 async function backup(recipient: string): Promise<void> {
   const wanted: [ResourceType, string][] = [
     ...NODES.map((name): [ResourceType, string] => [SECRETS, `${name}-nodekey`]),
@@ -79,7 +79,7 @@ async function backup(recipient: string): Promise<void> {
   await store(new VolumeDestination(place, 'test'), manifest, spool);
 }
 
-/** All that is in the namespace; a bare API server does not end a namespace itself. */
+/** Deletes the namespace's contents one by one, because a bare API server has no namespace controller. */
 async function lose(): Promise<void> {
   for (const type of [QUORUMNODES, STATEFULSETS, SECRETS, CONFIGMAPS]) {
     for (const { metadata } of (await client.list<KubeObject>(type, { namespace })).items) {
@@ -105,7 +105,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-it('an organization that lost all comes back from its archive as who it was, with its own authority', async () => {
+it('restores a deleted organization with its original node identities and CA', async () => {
   const before = await Promise.all(NODES.map(identityOf));
   const authority = (await get(SECRETS, 'organization-ca'))!.data!['tls.crt'];
   const key = await generateX25519Identity();

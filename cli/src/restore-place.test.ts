@@ -13,6 +13,6 @@ it.each([
     '--sts-endpoint http://localhost:',
   ],
   ['--from s3://backups/nightly', /--from .*s3:\/\/.*https:\/\/SERVER\/BUCKET\/FOLDER/],
-])('restore --list %s says what to write', async (args, message) => {
+])('restore --list %s fails with a remedy', async (args, message) => {
   await expect(restore(['--list', ...args.split(' ')])).rejects.toThrow(message);
 });

@@ -123,7 +123,7 @@ const get = (kind: 'Secret' | 'ConfigMap', name: string) =>
   client.get(kind === 'Secret' ? SECRETS : CONFIGMAPS, { namespace, name });
 
 describe('kubectl quorum restore', () => {
-  it('lists, newest first; the last is the last verified', async () => {
+  it('lists backups newest first, and resolves "last" to the newest verified backup', async () => {
     expect((await run('--list')).text).toBe(
       [
         'b2  2026-01-02T00:00:00Z  not verified',
@@ -138,7 +138,7 @@ describe('kubectl quorum restore', () => {
     expect((await run('last', '--identity', identity)).text).toMatch(/Backup b1 .*2026-01-01T00:00:00Z.* 5 files/);
   });
 
-  it('makes what is named, and shows no key', async () => {
+  it('creates only the named object and prints no key', async () => {
     const { code, text } = await run('b2', '--identity', identity, '--apply', 'Secret/member-nodekey');
     expect([code, text]).toEqual([0, expect.stringContaining(`created ${namespace}/Secret/member-nodekey`)]);
     expect(text).not.toContain(KEY);
@@ -149,21 +149,21 @@ describe('kubectl quorum restore', () => {
     expect(await get('Secret', 'organization-ca')).toBeUndefined();
   });
 
-  it('makes nothing when something exists, and says what', async () => {
+  it('creates nothing if an object already exists, and names that object', async () => {
     await expect(run('b2', '--identity', identity, '--apply')).rejects.toThrow(/^Secret\/member-nodekey .*exists/);
     expect(await get('Secret', 'organization-ca')).toBeUndefined();
   });
 
-  it('makes all of an organization where it is gone', async () => {
+  it('recreates all objects of a deleted organization, the CA last', async () => {
     await client.delete(SECRETS, { namespace, name: 'member-nodekey' }, {});
     const { code, text } = await run('b2', '--identity', identity, '--apply');
-    // as soon as the authority is there, the operator would make keys that are not
+    // The CA must be last: once it exists, the operator generates any missing keys.
     expect([code, text.split('\n').at(-1)]).toEqual([0, `created ${namespace}/Secret/organization-ca`]);
     for (const { kind, metadata, data } of objects)
       expect(await get(kind as 'Secret', metadata.name)).toMatchObject({ data });
   });
 
-  it('passes over a genesis that the operator has made again, and no other one', async () => {
+  it('skips an identical existing genesis and refuses a different one', async () => {
     const secrets = ['member-nodekey', 'organization-ca'];
     for (const name of secrets) await client.delete(SECRETS, { namespace, name }, {});
     const { code, text } = await run('b2', '--identity', identity, '--apply');
@@ -177,7 +177,7 @@ describe('kubectl quorum restore', () => {
     expect(await get('Secret', 'organization-ca')).toBeUndefined();
   });
 
-  it('writes a folder that only its owner reads, and never into one that exists', async () => {
+  it('extracts to a new owner-only directory and refuses an existing one', async () => {
     const to = join(folder, 'restored');
     await run('b2', '--identity', identity, '--to', to);
     expect(readFileSync(join(to, 'databases/signer-s.ndjson'), 'utf8')).toBe('one\ntwo\n');
@@ -186,7 +186,7 @@ describe('kubectl quorum restore', () => {
     await expect(run('b2', '--identity', identity, '--to', to)).rejects.toThrow(new RegExp(`^${to} .*--to`));
   });
 
-  it('writes chain data as a data directory of geth, and nothing when a byte of it was changed', async () => {
+  it('extracts chain data as a geth data directory, and nothing if the data is damaged', async () => {
     const to = join(folder, 'with-chain');
     expect((await run('cold', '--identity', identity, '--to', to)).text).toMatch(/\bmember .*block 12\b/);
     expect(readFileSync(join(to, 'chain/geth/chaindata/000001.ldb'), 'utf8')).toBe('blocks');
@@ -201,14 +201,18 @@ describe('kubectl quorum restore', () => {
   });
 
   it.each([
-    ['an object that is not in it', ['b2', '--apply', 'Secret/other'], /Secret\/other\b.*Secret\/member-nodekey/],
-    ['a backup that is not there', ['b3'], /backup .*\bb3$/],
-    ['both ways at once', ['b2', '--apply', '--to', '/x'], /--to .*--apply/],
-  ])('%s is refused by name', async (_, args, words) => {
+    [
+      'an object that is not in the backup',
+      ['b2', '--apply', 'Secret/other'],
+      /Secret\/other\b.*Secret\/member-nodekey/,
+    ],
+    ['an unknown backup', ['b3'], /backup .*\bb3$/],
+    ['--apply together with --to', ['b2', '--apply', '--to', '/x'], /--to .*--apply/],
+  ])('refuses %s with a specific error', async (_, args, words) => {
     await expect(run(...args, '--identity', identity)).rejects.toThrow(words);
   });
 
-  it('an archive of which a byte was changed makes nothing', async () => {
+  it('restores nothing from an archive with a changed byte', async () => {
     const archive = join(place, 'b1', ARCHIVE_FILE);
     const content = readFileSync(archive);
     content[content.length - 9]! ^= 1;
@@ -233,7 +237,7 @@ describe('kubectl quorum restore', () => {
     warned.mockRestore();
   });
 
-  it('a file without an identity is refused without its content', async () => {
+  it('refuses a file without an age identity and does not print its content', async () => {
     const wrong = join(folder, 'wrong');
     writeFileSync(wrong, 'age1publichalf');
     await expect(run('b2', '--identity', wrong)).rejects.toThrow(new RegExp(`^${wrong} .*AGE-SECRET-KEY-`));

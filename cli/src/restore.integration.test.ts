@@ -8,7 +8,7 @@ import { createAuthority, issueCertificate } from '@quorum-operator/common/forma
 import { expect, it, vi } from 'vitest';
 import { restore } from './restore.ts';
 
-it('reads a bucket with the credentials of the Secret, those for a time included', async () => {
+it("lists a bucket with the Secret's credentials, including a session token", async () => {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-restore-bucket-'));
   const now = new Date();
   const authority = await createAuthority({ commonName: 'storage', now, days: 1 });

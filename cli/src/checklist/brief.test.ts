@@ -15,7 +15,7 @@ function reportOf(controls: readonly ScopeVerdict[][]): ChecklistReport {
   return { ...report(), controls: all };
 }
 
-test('one line per control, faults first, and each remedy once', () => {
+test('prints one line per control, failures first, and each remedy once', () => {
   const backup = { reason: 'no backup', remedy: 'Create a QuorumBackup.', relaxed: true };
   const document = (name: string) => failing({ name, reason: 'missing', remedy: `Set ${name}.url.`, relaxed: true });
   const mixed = reportOf([
@@ -51,8 +51,8 @@ test('one line per control, faults first, and each remedy once', () => {
 test.each([
   ['current', 55, soon],
   ['stale', 55, late],
-  ['of a later operator', 256, late],
-])('a large network in which everything fails takes at most 90 lines: report %s', (_, controls, now) => {
+  ['from a newer operator', 256, late],
+])('limits the output to 90 lines when everything fails in a large network: report %s', (_, controls, now) => {
   const broken = reportOf(
     times(controls, (control) =>
       times(40, (row) =>
@@ -72,11 +72,11 @@ test.each([
   expect(lines.at(-1)).toContain('kubectl quorum checklist demo -o wide');
 });
 
-test('a stale report says so first', () => {
+test('starts with a warning when the report is stale', () => {
   expect(renderBrief(viewOf(report(), late))).toMatch(/^[^.\n]*\bstale\b.* 3h/);
   expect(checklistSummary(report(), late)).toMatch(/; [^;]*\bstale$/);
 });
 
-test('a selection without a match says so', () => {
+test('reports that no control matches the selection', () => {
   expect(renderBrief(viewOf(reportOf([[scope()]]), soon, { failing: true }))).toContain('No control');
 });

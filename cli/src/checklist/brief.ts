@@ -1,24 +1,24 @@
-/** The default output of `kubectl quorum checklist`: one line per control, faults first, each remedy once. */
+/** Default output of `kubectl quorum checklist`: one line per control, failures first, each remedy once. */
 import { age, count, listed, oneLine, table } from '../table.ts';
 import { countsOf, renderCounts } from './summary.ts';
 import { type ChecklistView, type ControlView, type Row, subject } from './view.ts';
 
-/** Per Consortium, whatever its size. */
+/** Output limit per Consortium. */
 const MAX_LINES = 90;
-/** Room that remedies keep if a later operator reports more controls than fit. */
+/** Lines reserved for remedies if a newer operator reports more controls than fit. */
 const MIN_REMEDIES = 10;
-/** Table head, "Remedies:" and the empty line before it, the note on omissions, the last line and the empty line before it. */
+/** Fixed lines: the table header, "Remedies:", the note on omissions, the last line and two blank lines. */
 const FRAME_LINES = 6;
 const REASON_WIDTH = 110;
 
-/** In the order of the table. */
+/** In display order. */
 const RESULTS = ['FAIL', 'not required', 'attested', 'pass', 'n/a'] as const;
 const WORDS = { Fail: 'FAIL', Attested: 'attested', Pass: 'pass', NotApplicable: 'n/a' } as const;
 
 interface Line {
   readonly control: ControlView;
   readonly result: (typeof RESULTS)[number];
-  /** The rows that give the control its result. A relaxed row is not among those of a fault. */
+  /** Rows that determine the result. For FAIL, this excludes relaxed rows. */
   readonly rows: readonly Row[];
   readonly remedies: readonly string[];
 }
@@ -68,7 +68,7 @@ function lineOf(control: ControlView): Line {
   return { control, result: relaxed ? 'not required' : WORDS[verdict], rows, remedies: remediesOfRows(rows) };
 }
 
-/** Remedies that differ in one word, such as an organization's name, become one: `subject {alpha, bravo}`. */
+/** Merges remedies that differ in one word, such as an organization's name: `subject {alpha, bravo}`. */
 function remediesOfRows(rows: readonly Row[]): string[] {
   const texts = rows.flatMap(({ verdict, remedy }) => (verdict === 'Fail' && remedy ? [oneLine(remedy)] : []));
   const groups: { words: string[]; at: number; variants: string[] }[] = [];
@@ -95,7 +95,7 @@ function soleDifference(one: readonly string[], other: readonly string[]): numbe
   return one.length === other.length && different.length === 1 ? different[0]! : -1;
 }
 
-/** By importance: those of faults first, and among them the first remedy of each control before the second of any. */
+/** Lists remedies by priority: failures first, and each control's first remedy before any control's second. */
 function remediesOf(lines: readonly Line[]): string[] {
   const ranked = lines
     .flatMap(({ result, remedies }) => remedies.map((text, index) => ({ text, index, rank: RESULTS.indexOf(result) })))
@@ -110,7 +110,7 @@ function references(line: Line, remedies: readonly string[]): string {
   return `${numbers.length > 0 ? `[${shown.join(',')}]` : ''}${numbers.length < line.remedies.length ? '+' : ''}`;
 }
 
-/** The most frequent reason. A fault also names its first object. */
+/** Returns the most frequent reason. For FAIL, it also names the first object. */
 function reasonOf({ result, rows }: Line): string {
   const [same, ...others] = [...Map.groupBy(rows, ({ reason }) => reason).values()].sort((a, b) => b.length - a.length);
   if (same === undefined) return '-';

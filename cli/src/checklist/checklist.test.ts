@@ -10,8 +10,8 @@ import { holds, viewOf } from './view.ts';
 
 const soon = new Date('2026-06-01T12:01:00Z');
 
-describe('what is shown', () => {
-  test('a control fails when it fails anywhere, and the sums are of all controls', () => {
+describe('the checklist view', () => {
+  test('fails a control that fails for any object, and counts all controls', () => {
     const view = viewOf(report(), soon);
     expect(view.controls.map(({ id, verdict }) => [id, verdict])).toEqual([
       ['host.hardened', 'Pass'],
@@ -23,7 +23,7 @@ describe('what is shown', () => {
     expect(holds(view)).toBe(false);
   });
 
-  test('by control, by group, and failing rows alone; an unknown control is an error', () => {
+  test('selects by control, group or failure, and rejects an unknown control', () => {
     expect(viewOf(report(), soon, { controls: ['tessera'] }).controls).toHaveLength(2);
     expect(holds(viewOf(report(), soon, { controls: ['host.hardened'] }))).toBe(true);
     const failing = viewOf(report(), soon, { failing: true });
@@ -31,7 +31,7 @@ describe('what is shown', () => {
     expect(() => viewOf(report(), soon, { controls: ['host.hard'] })).toThrow(/host\.hard\b.*host\.hardened/);
   });
 
-  test('a Pass that rests on an observation that is too old is none', () => {
+  test('turns a Pass into a Fail when its observation is too old', () => {
     const old = report();
     old.controls[0]!.scopes[0] = scope({ observedAt: '2026-06-01T11:57:59Z' });
     const [control] = viewOf(old, soon).controls;
@@ -39,7 +39,7 @@ describe('what is shown', () => {
     expect(control!.rows[0]!.reason).toMatch(/\b2m old.*limit.* 2m$/);
   });
 
-  test('a report that nobody keeps holds nothing', () => {
+  test('treats a stale report as not passing', () => {
     const good = { ...report(), controls: report().controls.slice(0, 1) };
     expect(holds(viewOf(good, new Date('2026-06-01T12:05:30Z')))).toBe(true);
     const view = viewOf(good, new Date('2026-06-01T12:06:30Z'));
@@ -50,7 +50,7 @@ describe('what is shown', () => {
   });
 });
 
-test('the table says where, how old, and what to do', () => {
+test('prints the object, age and remedy in the wide table', () => {
   const text = renderText(viewOf(report(), soon));
   expect(text).toContain(`Consortium demo, ${WRITTEN}: 1 pass, 1 fail, 1 attested, 1 not applicable.`);
   expect(text).toMatch(/tessera\.keys +FAIL +TesseraNode demo-alpha\/alpha-tessera +30s/);
@@ -58,7 +58,7 @@ test('the table says where, how old, and what to do', () => {
   expect(text).toContain('    Have the key sealed by the HSM.');
 });
 
-test('what Development relaxes is marked in each form, stays a failure, and hides no fault', () => {
+test('marks relaxed failures in every format, and does not let them hide a real failure', () => {
   const relaxed = report();
   relaxed.controls[1]!.scopes[1]!.relaxed = true;
   const view = viewOf(relaxed, soon);
@@ -75,7 +75,7 @@ test('what Development relaxes is marked in each form, stays a failure, and hide
   expect(renderText(viewOf(relaxed, soon))).toContain('Failures and remedies:\n  tessera.keys');
 });
 
-test('what a network says of itself becomes neither HTML nor a column', () => {
+test('escapes report text in HTML and Markdown', () => {
   const view = viewOf(report(), soon);
   expect(renderMarkdown(view)).toContain('the key lies in Secret \\<alpha-keys\\>; a "plain" one');
   const page = renderHtml(view);
@@ -83,7 +83,7 @@ test('what a network says of itself becomes neither HTML nor a column', () => {
   expect(page).not.toContain('<alpha-keys>');
 });
 
-test('the page loads nothing and runs nothing; light, dark and paper have their colours', () => {
+test('renders a page without scripts or external resources, with dark and print styles', () => {
   const page = renderHtml(viewOf(report(), soon)) + unsigned;
   expect(page).not.toMatch(/<script|\son\w+=|src=|<link|@import|url\(/i);
   expect(page).toContain("default-src 'none'");
@@ -96,7 +96,7 @@ test('the page loads nothing and runs nothing; light, dark and paper have their 
   expect(page).toContain('<h2>Tessera</h2>');
 });
 
-test('a narrow window takes the tables apart, and paper, which is as narrow, does not', () => {
+test('stacks table cells on narrow screens but not in print', () => {
   const widths = renderHtml(viewOf(report(), soon)).match(/@media[^{]*width[^{]*/g);
   expect(widths).toEqual([expect.stringMatching(/^@media screen and \(max-width:/)]);
 });
@@ -123,7 +123,7 @@ describe('a signed page', () => {
   const file = page + signed({ statement, signature: `${r}${s.slice(2)}${v.toString(16)}` });
   const verify = (text: string | Buffer, keys = [key.publicKey]) => verifyPage(Buffer.from(text), keys);
 
-  test('is verified by the file and the key alone, as hex or PEM', () => {
+  test('verifies offline with a hex or PEM key', () => {
     const point = Buffer.from(key.publicKey.slice(4), 'hex');
     const [x, y] = [point.subarray(0, 32), point.subarray(32)].map((part) => part.toString('base64url'));
     const jwk = { kty: 'EC', crv: 'secp256k1', x: x!, y: y! };
@@ -133,16 +133,16 @@ describe('a signed page', () => {
     expect(verify(file, [])).toMatchObject({ ok: true, trustedKey: false });
   });
 
-  test('by another key is refused', () => {
+  test('is refused when its key is not trusted', () => {
     const other = new SigningKey(`0x${'78'.repeat(32)}`).publicKey;
     expect(verify(file, [other]).faults[0]).toMatch(/not trusted.*0x04[0-9a-f]{128}/);
     expect(() => verify(file, ['no key'])).toThrow('--key');
   });
 
-  test('any changed byte is found, wherever it is', () => {
+  test('fails verification when any byte changes', () => {
     const bytes = Buffer.from(file);
     for (let at = 0; at < bytes.length; at += 1) {
-      // every byte of the signature, and every 17th of what is before it
+      // Change every byte of the signature section and every 17th byte before it.
       if (at < Buffer.byteLength(page) && at % 17 !== 0) continue;
       const changed = Buffer.from(bytes);
       changed[at] = changed[at]! ^ 1;
@@ -153,7 +153,7 @@ describe('a signed page', () => {
     expect(verify(` ${file}`).ok).toBe(false);
   });
 
-  test('that nobody signed is none', () => {
+  test('fails verification without its signature', () => {
     expect(verify(page + unsigned).faults).toEqual([expect.stringContaining('not signed')]);
     expect(verify('<html></html>').ok).toBe(false);
   });

@@ -13,13 +13,13 @@ const TITLES: Record<string, string> = {
   tessera: 'Tessera',
   hsm: 'Signing with an HSM',
 };
-/** A sign beside the word: on paper without colour, and for those who see none. */
+/** Symbols that distinguish verdicts without colour, for print and for colour-blind readers. */
 const SIGNS = { Pass: '✓', Fail: '✗', Attested: '✎', NotApplicable: '–' } as const;
 const WORDS = { Pass: 'Pass', Fail: 'Fail', Attested: 'Attested', NotApplicable: 'Not applicable' } as const;
 const NAMES = ['Pass', 'Fail', 'Attested', 'NotApplicable'] as const;
 
 /**
- * The page that an auditor files: one file, no script, nothing is loaded. It ends where the signature begins; see signature.ts.
+ * Renders the report as a self-contained page without scripts. signature.ts supplies the footer.
  * @returns everything up to `</main>` and a line feed
  */
 export function renderHtml(view: ChecklistView): string {
@@ -63,7 +63,7 @@ ${overview(view.controls)}${groups(view.controls)
 function overview(controls: readonly ControlView[]): string {
   const failing = controls.filter(({ verdict }) => verdict === 'Fail');
   if (failing.length === 0) return '';
-  // faults first
+  // Relaxed controls go last.
   const sorted = failing.toSorted((a, b) => Number(a.relaxed) - Number(b.relaxed));
   const rows = sorted.map(({ id, sentence, relaxed, rows: all }) => {
     const count = all.filter(({ verdict }) => verdict === 'Fail').length;
@@ -114,7 +114,7 @@ function time(text: string): string {
   return `<time datetime="${escapeHtml(text)}">${escapeHtml(text.replace('T', ' ').replace(/(\.\d+)?Z$/, ' UTC'))}</time>`;
 }
 
-/** Text for HTML, in elements and quoted attributes alike. */
+/** Escapes text for HTML elements and quoted attributes. */
 export function escapeHtml(text: string): string {
   const entities: Record<string, string> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;', "'": '&#39;' };
   return text.replace(/[&<>"']/g, (character) => entities[character]!);

@@ -5,17 +5,17 @@ import { escapeHtml } from './html.ts';
 
 const MARK = '<footer id="signature">\n';
 
-/** Of the bytes that are signed: the page before its signature, 64 hex digits. */
+/** Returns the digest as 64 hex digits. The signed bytes are the page up to its footer. */
 export function sha256(text: string | Uint8Array): string {
   return createHash('sha256').update(text).digest('hex');
 }
 
-/** The end of a page that nobody signed. */
+/** Footer of an unsigned page. */
 export const unsigned = `${MARK}<p class="soft">This page is not signed.</p>\n</footer>\n</body>\n</html>\n`;
 
 /**
- * The end of a signed page: what was signed, in words and as it is checked. Its wording is part of the format: every version of `verify`
- * builds it again and compares the bytes.
+ * Renders the footer of a signed page. The wording is part of the format: every version of `verify` renders it again
+ * and compares the bytes.
  */
 export function signed(report: SignedReport): string {
   const { statement, signature } = report;
@@ -43,17 +43,16 @@ ${rows.map(([term, text]) => `<dt>${escapeHtml(term)}</dt><dd class="id">${escap
 
 export interface VerifiedReport {
   readonly ok: boolean;
-  /** What is wrong; empty when nothing is. */
   readonly faults: readonly string[];
-  /** What was signed, as far as it can be read. */
+  /** The signed report, if it could be parsed. */
   readonly signed?: SignedReport | undefined;
-  /** Whether the key is one that the caller trusts; false also when none was given. */
+  /** Whether the caller trusts the signing key. False if no key was given. */
   readonly trustedKey: boolean;
 }
 
 /**
- * Checks a page with nothing but the page.
- * @param keys public keys that are trusted: PEM, or 0x04 and 128 hex digits; none: whose key it is, is not checked
+ * Verifies a signed page offline.
+ * @param keys trusted public keys, as PEM or as 0x04 and 128 hex digits. If empty, any signing key is accepted.
  */
 export function verifyPage(page: Uint8Array, keys: readonly string[]): VerifiedReport {
   const trusted = keys.map(publicKeyOf);
@@ -70,7 +69,7 @@ export function verifyPage(page: Uint8Array, keys: readonly string[]): VerifiedR
   if (end.equals(Buffer.from(unsigned))) return fault('the page is not signed');
   const report = parsed(end.toString('utf8'));
   if (report === undefined) return fault('the signature was changed and cannot be parsed');
-  // the words beside the signature are made from it, so that nobody writes others there
+  // Render the footer again from the signed data, so that its visible text cannot be forged.
   if (!end.equals(Buffer.from(safely(report)))) return fault('the signature section was changed', report);
   const wrong = reportFault(report, sha256(bytes.subarray(0, at)));
   if (wrong !== undefined) return fault(wrong, report);
@@ -81,7 +80,6 @@ export function verifyPage(page: Uint8Array, keys: readonly string[]): VerifiedR
   return { ok: true, faults: [], signed: report, trustedKey: known };
 }
 
-/** For people. */
 export function renderVerified({ ok, faults, signed: report, trustedKey }: VerifiedReport): string {
   if (!ok) return `${['What is wrong:', ...faults.map((fault) => `  ${fault}`)].join('\n')}\n`;
   const { statement } = report!;
@@ -110,7 +108,7 @@ function parsed(end: string): SignedReport | undefined {
   }
 }
 
-/** A statement with fields missing or of other types makes no page. */
+/** Renders the footer, or an empty string if the statement has missing or mistyped fields. */
 function safely(report: SignedReport): string {
   try {
     return signed(report);
@@ -119,7 +117,10 @@ function safely(report: SignedReport): string {
   }
 }
 
-/** @throws Error when it is neither PEM nor hex */
+/**
+ * Normalizes a key to lowercase hex with 0x04.
+ * @throws Error when the key is neither PEM nor hex
+ */
 function publicKeyOf(key: string): string {
   const text = key.trim();
   if (/^0x04[0-9a-fA-F]{128}$/.test(text)) return text.toLowerCase();
@@ -129,7 +130,7 @@ function publicKeyOf(key: string): string {
       return `0x04${[x, y].map((part) => Buffer.from(part, 'base64url').toString('hex').padStart(64, '0')).join('')}`;
     }
   } catch {
-    // told below
+    // Reported below.
   }
   throw new Error('--key must be a PEM file with a secp256k1 public key, or 0x04 followed by 128 hex digits');
 }

@@ -11,7 +11,7 @@ export interface Counts {
   readonly notApplicable: number;
 }
 
-/** "31 controls pass, 0 fail, 24 are not required in Development". */
+/** Formats counts, such as "31 controls pass, 0 fail, 24 are not required in Development". */
 export function renderCounts({ passing, faults, relaxed, attested, notApplicable }: Counts): string {
   return [
     count(passing, 'control passes', 'controls pass'),
@@ -22,13 +22,13 @@ export function renderCounts({ passing, faults, relaxed, attested, notApplicable
   ].join(', ');
 }
 
-/** Of the whole report, whatever the view selects. */
+/** Counts the controls of the whole report, regardless of the selection. */
 export function countsOf({ summary, relaxed }: ChecklistView): Counts {
   const { Pass: passing, Fail, Attested: attested, NotApplicable: notApplicable } = summary;
   return { passing, faults: Fail - relaxed, relaxed, attested, notApplicable };
 }
 
-/** The report in one line, without a line feed: the counts, the controls that fail, and whether it is stale. */
+/** Summarizes the counts, failing controls and staleness in one line, without a line feed. */
 export function checklistSummary(report: ChecklistReport, now: Date = new Date()): string {
   const view = viewOf(report, now);
   const faults = view.controls.filter(({ verdict, relaxed }) => verdict === 'Fail' && !relaxed).map(({ id }) => id);

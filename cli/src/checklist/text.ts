@@ -42,7 +42,6 @@ export function renderText(view: ChecklistView): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** Markdown, for a ticket or a wiki. */
 export function renderMarkdown(view: ChecklistView): string {
   const lines = [`# Security checklist for Consortium ${view.consortium}`, '', head(view), ''];
   if (view.stale !== undefined) lines.push(`**${view.stale}**`, '');
@@ -71,12 +70,12 @@ function head({ consortium, generatedAt, summary, relaxed, selection }: Checklis
   return `Consortium ${consortium}, ${generatedAt}: ${Pass} pass, ${Fail} fail${relaxed > 0 ? ` (${relaxed} of them ${RELAXED})` : ''}, ${Attested} attested, ${NotApplicable} not applicable.${asked}`;
 }
 
-/** Of the observation when the report was written. */
+/** Formats the age of the observation at the time the report was written. */
 export function ageOf({ ageSeconds }: Row): string {
   return ageSeconds === undefined ? '-' : duration(ageSeconds);
 }
 
-/** What a network says of itself must not become a column, a heading or HTML. */
+/** Escapes report text so that it cannot become a Markdown column, a heading or HTML. */
 function cell(text: string): string {
   return text
     .replace(/\s+/g, ' ')

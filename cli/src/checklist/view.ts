@@ -5,15 +5,15 @@ import type {
   VerdictName,
 } from '@quorum-operator/common/api/checklist-report.ts';
 
-/** How late a report may be before it counts as left alone, beyond what it says itself. Seconds. */
+/** Time beyond the report's `heartbeatSeconds` after which it is stale. */
 const GRACE_SECONDS = 60;
 
-/** Begins every note on a stale report. */
+/** Prefix of every staleness warning. */
 export const STALE = 'The report is stale:';
 
-/** One row: a control at one object. */
+/** The verdict of one control for one object. */
 export type Row = ScopeVerdict & {
-  /** Age of the observation when the report was written, seconds. */
+  /** Age of the observation when the report was written. */
   readonly ageSeconds?: number | undefined;
 };
 
@@ -21,39 +21,39 @@ export interface ControlView {
   readonly id: string;
   readonly sentence: string;
   readonly enforcedBy: string;
-  /** Fail if it fails anywhere; else Attested, Pass, NotApplicable, in this order. */
+  /** The first of Fail, Attested, Pass and NotApplicable that any row has. */
   readonly verdict: VerdictName;
-  /** It fails only for want of what environment Development lets go. */
+  /** Whether the control fails only on requirements that Development relaxes. */
   readonly relaxed: boolean;
   readonly rows: readonly Row[];
 }
 
-/** A report as it is shown and filed. */
+/** A ChecklistReport prepared for rendering. */
 export interface ChecklistView {
   readonly consortium: string;
   readonly generatedAt: string;
-  /** When this view was made, RFC 3339. */
+  /** Creation time of this view, RFC 3339. */
   readonly readAt: string;
-  /** Why nothing in it holds any more: nobody keeps the report. */
+  /** Warning that is set when no operator updates the report. */
   readonly stale?: string | undefined;
-  /** Which controls were asked for, in words; absent: all. */
+  /** Description of the selection. Absent if all controls are shown. */
   readonly selection?: string | undefined;
   readonly summary: Readonly<Record<VerdictName, number>>;
-  /** Of the controls that fail, those that are relaxed. */
+  /** Number of failing controls that Development does not require. */
   readonly relaxed: number;
   readonly controls: readonly ControlView[];
 }
 
 export interface Selection {
-  /** Ids, or their beginnings up to the point: `host`. Empty: all. */
+  /** Control IDs, or groups such as `host`. Empty selects all. */
   readonly controls?: readonly string[];
-  /** Only what fails, and of that only the rows that do. */
+  /** Selects only the failing rows of failing controls. */
   readonly failing?: boolean;
 }
 
 /**
- * @param now for the age of the report itself
- * @throws Error for a control that the report does not have
+ * @param now used to detect a stale report
+ * @throws Error for an unknown control
  */
 export function viewOf(
   report: ChecklistReport,
@@ -85,22 +85,22 @@ export function viewOf(
   };
 }
 
-/** Whether everything that was asked for holds. */
+/** Whether the report is current and no selected control fails. */
 export function holds({ stale, controls }: ChecklistView): boolean {
   return stale === undefined && controls.every(({ verdict }) => verdict !== 'Fail');
 }
 
-/** The controls by what stands before the point of their ids, in the order of the report. */
+/** Groups controls by the ID prefix before the dot, in report order. */
 export function groups(controls: readonly ControlView[]): [string, ControlView[]][] {
   return [...Map.groupBy(controls, ({ id }) => id.split('.')[0]!)];
 }
 
-/** What a row is about: `QuorumNode demo-alpha/alpha-member`. */
+/** Names the object of a row, such as `QuorumNode demo-alpha/alpha-member`. */
 export function subject({ kind, namespace, name }: Pick<Row, 'kind' | 'namespace' | 'name'>): string {
   return `${kind} ${namespace === '' ? name : `${namespace}/${name}`}`;
 }
 
-/** `12s`, `5m`, `3h`, `41d`. */
+/** Formats seconds as `12s`, `5m`, `3h` or `41d`. */
 export function duration(seconds: number): string {
   if (seconds < 120) return `${Math.round(seconds)}s`;
   if (seconds < 7_200) return `${Math.floor(seconds / 60)}m`;
@@ -120,7 +120,7 @@ function controlView({ id, sentence, enforcedBy, scopes }: ControlReport, genera
   return { id, sentence, enforcedBy, verdict: worst ?? 'NotApplicable', relaxed, rows };
 }
 
-/** A Pass whose observation is older than it may be does not count, whoever wrote it down. */
+/** Adds the observation's age, and turns a Pass that exceeds its age limit into a Fail. */
 function rowOf(scope: ScopeVerdict, generatedAt: string): Row {
   if (scope.observedAt === undefined) return scope;
   const ageSeconds = Math.max(0, (Date.parse(generatedAt) - Date.parse(scope.observedAt)) / 1000);
@@ -136,7 +136,7 @@ function rowOf(scope: ScopeVerdict, generatedAt: string): Row {
   };
 }
 
-/** Why a report holds no more; undefined while somebody keeps it. */
+/** Returns a warning if the report has missed its heartbeat. */
 export function staleness(
   { generatedAt, heartbeatSeconds }: Pick<ChecklistReport, 'generatedAt' | 'heartbeatSeconds'>,
   now: Date,

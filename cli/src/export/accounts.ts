@@ -5,7 +5,7 @@ import type { BlockLine } from './chain.ts';
 import type { ExportFolder } from './folder.ts';
 import type { Source } from './source.ts';
 
-/** Lines of the exported chain, by block. @param from files that end before this block are not read */
+/** Reads the exported blocks in order. @param from files that end before this block are skipped */
 export async function* blockLines(folder: ExportFolder, from = 0): AsyncIterable<BlockLine> {
   const files = folder.files
     .filter(({ name, to }) => name.endsWith('.jsonl') && name.startsWith('blocks-') && to! >= from)
@@ -30,7 +30,7 @@ interface Receipt {
   readonly logs?: readonly { readonly address: string }[];
 }
 
-/** Every address that the chain names: senders, receivers, contracts, who logged, who proposed, and who is in the genesis. */
+/** Collects the addresses of senders, recipients, created contracts, log emitters, proposers and genesis accounts. */
 async function addresses(folder: ExportFolder, alloc: readonly string[]): Promise<string[]> {
   const found = new Set(alloc.map((address) => `0x${address.replace(/^0x/, '')}`.toLowerCase()));
   const add = (value: unknown) => {
@@ -47,7 +47,7 @@ async function addresses(folder: ExportFolder, alloc: readonly string[]): Promis
   return [...found].sort();
 }
 
-/** Accounts that are asked for at once; each takes two calls. */
+/** Accounts per batch. Each account takes two calls. */
 const STEP = 25;
 
 interface Proof {
@@ -60,8 +60,8 @@ interface Proof {
 const NO_CODE = '0xc5d2460186f7233c927e7db2dcc703c0e500b653ca82273b7bfad8045d85a470';
 
 /**
- * `accounts.jsonl`: balance, nonce, code and hash of the storage of each account at the head. Contracts that only contracts made and that never logged are in no
- * block by name: `replay` writes them, and all storage.
+ * Writes `accounts.jsonl` with each account's balance, nonce, code and storage hash at the head. Contracts that were
+ * created by contracts and emitted no log appear in no block. Only `replay` writes those, and the storage.
  */
 export async function exportAccounts(
   source: Source,

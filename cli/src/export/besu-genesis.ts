@@ -1,15 +1,15 @@
 type Json = Record<string, unknown>;
 
-/** Keys of go-ethereum's `config` that Besu knows by the same name. */
+/** Fork keys that have the same name in go-ethereum and Besu. */
 const FORKS = [
   ...['homesteadBlock', 'eip150Block', 'eip155Block', 'eip158Block', 'byzantiumBlock', 'constantinopleBlock'],
   ...['petersburgBlock', 'istanbulBlock', 'muirGlacierBlock', 'berlinBlock'],
 ];
 
 /**
- * The genesis of a QBFT network in the form that Besu takes: same chain id, forks, validators and accounts, for a network that begins anew. Besu does not read blocks
- * of GoQuorum: a chain goes on there with the state, not with the history.
- * @throws Error when the genesis is not one of QBFT
+ * Converts a QBFT genesis for a new Besu network with the same chain ID, forks, validators and accounts. Besu cannot
+ * read GoQuorum blocks, so a migration carries over the state but not the history.
+ * @throws Error when the genesis is not QBFT
  */
 export function besuGenesis(text: string): Json {
   const genesis = JSON.parse(text) as Json & { config: Json };
@@ -23,7 +23,7 @@ export function besuGenesis(text: string): Json {
     ...Object.fromEntries(
       FORKS.flatMap((fork) => (genesis.config[fork] === undefined ? [] : [[fork, genesis.config[fork]]])),
     ),
-    // No gas price is what Quorum networks have; Besu asks for one unless it is told.
+    // Quorum networks have no gas price, but Besu requires one by default.
     zeroBaseFee: true,
     ...(size ? { contractSizeLimit: size.size * 1024 } : {}),
     qbft: {

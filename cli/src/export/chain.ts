@@ -2,16 +2,16 @@ import { blockRlp, type RpcBlock } from '@quorum-operator/common/ethereum/block-
 import type { ExportFolder } from './folder.ts';
 import type { Source } from './source.ts';
 
-/** Blocks that are asked for at once. */
+/** Blocks per batch. */
 const STEP = 25;
 
 const hex = (number: number) => `0x${number.toString(16)}`;
 
 /** A line of `blocks-*.jsonl`. */
 export interface BlockLine {
-  /** As `eth_getBlockByNumber` gives it, with its transactions. */
+  /** Result of `eth_getBlockByNumber`, with transactions. */
   readonly block: RpcBlock;
-  /** As `eth_getTransactionReceipt` gives them, in the order of the transactions. */
+  /** Results of `eth_getTransactionReceipt`, in transaction order. */
   readonly receipts: readonly unknown[];
 }
 
@@ -19,9 +19,9 @@ const padded = (number: number) => String(number).padStart(10, '0');
 const nameOf = (from: number, to: number) => `blocks-${padded(from)}-${padded(to)}`;
 
 /**
- * Blocks 1 to `to` with their receipts, in files of `perFile` blocks: `.rlp` for `geth import`, `.jsonl` to be read. Files that are there are not written again,
- * so an export that was interrupted goes on, and one of yesterday grows.
- * @throws Error when what the node gives does not hang together: another parent, another hash.
+ * Exports blocks 1 to `to` with receipts, `perFile` blocks per file: `.rlp` for `geth import`, and `.jsonl`. Existing
+ * files are kept, so a later run resumes or extends the export.
+ * @throws Error when a block's hash or parent hash does not match
  */
 export async function exportChain(
   source: Source,
@@ -31,7 +31,7 @@ export async function exportChain(
   const { to, perFile, tell } = options;
   let { number, hash } = await reached(source, folder);
   while (number < to) {
-    // Files end at multiples, so that the last one of an export is the only one that a later export replaces.
+    // Files end at multiples of `perFile`, so a later export replaces at most the last file.
     const from = number + 1;
     const last = Math.min(to, Math.ceil(from / perFile) * perFile);
     const name = nameOf(from, last);
@@ -61,7 +61,7 @@ export async function exportChain(
   }
 }
 
-/** How far the folder is, if the node has the same chain as it. */
+/** Returns the last exported block, after checking that the node is on the same chain. */
 async function reached(source: Source, folder: ExportFolder): Promise<{ number: number; hash: string }> {
   const complete = folder.files.filter(
     ({ name, from, to }) => name.endsWith('.jsonl') && from !== undefined && has(folder, `${nameOf(from, to!)}.rlp`),
@@ -82,7 +82,7 @@ async function reached(source: Source, folder: ExportFolder): Promise<{ number: 
 
 const has = (folder: ExportFolder, name: string) => folder.files.some((file) => file.name === name);
 
-/** Left over from a run that was killed between the two files of a range. */
+/** Removes the file left by a run that was killed between writing the two files of a range. */
 async function mergeShort(folder: ExportFolder, from: number, to: number): Promise<void> {
   const stale = folder.files.filter((file) => file.from === from && file.to !== to);
   for (const { name } of stale) await folder.remove(name);

@@ -8,7 +8,7 @@ import { exportCommand } from '../export.ts';
 import type { BlockLine } from './chain.ts';
 import type { Manifest } from './folder.ts';
 
-/** A contract of one byte that logs nothing. */
+/** Creates a one-byte contract that emits no logs. */
 const CREATE = '0x600160005360016000f3';
 
 describe('export from anvil', () => {
@@ -62,7 +62,7 @@ describe('export from anvil', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it('writes blocks, receipts and accounts, and each file with its checksum', async () => {
+  it('writes blocks, receipts and accounts with a checksum for each file', async () => {
     expect((await write('--to', '6')).code).toBe(0);
     const { head, files } = manifest();
     expect(head.number).toBe(6);
@@ -81,7 +81,7 @@ describe('export from anvil', () => {
     expect((await run('verify', folder)).code).toBe(0);
   });
 
-  it('goes on where it was, and leaves what is there as it is', async () => {
+  it('resumes an export and keeps its existing files', async () => {
     const before = manifest().files.find(({ name }) => name.startsWith('blocks-0000000001'));
     expect((await write()).code).toBe(0);
     expect(manifest().head).toEqual({
@@ -92,7 +92,7 @@ describe('export from anvil', () => {
     expect(lines('blocks-0000000007-0000000007.jsonl')[0]?.block.transactions[0]?.type).toBe('0x1');
   });
 
-  it('has the contract with its code, and the accounts that sent and received', () => {
+  it('exports contract code and the accounts of senders and recipients', () => {
     const accounts = readFileSync(join(folder, 'accounts.jsonl'), 'utf8')
       .trim()
       .split('\n')
@@ -104,7 +104,7 @@ describe('export from anvil', () => {
     expect(accounts.find(({ address }) => address === wallet.address.toLowerCase())?.nonce).toBe('0x7');
   });
 
-  it('says what was changed or is missing', async () => {
+  it('reports modified and missing files', async () => {
     appendFileSync(join(folder, 'accounts.jsonl'), ' ');
     rmSync(join(folder, 'blocks-0000000001-0000000004.rlp'));
     const { code, words } = await run('verify', folder);
@@ -113,7 +113,7 @@ describe('export from anvil', () => {
     expect(words).toMatch(/blocks-0000000001-0000000004\.rlp .*missing/);
   });
 
-  it('does not mix two chains, nor go past the head, nor without TLS over the network', async () => {
+  it('refuses another chain, a block beyond the head, and plain HTTP to a remote host', async () => {
     const other = await TestChain.start('london', ['--timestamp', '1']);
     try {
       await expect(run(folder, '--url', other.url)).rejects.toThrow(

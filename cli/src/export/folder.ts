@@ -5,24 +5,23 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { checkState, PRIVATE_STATE, PUBLIC_STATE } from './state.ts';
 
-/** One file of an export. */
 export interface ExportedFile {
   readonly name: string;
   readonly bytes: number;
   readonly sha256: string;
-  /** First and last block, of files of the chain. */
+  /** First and last block. Set only for block files. */
   readonly from?: number | undefined;
   readonly to?: number | undefined;
-  /** Hash of the last block in it. */
+  /** Hash of the file's last block. */
   readonly lastHash?: string | undefined;
 }
 
-/** `manifest.json`. */
+/** Content of `manifest.json`. */
 export interface Manifest {
   readonly format: 'quorum-export/1';
   readonly chainId: number;
   readonly genesisHash: string;
-  /** Last block that is exported. */
+  /** Last exported block. */
   readonly head: { readonly number: number; readonly hash: string };
   readonly files: readonly ExportedFile[];
 }
@@ -30,7 +29,7 @@ export interface Manifest {
 const MANIFEST = 'manifest.json';
 const SUMS = 'SHA256SUMS';
 
-/** The folder that is written: each file appears under its name once it is complete, and is listed with its checksum from then on. */
+/** An export directory. A file gets its final name, and a checksum in the manifest, only when it is complete. */
 export class ExportFolder {
   readonly path: string;
   #files: ExportedFile[];
@@ -45,7 +44,7 @@ export class ExportFolder {
   }
 
   /**
-   * Makes the folder, or goes on with what is in it.
+   * Creates the directory or resumes the export in it.
    * @throws Error when it holds an export of another chain
    */
   static async open(path: string, chain: Pick<Manifest, 'chainId' | 'genesisHash'>): Promise<ExportFolder> {
@@ -68,8 +67,8 @@ export class ExportFolder {
   }
 
   /**
-   * Writes a file whole or not at all: lines or bytes into a `.partial`, synced, then renamed and listed.
-   * @param more what the manifest says besides, taken when all is written
+   * Writes a file atomically: syncs a `.partial` file, renames it and adds it to the manifest.
+   * @param more returns extra manifest fields; called after the content is written
    */
   async write(
     name: string,
@@ -99,7 +98,6 @@ export class ExportFolder {
     await this.#list();
   }
 
-  /** A file that is not needed any more. */
   async remove(name: string): Promise<void> {
     await rm(join(this.path, name), { force: true });
     this.#files = this.#files.filter((one) => one.name !== name);
@@ -123,7 +121,7 @@ async function replace(path: string, text: string): Promise<void> {
   await rename(`${path}.partial`, path);
 }
 
-/** @throws Error when it is missing or damaged */
+/** @throws Error when the manifest is missing or damaged */
 export async function readManifest(path: string): Promise<Manifest> {
   const text = await readFile(join(path, MANIFEST), 'utf8').catch((error: NodeJS.ErrnoException) => {
     throw error.code === 'ENOENT' ? new Error(`${path} is not an export: it has no ${MANIFEST}`) : error;
@@ -149,7 +147,7 @@ function parseManifest(text: string, path: string): Manifest {
   }
 }
 
-/** Compares every file of an export with its checksum. @returns what is wrong, a line each */
+/** Verifies checksums, state roots and the continuity of blocks. @returns the manifest and one line per problem */
 export async function verifyFolder(path: string): Promise<{ manifest: Manifest; problems: string[] }> {
   const manifest = await readManifest(path);
   const problems: string[] = [];

@@ -3,7 +3,7 @@ import { blockLines } from './accounts.ts';
 import type { ExportFolder } from './folder.ts';
 import { RpcFailure, type Source } from './source.ts';
 
-/** Something that a node may not offer. */
+/** Calls an optional method. Returns undefined on a JSON-RPC error. */
 async function offered<T>(source: Source, method: string, ...params: unknown[]): Promise<T | undefined> {
   try {
     return await source.one<T>(method, ...params);
@@ -13,7 +13,10 @@ async function offered<T>(source: Source, method: string, ...params: unknown[]):
   }
 }
 
-/** `validators.json`: who seals at the head, pending votes, and every change of the set since block 1, by the blocks themselves. */
+/**
+ * Writes `validators.json`: the validators and pending votes at the head, and every change of the set that the block
+ * headers show.
+ */
 export async function exportValidators(source: Source, folder: ExportFolder, head: number): Promise<void> {
   const at = `0x${head.toString(16)}`;
   const current = await offered<string[]>(source, 'istanbul_getValidators', at);
@@ -29,7 +32,10 @@ export async function exportValidators(source: Source, folder: ExportFolder, hea
   await folder.write('validators.json', [`${JSON.stringify(content, null, 2)}\n`]);
 }
 
-/** `permissions.json`: who may connect, by the member directory, and organizations, roles and accounts of permissions by contract where they are used. */
+/**
+ * Writes `permissions.json`: the member directory and, with contract-based permissioning, its organizations, nodes,
+ * roles and accounts.
+ */
 export async function exportPermissions(source: Source, folder: ExportFolder, members: unknown): Promise<void> {
   const lists = ['orgList', 'nodeList', 'roleList', 'acctList'];
   const found = await Promise.all(lists.map((list) => offered<unknown>(source, `quorumPermission_${list}`)));

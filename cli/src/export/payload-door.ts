@@ -6,20 +6,17 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { PrivateLine } from './private.ts';
 
-/** Of what GoQuorum's client of transaction managers asks, what it needs to run payloads that are there. */
+/** Fixed responses that GoQuorum's Tessera client needs before it fetches payloads. */
 const VERSIONS: Readonly<Record<string, string>> = {
   '/upcheck': "I'm up!",
   '/version': '24.4.1',
   '/version/api': '["1.0","2.0"]',
 };
 
-/** Where a line begins in the file, and its bytes. */
+/** Byte offset and length of a line in the file. */
 type Place = readonly [position: number, length: number];
 
-/**
- * Answers geth with the payloads of an export, as the transaction manager did from whom they came. It listens on a socket that only this user reaches.
- * @returns path of the socket
- */
+/** Serves exported payloads to geth in place of Tessera, on a Unix socket that only the current user can access. */
 export async function openPayloadDoor(file: string): Promise<{ socket: string; close(): Promise<void> }> {
   const places = await placesOf(file);
   const lines = await open(file, 'r');
@@ -38,7 +35,7 @@ export async function openPayloadDoor(file: string): Promise<{ socket: string; c
     if (!payload) return response.writeHead(404).end();
     response.end(JSON.stringify({ payload: Buffer.from(payload.slice(2), 'hex').toString('base64'), privacyFlag: 0 }));
   });
-  // Not in the export's folder: the path of a socket has a hundred characters.
+  // Not in the export directory, because a socket path is limited to about 100 characters.
   const folder = await mkdtemp(join(tmpdir(), 'quorum-export-'));
   const socket = join(folder, 'tm.ipc');
   await new Promise<void>((resolve, reject) => server.once('error', reject).listen(socket, resolve));
@@ -53,7 +50,7 @@ export async function openPayloadDoor(file: string): Promise<{ socket: string; c
   };
 }
 
-/** By digest, of those payloads that are known: they may be more than memory holds. */
+/** Indexes the lines that have a payload by digest. The payloads themselves may not fit in memory. */
 async function placesOf(file: string): Promise<Map<string, Place>> {
   const places = new Map<string, Place>();
   let position = 0;

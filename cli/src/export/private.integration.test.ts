@@ -17,7 +17,7 @@ let source: Source;
 let folder: ExportFolder;
 let refused: boolean;
 
-/** What GoQuorum answers: a payload to a party, nothing to others, an error without transaction manager. */
+/** Imitates GoQuorum: the payload for a party, `0x` for a non-party, and an error without Tessera. */
 function answer({ method, params }: { method: string; params: string[] }): object {
   if (method === 'eth_getQuorumPayload' && refused)
     return { error: { code: -32000, message: 'PrivateTransactionManager is not enabled' } };
@@ -59,7 +59,7 @@ const written = () =>
     .map((line) => JSON.parse(line) as object);
 const root = () => JSON.parse(readFileSync(join(path, 'private-root.json'), 'utf8')) as object;
 
-it('has the payload and the contract where the organization is a party, and the digest alone where it is not', async () => {
+it('exports the payload and contract for a party, and only the digest for a non-party', async () => {
   expect(await exportPrivate(source, folder, 9)).toEqual({ found: 2, readable: 1 });
   expect(written()).toEqual([
     {
@@ -74,7 +74,7 @@ it('has the payload and the contract where the organization is a party, and the 
   expect(root()).toEqual({ block: 9, root: keccak256('0xc0') });
 });
 
-it('has digests alone from a node without transaction manager', async () => {
+it('exports only digests from a node without Tessera', async () => {
   refused = true;
   expect(await exportPrivate(source, folder, 9)).toEqual({ found: 2, readable: 0 });
   expect(written()).toHaveLength(2);

@@ -4,31 +4,32 @@ import type { BlockLine } from './chain.ts';
 import type { ExportFolder } from './folder.ts';
 import { RpcFailure, type Source } from './source.ts';
 
-/** A line of `private.jsonl`: what one private transaction is for the organization whose node was asked. */
+/** A line of `private.jsonl`: one private transaction, as visible to the exported node's organization. */
 export interface PrivateLine {
   readonly block: number;
   readonly transaction: string;
-  /** By which transaction managers know the payload: in the block in its place. */
+  /** Tessera's hash of the payload, which the block contains instead of the payload. */
   readonly digest: string;
-  /** The payload itself; absent where the organization is no party. */
+  /** Absent if the organization is not a party. */
   readonly payload?: string;
-  /** A contract that it made, with its code at the head. */
+  /** The contract that the transaction created, with its code at the head. */
   readonly contract?: { readonly address: string; readonly code: string; readonly storageRoot?: string };
 }
 
-/** `private-root.json`: by what a private state proves to be the one of the exported node. */
+/** Content of `private-root.json`: the exported node's private state root, which a replay must reproduce. */
 export interface PrivateRoot {
   readonly block: number;
-  /** Null where the organization has no private contract. */
+  /** Null if the organization has no private contract. */
   readonly root: string | null;
 }
 
 const isPrivate = (v: string) => v === '0x25' || v === '0x26';
 
 /**
- * `private.jsonl`: payloads in plain text and the code of private contracts, as far as the asked node's organization may read them. No method of a door lists storage,
- * nor the contracts that contracts made: `replay` makes all that of these payloads, and `private-root.json` proves it.
- * @returns how many private transactions there are, and of how many the payload is known
+ * Writes `private.jsonl` with the plaintext payloads and private contract code that the node's organization can read.
+ * The gateway cannot list storage or contracts created by contracts. `replay` derives both from the payloads and checks
+ * them against `private-root.json`.
+ * @returns the number of private transactions, and of those with a readable payload
  */
 export async function exportPrivate(
   source: Source,
@@ -73,7 +74,7 @@ async function privateOf(source: Source, { block, receipts }: BlockLine, head: n
   return lines;
 }
 
-/** A node without transaction manager has no payloads at all; that of one that is no party is empty. */
+/** Returns undefined if the node has no Tessera or is not a party. */
 async function payloadOf(source: Source, digest: string): Promise<string | undefined> {
   try {
     const payload = await source.one<string>('eth_getQuorumPayload', digest);
@@ -94,7 +95,7 @@ async function contractOf(source: Source, address: string, head: number): Promis
   return { address, code, ...(storageRoot === undefined ? {} : { storageRoot }) };
 }
 
-/** The proof of any private contract begins at the root of the whole private state. */
+/** The proof of any private contract starts at the private state root. */
 async function privateRootOf(source: Source, contract: string, head: number): Promise<string> {
   const at = `0x${head.toString(16)}`;
   const { accountProof } = await source.one<{ accountProof: string[] }>('eth_getProof', contract, [], at);

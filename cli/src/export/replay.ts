@@ -9,18 +9,18 @@ import type { PrivateRoot } from './private.ts';
 import { type DumpedAccount, PRIVATE_STATE, PUBLIC_STATE, stateLines } from './state.ts';
 
 interface ReplayOptions {
-  /** GoQuorum's program. */
+  /** Path of the GoQuorum executable. */
   readonly geth: string;
-  /** Where it keeps the chain; what is there already is not run again. */
+  /** geth's data directory. Blocks that it already contains are not executed again. */
   readonly datadir: string;
   readonly tell: (words: string) => void;
 }
 
 /**
- * Runs the exported blocks in a geth of one's own, with the payloads where these were exported, and writes the states that come of it: every account and
- * contract with its storage, which no method of a door lists.
- * @returns names of the files; the private state is left out where there is none, or none was exported
- * @throws Error when a state is not the one that the exported node had
+ * Executes the exported blocks and payloads in a local geth, and writes the resulting states. They contain every
+ * account with its storage, which the gateway cannot list.
+ * @returns the file names; the private state is omitted if it is empty or was not exported
+ * @throws Error when a state root differs from the exported node's
  */
 export async function replay(path: string, { geth, datadir, tell }: ReplayOptions): Promise<string[]> {
   const manifest = await readManifest(path);
@@ -34,7 +34,7 @@ export async function replay(path: string, { geth, datadir, tell }: ReplayOption
     for await (const _ of run('init', join(path, 'genesis.json')));
     tell(`Replaying blocks up to ${block}`);
     const chain = folder.files.filter(({ name }) => name.endsWith('.rlp')).map(({ name }) => join(path, name));
-    // As an archive it notes which slot is behind each hash.
+    // In archive mode, geth records the preimage of each hashed storage slot.
     for await (const _ of run('--gcmode', 'archive', 'import', ...chain));
     const dumped = accountsOf(run('dump', '--iterative', String(block)));
     await folder.write(PUBLIC_STATE, stateLines({ block, root: await publicRoot(folder, block) }, dumped));
@@ -50,7 +50,7 @@ export async function replay(path: string, { geth, datadir, tell }: ReplayOption
 
 const json = async <T>(path: string, name: string) => JSON.parse(await readFile(join(path, name), 'utf8')) as T;
 
-/** Undefined where payloads were not exported. */
+/** Returns undefined if payloads were not exported. */
 async function privateRoot({ path, files }: ExportFolder, head: number): Promise<PrivateRoot | undefined> {
   if (!files.some(({ name }) => name === 'private-root.json')) return undefined;
   const found = await json<PrivateRoot>(path, 'private-root.json');
@@ -60,14 +60,14 @@ async function privateRoot({ path, files }: ExportFolder, head: number): Promise
   );
 }
 
-/** As the last block has it, whose hash was compared when it was exported. */
+/** Reads the state root from the last block, whose hash was verified during the export. */
 async function publicRoot(folder: ExportFolder, head: number): Promise<string> {
   let root: unknown;
   for await (const { block } of blockLines(folder, head)) root = block.stateRoot;
   return String(root);
 }
 
-/** Accounts among the lines that geth prints. One whose address it does not know is missed in the root. */
+/** Parses the accounts in geth's output. An account without an address is skipped, so the root check then fails. */
 async function* accountsOf(lines: AsyncIterable<string>): AsyncIterable<DumpedAccount> {
   for await (const line of lines) {
     const found = line.startsWith('{') ? (JSON.parse(line) as Partial<DumpedAccount>) : {};
@@ -75,12 +75,12 @@ async function* accountsOf(lines: AsyncIterable<string>): AsyncIterable<DumpedAc
   }
 }
 
-/** For the console of geth: a line an account. `geth dump` knows the public state alone. */
+/** geth console script that prints one private account per line. `geth dump` covers only the public state. */
 const dumpScript = (block: number) => `
   var accounts = debug.dumpBlock("0x${block.toString(16)}", "private").accounts;
   for (var address in accounts) { accounts[address].address = address; console.log(JSON.stringify(accounts[address])); }`;
 
-/** What geth prints, until it ends. @throws Error with the end of what it complained of */
+/** Runs geth and yields its output lines. @throws Error with the tail of stderr when geth fails */
 async function* linesOf(geth: string, args: readonly string[], privateConfig: string): AsyncIterable<string> {
   const child = spawn(geth, args, {
     stdio: ['ignore', 'pipe', 'pipe'],

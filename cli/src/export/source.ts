@@ -7,7 +7,7 @@ export interface Call {
   readonly params: readonly unknown[];
 }
 
-/** The node answered a call with an error. */
+/** A JSON-RPC error response. */
 export class RpcFailure extends Error {
   override name = 'RpcFailure';
   readonly code: number;
@@ -18,19 +18,19 @@ export class RpcFailure extends Error {
   }
 }
 
-/** Calls in one request; doors take 100 unless told otherwise. */
+/** Calls per request. A gateway accepts 100 by default. */
 const BATCH = 50;
-/** A request that a door refuses for now, or that is lost on the way, is tried again this often. */
+/** Attempts for a request that is temporarily refused or lost. */
 const TRIES = 6;
 
 interface Endpoint {
   readonly url: string;
-  /** Of the route. */
+  /** The route's HTTPS agent. */
   readonly agent?: Agent;
   readonly token?: string;
 }
 
-/** JSON-RPC of a node, through its gateway, or on loopback where it has none. */
+/** JSON-RPC client for a node, through its gateway or directly on loopback. */
 export class Source {
   readonly #door: Endpoint;
 
@@ -44,7 +44,7 @@ export class Source {
     return answer as T;
   }
 
-  /** The answers, in the order of the calls. @throws RpcFailure of the first call that failed */
+  /** Returns the results in call order. @throws RpcFailure for the first failed call */
   async all<T>(calls: readonly Call[]): Promise<T[]> {
     const answers: T[] = [];
     for (let start = 0; start < calls.length; start += BATCH) {

@@ -12,7 +12,7 @@ import { openPayloadDoor } from './payload-door.ts';
 import { replay } from './replay.ts';
 import { type DumpedAccount, PRIVATE_STATE, PUBLIC_STATE, stateLines } from './state.ts';
 
-/** A contract and two that it made, as GoQuorum 24.4.1 dumped them, and the root that its node proved. */
+/** A contract and the two that it created, as dumped by GoQuorum 24.4.1, and the root from that node's proof. */
 const root = '0x4e7d96dd0eb9fa5de9f2b75835f7157464aeb7c4ae9bcbbe6c9e0000cd8a469d';
 const [first, second] = ['0x92a3a1cddc68b1897424bcc7c8ccd9e5c2b20f5c', '0x3cb2f1ad640366a1eb482630f619ce9ea3e04310'];
 const child = { balance: '0', nonce: 1, code: '01', storage: { [toBeHex(0, 32)]: '07' } };
@@ -46,7 +46,7 @@ async function* each<T>(items: readonly T[]): AsyncIterable<T> {
 const write = (dumped: readonly DumpedAccount[]) =>
   folder.write(PRIVATE_STATE, stateLines({ block: 5, root }, each(dumped)));
 
-it('is written when it has the root of the exported node, and is not when a contract is missing or has other storage', async () => {
+it("writes a state only if its root matches the exported node's", async () => {
   await expect(write(accounts.slice(1))).rejects.toThrow(new RegExp(`root 0x\\w{64}.* ${root}`));
   const [parent, ...others] = accounts;
   await expect(write([{ ...parent!, storage: {} }, ...others])).rejects.toThrow(/root 0x\w{64}.* 0x\w{64}/);
@@ -55,14 +55,14 @@ it('is written when it has the root of the exported node, and is not when a cont
   expect((await verifyFolder(path)).problems).toEqual([]);
 });
 
-it('is told from one that was changed together with its checksum', async () => {
+it('detects a state file that was modified together with its checksum', async () => {
   await write(accounts);
   const changed = readFileSync(join(path, PRIVATE_STATE), 'utf8').replace(toBeHex(7, 32), toBeHex(8, 32));
   await folder.write(PRIVATE_STATE, [changed]);
   expect((await verifyFolder(path)).problems).toEqual([expect.stringContaining(`expected ${root}`)]);
 });
 
-it('reckons roots of storage as nodes do', async () => {
+it('computes the same storage root as a node', async () => {
   const chain = await TestChain.start('london');
   try {
     const address = `0x${'0c'.repeat(20)}`;
@@ -83,7 +83,7 @@ it('reckons roots of storage as nodes do', async () => {
   }
 });
 
-it('comes of payloads that geth is given by their digests, and of no others', async () => {
+it('serves exported payloads by digest and returns 404 for others', async () => {
   const digest = (byte: string) => `0x${byte.repeat(64)}`;
   const lines = [
     { digest: digest('bb') },
@@ -112,7 +112,10 @@ it('comes of payloads that geth is given by their digests, and of no others', as
   }
 });
 
-/** A program that says what geth says when it dumps; the console knows the private state alone. */
+/**
+ * Writes a stand-in for geth that prints a state dump. Its `console` prints the dump only if PRIVATE_CONFIG is a
+ * socket.
+ */
 function standIn(dumped: readonly DumpedAccount[]): string {
   const file = join(path, 'geth');
   const lines = [{ root }, { nonce: 0, balance: '0', key: '0x00' }, ...dumped].map((line) => JSON.stringify(line));
@@ -121,7 +124,7 @@ function standIn(dumped: readonly DumpedAccount[]): string {
   return file;
 }
 
-it('is that of every account and contract, also where no payloads were exported', async () => {
+it('replays the full public state of an export without payloads', async () => {
   const options = { geth: standIn(accounts), datadir: join(path, 'data'), tell: () => undefined };
   await folder.reached({ number: 0, hash: '0x00' });
   await expect(replay(path, options)).rejects.toThrow('no blocks');
@@ -139,7 +142,7 @@ it('is that of every account and contract, also where no payloads were exported'
   );
 });
 
-it('says what a replay lacks', async () => {
+it('refuses to replay with outdated payloads or a missing geth', async () => {
   const options = { geth: join(path, 'no-geth'), datadir: join(path, 'data'), tell: () => undefined };
   await folder.reached({ number: 5, hash: '0x05' });
   await folder.write('private.jsonl', []);

@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import { createInterface } from 'node:readline';
 import { accountLeaf, type StateAccount, trieRoot } from '@quorum-operator/common/ethereum/trie.ts';
 
-/** States after a block: a line with block and root, then a line an account. */
+/** State files have a header line with the block and root, then one line per account. */
 export const PUBLIC_STATE = 'state.jsonl';
 export const PRIVATE_STATE = 'private-state.jsonl';
 
@@ -12,18 +12,18 @@ interface Head {
   readonly root: string;
 }
 
-/** As geth dumps it, with its address. */
+/** An account in geth's dump format. */
 export interface DumpedAccount {
   readonly address: string;
-  /** Decimal. */
+  /** Wei as a decimal string. */
   readonly balance: string;
   readonly nonce: number;
-  /** Hex without 0x, as the values of the storage. */
+  /** Hex without 0x, like the storage values. */
   readonly code?: string;
   readonly storage?: Readonly<Record<string, string>>;
 }
 
-/** Lines of the file. @throws Error at its end when root and accounts are not of one state */
+/** Yields the lines of a state file. @throws Error after the last line if the accounts do not match the root */
 export async function* stateLines(head: Head, accounts: AsyncIterable<DumpedAccount>): AsyncIterable<string> {
   yield `${JSON.stringify(head)}\n`;
   const leaves = [];
@@ -37,7 +37,7 @@ export async function* stateLines(head: Head, accounts: AsyncIterable<DumpedAcco
     throw new Error(`the state at block ${head.block} has root ${root}, but the exported node had ${head.root}`);
 }
 
-/** Reckons the root of the file again. @returns what is wrong with it */
+/** Recomputes the root of a state file. @returns the problems found */
 export async function checkState(file: string): Promise<string[]> {
   let head: Head | undefined;
   const leaves = [];
@@ -49,7 +49,7 @@ export async function checkState(file: string): Promise<string[]> {
   return root === head?.root ? [] : [`${basename(file)} has state root ${root}, expected ${head?.root}`];
 }
 
-/** Nonce and balance as quantities, values in 32 bytes: as the `alloc` of a genesis takes them. */
+/** Converts an account to the genesis `alloc` format: hex quantities and 32-byte storage values. */
 function accountOf({ address, balance, nonce, code = '', storage = {} }: DumpedAccount): StateAccount {
   const slots = Object.entries(storage).map(([slot, value]) => [slot, `0x${value.padStart(64, '0')}`]);
   return {

@@ -25,12 +25,12 @@ test.each([
   ['sudo and an environment variable', "sudo -u geth PRIVATE_CONFIG=ignore geth --mine --networkid '10' | tee -a log"],
   ['a repeated flag', 'geth --networkid 3 --mine --networkid 10'],
   ['flags only', '--mine --networkid 10'],
-])('the flags are found in %s', (_, text) => {
+])('finds the flags in %s', (_, text) => {
   const { flags, partial } = parseCommandLine(text)!;
   expect([Object.fromEntries(flags), partial]).toEqual([{ mine: 'true', networkid: '10' }, false]);
 });
 
-test.each(['', 'not a command', 'geth --datadir /data init genesis.json'])('%j does not start a node', (text) => {
+test.each(['', 'not a command', 'geth --datadir /data init genesis.json'])('finds no node command in %j', (text) => {
   expect(parseCommandLine(text)).toBeUndefined();
 });
 
@@ -51,15 +51,15 @@ test.each([
   ['--datadir /data --datadir.ancient /cold', ['warning flag-datadir.ancient']],
   ['--datadir /data/ --datadir.ancient /data/geth/chaindata/ancient/', []],
   ['--graphql --cache 4096', ['warning flags-dropped']],
-])('%s gives %j', (flags, expected) => {
+])('flags %s produce findings %j', (flags, expected) => {
   expect(findings(flags).map(({ kind, code }) => `${kind} ${code}`)).toEqual(expected);
 });
 
-test('the flags of a node that stays block nothing', () => {
+test('does not block on the flags of a node that stays', () => {
   expect(findings('--multitenancy', false)).toEqual([]);
 });
 
-test('pool settings are copied unless a variable hides them', () => {
+test('copies txpool flags unless their value is a variable', () => {
   const commandLine = parseCommandLine('geth --txpool.nolocals --txpool.globalslots 9000 --txpool.lifetime $T');
   expect(extraArgs(commandLine)).toEqual(['--txpool.nolocals', '--txpool.globalslots=9000']);
 });

@@ -1,12 +1,12 @@
 /** The flags of a geth command. Values can be secrets and must not be printed. */
 export interface CommandLine {
-  /** By current name, without dashes. A boolean flag has the value `true` or `false`. */
+  /** Keyed by current flag name, without dashes. A boolean flag has the value `true` or `false`. */
   readonly flags: ReadonlyMap<string, string>;
-  /** A variable or a `--config` file can set flags that are not listed. */
+  /** Whether a variable or a `--config` file may set additional flags. */
   readonly partial: boolean;
 }
 
-/** Names that earlier releases used. */
+/** Maps flag names of earlier releases to current names. */
 const ALIASES = new Map([
   ['targetgaslimit', 'miner.gastarget'],
   ['gasprice', 'miner.gasprice'],
@@ -16,11 +16,13 @@ const ALIASES = new Map([
   ['whitelist', 'authorizationlist'],
 ]);
 
-/** Flags of GoQuorum 24.4.1 that take no value, as far as they are used on a private network. */
+/** Flags of GoQuorum 24.4.1 that take no value. Lists only those used on private networks. */
 const BOOLEAN =
   /^(http|ws|rpc|graphql|ipcdisable|mine|nodiscover|v5disc|(no)?usb|lightkdf|dev|raft|raftdnsenable|permissioned|multitenancy|revertreason|emitcheckpoints|allow-insecure-unlock|rpc\.allow-unprotected-txs|metrics(\.expensive|\.influxdb)?|pprof|vmdebug|snapshot|log\.(json|debug)|txpool\.nolocals|cache\.(noprefetch|preimages)|miner\.noverify|plugins\.(skip|local)verify|qlight\.(server|client|tls)|.*\.(enabled?|insecureskipverify))$/;
 
-/** The value of these flags is never read as another flag, whose name would be printed. */
+/**
+ * Flags with secret values. A value that starts with a dash must not be parsed as a flag, whose name would be printed.
+ */
 const SECRET = /password|token|nodekeyhex|ethstats/;
 
 /** A shell variable, a command substitution or a Helm expression. */
@@ -43,7 +45,7 @@ export function parseCommandLine(text: string): CommandLine | undefined {
     })
     .sort((a, b) => b.flags.size - a.flags.size);
   if (longest && (longest.flags.size > 0 || longest.partial)) return longest;
-  // A list with one argument per line, or a binary with another name.
+  // Fall back for a list with one argument per line, or a renamed binary.
   const all = parseArguments(commands.flat());
   return all.flags.size > 0 ? all : undefined;
 }
@@ -111,14 +113,14 @@ export function isSet(commandLine: CommandLine | undefined, name: string): boole
   return value !== undefined && !(BOOLEAN.test(name) && /^(false|f|0)$/i.test(value));
 }
 
-/** The value of an integer flag, or its default. Undefined when the command line does not reveal it. */
+/** Returns the value of an integer flag, or its default. Undefined if a variable or a config file may hide it. */
 export function integerFlag(commandLine: CommandLine | undefined, name: string, fallback?: bigint): bigint | undefined {
   const value = commandLine?.flags.get(name);
   if (value === undefined) return commandLine?.partial === false ? fallback : undefined;
   return /^(\d+|0x[\da-f]+)$/i.test(value) ? BigInt(value) : undefined;
 }
 
-/** The flags whose value is a variable. */
+/** Lists the flags whose value is a variable. */
 export function unresolvedFlags({ flags }: CommandLine): string[] {
   return [...flags].filter(([, value]) => EXPANSION.test(value)).map(([name]) => name);
 }

@@ -1,4 +1,4 @@
-/** The whole command, against the stand-in RPC server. */
+/** Tests the whole `import plan` command against the stand-in RPC server. */
 import { execFileSync } from 'node:child_process';
 import {
   appendFileSync,
@@ -38,7 +38,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-/** An option and its file. */
+/** Writes a file and returns the arguments that pass it as `--option`. */
 function file(option: string, content: string | Uint8Array): string[] {
   writeFileSync(join(folder, option), content);
   return [`--${option}`, join(folder, option)];
@@ -92,7 +92,7 @@ describe('manifests', () => {
     }
   });
 
-  test('a member moves first, with its TesseraNode, and other validators stay with their organizations', async () => {
+  test("moves a member first with its TesseraNode, and leaves other organizations' validators in place", async () => {
     const report = await plan(
       { answers: { ...TESSERA, admin_nodeInfo: nodeInfo(GENESIS.config, member.enode) } },
       ...file('static-nodes', JSON.stringify(NODES.map(({ enode }) => enode))),
@@ -125,13 +125,13 @@ describe('manifests', () => {
     ],
     ['a Unicode line separator', JSON.stringify({ ...GENESIS, note: 'a\u2028b' }), true],
     ['more than 1 MiB', JSON.stringify({ ...GENESIS, note: 'a'.repeat(2 ** 21) }), true],
-  ])('a genesis with %s arrives unchanged', async (_, text, compressed) => {
+  ])('preserves a genesis with %s', async (_, text, compressed) => {
     await plan({}, ...file('genesis', gzipSync(`\uFEFF${text}`)));
     const { objects, genesis: stored } = readManifests(out, '00-network.yaml');
     expect([stored === text, 'binaryData' in objects[1]!]).toEqual([true, compressed]);
   });
 
-  test('a genesis that requires Tessera on validators is rebuilt in the form that does not', async () => {
+  test('rebuilds a genesis that requires Tessera on validators so that it no longer does', async () => {
     const node = withConfig({ privacyEnhancementsBlock: 0 });
     const verbatim = genesis({ config: { ...GENESIS.config, privacyEnhancementsBlock: 0 } });
     expect(codes((await plan(node, ...verbatim)).blockers)).toEqual(['tessera-required']);
@@ -166,15 +166,15 @@ test.each<[string, string[], StandInOptions, () => string[]]>([
     () => [],
   ],
   ['a halted chain', ['halted'], { block: { timestamp: '0x1000' } }, () => []],
-  ['another block 0', ['genesis-mismatch'], {}, () => genesis({ timestamp: '0x1' })],
-  ['other accounts', ['genesis-mismatch'], {}, () => genesis({ alloc: { [first]: { balance: '1' } } })],
+  ['a different block 0', ['genesis-mismatch'], {}, () => genesis({ timestamp: '0x1' })],
+  ['different genesis accounts', ['genesis-mismatch'], {}, () => genesis({ alloc: { [first]: { balance: '1' } } })],
   [
     'a genesis without a later transition',
     ['config-mismatch'],
     withConfig({ transitions: [{ block: 9, blockperiodseconds: 3 }] }),
     genesis,
   ],
-  ['a file that is no genesis', ['genesis-invalid'], {}, () => file('genesis', '[]')],
+  ['a file that is not a genesis', ['genesis-invalid'], {}, () => file('genesis', '[]')],
   ['accounts that cannot be read', ['genesis-missing'], { blockZero: { stateRoot: `0x${'11'.repeat(32)}` } }, () => []],
   ['a Fatal verdict', ['genesis-fatal'], withConfig({ isMPS: true }), () => []],
   ['unknown enodes', ['enode-unknown', 'enode-unknown', 'enode-unknown'], { answers: { admin_peers: [] } }, () => []],
@@ -206,14 +206,14 @@ test.each<[string, string[], StandInOptions, () => string[]]>([
   expect([report.code, report.canMove, report.steps, existsSync(out)]).toEqual([1, false, [], false]);
 });
 
-test('a second node is compared with the first', async () => {
+test('compares a second node with the first', async () => {
   const also = async (node: StandInOptions) => plan({}, '--rpc', (await standInNode(node)).url);
   expect(codes((await also({ answers: { net_version: '11' } })).blockers)).toEqual(['different-networks']);
   expect(codes((await also(withConfig({ txnSizeLimit: 128 }))).blockers)).toEqual(['config-mismatch']);
   expect(codes((await also({ block: { timestamp: '0x1000' } })).warnings)).toContain('node-behind');
 });
 
-test('a validator can move without its Tessera when the user says so', async () => {
+test('moves a validator without its Tessera when --tessera is none', async () => {
   const report = await plan({ answers: TESSERA }, '--tessera', `${first}=none`);
   expect([report.code, codes(report.warnings)]).toEqual([0, expect.arrayContaining(['tessera'])]);
 });
@@ -242,7 +242,7 @@ describe('output', () => {
     `);
   });
 
-  test('a moved validator is awaited at an old node that still runs, until it is the proposer', async () => {
+  test('the steps poll a remaining old node until the moved validator proposes', async () => {
     const other = await standInNode({
       answers: { admin_nodeInfo: nodeInfo(GENESIS.config, NODES[1]!.enode), istanbul_nodeAddress: second },
     });
@@ -324,7 +324,7 @@ test.each<[() => string[], RegExp]>([
   [() => file('header-file', 'A: b\ns3cret'), /line 2 .*--header-file/],
   [() => file('command-line', 's3cret'), /--command-line .*geth/],
   [() => file('static-nodes', '["enode://s3cret@a:1"]'), /--static-nodes .*enode:\/\/PUBLIC_KEY/],
-])('wrong option %# is refused before any request', async (args, message) => {
+])('refuses invalid option %# before any request', async (args, message) => {
   const { url, requests } = await standInNode();
   const failure = await runPlan('--rpc', url, '--out', out, ...args()).catch(String);
   expect(failure).toMatch(message);

@@ -1,14 +1,13 @@
-/** One result of the checks. */
 export interface Finding {
   /** `blocker`: no manifests are written. `unseen`: a check could not run, or a value is inferred. */
   readonly kind: 'blocker' | 'warning' | 'unseen';
   /** Stable identifier for scripts. */
   readonly code: string;
-  /** What was found and what to do. */
+  /** The problem and its remedy. */
   readonly message: string;
 }
 
-/** Messages quote the node's answers, so control characters are escaped before they reach a terminal. */
+/** Escapes control characters for the terminal, because messages quote the node's responses. */
 const printable = (text: string): string =>
   text.replace(/[\p{C}\p{Zl}\p{Zp}]/gu, (character) => `\\u{${character.codePointAt(0)!.toString(16)}}`);
 

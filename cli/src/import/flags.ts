@@ -1,4 +1,4 @@
-/** What happens to each flag of the old node. */
+/** Maps the old node's geth flags to Consortium fields, `extraArgs` or findings. */
 import { posix } from 'node:path';
 import { type CommandLine, isSet, unresolvedFlags } from './command-line.ts';
 import { blocker, type Finding, unseen, warning } from './finding.ts';
@@ -47,7 +47,7 @@ const CONSEQUENCES: readonly (readonly [flag: string, kind: typeof blocker, mess
   ],
 ];
 
-/** The flags to put in `spec.extraArgs` of each moved node. */
+/** Returns the flags for `spec.extraArgs` of each moved node. */
 export function extraArgs(commandLine: CommandLine | undefined): string[] {
   return [...(commandLine?.flags ?? [])]
     .filter(([name, value]) => isCopied(name, value))
@@ -56,7 +56,7 @@ export function extraArgs(commandLine: CommandLine | undefined): string[] {
 
 const isCopied = (name: string, value: string): boolean => COPIED.test(name) && /^[\w.,=]{1,200}$/.test(value);
 
-/** @param moves whether the node that the command line belongs to is moved */
+/** @param moves whether the node with this command line is moved */
 export function* flagFindings(commandLine: CommandLine | undefined, moves: boolean): Generator<Finding> {
   const remedy = 'Give /proc/PID/cmdline of the running geth as --command-line.';
   if (!commandLine) {

@@ -1,4 +1,4 @@
-/** The genesis for the manifests: the given file if it matches the running nodes, or one rebuilt from RPC. */
+/** Resolves the genesis for the manifests: the given file if it matches the running nodes, or one rebuilt from RPC. */
 
 import { configurationDifferences } from '@quorum-operator/common/ethereum/configuration-differences.ts';
 import {
@@ -84,7 +84,9 @@ function* mismatches(genesis: ImportedGenesis, nodes: readonly Observation[]): G
 const decode = (document: JsonObject): GenesisDocument =>
   decodeGenesis(document, '', { rejected: [], ignored: [] }) ?? {};
 
-/** A reported configuration in the form that `geth init` accepts and that lets validators start without Tessera. */
+/**
+ * Converts a reported configuration to a form that `geth init` accepts and that lets validators start without Tessera.
+ */
 const portable = (config: JsonObject): JsonObject =>
   withoutTesseraRequirement(effectiveConfiguration(config).config) as JsonObject;
 

@@ -8,7 +8,7 @@ interface Case {
   readonly flags?: string;
   readonly config?: JsonObject;
   readonly ofValidator?: boolean;
-  /** Of blocks 1, 2, ... */
+  /** Timestamps of blocks 1, 2, ... */
   readonly times?: readonly number[];
   readonly limits?: readonly number[];
 }
@@ -41,9 +41,9 @@ test.each<[string, Case, number | undefined, string[]]>([
     [],
   ],
   ['the shortest gap', { times: [10, 22, 24, 27] }, 2, ['unseen']],
-  ['blocks, for a variable', { flags: '--istanbul.blockperiod $P', times: [1, 3] }, 2, ['unseen']],
-  ['blocks, for a config file', { flags: '--config a.toml', times: [1, 3] }, 2, ['unseen']],
-  ["blocks, for a member's flags", { flags: '--istanbul.blockperiod 1', ofValidator: false }, 5, ['unseen']],
+  ['blocks if the flag is a variable', { flags: '--istanbul.blockperiod $P', times: [1, 3] }, 2, ['unseen']],
+  ['blocks if a config file is used', { flags: '--config a.toml', times: [1, 3] }, 2, ['unseen']],
+  ["blocks if the flags are a member's", { flags: '--istanbul.blockperiod 1', ofValidator: false }, 5, ['unseen']],
   ['blocks that are faster than the flag', { flags: '', times: [1, 2] }, 1, ['warning']],
   [
     'blocks before a transition',
@@ -52,7 +52,7 @@ test.each<[string, Case, number | undefined, string[]]>([
     ['unseen'],
   ],
   [
-    'nothing, when only empty blocks wait',
+    'no source if only empty blocks are delayed',
     { config: { qbft: { emptyblockperiodseconds: 60 } }, times: [0, 60] },
     undefined,
     ['unseen'],
@@ -62,7 +62,7 @@ test.each<[string, Case, number | undefined, string[]]>([
   expect([geth.blockPeriodSeconds, kinds('block-period')]).toEqual([period, expected]);
 });
 
-test('a period that was shorter in the first blocks is reported', () => {
+test('warns about a shorter period in the first blocks', () => {
   const { geth, kinds } = derive({ times: [0, ...Array.from({ length: 39 }, (_, index) => 1 + 5 * index)] });
   expect([geth.blockPeriodSeconds, kinds('block-period-history')]).toEqual([5, ['warning']]);
 });
@@ -75,9 +75,9 @@ test.each<[string, Case, number, number, string[]]>([
   ['a steady limit', { limits: [10 * M] }, 10, 10, ['unseen']],
   ['a steady limit at the default target', {}, 700, 800, ['unseen']],
   ['a limit that falls to the defaults', { limits: [3700 * M, 3699 * M] }, 700, 800, ['unseen']],
-  ['a limit that falls below them', { limits: [30 * M, 29 * M] }, 29, 29, ['unseen']],
-  ['a limit that rises above them', { limits: [900 * M, 901 * M] }, 901, 901, ['unseen']],
-])('gas target and ceiling for %s', (_, input, target, ceiling, expected) => {
+  ['a limit that falls below the defaults', { limits: [30 * M, 29 * M] }, 29, 29, ['unseen']],
+  ['a limit that rises above the defaults', { limits: [900 * M, 901 * M] }, 901, 901, ['unseen']],
+])('derives the gas target and ceiling from %s', (_, input, target, ceiling, expected) => {
   const { geth, kinds } = derive(input);
   expect([geth.gasTarget, geth.gasLimit, kinds('gas-limit')]).toEqual([`${target * M}`, `${ceiling * M}`, expected]);
 });

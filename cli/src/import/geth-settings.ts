@@ -1,4 +1,4 @@
-/** `spec.geth` of the Consortium: from the command line where it tells, otherwise from blocks. */
+/** Derives the Consortium's `spec.geth` from the command line where possible, and otherwise from blocks. */
 import type { GethSettings } from '@quorum-operator/common/api/geth.ts';
 import {
   consensusChanges,
@@ -17,7 +17,7 @@ interface Sources {
   readonly effective: EffectiveConfiguration;
   readonly blocks: readonly Block[];
   readonly commandLine: CommandLine | undefined;
-  /** The command line is a validator's. The miner flags of other nodes have no effect on blocks. */
+  /** Whether the command line is a validator's. The miner flags of other nodes have no effect on blocks. */
   readonly ofValidator: boolean;
 }
 

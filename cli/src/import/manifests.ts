@@ -5,7 +5,7 @@ import { genesisContent } from '@quorum-operator/common/ethereum/genesis-file.ts
 import type { ImportedGenesis } from '@quorum-operator/common/ethereum/import.ts';
 import type { MovingNode, PlacedNode, Placement } from './placement.ts';
 
-/** Where the network goes. */
+/** Destination of the import. */
 export interface Target {
   readonly name: string;
   readonly organization: string;
@@ -13,7 +13,7 @@ export interface Target {
   readonly image?: string | undefined;
   /** geth's data directory inside each volume. */
   readonly dataPath?: string | undefined;
-  /** Added to the ranges of every remote organization. */
+  /** Address ranges added to every remote organization. */
   readonly cidrs: readonly string[];
 }
 
@@ -53,7 +53,7 @@ export const namespaceOf = ({ name, organization }: Target): string => `${name}-
 export const fileOf = ({ name }: MovingNode, index: number): string =>
   `${String(index + 1).padStart(2, '0')}-${name}.yaml`;
 
-/** The files in the order in which they are applied. Each contains the whole Consortium as of its step. */
+/** Builds the files in apply order. Each contains the whole Consortium as of its step. */
 export function manifestFiles(target: Target, network: Network): ManifestFile[] {
   const namespace = namespaceOf(target);
   const owner = { [labels.consortium]: target.name, [labels.organization]: target.organization };

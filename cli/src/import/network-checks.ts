@@ -1,4 +1,4 @@
-/** Whether the running network is supported and healthy enough to stop a validator. */
+/** Checks that the running network is supported and healthy enough to stop a validator. */
 import { effectiveConfiguration, type SettingsFrom } from '@quorum-operator/common/ethereum/effective-configuration.ts';
 import { ISTANBUL_MIX_HASH } from '@quorum-operator/common/ethereum/genesis.ts';
 import { type ImportedGenesis, validatorsInExtraData } from '@quorum-operator/common/ethereum/import.ts';
@@ -11,7 +11,7 @@ import type { Membership, Placement } from './placement.ts';
 
 const TESTED_VERSION = '24.4.1';
 
-/** Blockers after which no other check makes sense. */
+/** Yields the blockers that make all other checks pointless. */
 export function* unsupported(nodes: readonly Observation[], commandLine: CommandLine | undefined): Generator<Finding> {
   const first = nodes[0]!;
   const isForeign = ({ client = 'quorum' }: Observation): boolean => !/quorum/i.test(client);
@@ -46,13 +46,16 @@ function consensusOf({ head, config }: Observation): 'BFT' | 'Raft' | 'Clique' |
   return head.extraData.length >= 2 + 2 * 97 ? 'Clique' : 'Unknown';
 }
 
-/** The current validators, sorted. Block headers list them unless a contract selects them. */
+/** Returns the current validators, sorted. Block headers list them unless a contract selects them. */
 export function validatorsOf({ validators, head }: Observation): string[] {
   const listed = validatorsInExtraData('QBFT', head.extraData) ?? validatorsInExtraData('IBFT', head.extraData);
   return [...(validators ?? listed ?? [])].sort();
 }
 
-/** Validators that missed at least three turns in a row. Under the sticky policy, only one validator proposes. */
+/**
+ * Finds validators that missed at least three turns in a row. Returns none under the sticky policy, where only one
+ * validator proposes.
+ */
 export function idleValidators({ activity }: Observation, genesis: ImportedGenesis | undefined): string[] {
   const { qbft, ibft, istanbul } = genesis?.effective.config ?? {};
   const proposed = Object.entries(activity?.sealerActivity ?? {});

@@ -64,9 +64,9 @@ const dump = z.object({
 export type Block = z.output<typeof block>;
 export type BlockZero = z.output<typeof blockZero>;
 
-/** What one node reports over RPC. A field is undefined when its API is disabled. */
+/** A node's state as reported over RPC. A field is undefined when its API is disabled. */
 export interface Observation {
-  /** Scheme, host and port of its RPC URL. */
+  /** Scheme, host and port of the node's RPC URL. */
   readonly origin: string;
   readonly client?: string | undefined;
   readonly chainId?: number | undefined;

@@ -1,4 +1,4 @@
-/** The options of `import plan`, validated. Errors never quote a file or an RPC URL, which can contain secrets. */
+/** Validates the options of `import plan`. Errors never quote a file or an RPC URL, which can contain secrets. */
 import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import {
@@ -153,7 +153,7 @@ function cidr(range: string): string {
 
 function read(option: string, file: string): Promise<Buffer> {
   return readFile(file).catch(({ code }: NodeJS.ErrnoException) => {
-    // The argument is not repeated: it can be a token or a command line given in place of its file.
+    // Do not echo the argument: the user may have passed a token or a command line instead of a path.
     throw new Error(`cannot read the file given as --${option} (${code})`);
   });
 }

@@ -15,7 +15,7 @@ const itself = (endpoint: string, host = '127.0.0.1') => ({ origin: `http://${ho
 test.each<[string, Partial<Observation>[], Partial<PeerOptions>, string]>([
   ['a dialled peer', [observer('192.0.2.7:21000', false)], {}, '192.0.2.7:21000 192.0.2.7/32'],
   ['IPv6', [observer('[2001:db8::7]:1', false)], {}, '[2001:db8::7]:1 2001:db8::7/128'],
-  ['a name', [observer('b.example:1', false, '192.0.2.7:1')], {}, 'b.example:1 192.0.2.7/32'],
+  ['a peer with a host name', [observer('b.example:1', false, '192.0.2.7:1')], {}, 'b.example:1 192.0.2.7/32'],
   ['an inbound peer', [observer('192.0.2.7:51234', true)], {}, '192.0.2.7:30303 192.0.2.7/32 assumed'],
   ['an inbound peer on a shared host', [observer(`${self.host}:51234`, true)], {}, 'problem'],
   [
@@ -47,7 +47,7 @@ test.each<[string, Partial<Observation>[], Partial<PeerOptions>, string]>([
     '192.0.2.9:9 192.0.2.9/32',
   ],
   ['a host with shell characters', [itself('$(id):7')], {}, 'problem'],
-])('the address of %s', (_, nodes, options, expected) => {
+])('resolves the address of %s', (_, nodes, options, expected) => {
   const peers = resolvePeers(nodes as Observation[], { endpoints: new Map(), enodes: [], ...options });
   const { enode, cidrs, assumption, problem } = peers.find(({ address }) => address === other.address)!;
   const found = [/@(.*)\?/.exec(enode)![1], ...cidrs, ...(assumption ? ['assumed'] : [])].join(' ');

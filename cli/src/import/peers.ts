@@ -1,4 +1,4 @@
-/** Where moved nodes can dial the nodes that still run outside the cluster. */
+/** Resolves the addresses at which moved nodes can dial the nodes that still run outside the cluster. */
 import { isIP } from 'node:net';
 import { ports } from '@quorum-operator/common/base/names.ts';
 import { enodeUrl, identityOfPublicKey, parseEnode } from '@quorum-operator/common/ethereum/node-key.ts';
@@ -16,15 +16,15 @@ export interface PeerOptions {
 export interface Peer {
   readonly address: string;
   readonly publicKey: string;
-  /** Has a placeholder address when `problem` is set; that still permits the node ID. */
+  /** Has a placeholder address when `problem` is set, which still allowlists the node ID. */
   readonly enode: string;
   readonly host: string;
   readonly port: number;
-  /** Single-address ranges at which the node is known. */
+  /** The node's known IP addresses, as /32 or /128 ranges. */
   readonly cidrs: readonly string[];
-  /** How host or port was inferred. */
+  /** Explanation of an inferred host or port. */
   readonly assumption?: string;
-  /** Why it cannot be dialled. */
+  /** Reason why the node cannot be dialled. */
   readonly problem?: string;
 }
 
@@ -36,17 +36,17 @@ interface Sighting {
   readonly port: number;
   /** The remote IP address of the connection. */
   readonly ip?: string;
-  /** Host of the RPC URL of the node that reported it. */
+  /** RPC host of the reporting node. */
   readonly reporter?: string;
 }
 
-/** Whether a host means the same machine to everybody. */
+/** Whether a host is well-formed and neither loopback nor unspecified. */
 export function isRoutable(host: string | undefined): host is string {
   if (host === undefined || !/^[\da-z.:-]{1,128}$/i.test(host)) return false;
   return !/^(localhost|127(\.\d+){3}|0\.0\.0\.0|::1?)$/i.test(host);
 }
 
-/** Every node whose public key is known, ordered by address. */
+/** Lists every node whose public key is known, ordered by address. */
 export function resolvePeers(nodes: readonly Observation[], options: PeerOptions): Peer[] {
   const all = sightings(nodes, options.enodes);
   const listeners = new Set(all.filter(({ source }) => source !== 'inbound').map(({ port }) => port));
@@ -63,7 +63,7 @@ export function resolvePeers(nodes: readonly Observation[], options: PeerOptions
     .sort((a, b) => (a.address < b.address ? -1 : 1));
 }
 
-/** In order of trust. */
+/** Collects all known peer addresses, most trusted source first. */
 function sightings(nodes: readonly Observation[], given: readonly string[]): Sighting[] {
   const sighting = (enode: string | undefined, rest: Pick<Sighting, 'source' | 'ip' | 'reporter'>): Sighting[] => {
     const parsed = parseEnode(enode ?? '');

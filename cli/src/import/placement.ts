@@ -1,4 +1,4 @@
-/** Which nodes move, in which order, and what could disconnect the others. */
+/** Decides which nodes move and in which order, and checks that the others stay reachable. */
 import { isIP } from 'node:net';
 import { ORGANIZATION_NAME_LENGTH } from '@quorum-operator/common/api/common.ts';
 import { blocker, type Finding, unseen, warning } from './finding.ts';
@@ -9,7 +9,7 @@ export interface PlacementOptions {
   readonly organization: string;
   /** When empty, all validators and all nodes given by `--rpc` move. */
   readonly move: ReadonlySet<string>;
-  /** The value is the node's organization. */
+  /** Organization of each node that stays. */
   readonly stay: ReadonlyMap<string, string | undefined>;
   readonly names: ReadonlyMap<string, string>;
   /** The name of a TesseraNode, or `none`. */
@@ -92,7 +92,7 @@ export function* placementFindings(
     yield blocker('nothing-moves', 'No node is selected to move. Check --move and --stay.');
   const names = moving.map(({ name }) => name);
   if (new Set(names).size < names.length) yield blocker('duplicate-name', 'Two nodes have the same --node-name.');
-  // Nothing dials the first node: it is stopped before any node runs in the cluster.
+  // Skip the first node: it is stopped before any node in the cluster could dial it.
   yield* reachability([...moving.slice(1), ...staying], options.cidrs);
   for (const node of moving) yield* tesseraFindings(node, observed.get(node.address), options.tessera);
   const hidden = moving.filter(({ address }) => observed.get(address) === undefined).map(({ address }) => address);

@@ -26,7 +26,7 @@ import { type Membership, type MovingNode, type PlacementOptions, place, placeme
 export interface PlanOptions extends Target, PlacementOptions {
   /** The content of the genesis file. */
   readonly genesis?: Uint8Array | undefined;
-  /** Of the first observed node. */
+  /** Command line of the first observed node. */
   readonly commandLine?: CommandLine | undefined;
 }
 
@@ -37,9 +37,12 @@ export interface Plan {
   readonly files: readonly ManifestFile[];
   /** The RPC origin of each observed node, by address. */
   readonly origins?: ReadonlyMap<string | undefined, string>;
-  /** Set when the old validators need a longer recommit interval: the RPC origins of those that were observed. */
+  /** RPC origins of the observed validators. Set only if the old validators need a longer recommit interval. */
   readonly raiseRecommitAt?: readonly string[] | undefined;
-  /** The validators expect other proposers after their first restart, so a moved one might never get its turn. */
+  /**
+   * Whether old validators must restart before the move. A first restart changes their proposer order, so a moved
+   * validator might never get its turn.
+   */
   readonly restartFirst?: boolean | undefined;
 }
 
@@ -63,7 +66,7 @@ export function planImport(nodes: readonly Observation[], options: PlanOptions, 
   const { geth, findings: inferred } = resolved.genesis
     ? gethSettings({ effective: resolved.genesis.effective, blocks: latest.blocks, commandLine, ofValidator })
     : { geth: {}, findings: [] };
-  // Timing and verdicts depend on the flags.
+  // Parse again with the derived flags, which affect timing and verdicts.
   const genesis = resolved.genesis && (parseImportedGenesis(resolved.genesis.json, geth) as ImportedGenesis);
   const settings = genesis?.consensus.findLast(({ block }) => block <= latest.head.number);
   const flagged = integerFlag(commandLine, 'networkid');

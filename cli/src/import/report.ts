@@ -15,7 +15,7 @@ export interface Report {
   readonly unseen: readonly Entry[];
   readonly consortium: string;
   readonly namespace: string;
-  /** Names of the files written to `--out`, in order. Empty when the move is blocked, as `steps` is. */
+  /** Names of the files written to `--out`, in order. Like `steps`, empty when the move is blocked. */
   readonly files: readonly string[];
   /** In moving order. */
   readonly nodes: readonly {

@@ -4,10 +4,10 @@ import { request as httpsRequest } from 'node:https';
 import { z } from 'zod';
 
 export interface RpcEndpoint {
-  /** Can contain credentials in any part but the origin, so only the origin is printed. */
+  /** Print only the origin. Any other part can contain credentials. */
   readonly url: URL;
   readonly headers: Readonly<Record<string, string>>;
-  /** PEM. */
+  /** CA certificate in PEM. */
   readonly ca?: Buffer | undefined;
 }
 
@@ -23,7 +23,7 @@ const reply = z.object({
 });
 
 /**
- * One JSON-RPC call. Redirects are not followed, so the headers reach no other host.
+ * Sends one JSON-RPC call. Redirects are not followed, so the headers reach no other host.
  * @throws Error when the server cannot be reached or is overloaded
  */
 export async function call(endpoint: RpcEndpoint, method: string, params: readonly unknown[]): Promise<RpcAnswer> {

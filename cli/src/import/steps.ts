@@ -8,9 +8,9 @@ export interface Step {
   readonly title: string;
   /** The QuorumNode that the step is about. */
   readonly node?: string;
-  /** What to do before or while running the commands. */
+  /** Manual actions to take before or while running the commands. */
   readonly instructions: readonly string[];
-  /** For a POSIX shell. */
+  /** POSIX shell commands. */
   readonly commands: readonly string[];
 }
 
@@ -21,7 +21,7 @@ function curl(origin: string, method: string, ...params: unknown[]): string {
   return `curl -sS -H 'content-type: application/json' -d ${quote(call)} ${quote(origin)}`;
 }
 
-/** @param directory where the manifests are */
+/** @param directory location of the manifests */
 export function stepsOf(target: Target, plan: Plan, directory: string): Step[] {
   const { moving, raiseRecommitAt, restartFirst } = plan;
   // Client-side apply copies each object into an annotation, which is limited to 256 KiB.
@@ -75,7 +75,10 @@ function recommitStep(origins: readonly string[]): Step {
   };
 }
 
-/** Condition Sealing can be True before a moved validator's first turn, so an old node that still runs is asked for the proposer. */
+/**
+ * Builds the wait for a moved validator's first proposal by polling a remaining old node. The Sealing condition is not
+ * enough: it can be True before that first turn.
+ */
 function proposalCheck({ moving, origins }: Plan, node: MovingNode): Pick<Step, 'instructions' | 'commands'> {
   const stopped = moving.slice(0, moving.indexOf(node) + 1).map(({ address }) => address);
   const [, origin] = [...(origins ?? [])].find(([address]) => address && !stopped.includes(address)) ?? [];

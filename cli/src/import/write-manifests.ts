@@ -4,7 +4,7 @@ import { sha256Hex } from '@quorum-operator/common/ethereum/genesis-json.ts';
 import { stringify } from 'yaml';
 import type { ManifestFile } from './manifests.ts';
 
-/** The checksum tells the files of an earlier run from those that the user wrote or edited. */
+/** The checksum distinguishes the files of an earlier run from those that the user wrote or edited. */
 const header = (body: string): string => `# Written by kubectl quorum import plan. Checksum: ${sha256Hex(body)}\n`;
 
 function render({ objects }: ManifestFile): string {
@@ -15,7 +15,7 @@ function render({ objects }: ManifestFile): string {
 }
 
 /**
- * Replaces the unedited files of an earlier run with these.
+ * Writes the manifests, replacing the unedited files of an earlier run.
  * @throws Error, before anything is changed, when another file is named like a manifest
  */
 export async function writeManifests(directory: string, files: readonly ManifestFile[]): Promise<void> {

@@ -14,13 +14,13 @@ test.each([
   ],
   ['logback', '{"@timestamp":"2026-06-01T12:00:00Z","level":"WARN","message":"peer"}', 'warn', 'peer', {}],
   ['text', 'INFO plain {not json', 'info', 'INFO plain {not json', {}],
-])('a line of %s', (_, said, level, message, fields) => {
+])('parses a log line in %s format', (_, said, level, message, fields) => {
   const line = parseLine(`${seen} ${said}`);
   expect(line).toMatchObject({ level, message, fields });
   expect(line.time).toMatch(/^2026-06-01T12:00:00/);
 });
 
-test('a line cannot move the cursor of who reads it', () => {
+test('escapes terminal control characters in a log line', () => {
   const text = renderLine('a/b/c', parseLine(`${seen} {"level":30,"msg":"x\\u001b[2Jy","k":"a b"}`));
   expect(text).toBe('2026-06-01T12:00:00.123456789Z a/b/c INFO  x\\x1b[2Jy k="a b"');
 });

@@ -1,10 +1,10 @@
-/** A line of a container, understood as far as it is JSON of one of the programs here. */
+/** A container log line. JSON lines of known programs are split into fields. */
 export interface Line {
-  /** RFC 3339, of the line itself, else when the container runtime saw it. */
+  /** RFC 3339. The line's own timestamp, or else the container runtime's. */
   readonly time: string;
   readonly level: Level;
   readonly message: string;
-  /** What else stands in the line. */
+  /** All remaining JSON fields. */
   readonly fields: Readonly<Record<string, unknown>>;
 }
 
@@ -32,14 +32,14 @@ const OF_WORD: Record<string, Level> = {
   crit: 'error',
 };
 
-/** Names that programs use for the same: pino (the operator and the sidecar), GoQuorum, Tessera's logback, Postgres. */
+/** Field names used by pino (operator and sidecar), GoQuorum, Tessera's logback and Postgres. */
 const TIMES = ['time', 't', 'timestamp', '@timestamp', 'ts'];
 const LEVEL_NAMES = ['level', 'lvl', 'error_severity', 'severity'];
 const MESSAGES = ['msg', 'message'];
-/** Of no use to a reader who sees pod and container beside the line. */
+/** Fields that add nothing when the pod and container are printed with the line. */
 const LEFT_OUT = new Set(['pid', 'hostname', 'v', 'chain']);
 
-/** @param text as the API gives it with `timestamps=true`: the time, a blank, the line */
+/** @param text a line from the log API with `timestamps=true`: the timestamp, a space, then the content */
 export function parseLine(text: string): Line {
   const cut = text.indexOf(' ');
   const seen = cut > 0 && /^\d{4}-\d\d-\d\dT/.test(text) ? text.slice(0, cut) : '';
@@ -76,7 +76,7 @@ function levelOf(value: unknown): Level {
   return OF_WORD[String(value ?? '').toLowerCase()] ?? 'info';
 }
 
-/** For a terminal: control characters of a line must not reach it. */
+/** Formats a line for a terminal, with control characters escaped. */
 export function renderLine(source: string, { time, level, message, fields }: Line): string {
   const rest = Object.entries(fields).map(([name, value]) => {
     const text = typeof value === 'string' ? value : JSON.stringify(value);

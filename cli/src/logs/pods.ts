@@ -3,14 +3,14 @@ import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 
-/** Which containers are asked for. */
+/** Selects the containers whose logs are read. */
 export interface Target {
   readonly namespace?: string | undefined;
-  /** Name of a QuorumNode, TesseraNode or HsmSigner; absent: all. */
+  /** Name of a QuorumNode, TesseraNode or HsmSigner. Absent selects all. */
   readonly name?: string | undefined;
   readonly organization?: string | undefined;
   readonly consortium?: string | undefined;
-  /** Name of the container; absent: all. */
+  /** Absent selects all containers. */
   readonly container?: string | undefined;
 }
 
@@ -20,7 +20,7 @@ export interface Source {
   readonly container: string;
 }
 
-/** The containers that a target means, by pod, in the order in which the pod has them. */
+/** Lists the selected containers, grouped by pod and in the order of the pod spec. */
 export async function sourcesOf(client: KubeClient, target: Target): Promise<Source[]> {
   const { namespace, name, organization, consortium, container } = target;
   const selector = [
@@ -43,7 +43,7 @@ export async function sourcesOf(client: KubeClient, target: Target): Promise<Sou
   );
 }
 
-/** Sidecars that start before the others are init containers that go on. */
+/** Lists a pod's started containers. Init containers are included because native sidecars are among them. */
 function containersOf({ spec, status }: KubeObject): string[] {
   const names = (list: unknown) => ((list as { name: string }[] | undefined) ?? []).map(({ name }) => name);
   const begun = new Set(

@@ -6,14 +6,14 @@ import type { Source } from './pods.ts';
 
 export interface StreamOptions {
   readonly follow: boolean;
-  /** Lines of each container; absent: all that the kubelet has. */
+  /** Lines per container. Absent reads all that the kubelet retains. */
   readonly tail?: number | undefined;
   readonly sinceSeconds?: number | undefined;
-  /** The container that ran before this one. */
+  /** Whether to read the previous container instance. */
   readonly previous: boolean;
 }
 
-/** Reads logs, which are text and not JSON, over connections of its own. */
+/** Streams container logs. Has its own connections because logs are text, not JSON. */
 export class LogStreams {
   readonly #transport: Transport;
   readonly #stop = new AbortController();
@@ -22,7 +22,7 @@ export class LogStreams {
     this.#transport = new Transport(accessOf(kubeconfig, context), 8, 'kubectl-quorum');
   }
 
-  /** The lines of one container, each beginning with the time at which it was seen. @throws KubeApiError */
+  /** Yields a container's lines, each prefixed with the runtime's timestamp. @throws KubeApiError */
   async *lines({ namespace, pod, container }: Source, options: StreamOptions): AsyncGenerator<string> {
     const path = `/api/v1/namespaces/${namespace}/pods/${pod}/log`;
     const query = new URLSearchParams({ container, timestamps: 'true' });

@@ -35,7 +35,6 @@ PATH is an export directory or a log file. A file can contain raw lines, or coll
   },
 });
 
-/** For people. */
 function renderLogs(report: LogReport & SealReport): string {
   const { lines, unchained, repeated, checkpoints, writers, segments, removed, faults, faultsTotal } = report;
   const chained = lines - unchained;

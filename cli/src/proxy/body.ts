@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { ProxyError } from './json-rpc.ts';
 
-/** The limit of a request or WebSocket message. The gateway has its own, 5 MiB by default. */
+/** Size limit of a request or WebSocket message. The gateway has its own limit, 5 MiB by default. */
 export const MAX_REQUEST_BYTES = 16 * 1024 * 1024;
 
 /** @throws ProxyError as soon as the body is known to be too large; the rest is discarded */

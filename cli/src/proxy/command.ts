@@ -54,7 +54,7 @@ The proxy prints its URL to standard output and runs until stopped. The URL cont
     const onSignal = (): void => stop.abort();
     const stopped = once(stop.signal, 'abort');
     try {
-      // A login can take minutes, so it comes before the relay pod.
+      // Log in before the relay pod is created, because a login can take minutes.
       const token = await tokenSourceOf(values, log, finished.signal);
       await token();
       const serve = async (gateway: Route): Promise<void> => {

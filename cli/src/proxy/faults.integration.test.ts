@@ -1,4 +1,4 @@
-/** The proxy in front of a stand-in gateway, and its files and commands. */
+/** Tests the proxy against a stand-in gateway, and its file and command options. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -40,7 +40,7 @@ function file(name: string, content: string | Buffer): string {
   return join(folder, name);
 }
 
-test('a wrong secret, Host or Origin reaches the gateway neither by HTTP, REST nor WebSocket', async () => {
+test('refuses a wrong secret, Host or Origin over HTTP, REST and WebSocket without contacting the gateway', async () => {
   const { gateway, url } = await started();
   const attempts: [string, Record<string, string>][] = [
     [`${url}x`, {}],
@@ -58,7 +58,7 @@ test('a wrong secret, Host or Origin reaches the gateway neither by HTTP, REST n
   expect(gateway.seen).toEqual([]);
 });
 
-test('an allowed origin passes the preflight and can read the answer', async () => {
+test('an allowed origin passes the preflight and can read the response', async () => {
   const headers = { origin: 'http://localhost:3000' };
   const { url } = await started({ origins: [headers.origin] });
   for (const answer of [await ask(url, '', { method: 'OPTIONS', headers }), await ask(url, SEND, { headers })]) {
@@ -66,7 +66,7 @@ test('an allowed origin passes the preflight and can read the answer', async () 
   }
 });
 
-test('a body past the limit is refused, announced or not', async () => {
+test('refuses an oversized body with or without Content-Length', async () => {
   const { gateway, url, wsUrl } = await started();
   const large = ' '.repeat(MAX_REQUEST_BYTES + 1);
   const announced = await ask(url, '', { headers: { 'content-length': `${large.length}` } });
@@ -76,7 +76,7 @@ test('a body past the limit is refused, announced or not', async () => {
   expect([announced.status, chunked.status, await client.closed, gateway.seen]).toEqual([413, 413, 1009, []]);
 });
 
-test('a request whose answer is lost is not sent again, and the error says that it may have been executed', async () => {
+test('does not resend a request whose response is lost, and warns that it may have been executed', async () => {
   const { gateway, url, wsUrl } = await started();
   gateway.next.push(...[0, 1].map(() => (response: { destroy(): void }) => response.destroy()));
   const body = '{"jsonrpc":"2.0","id":18446744073709551615,"method":"eth_sendTransaction","params":[1e400]}';
@@ -86,7 +86,7 @@ test('a request whose answer is lost is not sent again, and the error says that 
   expect(gateway.seen.map((request) => request.body)).toEqual([body, expect.any(String)]);
 });
 
-test('of a batch, only the calls that were refused for the session are sent again', async () => {
+test('resends only the calls of a batch that were refused for an invalid session', async () => {
   const { gateway, url } = await started();
   const [first, second] = [1, 2].map((id) => ({ ...SEND, id }));
   gateway.next.push(
@@ -102,7 +102,7 @@ test('of a batch, only the calls that were refused for the session are sent agai
   expect(gateway.seen.at(-1)).toEqual({ target: 'POST /geth', session: 'new', body: JSON.stringify([second]) });
 });
 
-test('a session is replaced before it expires, and both are ended on exit', async () => {
+test('replaces a session before it expires, and closes both sessions on exit', async () => {
   vi.useFakeTimers({ toFake: ['Date'] });
   onTestFinished(() => void vi.useRealTimers());
   const { gateway, url, close } = await started();
@@ -117,7 +117,7 @@ test('a session is replaced before it expires, and both are ended on exit', asyn
   expect(sessionsAt('DELETE /v1/sessions/current').sort()).toEqual(['session-1', 'session-2']);
 });
 
-test('the session is ended on exit even if that needs a new token from the command', async () => {
+test('closes the session on exit even if that needs a new token from the command', async () => {
   const gateway = await startStandInGateway(pki);
   onTestFinished(gateway.close);
   const proxy = new ProxyProcess([
@@ -132,7 +132,7 @@ test('the session is ended on exit even if that needs a new token from the comma
   expect(gateway.seen.slice(-2)).toMatchObject([ending, ending]);
 }, 120_000);
 
-test('a password that was changed is tried once', async () => {
+test('tries a rejected password only once', async () => {
   const { gateway, url } = await started();
   const ended = (response: Parameters<typeof reply>[0]) => reply(response, 200, { id: 1, error: ENDED });
   gateway.next.push(ended, (response) => reply(response, 401, { reason: 'wrong_password', action: 'Check.' }), ended);
@@ -149,7 +149,7 @@ test('--read-only forwards nothing that sends, signs or changes', async () => {
   expect((await ask(url, rpc('eth_call'))).json.result).toBe('ok');
 });
 
-test('a gateway without the geth path is asked at /, and its advice is moved into the message', async () => {
+test('falls back to / on a gateway without the geth path, and moves its advice into the message', async () => {
   const { gateway, url } = await started({}, false);
   gateway.next.push(
     (response) => refuse(response, accessDenied('eth_call', 'rpc://eth_call')),
@@ -191,13 +191,13 @@ test('a client that may have missed events is disconnected', async () => {
   expect(await client.closed).toBe(1013);
 });
 
-test('a port that is taken is an error, unless any other will do', async () => {
+test('fails on a port in use unless a free port is allowed', async () => {
   const port = Number(new URL((await started()).url).port);
   await expect(started({ port })).rejects.toThrow('--port');
   expect(new URL((await started({ port, orFreePort: true })).url).port).not.toBe(`${port}`);
 });
 
-test('a token file is read as it was saved, and may be empty while it is rewritten', async () => {
+test('reads a UTF-16 token file, and keeps the last token while the file is empty', async () => {
   const token = fileTokens(file('token', ''));
   await expect(token()).rejects.toThrow('no JWT');
   file('token', Buffer.from(`\uFEFF${LASTING}\r\n`, 'utf16le'));

@@ -1,4 +1,4 @@
-/** The files of the proxy's options, as editors and shells save them. No error repeats their contents. */
+/** Reads and writes the files named by the proxy's options. Errors never include file contents. */
 import { lstat, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import { newSecret } from './start.ts';
@@ -9,7 +9,7 @@ function fileError(option: string, file: string): (error: NodeJS.ErrnoException)
   };
 }
 
-/** The URL's secret, which is created at the first start. */
+/** Reads the URL's secret from a file, creating it on the first start. */
 export async function keptSecret(file: string): Promise<string> {
   const fail = fileError('--secret-file', file);
   await writeFile(file, `${newSecret()}\n`, { flag: 'wx', mode: 0o600 }).catch(
@@ -22,7 +22,7 @@ export async function keptSecret(file: string): Promise<string> {
   );
 }
 
-/** A script that waits for the file never reads it half written. */
+/** Writes the URL atomically, so that a waiting script never reads a partial file. */
 export async function writeUrl(file: string, url: string): Promise<void> {
   const partial = `${file}.${process.pid}.tmp`;
   try {

@@ -1,4 +1,7 @@
-/** Forwards JSON-RPC calls and REST requests with the session. Only what the gateway refused before executing it is sent again. */
+/**
+ * Forwards JSON-RPC calls and REST requests with the session. A request is resent only if the gateway refused it before
+ * executing it.
+ */
 import { type Gateway, type Reply, refusalOf } from './gateway.ts';
 import {
   answerTo,
@@ -16,14 +19,14 @@ import { refusesSession, type Session } from './session.ts';
 export interface Upstream {
   readonly gateway: Gateway;
   readonly session: Session;
-  /** Refuses all that changes something, even if it needs no session. */
+  /** Whether to refuse every write, including those that need no session. */
   readonly readOnly: boolean;
 }
 
 export interface Answers {
-  /** One for each call, in order. */
+  /** One response per call, in order. */
   readonly texts: string[];
-  /** The header Retry-After, if the gateway's rate limit refused the whole message. */
+  /** The Retry-After header, if the gateway's rate limit refused the whole message. */
   readonly retryAfter?: string | undefined;
 }
 
@@ -90,7 +93,7 @@ async function exchange(gateway: Gateway, { batch, calls }: Message, secret?: st
 
 export interface RestRequest {
   readonly method: string;
-  /** With the query. */
+  /** Includes the query string. */
   readonly path: string;
   readonly body: Buffer;
   readonly idempotencyKey: string | undefined;
@@ -104,7 +107,7 @@ export async function forwardRest({ gateway, session, readOnly }: Upstream, requ
     gateway.send(method, path, body, { 'quorum-session': secret, 'idempotency-key': idempotencyKey });
   const secret = await session.secret();
   const reply = await send(secret);
-  // Under /v1/sessions the same refusal means that the session to be ended does not exist.
+  // Under /v1/sessions, the same error means that the session to delete does not exist.
   const ended = reply.status === 401 && !path.startsWith('/v1/sessions') && refusesSession(refusalOf(reply));
   return ended ? send(await session.replace(secret)) : reply;
 }

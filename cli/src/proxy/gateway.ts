@@ -1,4 +1,4 @@
-/** Requests and WebSockets to a gateway, with TLS and the user's token. */
+/** Sends requests and opens WebSockets to a gateway, with TLS and the user's token. */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { type Agent, request } from 'node:https';
 import { GETH_PATH, reasonOf } from '@quorum-operator/common/contracts/door-paths.ts';
@@ -10,7 +10,7 @@ import type { TokenSource } from './token.ts';
 export interface GatewayRoute {
   /** `https://host:port` */
   readonly url: string;
-  /** Gives out a socket only after the TLS handshake. */
+  /** Must provide a socket only after the TLS handshake. */
   readonly agent: Agent;
 }
 
@@ -22,14 +22,14 @@ export interface Reply {
 
 export type Headers = Readonly<Record<string, string | undefined>>;
 
-/** `geth`: the answers of geth's own shape. `gateway`: those of the path `/`, with an object in `error.data`. */
+/** Response format. `geth` matches geth's own. `gateway` is that of the path `/`, with an object in `error.data`. */
 export type Shapes = 'geth' | 'gateway';
 
 const MAX_ANSWER_BYTES = 256 * 1024 * 1024;
-/** Longer than a REST request may wait for a receipt. */
+/** Response timeout. Exceeds the time that a REST request may wait for a receipt. */
 const ANSWER_MS = 150_000;
 const CONNECT_MS = 30_000;
-/** A gateway without the geth path is asked for it again after this time, in case it was upgraded. */
+/** Delay before the geth path is tried again on a gateway that lacked it, in case of an upgrade. */
 const RECHECK_MS = 60_000;
 
 export class Gateway {
@@ -47,12 +47,12 @@ export class Gateway {
     this.#agent = agent;
   }
 
-  /** True if the last answer came from a gateway of version 0.1.0, which also has no filters over HTTP. */
+  /** Whether the last response came from a version 0.1.0 gateway, which also has no filters over HTTP. */
   get lacksGethPath(): boolean {
     return this.#lacksGethPath;
   }
 
-  /** @throws ProxyError if there is no token or no answer */
+  /** @throws ProxyError if there is no token or no response */
   send(method: string, path: string, body?: string | Buffer, headers: Headers = {}): Promise<Reply> {
     return this.#withToken((token) => this.#request(method, path, body, { ...headers, ...bearer(token) }));
   }
@@ -68,7 +68,7 @@ export class Gateway {
     return reply.opened;
   }
 
-  /** The gateway checks the token before it reads the body, so a request that it refused for its token was not executed. */
+  /** Retries once with a new token. This is safe because the gateway checks the token before it reads the body. */
   async #withToken<R extends Reply>(attempt: (token: string) => Promise<R>): Promise<R> {
     const token = await this.token();
     const reply = await attempt(token);
@@ -77,7 +77,7 @@ export class Gateway {
     return renewed === token ? reply : attempt(renewed);
   }
 
-  /** A request to a path that does not exist was not executed either. */
+  /** Falls back from the geth path to `/`. This is safe because a request that got a 404 was not executed. */
   async #atRpcPath<R extends Reply>(attempt: (path: string) => Promise<R>): Promise<R> {
     if (this.shapes === 'geth' && Date.now() - this.#lacksGethPathAt > RECHECK_MS) {
       const reply = await attempt(GETH_PATH);
@@ -139,7 +139,7 @@ async function replyOf(response: IncomingMessage): Promise<Reply> {
   return { status: response.statusCode!, headers: response.headers, text };
 }
 
-/** The error in a JSON-RPC answer or in the problem details of a REST answer. */
+/** Extracts the error from a JSON-RPC response or from REST problem details. */
 export function refusalOf({ status, text }: Reply): ProxyError {
   const problem = (jsonIn(text) ?? {}) as { title?: string; code?: number; reason?: string; action?: string };
   const {

@@ -1,11 +1,13 @@
-/** Who may use the proxy. Any process and any web page on the host can reach a loopback port, and the proxy can sign. */
+/**
+ * Access control for the proxy. Any process or web page on the host can reach a loopback port, and the proxy can sign.
+ */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { ProxyError } from './json-rpc.ts';
 
 export interface Access {
   readonly port: number;
   readonly secret: string;
-  /** Accepted besides the proxy's own. */
+  /** Origins accepted in addition to the proxy's own. */
   readonly origins: readonly string[];
 }
 
@@ -18,7 +20,7 @@ const forbidden = (message: string) => new ProxyError(`access denied: ${message}
 const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
 
 /**
- * A foreign Host is a page that has pointed its own name at loopback (DNS rebinding). Most programs send no Origin;
+ * Checks the Host, Origin and URL secret. A foreign Host indicates DNS rebinding. Most programs send no Origin;
  * Python's websocket-client sends the URL's own.
  * @returns the path and query after the secret
  * @throws ProxyError 403
@@ -39,7 +41,10 @@ export function admit({ url = '', headers }: Request, { port, secret, origins }:
   );
 }
 
-/** The value of `--allow-origin` as a browser sends it. @throws Error for a wildcard, `null`, or a URL with a path */
+/**
+ * Normalizes `--allow-origin` to the form that browsers send. @throws Error for a wildcard, `null`, or a URL with a
+ * path
+ */
 export function originOf(text: string): string {
   const [, origin] = /^([a-z][a-z0-9+.-]*:\/\/[^/*?#@\s]+)\/?$/.exec(text.toLowerCase()) ?? [];
   if (origin === undefined)

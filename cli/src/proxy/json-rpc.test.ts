@@ -6,7 +6,7 @@ test.each([
   [' [ 1 , "a,]" , {"b":[2,3]} ]\n', ['1', '"a,]"', '{"b":[2,3]}']],
   ['["\\\\", "\\"]", []]', ['"\\\\"', '"\\"]"', '[]']],
   ['{"a":{"id":1},"id" : 2}', ['"a"', '{"id":1}', '"id"', '2']],
-])('the parts of %s', (json, parts) => {
+])('splits %s into its top-level parts', (json, parts) => {
   expect(partsOf(json)).toEqual(parts);
 });
 
@@ -35,6 +35,6 @@ test.each([
   [{ reason: 'missing_scope', action: 'Ask.' }, { message: 'no. Ask. [missing_scope]' }],
   [{ reason: 'rejected', action: 'Ask.' }, { message: 'no' }],
   ['0x08c379a0', { message: 'no', data: '0x08c379a0' }],
-])("an error with the data %j gets geth's shape", (data, expected) => {
+])("converts an error with data %j to geth's format", (data, expected) => {
   expect(withAdviceInMessage({ code: 3, message: 'no', data })).toEqual({ code: 3, ...expected });
 });

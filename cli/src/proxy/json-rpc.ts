@@ -1,13 +1,13 @@
 /** JSON-RPC messages as text. The proxy never serializes a client's JSON again, which would round numbers above 2^53. */
 import { messageWithAdvice } from '@quorum-operator/common/contracts/door-paths.ts';
 
-/** An error for the client. The message says what is wrong and what to do, because tools display nothing else. */
+/** An error for the client. The message includes the remedy, because tools display nothing else. */
 export class ProxyError extends Error {
   override name = 'ProxyError';
   readonly code: number;
-  /** `error.data.reason` of the gateway, or a word of the proxy. */
+  /** The gateway's `error.data.reason`, or the proxy's own reason. */
   readonly reason: string;
-  /** For answers that cannot be matched to a call. */
+  /** HTTP status for responses that cannot be matched to a call. */
   readonly status: number;
 
   constructor(message: string, { code = -32000, reason = 'proxy', status = 502 } = {}) {
@@ -22,7 +22,7 @@ export const messageOf = (error: unknown): string => (error instanceof Error ? e
 
 export interface Call {
   readonly text: string;
-  /** Empty if the call has none. */
+  /** Empty if the call has no method. */
   readonly method: string;
   readonly params: unknown;
 }
@@ -34,7 +34,7 @@ export interface Message {
 
 const decoder = new TextDecoder('utf-8', { fatal: true });
 
-/** The gateway validates each call. @throws ProxyError if the body is not JSON */
+/** Splits a body into calls, which are left for the gateway to validate. @throws ProxyError if the body is not JSON */
 export function parseMessage(body: Uint8Array): Message {
   let text: string;
   let value: unknown;
@@ -55,7 +55,10 @@ function callOf(text: string, value: unknown): Call {
   return { text, method: typeof method === 'string' ? method : '', params };
 }
 
-/** The text of each element of a JSON array, or of each key and value of an object in turn. `json` must be valid. */
+/**
+ * Splits a JSON array into the text of its elements, or an object into alternating keys and values. `json` must be
+ * valid.
+ */
 export function partsOf(json: string): string[] {
   const parts: string[] = [];
   let depth = 0;
@@ -102,14 +105,14 @@ export interface RpcErrorObject {
   data?: { reason?: string; action?: string } | string;
 }
 
-/** Does not parse successful answers, which can be large. */
+/** Extracts a response's error. Avoids parsing successful responses, which can be large. */
 export function errorIn(answer: string): RpcErrorObject | undefined {
   if (!answer.includes('"error"')) return undefined;
   const { error } = (jsonIn(answer) ?? {}) as { error?: RpcErrorObject };
   return typeof error?.message === 'string' ? error : undefined;
 }
 
-/** @returns undefined for anything but JSON */
+/** @returns undefined if the text is not JSON */
 export function jsonIn(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -123,7 +126,7 @@ export function withAdviceInMessage(error: RpcErrorObject): RpcErrorObject {
   const { code, message, data } = error;
   const { reason, action } = (typeof data === 'object' && data) || {};
   if (reason === undefined || action === undefined) return error;
-  // Clients compare the messages that a node worded.
+  // Keep the node's own messages unchanged, because clients match on them.
   return {
     code,
     message: ['node', 'rejected'].includes(reason) ? message : messageWithAdvice(message, { reason, action }),

@@ -45,7 +45,7 @@ export class Link {
   }
 
   /**
-   * @param onResult runs before any later notification is reported
+   * @param onResult runs before any later notification is delivered
    * @throws ProxyError if the WebSocket closes first
    */
   call(method: string, params: unknown, onResult?: (result: unknown) => void): Promise<Outcome> {

@@ -8,15 +8,15 @@ export interface OidcSettings {
   readonly clientId: string;
   readonly clientSecret?: string | undefined;
   readonly scope: string;
-  /** More parameters of the login, such as `audience` or `resource`. */
+  /** Additional login parameters, such as `audience` or `resource`. */
   readonly parameters: Readonly<Record<string, string>>;
 }
 
 const LOG_IN_AGAIN = 'your login has expired. Log in again at the address that kubectl quorum proxy has printed.';
 
 /**
- * Logs in, and returns a function that gives that token first and a new one at each later call. Once the provider refuses to
- * refresh, the function starts another login and throws until the user has completed it.
+ * Logs in, and returns a function that yields the login's token first and a refreshed token on each later call. If the
+ * provider refuses to refresh, the function starts another login and throws until the user completes it.
  */
 export async function deviceLogin(
   settings: OidcSettings,

@@ -105,13 +105,13 @@ test('the command prints one URL that signs, and ends its session on SIGTERM', a
   for (const hidden of [secret, token, PASSWORD]) expect(proxy.stderr).not.toContain(hidden);
 }, 120_000);
 
-test('a client that offers h2c is answered in HTTP/1.1', async () => {
+test('responds in HTTP/1.1 to a client that offers h2c', async () => {
   const { url } = await started();
   const headers = { connection: 'Upgrade, HTTP2-Settings', upgrade: 'h2c', 'http2-settings': '' };
   expect((await ask(url, rpc('eth_chainId'), { headers })).json.result).toBe('0x1450a');
 });
 
-test('after its session has ended, concurrent HTTP, WebSocket and REST requests share one new session and run once', async () => {
+test('concurrent HTTP, WebSocket and REST requests share one replacement session and each run once', async () => {
   const proxy = await started();
   const client = await TestSocket.open(proxy.wsUrl);
   const count = async () => Number(await chain.rpc('eth_getTransactionCount', [from, 'pending']));
@@ -158,7 +158,7 @@ test('a WebSocket keeps its subscription and signs after its token has expired',
   expect((await client.call('eth_unsubscribe', [id])).result).toBe(true);
 });
 
-test('a token that the gateway refuses is replaced, and otherwise explained under the id of each call', async () => {
+test("replaces a refused token, or returns the error under each call's id if there is no new token", async () => {
   const expired = await tokenFor(-600);
   let next = token;
   const proxy = await started({ token: async (refused) => (refused === undefined ? expired : next) });
@@ -170,7 +170,7 @@ test('a token that the gateway refuses is replaced, and otherwise explained unde
   next = token;
 });
 
-test('without a password it reads, says that it is read-only, and explains a refused signature', async () => {
+test('runs read-only without a password and explains why it cannot sign', async () => {
   const lines: string[] = [];
   const { url } = await started({ password: undefined, log: (line) => lines.push(line) });
   expect(lines).toEqual([expect.stringMatching(/^Read-only: .*no password/)]);
@@ -182,7 +182,7 @@ test('without a password it reads, says that it is read-only, and explains a ref
   expect(await sessions()).toEqual([]);
 });
 
-test('it does not start with a wrong password, token or CA', async () => {
+test('fails to start with a wrong password, token or CA', async () => {
   await expect(started({ password: 'not the password at all' })).rejects.toMatchObject({ reason: 'wrong_password' });
   await expect(started({ token: () => tokenFor(-600) })).rejects.toMatchObject({
     reason: 'invalid_token',
@@ -192,7 +192,7 @@ test('it does not start with a wrong password, token or CA', async () => {
   await expect(started({ gateway })).rejects.toThrow(/not sent.*--ca-file/);
 });
 
-test("it answers in geth's shapes unless the gateway's are asked for", async () => {
+test("responds in geth's format unless the gateway format is selected", async () => {
   const sign = rpc('eth_signTransaction', [{ from, to: from, nonce: '0x99', gas: '0x5208', gasPrice: '0x0' }]);
   const both = [sign, rpc('admin_peers')];
   const [signed, refused] = (await ask((await started()).url, both)).json;

@@ -111,7 +111,7 @@ async function answer(
   }
   const message = parseMessage(await readBody(request, MAX_REQUEST_BYTES));
   const { texts, retryAfter } = await forwardCalls(upstream, message, idempotencyKey);
-  // Many tools hide the body of any other status than 200, or send the request again. That is right only for a rate limit.
+  // Many tools hide the body of a non-200 response, or retry the request. That is appropriate only for a rate limit.
   const status = retryAfter === undefined ? 200 : 429;
   return { status, text: join(message.batch, texts), headers: { 'retry-after': retryAfter } };
 }
@@ -128,7 +128,7 @@ function refusal(error: unknown): Answer {
   return { status: error instanceof ProxyError ? error.status : 500, text: failure(undefined, error) };
 }
 
-/** Problem details (RFC 9457), as the gateway's REST API gives them. */
+/** Formats problem details (RFC 9457) like the gateway's REST API. */
 function problem(error: unknown): Answer {
   const { message, status, code, reason } = error instanceof ProxyError ? error : new ProxyError(messageOf(error));
   const text = JSON.stringify({ type: `urn:quorum-operator:problem:${reason}`, title: message, status, code, reason });

@@ -7,20 +7,20 @@ import { type Log, renewalTime } from './token.ts';
 export type Credential =
   /** `spellings` are tried in order, until the gateway accepts one. */
   | { readonly kind: 'password'; readonly spellings: readonly string[] }
-  /** A session that the user opens and closes. */
+  /** A session that the user manages outside the proxy. */
   | { readonly kind: 'session'; read(): Promise<string> }
   | { readonly kind: 'none' };
 
 interface Opened {
   readonly secret: string;
-  /** Milliseconds on this host's clock. */
+  /** Unix milliseconds on the local clock. */
   readonly expiresAt: number;
   readonly renewAt: number;
 }
 
 const denied = (message: string, reason: string) => new ProxyError(message, { code: -32001, reason, status: 401 });
 
-/** True for the gateway's refusals of a missing or ended session, which it gives before it executes anything. */
+/** Whether the gateway refused a missing or invalid session. It does so before executing anything. */
 export function refusesSession(error: RpcErrorObject | undefined): boolean {
   return error?.code === -32001 && ['session_required', 'session_invalid'].includes(reasonOf(error) ?? '');
 }
@@ -41,7 +41,9 @@ export class Session {
     this.#spellings = credential.kind === 'password' ? credential.spellings : [];
   }
 
-  /** The secret for a request that may sign. If a renewal fails, the gateway's answer shows whether that matters. */
+  /**
+   * Returns the session secret, renewing it if due. If renewal fails, the old secret is used and the gateway decides.
+   */
   async secret(): Promise<string | undefined> {
     if (this.#credential.kind === 'session') return this.#credential.read();
     const [current] = this.#opened;
@@ -49,7 +51,7 @@ export class Session {
     return this.replace(current.secret).catch(() => current.secret);
   }
 
-  /** Another secret than `ended`. Concurrent callers share one new session. @throws ProxyError that says what to do */
+  /** Returns a secret other than `ended`. Concurrent callers share one new session. @throws ProxyError with a remedy */
   async replace(ended: string | undefined): Promise<string> {
     const credential = this.#credential;
     if (credential.kind === 'none') {
@@ -92,7 +94,7 @@ export class Session {
     );
   }
 
-  /** Ends the sessions that the proxy opened. Never rejects. */
+  /** Closes the sessions that the proxy opened. Never rejects. */
   async close(): Promise<void> {
     await this.#opening?.catch(() => undefined);
     const closing = this.#opened.splice(0).map(async ({ secret, expiresAt }) => {

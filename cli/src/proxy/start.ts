@@ -12,15 +12,15 @@ export interface ProxyOptions {
   readonly token: TokenSource;
   /** Without a password or a credential, the proxy cannot sign. */
   readonly password?: string | undefined;
-  /** Instead of `password`. Called once the token is accepted, and only if the gateway has a signer. */
+  /** Alternative to `password`. Called after the token is accepted, and only if the gateway has a signer. */
   readonly credential?: () => Promise<Credential>;
-  /** Also refuses transactions that are already signed. */
+  /** Refuses signing, and also transactions that are already signed. */
   readonly readOnly?: boolean;
   /** Default: any free port. */
   readonly port?: number;
   /** Use any free port if `port` is taken. */
   readonly orFreePort?: boolean;
-  /** The URL's path. Default: a random one. */
+  /** The URL's secret path segment. Default: random. */
   readonly secret?: string | undefined;
   readonly origins?: readonly string[];
   readonly shapes?: Shapes;
@@ -31,18 +31,18 @@ export interface RunningProxy {
   /** `http://127.0.0.1:PORT/SECRET` */
   readonly url: string;
   readonly wsUrl: string;
-  /** Finishes the requests in flight and ends the session. The caller closes a route that it gave. */
+  /** Finishes the requests in flight and closes the session. A route passed as `gateway` stays open. */
   close(): Promise<void>;
 }
 
-/** How long the gateway has to end the session when the proxy stops. */
+/** Timeout for closing the session when the proxy stops. */
 const LOGOUT_MS = 10_000;
 
 export const newSecret = (): string => randomBytes(24).toString('hex');
 
 /**
- * Starts a proxy on loopback, once the gateway has accepted the token and the password.
- * @throws Error that says what to do
+ * Starts a proxy on loopback after the gateway has accepted the token and the password.
+ * @throws Error with a remedy
  */
 export async function startProxy(options: ProxyOptions): Promise<RunningProxy> {
   const { port = 0, secret = newSecret(), origins = [], shapes = 'geth', readOnly = false, log = () => {} } = options;
@@ -71,7 +71,7 @@ export async function startProxy(options: ProxyOptions): Promise<RunningProxy> {
   }
 }
 
-/** Any JSON-RPC answer but a 401, even a missing scope, shows that the token is valid. */
+/** Any JSON-RPC response except a 401, even a missing scope, proves that the token is valid. */
 async function checkToken(gateway: Gateway, log: Log): Promise<void> {
   const reply = await gateway.sendRpc('{"jsonrpc":"2.0","id":1,"method":"eth_chainId"}');
   if (reply.status === 401 || !reply.text.includes('"jsonrpc"')) throw refusalOf(reply);

@@ -1,6 +1,7 @@
 /**
- * One client's subscriptions. The gateway closes a WebSocket when its token expires, so they move to a new WebSocket first.
- * Both stay open for a while, because they can lead to nodes at different blocks; what both deliver is passed on once.
+ * One client's subscriptions. The gateway closes a WebSocket when its token expires, so subscriptions move to a new
+ * WebSocket beforehand. Both stay open for a while, because they can reach nodes at different blocks. Duplicate events
+ * are dropped.
  */
 import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -13,21 +14,21 @@ const OVERLAP_MS = 10_000;
 const NEXT_TOKEN_MS = 15_000;
 const REMEMBERED_EVENTS = 10_000;
 const MAX_TIMER_MS = 2 ** 31 - 1;
-/** The gateway's close code for a token that has expired or was withdrawn. */
+/** The gateway's close code for an expired or revoked token. */
 const TOKEN_ENDED = 1008;
 
 interface Subscription {
-  /** The id that the client knows. */
+  /** The subscription id that was returned to the client. */
   readonly id: unknown;
   readonly params: unknown;
   readonly idAt: Map<Link, unknown>;
-  /** Which WebSocket delivered each recent event, by the event's hash. */
+  /** The WebSocket that delivered each recent event, keyed by the event's hash. */
   readonly delivered: Map<string, Link>;
 }
 
 export interface Subscriber {
   notify(text: string): void;
-  /** The subscriptions have ended, and events may have been missed. */
+  /** Called when the subscriptions have ended and events may have been missed. */
   lost(reason: string): void;
 }
 
@@ -48,7 +49,7 @@ export class Subscriptions {
     this.#log = log;
   }
 
-  /** Answers a call that needs a WebSocket. Never rejects. */
+  /** Handles a call that needs a WebSocket. Never rejects. */
   async answer(call: Call): Promise<string> {
     try {
       const outcome = await this.#inTurn(() => this.#call(call));
@@ -135,7 +136,7 @@ export class Subscriptions {
     }
   }
 
-  /** Some programs hand out the same token until it has expired. */
+  /** Waits for a new token. Some token commands return the same token until it has expired. */
   async #nextToken(expired: string): Promise<void> {
     const deadline = Date.now() + NEXT_TOKEN_MS;
     while ((await this.#gateway.token(expired).catch(() => expired)) === expired) {

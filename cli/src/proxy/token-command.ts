@@ -8,8 +8,8 @@ const TIMEOUT_MS = 300_000;
 const MAX_OUTPUT_BYTES = 1024 * 1024;
 
 /**
- * Splits a command line at blanks, honouring quotes and backslashes. Nothing is expanded.
- * @throws Error for an open quote, and for syntax that needs a shell
+ * Splits a command line at whitespace, honouring quotes and backslashes. Nothing is expanded.
+ * @throws Error for an unclosed quote, and for syntax that needs a shell
  */
 export function wordsOf(line: string): [program: string, ...args: string[]] {
   const words: string[] = [];

@@ -16,7 +16,7 @@ test.each([
   ['', undefined],
   ['Please log in.', undefined],
   ['a.b.c\nx-header: 1', undefined],
-])('the token in %j is %s', (text, token) => {
+])('parses %j as the token %s', (text, token) => {
   expect(tokenIn(text)).toBe(token);
 });
 
@@ -24,7 +24,7 @@ test.each([
   [' kubectl  create token x ', ['kubectl', 'create', 'token', 'x']],
   [`sh -c 'a | b' "c \\"d\\" $e" f\\ g ''`, ['sh', '-c', 'a | b', 'c "d" $e', 'f g', '']],
   ['C:\\bin\\token.exe --scope=rpc://*_*', ['C:\\bin\\token.exe', '--scope=rpc://*_*']],
-])('the words of %s', (line, words) => {
+])('splits the command %s into arguments', (line, words) => {
   expect(wordsOf(line)).toEqual(words);
 });
 
@@ -42,7 +42,7 @@ test.each([
   [Buffer.from(' pass wörd \r\n'), [' pass wörd ']],
   [Buffer.from('\uFEFFword\n\n'), ['word', '\uFEFFword\n']],
   [Buffer.from('\uFEFFwörd\r\n', 'utf16le'), ['wörd', expect.any(String)]],
-])('the password in %j', (bytes, spellings) => {
+])('decodes the password file %j into its possible spellings', (bytes, spellings) => {
   expect(passwordSpellings(bytes)).toEqual(spellings);
 });
 
@@ -71,7 +71,7 @@ test('a token is fetched once, and replaced in the background a minute before it
   expect(fetchToken).toHaveBeenCalledTimes(2);
 });
 
-test('a refused token is replaced once for all requests that had it', async () => {
+test('a refused token is replaced once for all requests that used it', async () => {
   const { clock, fetchToken, token } = cache();
   const first = await token();
   clock.ms = 1_000;
@@ -79,7 +79,7 @@ test('a refused token is replaced once for all requests that had it', async () =
   expect(fetchToken).toHaveBeenCalledTimes(2);
 });
 
-test('a failing source matters only once the token has expired, and is not asked for every request', async () => {
+test('keeps a valid token when its source fails, and delays the retry', async () => {
   const { clock, fetchToken, token } = cache();
   const first = await token();
   fetchToken.mockRejectedValueOnce(new Error('down'));

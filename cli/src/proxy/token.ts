@@ -1,24 +1,24 @@
-/** Reading a JWT, and deciding when to replace it. The gateway verifies it; the proxy only reads its expiry. */
+/** Parses JWTs and decides when to renew them. The gateway verifies a token; the proxy only reads its expiry. */
 import { jsonIn, messageOf } from './json-rpc.ts';
 
 /**
- * Called for every request.
- * @param refused a token that the gateway has just refused; the source returns another one if it can
- * @throws Error that says what to do
+ * Provides the token for each request.
+ * @param refused a token that the gateway has just refused; the source returns a different token if it can
+ * @throws Error with a remedy
  */
 export type TokenSource = (refused?: string) => Promise<string>;
 
 export type Log = (line: string) => void;
 
-/** How long a source is left alone after it failed or returned the same token. */
+/** Retry delay after a source failed or returned the same token. */
 export const RETRY_MS = 2_000;
 
 export const isJwt = (text: unknown): text is string =>
   typeof text === 'string' && /^[\w-]+\.[\w-]+\.[\w-]+$/.test(text);
 
 /**
- * The token in a text: by itself, after `Bearer`, in an ExecCredential, or in the response of an OAuth token endpoint.
- * @param isToken by default, only a JWT is a token
+ * Extracts a token that is bare, follows `Bearer`, or is in an ExecCredential or an OAuth token response.
+ * @param isToken by default, accepts only a JWT
  */
 export function tokenIn(text: string, isToken: (value: string) => boolean = isJwt): string | undefined {
   const json = jsonIn(text) as { status?: { token?: unknown }; access_token?: unknown } | undefined;
@@ -28,7 +28,7 @@ export function tokenIn(text: string, isToken: (value: string) => boolean = isJw
   );
 }
 
-/** The claim `exp` in milliseconds, or infinity. */
+/** Returns the `exp` claim in Unix milliseconds, or infinity if it is absent. */
 export function expiryOf(token: string): number {
   const claims = jsonIn(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()) as
     | { exp?: unknown }
@@ -36,12 +36,18 @@ export function expiryOf(token: string): number {
   return typeof claims?.exp === 'number' ? claims.exp * 1000 : Number.POSITIVE_INFINITY;
 }
 
-/** When to replace a token or session: a minute before it expires, or halfway if it is short-lived. Milliseconds. */
+/**
+ * Returns the renewal time of a token or session, in Unix milliseconds: a minute before expiry, or halfway if it is
+ * short-lived.
+ */
 export function renewalTime(expiresAt: number, now: number): number {
   return expiresAt - Math.min(60_000, Math.max(expiresAt - now, 0) / 2);
 }
 
-/** Keeps a token until it is due. Requests wait for the next one only if the current one has expired or was refused. */
+/**
+ * Caches a token until its renewal time. Requests wait for a new token only if the current one has expired or was
+ * refused.
+ */
 export function cachedTokens(fetchToken: () => Promise<string>, log: Log, now: () => number = Date.now): TokenSource {
   let current: string | undefined;
   let renewAt = 0;

@@ -1,4 +1,4 @@
-/** The options that say where tokens come from. */
+/** Options that select the token source. */
 import { readFile } from 'node:fs/promises';
 import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import type { ValuesOf } from '../command-line.ts';

@@ -9,7 +9,7 @@ import { Subscriptions } from './subscriptions.ts';
 import type { Log } from './token.ts';
 
 const MAX_UNREAD_BYTES = 64 * 1024 * 1024;
-/** The proxy stops reading from a client with this many unanswered messages. */
+/** The proxy stops reading from a client that has this many pending messages. */
 const MAX_UNANSWERED = 256;
 
 export class ClientWebSocket {
@@ -18,7 +18,7 @@ export class ClientWebSocket {
   readonly #subscriptions: Subscriptions;
   #sending: Promise<unknown> = Promise.resolve();
   #unanswered = 0;
-  /** Notifications wait while an answer with a subscription's id is outstanding. */
+  /** Number of pending subscribe requests. Notifications are held until the client has received the subscription id. */
   #subscribing = 0;
   readonly #held: string[] = [];
   #closing: { code: number; reason: string } | undefined;
@@ -78,7 +78,7 @@ export class ClientWebSocket {
     return calls.map((call) => (needsLink(call) ? linked : forwarded).shift()!);
   }
 
-  /** Transactions get their nonces in the order in which the client sent them, as on a WebSocket of the gateway. */
+  /** Serializes sends, so that transactions get nonces in the client's order, as on a gateway WebSocket. */
   #forward(message: Message): Promise<string[]> {
     const forward = async (): Promise<string[]> => (await forwardCalls(this.#upstream, message)).texts;
     if (!message.calls.some(({ method }) => method.startsWith('eth_send'))) return forward();
