@@ -6,12 +6,12 @@ import { DoorWatch } from '../../domain/gateway-client/door-watch.ts';
 import { crashOf } from '../../domain/workload/crash.ts';
 import type { DoorPolicies } from './policies.ts';
 
-/** Milliseconds that an answer is used: short while a door goes by others than it should. */
+/** Cache lifetime of a gateway's response, in milliseconds. Shorter while the gateway enforces outdated policies. */
 const KEPT_MS = { same: 20_000, other: 2_000 } as const;
 
 type Deps = Pick<ControllerDeps, 'informers' | 'doors' | 'now'>;
 
-/** Asks the doors of a signer which policies they go by. */
+/** Polls a signer's gateways for the policies that they enforce. */
 export class DoorPolicyWatch {
   readonly #deps: Deps;
   readonly #watch: DoorWatch;
@@ -21,7 +21,7 @@ export class DoorPolicyWatch {
     this.#watch = new DoorWatch(deps.doors, deps.now);
   }
 
-  /** @param hash of the policies that they should go by */
+  /** @param hash hash of the policies in the spec */
   async read(namespace: string, signer: string, hash: string): Promise<DoorPolicies[]> {
     const authority = this.#deps.informers
       .of<KubeObject>(CONFIGMAPS)

@@ -3,7 +3,7 @@ import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { type ChildOf, childLabels, selectorLabels } from '../../domain/workload/labels.ts';
 import type { Environment } from '../../domain/workload/resources.ts';
 
-/** What every child of a signer says about where it belongs. */
+/** Identity and ownership shared by all child objects of a signer. */
 export interface SignerFrame {
   readonly name: string;
   readonly namespace: string;
@@ -11,7 +11,7 @@ export interface SignerFrame {
   readonly organization: string;
   readonly environment: Environment;
   readonly owner: KubeObject;
-  /** Owner of what holds keys or data: only where the user has said that deletion destroys them. */
+  /** Owner of the objects that hold keys or data. Set only with `deletionPolicy: Delete`. */
   readonly keyOwner?: KubeObject | undefined;
 }
 
@@ -30,7 +30,7 @@ export function frameOf(signer: HsmSigner): SignerFrame {
 
 export type SignerComponent = Extract<ChildOf['component'], 'signer' | 'signer-token' | 'postgres'>;
 
-/** No child but pods that sign carries the label `signer`: by that label the Service finds them. */
+/** Returns the labels of a child object. They omit the `signer` label, by which the Service selects signing pods. */
 export function signerLabels(frame: SignerFrame, component: SignerComponent): Record<string, string> {
   return childLabels({
     program: component === 'postgres' ? 'postgres' : 'hsm-signer',

@@ -23,7 +23,7 @@ import { PIN_KEYS, type PinReading, type TokenReading } from './readings.ts';
 
 type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
 
-/** Reads everything about a signer once: from the caches, but for a PIN Secret of the user's and for what the caches lack. */
+/** Reads all inputs for a signer from the caches, and uncached Secrets from the API server. */
 export async function gather(deps: GatherDeps, signer: HsmSigner): Promise<SignerObservation> {
   const { name, namespace } = signer.metadata;
   const cached = (type: ResourceType, child: string) =>
@@ -64,7 +64,10 @@ export async function gather(deps: GatherDeps, signer: HsmSigner): Promise<Signe
   };
 }
 
-/** A Secret that the cache does not have is asked for: a cache that lags must not make a key look lost, or be made twice. */
+/**
+ * Reads a Secret, falling back to the API server so that a lagging cache does not make a key appear lost or get
+ * generated twice.
+ */
 async function secret(deps: GatherDeps, namespace: string, name: string): Promise<KubeObject | undefined> {
   const key = { namespace, name };
   return deps.informers.of<KubeObject>(SECRETS).get(key) ?? (await deps.client.get(SECRETS, key));
@@ -83,7 +86,7 @@ function readPins(found: KubeObject | undefined): PinReading {
   return { kind: 'present', missing, version: found.metadata.resourceVersion ?? '' };
 }
 
-/** @param packed the token itself is in the Secret (SoftHSM); a device keeps its own */
+/** @param packed whether the Secret holds the token itself, as with SoftHSM */
 export function readToken(found: KubeObject | undefined, packed: boolean): TokenReading {
   if (!found) return { kind: 'absent' };
   const text = secretText(found, 'token.json');

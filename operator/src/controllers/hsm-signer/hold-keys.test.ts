@@ -9,7 +9,7 @@ it.each([
   ['true', 'a new signer', { signer: signer() }, 'none'],
   ['false', 'a new signer', { signer: signer() }, 'make'],
   ['true', 'a signer with keys', grown, 'make'],
-])('hold-keys %j on %s', (value, _, seen, step) => {
+])('annotation hold-keys: %j holds the token Job only if true and no keys exist (%s)', (value, _, seen, step) => {
   const metadata = { ...seen.signer.metadata, annotations: { [HOLD_KEYS_ANNOTATION]: value } };
   const held = observation({ ...seen, signer: { ...seen.signer, metadata } });
   expect(tokenStep(held, decide(held), new Date(0)).kind).toBe(step);

@@ -40,7 +40,9 @@ import { inspect } from '../../domain/pki/inspect.ts';
 import { secretData, secretText } from '../../domain/pki/secrets.ts';
 import { hsmSignerController } from './controller.ts';
 
-/** Nothing runs Jobs or pods here, so the test does what they would: the Job with the real program, SoftHSM and rights. */
+/**
+ * The test API server runs no Jobs or pods. The tests run the token Job's real program with SoftHSM and the Job's RBAC.
+ */
 
 const unique = Date.now().toString(36);
 const folder = mkdtempSync(join(tmpdir(), 'hsm-signer-api-'));
@@ -48,7 +50,7 @@ const running: TestOperator[] = [];
 let client: KubeClient;
 let api: ApiClient;
 
-/** An operator that runs this controller only; the Consortium's would tell it which namespaces to follow. */
+/** Starts an operator with only the HsmSigner controller, so no Consortium controller registers namespaces. */
 async function startOperator(more: Record<string, string> = {}): Promise<void> {
   const environment = {
     ...more,
@@ -71,7 +73,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-/** A consortium of one organization and its namespace, as the Consortium's controller leaves it. */
+/** Creates a Consortium with one organization, and prepares its namespace as the Consortium controller would. */
 async function prepare(name: string): Promise<string> {
   const namespace = `${name}-alpha`;
   const own = {
@@ -153,7 +155,7 @@ function appears(type: ResourceType, namespace: string, name: string): Promise<K
   );
 }
 
-/** A token of a ServiceAccount, as the kubelet would project it. */
+/** Requests a ServiceAccount token, as the kubelet would for a projected volume. */
 async function serviceAccountToken(namespace: string, name: string): Promise<string> {
   const path = `/api/v1/namespaces/${namespace}/serviceaccounts/${name}/token`;
   const body = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: { expirationSeconds: 600 } };
@@ -162,7 +164,7 @@ async function serviceAccountToken(namespace: string, name: string): Promise<str
   return JSON.parse(reply.text).status.token;
 }
 
-/** Does what the Job's pod does: the program, with the files that its volumes hold. */
+/** Runs the token Job's program with the files that its volumes would hold. */
 async function runJob(namespace: string): Promise<string> {
   const home = mkdtempSync(join(folder, 'job-'));
   const cluster = parse(readFileSync(apiServer().kubeconfig, 'utf8')).clusters[0].cluster;
@@ -212,12 +214,12 @@ async function endJob(namespace: string, type: 'Complete' | 'Failed', at = new D
   );
 }
 
-/** A pod of the database that is ready, as StatefulSet controller and kubelet would leave it. */
+/** Creates a ready Postgres pod, as the StatefulSet controller and the kubelet would. */
 async function runDatabase(namespace: string): Promise<void> {
   const statefulSet = await appears(STATEFULSETS, namespace, 'alpha-signer-postgres');
   const name = 'alpha-signer-postgres-0';
   const { spec } = statefulSet.spec.template;
-  // No controller makes it here, and no pod is admitted without.
+  // Pod admission requires the default ServiceAccount, and no controller creates it here.
   await client.create(SERVICEACCOUNTS, {
     apiVersion: 'v1',
     kind: 'ServiceAccount',
@@ -227,7 +229,7 @@ async function runDatabase(namespace: string): Promise<void> {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name, namespace, labels: statefulSet.spec.template.metadata.labels },
-    // Pod Security is enforced here, so this also shows that the template keeps to it.
+    // Pod Security is enforced, so creating the pod also checks that the template complies.
     spec: {
       ...spec,
       volumes: [...spec.volumes, { name: 'data', persistentVolumeClaim: { claimName: `data-${name}` } }],
@@ -237,7 +239,7 @@ async function runDatabase(namespace: string): Promise<void> {
   await client.patch(PODS, { namespace, name }, { status: { conditions: [ready] } }, { subresource: 'status' });
 }
 
-/** Each state of the signer from now on: how many accounts it has, and the reason of Ready. */
+/** Records the number of accounts and the Ready reason of every later version of the signer. */
 function watchSigner({ metadata: { namespace, resourceVersion } }: HsmSigner): {
   /** Stops once the watch has delivered two accounts with this reason. The watch can lag behind a read. */
   stopAt(reason: string): Promise<{ accounts: number; reason: string | undefined }[]>;
@@ -269,7 +271,7 @@ function watchSigner({ metadata: { namespace, resourceVersion } }: HsmSigner): {
   };
 }
 
-/** All writes to the namespace by now, events left out; waits until none was made for two seconds. */
+/** Waits for two seconds without writes, then returns all writes to the namespace except Events. */
 async function quiet(namespace: string): Promise<string[]> {
   for (let last = -1; ; ) {
     const made = writes(await readAuditLog(apiServer().auditLog))
@@ -281,7 +283,7 @@ async function quiet(namespace: string): Promise<string[]> {
   }
 }
 
-it('makes a token by a Job of few rights, then takes the rights away, and is Ready with its account', async () => {
+it("creates the token with a least-privilege Job, removes the Job's RBAC, and becomes Ready", async () => {
   const namespace = await prepare(`good-${unique}`);
   await startOperator();
   await createSigner(`good-${unique}`);
@@ -340,7 +342,7 @@ it('makes a token by a Job of few rights, then takes the rights away, and is Rea
   }, 30_000);
 });
 
-it('reports a missing database password, shows it nowhere, and creates one key for fingerprints', async () => {
+it('reports a missing database password, keeps it out of the status, and creates one fingerprint key', async () => {
   const namespace = await prepare(`password-${unique}`);
   await startOperator();
   const postgres = {
@@ -357,7 +359,7 @@ it('reports a missing database password, shows it nowhere, and creates one key f
   const fingerprints = await appears(SECRETS, namespace, 'alpha-signer-fingerprint-keys');
   expect(secretText(fingerprints, 'key')).toHaveLength(43);
 
-  // The operator does not watch the user's Secret. A change of the signer saves the wait for its next check.
+  // The operator does not watch the user's Secret, so change the signer to trigger a reconcile.
   const changed = (step: string) =>
     client.patch(HSMSIGNERS, { namespace, name: 'alpha-signer' }, { metadata: { annotations: { step } } });
   const metadata = { name: 'rds', namespace };
@@ -371,7 +373,7 @@ it('reports a missing database password, shows it nowhere, and creates one key f
   expect(await get(SECRETS, namespace, 'alpha-signer-database-tls')).toBeUndefined();
 });
 
-it('makes the keys that are added to the spec, keeps those that are there, and says which are retired', async () => {
+it('generates keys added to the spec, keeps existing keys, and marks retired ones', async () => {
   const namespace = await prepare(`grow-${unique}`);
   await startOperator();
   await createSigner(`grow-${unique}`, { database: { embedded: {} } });
@@ -397,7 +399,7 @@ it('makes the keys that are added to the spec, keeps those that are there, and s
   expect((await condition(namespace, 'Ready'))?.message).not.toContain(first!.address);
 });
 
-it('keeps the certificates of a database that it uses no more: what mounts them runs on', async () => {
+it('keeps updating the certificates of a database that is no longer in the spec', async () => {
   const namespace = await prepare(`left-${unique}`);
   await startOperator();
   await createSigner(`left-${unique}`);
@@ -414,7 +416,7 @@ it('keeps the certificates of a database that it uses no more: what mounts them 
   }
 });
 
-it('uses any other module: the Job gets its files, its way to the HSM and no SoftHSM, and no second try of a PIN', async () => {
+it("gives the Job a vendor module's files and HSM egress, and does not retry a rejected PIN", async () => {
   const namespace = await prepare(`device-${unique}`);
   await startOperator();
   await client.create(SECRETS, {
@@ -529,7 +531,7 @@ it('moves from a token with a blank serial to a declared replacement, and record
   });
   expect((await signer(namespace)).status?.token?.serial).toBe('');
 
-  // What the Job writes; replacement.integration.test.ts of the sidecar runs it.
+  // Write the Job's result directly. The sidecar's replacement.integration.test.ts runs the real Job.
   const replacement = { declared, earlierSerials: [''], accountProof: 'FirstLogin' };
   const data = secretData({ 'token.json': JSON.stringify({ ...on('#2/b'), replacement }) });
   await client.patch(SECRETS, { namespace, name: 'alpha-signer-token' }, { data });
@@ -541,7 +543,7 @@ it('moves from a token with a blank serial to a declared replacement, and record
   }, 30_000);
 });
 
-it('writes nothing more once all is there, also after a restart of the operator', async () => {
+it('makes no writes once Ready, even after an operator restart', async () => {
   const namespace = await prepare(`calm-${unique}`);
   await startOperator();
   await createSigner(`calm-${unique}`);
@@ -557,7 +559,7 @@ it('writes nothing more once all is there, also after a restart of the operator'
   expect(await quiet(namespace)).toEqual(before);
 });
 
-it('tells a lost key, never makes another, and goes on when it is restored', async () => {
+it('reports a lost key, does not regenerate it, and recovers when it is restored', async () => {
   const namespace = await prepare(`lost-${unique}`);
   await startOperator();
   await createSigner(`lost-${unique}`, { database: { embedded: {} } });
@@ -582,7 +584,7 @@ it('tells a lost key, never makes another, and goes on when it is restored', asy
   }
 });
 
-it("converges in any order: signer first, then consortium, and with the user's own PINs at last", async () => {
+it('converges when the signer is created before its Consortium and its PIN Secret', async () => {
   const name = `order-${unique}`;
   const namespace = `${name}-alpha`;
   await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
@@ -604,7 +606,7 @@ it("converges in any order: signer first, then consortium, and with the user's o
   expect(await get(SECRETS, namespace, 'alpha-signer-pin')).toBeUndefined();
 });
 
-it('says that the Job failed, and lets another one try a minute later', async () => {
+it('reports a failed Job and replaces it after a minute', async () => {
   const namespace = await prepare(`fail-${unique}`);
   await startOperator();
   await createSigner(`fail-${unique}`, { database: { embedded: {} } });
@@ -658,7 +660,7 @@ it('reports a token Job that cannot pull, and replaces it when spec.pod names a 
   expect(certificate.subjectAltName).toContain(`DNS:alpha-signer-postgres.${namespace}.svc.corp.example`);
 });
 
-it('with placement Deployment signs in pods of its own, which know the doors of nodes as they come; with Sidecar they go', async () => {
+it('runs signer pods that follow nodes and keys with placement Deployment, and removes them with Sidecar', async () => {
   const name = `placed-${unique}`;
   const namespace = await prepare(name);
   await startOperator();
@@ -675,7 +677,7 @@ it('with placement Deployment signs in pods of its own, which know the doors of 
     metadata: { name: `${name}-genesis`, namespace, labels: own },
     data: { 'genesis.json': JSON.stringify({ gasLimit: '0x3938700', config: { chainId: 83210 } }), configHash: 'c' },
   });
-  // what follows the genesis is told by the Consortium's status, which nobody writes here
+  // A Consortium status update would normally trigger the reconcile, but that controller is not running.
   await client.patch(HSMSIGNERS, { namespace, name: 'alpha-signer' }, { metadata: { annotations: { look: 'again' } } });
   const deployment = await appears(DEPLOYMENTS, namespace, 'alpha-signer');
   expect(deployment.spec.replicas).toBe(2);
@@ -717,7 +719,7 @@ it('with placement Deployment signs in pods of its own, which know the doors of 
     },
     { timeout: 30_000, interval: 50 },
   );
-  // told by a file: the pods are as they were
+  // The gateway list is a mounted file, so the pod template is unchanged.
   expect((await get(DEPLOYMENTS, namespace, 'alpha-signer'))?.metadata.generation).toBe(deployment.metadata.generation);
 
   const status = { observedGeneration: 1, replicas: 2, readyReplicas: 2, updatedReplicas: 2, availableReplicas: 2 };
@@ -726,7 +728,8 @@ it('with placement Deployment signs in pods of its own, which know the doors of 
   await settled(namespace, 'Usable');
   expect((await condition(namespace, 'SignersReady'))?.reason).toBe('SignersServing');
 
-  // another key: as soon as status has its account, the pods are wanted otherwise, and the signer is not Ready before they are
+  // Adding a key changes the pod template. The signer must not be Ready with the new account until the pods are
+  // updated.
   await vi.waitFor(async () => expect(await get(JOBS, namespace, 'alpha-signer-token')).toBeUndefined(), 30_000);
   const told = watchSigner(await signer(namespace));
   await client.patch(HSMSIGNERS, key, { spec: { keys: [{ name: 'default' }, { name: 'second' }] } });

@@ -36,13 +36,13 @@ function reconciled(keys: readonly object[], changes: Partial<SignerObservation>
   return { step, accounts, ready: conditions?.find(({ type }) => type === 'Ready') };
 }
 
-it('status marks the imported account, and no other', () => {
+it('the status marks only the imported account as imported', () => {
   const { accounts, ready } = reconciled([generated, imported('owner', OWNER.toLowerCase())]);
   expect(ready?.status).toBe('True');
   expect(accounts).toEqual([account, expect.objectContaining({ address: OWNER, imported: true, attributes })]);
 });
 
-it('the token Job gets the opt-in of that key only', () => {
+it("the token Job's configuration marks only the imported key", () => {
   const declared = signer({ keys: [generated, imported('owner', OWNER)] });
   const tokens = { token: { label: 'accounts' }, service: { label: 'service' } };
   const plan = { ...tokens, sidecarImage: 'sidecar:1', module: modulePlan(declared, 'softhsm:1'), pinSecret: 'pins' };
@@ -52,7 +52,7 @@ it('the token Job gets the opt-in of that key only', () => {
   ]);
 });
 
-it('the gateway configuration marks that account only', () => {
+it('the gateway configuration marks only the imported account', () => {
   const keys = [generated, imported('owner', OWNER)];
   const declared = signer({ keys }, { ...knownStatus, accounts: reconciled(keys).accounts });
   expect(doorConfig({} as never, { cors: [], signer: doorSigner(declared) } as never).signer?.accounts).toStrictEqual([
@@ -62,17 +62,29 @@ it('the gateway configuration marks that account only', () => {
 });
 
 it.each([
-  ['the opt-in is removed', [generated, { name: 'owner' }], `Key owner.*spec.keys\\[1].imported.address.*${OWNER}`],
+  [
+    'the imported field is removed',
+    [generated, { name: 'owner' }],
+    `Key owner.*spec.keys\\[1].imported.address.*${OWNER}`,
+  ],
   ['the address is changed', [generated, imported('owner', OTHER)], `${OTHER}.*key owner.*${OWNER}`],
-  ['a generated key is to be replaced', [imported('default', OTHER)], `${OTHER}.*key default.*${account.address}`],
-  ['a second name is added', [imported('owner', OWNER), imported('alias', OWNER)], 'spec.keys\\[1].imported.address'],
+  [
+    'a generated key is redeclared as imported',
+    [imported('default', OTHER)],
+    `${OTHER}.*key default.*${account.address}`,
+  ],
+  [
+    'an imported key gets a second name',
+    [imported('owner', OWNER), imported('alias', OWNER)],
+    'spec.keys\\[1].imported.address',
+  ],
   [
     'a generated key gets a second name',
     [generated, imported('alias', account.address)],
     `${account.address}.*key default`,
   ],
-  ['two new entries have one address', [imported('one', OTHER), imported('two', OTHER)], `${OTHER}.*key two`],
-])('no Job runs and the accounts stay when %s', (_, keys, message) => {
+  ['two new entries have the same address', [imported('one', OTHER), imported('two', OTHER)], `${OTHER}.*key two`],
+])('no Job runs and the accounts are unchanged when %s', (_, keys, message) => {
   expect(reconciled(keys)).toMatchObject({
     step: { kind: 'none' },
     accounts: [account],
@@ -80,7 +92,7 @@ it.each([
   });
 });
 
-describe('a refusal by the token Job', () => {
+describe("the token Job's refusal of an imported key", () => {
   const refusal = `${IMPORTED_KEY_REFUSED}spec.keys[1].imported.address is ${OWNER}, but the token has no such key.`;
   const keys = [generated, imported('owner', OWNER)];
   const pod = (finishedAt: string, message?: string, uid = 'uid-of-job') =>
@@ -96,7 +108,7 @@ describe('a refusal by the token Job', () => {
     expect(importRefusal(job(), [pod(late, refusal, 'uid-of-another-job')])).toBeUndefined();
   });
 
-  it('appears in the Ready condition while the Job is retried and the other accounts stay', () => {
+  it('appears in the Ready condition, while the Job is retried and other accounts are kept', () => {
     expect(reconciled(keys, { token: made, job: job('Failed'), importRefusal: refusal })).toMatchObject({
       step: { kind: 'retry' },
       accounts: [account],
@@ -104,7 +116,7 @@ describe('a refusal by the token Job', () => {
     });
   });
 
-  it('names DNS when the Job could not reach it, until the key is found', () => {
+  it('is reported as DnsUnreachable when DNS failed, until the key is found', () => {
     const failed = { job: job('Failed'), jobDnsFailure: dnsFailure('token-x', ['10.96.0.10']) };
     expect(reconciled(keys, { ...failed, token: made })).toMatchObject({
       step: { kind: 'retry' },

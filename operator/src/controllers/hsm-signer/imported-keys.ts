@@ -5,8 +5,8 @@ import { lastTerminationMessage } from '../../domain/workload/stuck-job.ts';
 import type { SignerObservation } from './observation.ts';
 
 /**
- * Where `spec.keys[].imported` contradicts the keys that the signer already has. The token Job checks a key once, when
- * its entry is new; this covers later edits of the entry.
+ * Finds a conflict between `spec.keys[].imported` and the signer's existing keys. The token Job checks a key only when
+ * its entry is new, so this covers later edits.
  * @returns a message that names the field, or undefined
  */
 export function importConflict({ signer, token }: Pick<SignerObservation, 'signer' | 'token'>): string | undefined {
@@ -21,7 +21,7 @@ export function importConflict({ signer, token }: Pick<SignerObservation, 'signe
     if (held && !sameAddress(held.address, imported.address)) {
       return `${field} is ${imported.address}, but key ${name} already has address ${held.address}. An account never changes its key: undo the change, and add the imported key under a new name.`;
     }
-    // Policies and `retired` go by name, so a second name for one address would bypass them.
+    // Policies and `retired` apply by name, so a second name for one address would bypass them.
     const other = entries.find(
       (entry) => entry.name !== name && sameAddress(entry.held?.address ?? entry.imported?.address, imported.address),
     );
@@ -36,7 +36,7 @@ function sameAddress(one: string | undefined, other: string): boolean {
   return one?.toLowerCase() === other.toLowerCase();
 }
 
-/** Why the token Job's most recently terminated pod refused an imported key; undefined when it did not. */
+/** Returns why the token Job's last terminated pod refused an imported key, or undefined if it did not. */
 export function importRefusal(job: KubeObject, pods: readonly KubeObject[]): string | undefined {
   const message = lastTerminationMessage(job, pods);
   return message.startsWith(IMPORTED_KEY_REFUSED) ? message : undefined;

@@ -17,7 +17,10 @@ function isYubiHsm({ spec }: HsmSigner): boolean {
   return spec.token.label === 'YubiHSM' || /yubihsm/i.test(spec.module.path);
 }
 
-/** Both states carry a risk, so both are warnings. Absent where the HSM has other backups and no key is exportable. */
+/**
+ * Returns the KeysExportable condition. Both states carry a risk, so both are warnings. The condition is absent if the
+ * HSM has other backup methods and no key is exportable.
+ */
 export function keyBackupCondition(signer: HsmSigner, token: TokenReading): KeyBackupCondition[] {
   const keys = keysOf(signer, token);
   const names = (extractable: boolean) =>

@@ -13,12 +13,12 @@ import type { DoorPolicies } from './policies.ts';
 import { PIN_KEYS, type PinKey, type PinReading, type TokenReading } from './readings.ts';
 import { replacementPending } from './replacement.ts';
 
-/** On the Job: the version of the Secret with the PINs that it was made for. */
+/** Job annotation with the resourceVersion of the PIN Secret when the Job was created. */
 export const PIN_VERSION_ANNOTATION = 'quorum-operator.io/pin-version';
-/** On the Job: the generation of the HsmSigner that it was made for. */
+/** Job annotation with the HsmSigner's generation when the Job was created. */
 export const GENERATION_ANNOTATION = 'quorum-operator.io/signer-generation';
 
-/** Everything that is decided from; read once, by gather. */
+/** All inputs to the decisions about one HsmSigner, as read by `gather`. */
 export interface SignerObservation {
   readonly signer: HsmSigner;
   readonly consortium?: Consortium | undefined;
@@ -28,41 +28,43 @@ export interface SignerObservation {
     readonly defaultSofthsmImage?: string | undefined;
     readonly defaultPostgresImage?: string | undefined;
   };
-  /** ConfigMap `organization-ca` exists: the Consortium's controller has prepared the namespace. */
+  /**
+   * Whether ConfigMap `organization-ca` exists, which shows that the Consortium controller has prepared the namespace.
+   */
   readonly prepared: boolean;
-  /** As they were seen to in this reconcile. */
+  /** Certificates that this reconcile issued or checked. */
   readonly certificates?: readonly EnsuredCertificate[] | undefined;
-  /** Why they could not be. */
+  /** Reason why the certificates could not be issued. */
   readonly certificateProblem?: string | undefined;
-  /** The user's own for the database, where he brings one. */
+  /** User-supplied client certificate for the database, if any. */
   readonly givenCertificate?: GivenCertificate | undefined;
   /** State of the Secret that `passwordSecretRef` names. The password itself is not kept. */
   readonly databasePassword?: 'present' | 'noSecret' | 'noKey' | undefined;
   readonly pin: PinReading;
   readonly token: TokenReading;
-  /** Where the API server listens; read only while a token is to be made. */
+  /** API server addresses. Read only while the token Job is needed. */
   readonly apiServer: readonly ApiServerAddress[];
   readonly job?: KubeObject | undefined;
-  /** Why the Job's pod does not start. */
+  /** Reason why the Job's pod cannot start. */
   readonly jobTrouble?: string | undefined;
-  /** The Job's last pod failed and got no answer from DNS. */
+  /** Message set if the Job's last pod failed because DNS did not respond. */
   readonly jobDnsFailure?: string | undefined;
-  /** The Job cannot start, and the pod settings have changed since it was created. */
+  /** Whether the Job cannot start and the pod settings have changed since it was created. */
   readonly jobOutdated?: boolean | undefined;
-  /** Why the Job refused an imported key. */
+  /** Reason why the Job refused an imported key. */
   readonly importRefusal?: string | undefined;
   /** Termination message of the Job's last pod. */
   readonly jobMessage?: string | undefined;
   readonly postgres?:
     | { readonly statefulSet?: KubeObject | undefined; readonly pod?: KubeObject | undefined }
     | undefined;
-  /** Of a signer that has pods of its own. */
+  /** Set only with placement Deployment. */
   readonly pods?: DeploymentReading | undefined;
-  /** What the doors that sign say of their policies; read last, once the ConfigMap is as it should be. */
+  /** The signing gateways' reports on their policies. Read last, after the policies ConfigMap is applied. */
   readonly doors?: readonly DoorPolicies[] | undefined;
 }
 
-/** Names and labels of the keys that the spec asks for, and addresses of those that were made before. */
+/** Returns the keys in the spec, with the addresses of those that already exist. */
 export function wantedKeys(signer: HsmSigner): WantedKey[] {
   return signer.spec.keys.map((key) => ({
     name: key.name,
@@ -72,50 +74,50 @@ export function wantedKeys(signer: HsmSigner): WantedKey[] {
   }));
 }
 
-/** Names of the keys that the spec asks for and that the token is not known to have. */
+/** Returns the names of the keys in the spec that the token is not known to have. */
 export function missingKeys({ signer, token }: Pick<SignerObservation, 'signer' | 'token'>): string[] {
   const there = token.kind === 'made' ? token.file.keys : [];
   return signer.spec.keys.map(({ name }) => name).filter((name) => !there.some((key) => key.name === name));
 }
 
-/** A token that was made before there were sealed keys of transaction managers lacks the key that seals them. */
+/** Whether the token predates sealed Tessera keys and so lacks the sealing key. */
 export function lacksSealingKey({ token }: Pick<SignerObservation, 'token'>): boolean {
   return token.kind === 'made' && token.file.service.sealing === undefined;
 }
 
-/** The Job has something to do: there is no token yet, the spec asks for more keys or another token, or the sealing key is missing. */
+/** Whether the token Job must run: the token, a key or the sealing key is missing, or a replacement is pending. */
 export function jobNeeded(observation: Pick<SignerObservation, 'signer' | 'token' | 'pin'>): boolean {
   if (observation.token.kind === 'invalid') return false;
   return missingKeys(observation).length > 0 || lacksSealingKey(observation) || replacementPending(observation);
 }
 
-/** PINs that the Job needs. SoftHSM's security officer is asked only when its tokens are made. */
+/** Returns the PINs that the Job needs. The security officer's PIN is needed only to create SoftHSM tokens. */
 export function pinsOfJob(observation: Pick<SignerObservation, 'signer' | 'token' | 'pin'>): PinKey[] {
   const { signer, token } = observation;
   if (missingKeys(observation).length === 0 || replacementPending(observation)) return ['service-pin'];
   return PIN_KEYS.filter((key) => key !== 'so-pin' || (isSoftHsm(signer) && token.kind !== 'made'));
 }
 
-/** A token was made once: status says so, or the Secret does. From then on no token and no PIN is generated any more. */
+/** Whether the status or the Secret shows that a token was ever created. If so, no token or PIN is generated again. */
 export function tokenKnown({ signer, token }: Pick<SignerObservation, 'signer' | 'token'>): boolean {
   return signer.status?.token !== undefined || token.kind === 'made' || token.kind === 'invalid';
 }
 
-/** What was read of a signer that has pods of its own. */
+/** Inputs for a signer with placement Deployment. */
 export interface DeploymentReading {
   readonly genesis?: GenesisReading | undefined;
   readonly issuers: readonly IssuerReading[];
-  /** The doors of the organization's nodes. */
+  /** Gateways of the organization's nodes. */
   readonly doors: readonly OtherDoor[];
   readonly directory?: MemberDirectory | undefined;
   readonly deployment?: KubeObject | undefined;
-  /** The Deployment was changed a moment ago: its status is of before. */
+  /** Whether the Deployment was just changed, so that its status is stale. */
   readonly changing?: boolean;
   readonly pods: readonly KubeObject[];
 }
 
 export interface ApiServerAddress {
-  /** Absent: any destination on this port. */
+  /** If absent, any destination is allowed on this port. */
   readonly address?: string;
   readonly port: number;
 }

@@ -15,7 +15,10 @@ import type { DoorTarget } from '../../domain/gateway-client/client.ts';
 import { DoorError } from '../../domain/gateway-client/errors.ts';
 import { hsmSignerController } from './controller.ts';
 
-/** Policies from spec to ConfigMap, and from the doors' answers to status. Doors are played; one is asked by its servername. */
+/**
+ * Covers the path of policies from the spec to the ConfigMap, and from gateway responses to the status. The gateways
+ * are fakes, keyed by TLS server name.
+ */
 
 const consortium = `pol${Date.now().toString(36)}`;
 const namespace = `${consortium}-alpha`;
@@ -47,7 +50,7 @@ beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, `${consortium}-operator`);
   const own = { [labels.managedBy]: MANAGED_BY, [labels.consortium]: consortium, [labels.organization]: 'alpha' };
   await api.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: own } });
-  // pods are let in only with one, and nobody makes it in a cluster without controllers
+  // Pod admission requires the default ServiceAccount, and no controller creates it here.
   await api.apply({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } });
   await client.create(CONFIGMAPS, {
     apiVersion: 'v1',
@@ -81,7 +84,7 @@ afterAll(async () => {
   await client.close();
 });
 
-/** A pod of a node that carries the signer, with an address, as kubelet reports it. */
+/** Creates a node pod that serves the signer, with an IP address as the kubelet would report it. */
 async function pod(node: string): Promise<void> {
   const path = `/api/v1/namespaces/${namespace}/pods`;
   const metadata = {
@@ -113,14 +116,14 @@ async function condition(): Promise<Condition | undefined> {
   return conditions?.find(({ type }) => type === 'PoliciesLoaded');
 }
 
-test('a signer without policies has an empty list delivered, so that a door knows that there are none', async () => {
+test('a signer without policies delivers an explicit empty list to its gateways', async () => {
   await eventually(async () => expect(parsePolicies(await delivered())).toEqual([]));
   await eventually(async () =>
     expect(await condition()).toMatchObject({ status: 'Unknown', reason: 'PoliciesPending' }),
   );
 });
 
-test('a change is delivered, and status says which doors go by it', async () => {
+test('a policy change is delivered, and the status shows which gateways enforce it', async () => {
   await Promise.all([pod('alpha-one'), pod('alpha-two')]);
   const before = policiesHash([]);
   doors.set('alpha-one', { hash: before });
@@ -152,7 +155,7 @@ test('a change is delivered, and status says which doors go by it', async () => 
   await eventually(async () => expect(await condition()).toMatchObject({ status: 'True', reason: 'PoliciesLoaded' }));
 });
 
-test('policies that cannot be used are not delivered: the former stay', async () => {
+test('invalid policies are not delivered, and the previous ones stay in place', async () => {
   const former = await delivered();
   await declare([{ name: 'payments', everyone: true, timeZone: 'Mars/Base' }]);
   await eventually(async () => expect(await condition()).toMatchObject({ status: 'False', reason: 'PoliciesInvalid' }));

@@ -10,7 +10,7 @@ const declared = signer({ policies });
 const hash = policiesHash(declared.spec.policies);
 const other = policiesHash([]);
 
-test('the ConfigMap holds what the sidecar reads, defaults filled in', () => {
+test('the ConfigMap holds the policies with defaults, in the format that the gateway reads', () => {
   const { metadata, data } = policiesConfigMap(frameOf(declared), declared.spec);
   expect(metadata.name).toBe('alpha-signer-policies');
   expect(parsePolicies(data['policies.json'])).toEqual(declared.spec.policies);
@@ -23,7 +23,7 @@ test('the ConfigMap lists the active and the retired accounts beside the policie
   expect(parseAccounts(data['accounts.json'])).toEqual({ active: ['second'], retired: ['default'] });
 });
 
-test('a time zone that does not exist is found by the operator', () => {
+test('the operator rejects a time zone that does not exist', () => {
   expect(policiesProblem(declared)).toBeUndefined();
   expect(policiesProblem(signer({ policies: [{ ...policies[0], timeZone: 'Europe/Berlinn' }] }))).toMatch(
     /^spec\.policies: .*payments.*timeZone Europe\/Berlinn.*IANA/,
@@ -34,7 +34,7 @@ describe('condition PoliciesLoaded', () => {
   const of = (...doors: Parameters<typeof policyStatus>[1]) =>
     policiesCondition(declared, policyStatus(declared, doors));
 
-  test('is true when every door goes by the policies in spec', () => {
+  test('is true when every gateway enforces the policies in the spec', () => {
     const doors = ['b', 'a'].map((node) => ({ node, policies: { hash, count: 1 } }));
     expect(policyStatus(declared, doors)).toEqual({
       hash,
@@ -48,19 +48,19 @@ describe('condition PoliciesLoaded', () => {
   });
 
   test.each([
-    ['one with others', { policies: { hash: other, count: 0 } }, 'loaded'],
+    ['a gateway with other policies', { policies: { hash: other, count: 0 } }, 'loaded'],
     [
-      'one whose file is not valid',
+      'a gateway with an invalid policies file',
       { policies: { hash: other, count: 0, error: 'policies.json is not JSON' } },
       'policies.json is not JSON',
     ],
     [
-      'one with the right ones whose file went away',
+      'a gateway with the current policies whose file became unreadable',
       { policies: { hash, count: 1, error: 'cannot read it' } },
       'cannot read it',
     ],
-    ['one that cannot be asked', { error: 'no answer' }, 'no answer'],
-    ['one that knows nothing of policies', {}, 'loaded'],
+    ['an unreachable gateway', { error: 'no answer' }, 'no answer'],
+    ['a gateway that reports no policies', {}, 'loaded'],
   ])('is false for %s, and names it', (_name, door, message) => {
     const result = of({ node: 'good', policies: { hash, count: 1 } }, { node: 'late', ...door });
     expect(result).toMatchObject({ status: 'False', reason: 'PoliciesPending' });
@@ -68,7 +68,7 @@ describe('condition PoliciesLoaded', () => {
     expect(result.message).not.toContain('good');
   });
 
-  test('is unknown while no door signs, and false for policies that cannot be used', () => {
+  test('is unknown without a signing gateway, and false for invalid policies', () => {
     expect(of()).toMatchObject({ status: 'Unknown', reason: 'PoliciesPending' });
     const wrong = signer({ policies: [{ ...policies[0], timeZone: 'Mars/Base' }] });
     expect(policiesCondition(wrong, policyStatus(wrong, []))).toMatchObject({

@@ -5,20 +5,20 @@ import { PoliciesInvalidError, policiesHash } from '@quorum-operator/common/poli
 import { type Reason, reasons } from '../../domain/reasons/hsm-signer.ts';
 import type { DnsReport } from '../../domain/workload/dns.ts';
 
-/** What one door that signs says of its policies. */
+/** A signing gateway's report on its policies. */
 export interface DoorPolicies {
-  /** Name of the node, or of the pod where there is no node. */
+  /** Name of the node, or of the pod with placement Deployment. */
   readonly node: string;
-  /** Absent: the door cannot be asked, or says nothing of policies. */
+  /** Absent if the gateway is unreachable or reports no policies. */
   readonly policies?: SignerStatus['policies'] | undefined;
   /** The gateway's report on its accounts and their keys. */
   readonly signing?: Pick<SignerStatus, 'accounts' | 'hsmReady' | 'keys'> | undefined;
   readonly dns?: DnsReport;
-  /** Why it cannot be asked. */
+  /** Reason why the gateway is unreachable. */
   readonly error?: string | undefined;
 }
 
-/** What a schema cannot find: a time zone that does not exist. */
+/** Finds policy errors that the schema cannot, such as an unknown time zone. */
 export function policiesProblem({ spec }: Pick<HsmSigner, 'spec'>): string | undefined {
   try {
     compilePolicies(spec.policies);
@@ -29,7 +29,7 @@ export function policiesProblem({ spec }: Pick<HsmSigner, 'spec'>): string | und
   }
 }
 
-/** `status.policies`. */
+/** Builds `status.policies`. */
 export function policyStatus(
   { spec }: Pick<HsmSigner, 'spec'>,
   doors: readonly DoorPolicies[],
@@ -59,7 +59,7 @@ export interface PoliciesCondition {
   readonly message: string;
 }
 
-/** Condition PoliciesLoaded: whether every door goes by the policies in spec. */
+/** Builds the PoliciesLoaded condition, which is true when every gateway enforces the policies in the spec. */
 export function policiesCondition(
   signer: Pick<HsmSigner, 'spec'>,
   status: NonNullable<HsmSignerStatus['policies']>,

@@ -1,11 +1,11 @@
-/** The signer's two Secrets, as far as decisions need them. */
+/** State of the signer's PIN and token Secrets. */
 import type { TokenFile } from '@quorum-operator/common/contracts/token-file.ts';
 
-/** Keys of the PIN Secret, whether it is generated or the user's own. */
+/** Keys of the PIN Secret, whether generated or user-supplied. */
 export const PIN_KEYS = ['so-pin', 'service-pin', 'account-pin'] as const;
 export type PinKey = (typeof PIN_KEYS)[number];
 
-/** The PIN Secret as far as a decision needs to know it: never a PIN. */
+/** State of the PIN Secret. It never contains a PIN. */
 export type PinReading =
   | { readonly kind: 'absent' }
   | {
@@ -18,7 +18,7 @@ export type PinReading =
 
 export type TokenReading =
   | { readonly kind: 'absent' }
-  /** The Secret is there and waits for the Job. */
+  /** The Secret exists, but the Job has not written to it yet. */
   | { readonly kind: 'empty' }
   | { readonly kind: 'invalid'; readonly message: string }
   | { readonly kind: 'made'; readonly file: TokenFile };

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { signer } from '../../../test/hsm-signer/fixtures.ts';
 import { reconcileSigner } from './reconcile.ts';
 
-it('keys outlive a signer that is to retain them now, also when its Consortium was deleted before', async () => {
+it("deletionPolicy Retain removes the key Secrets' owner even after the Consortium was deleted", async () => {
   const own = signer({ deletionPolicy: 'Retain' });
   const { name, namespace, uid } = own.metadata;
   const owned = (key: Key) => ({ metadata: { ...key, ownerReferences: [{ uid }] } });

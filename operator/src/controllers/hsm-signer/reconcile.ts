@@ -21,17 +21,17 @@ import { gather } from './gather.ts';
 import type { DeploymentReading, SignerObservation } from './observation.ts';
 import { status, tokenStatus, verdict } from './status.ts';
 
-/** Seconds until something outside the caches (a Secret of the user's, EndpointSlices) is looked at again. */
+/** Requeue delay while waiting for an unwatched object, such as a user's Secret or an EndpointSlice. */
 const LOOK_AGAIN_SECONDS = 5;
-/** Seconds until a certificate that a user brings is looked at again. */
+/** Requeue delay for rereading a user-supplied certificate or database password. */
 const LOOK_AT_GIVEN_SECONDS = 300;
-/** Seconds until doors are asked again which policies they go by: while some goes by others, and when all are as they should be. */
+/** Interval for polling the gateways' policies: `other` while any gateway is outdated, `same` when all are current. */
 const ASK_DOORS_SECONDS = { other: 3, same: 30 } as const;
 
-/** One signer's way from what is declared to what is there: gather, decide, apply, say how it stands. */
+/** Reconciles one HsmSigner: gathers, decides, applies and writes the status. */
 export async function reconcileSigner(deps: ControllerDeps, key: Key, doors: DoorPolicyWatch): Promise<Outcome> {
   const signer = deps.informers.of<KubeObject>(HSMSIGNERS).get(key) as HsmSigner | undefined;
-  // Children go with the garbage collector; PINs, token and volume stay unless deletion is to destroy them.
+  // The garbage collector deletes the children. PINs, token and volume are kept unless `deletionPolicy` is Delete.
   if (!signer || signer.metadata.deletionTimestamp) return { kind: 'done' };
   const rejections = new Rejections(deps, HSMSIGNERS, signer);
   return rejections.during(() => reconcile({ ...deps, rejections }, signer, doors));
@@ -42,7 +42,7 @@ type SignerDeps = ControllerDeps & { readonly rejections: Rejections };
 async function reconcile(deps: SignerDeps, signer: HsmSigner, doors: DoorPolicyWatch): Promise<Outcome> {
   const { rejections } = deps;
   const { namespace } = signer.metadata;
-  // A process that has just started has empty caches, which must not be taken for an organization that is not prepared.
+  // Wait for the caches. After a restart they are empty, which would look like an unprepared organization.
   await followNamespace(deps, namespace!);
 
   let observation = await gather(deps, signer);
@@ -55,7 +55,7 @@ async function reconcile(deps: SignerDeps, signer: HsmSigner, doors: DoorPolicyW
       rejections.attempt(() => withCertificates(findings, 'database', () => applyDatabase(deps, observation))),
       rejections.attempt(() => podsOf(deps, observation, findings)),
     ]);
-    // With half of the certificates, status would drop the others.
+    // Report certificates only if both steps ran, or the status would drop the other step's certificates.
     const seenTo = database && pods ? bothOf(database, pods) : {};
     const hash = policiesHash(signer.spec.policies);
     observation = {
@@ -66,14 +66,15 @@ async function reconcile(deps: SignerDeps, signer: HsmSigner, doors: DoorPolicyW
     };
     renewSeconds = Math.min(
       ...(observation.certificates ?? []).map(({ renewAt }) => secondsUntil(renewAt, deps.now())),
-      // What a user brings is in no cache.
+      // User-supplied Secrets are not watched.
       ...(observation.givenCertificate || observation.databasePassword ? [LOOK_AT_GIVEN_SECONDS] : []),
       ...(observation.doors ?? []).map(({ policies }) =>
         policies?.hash === hash && !policies.error ? ASK_DOORS_SECONDS.same : ASK_DOORS_SECONDS.other,
       ),
     );
   }
-  // Whoever writes Retain may delete it next, most of all where nothing else can be done: its keys would go with it.
+  // Apply `deletionPolicy` even when blocked. A user who sets Retain may delete the signer next, and would lose its
+  // keys.
   if (blocked(findings, 'children')) await rejections.attempt(() => followDeletionPolicy(deps, frameOf(signer)));
   await tell(deps, observation, findings, step);
   return next(findings, observation, step, renewSeconds);
@@ -93,7 +94,7 @@ async function takeTokenStep(deps: ControllerDeps, observation: SignerObservatio
 
 type SeenTo = Pick<SignerObservation, 'certificates' | 'certificateProblem'>;
 
-/** @returns the certificates, or why there are none; a missing authority becomes a finding */
+/** @returns the certificates, or the reason why there are none. A missing CA is also added to `findings`. */
 async function withCertificates(
   findings: Finding[],
   what: 'database' | 'pods',
@@ -115,8 +116,8 @@ async function withCertificates(
 }
 
 /**
- * Pods of its own, once the token is known that their configuration names; none with placement Sidecar. By the accounts that the token has
- * now: status tells of them at the end of this reconcile, and must not say Ready while the pods have those of before.
+ * Applies the signer's Deployment once the token is known, or removes it with placement Sidecar. It uses the accounts
+ * that this reconcile will write to the status, so that the signer is not Ready while its pods have the old ones.
  */
 async function podsOf(
   deps: ControllerDeps,
@@ -146,7 +147,7 @@ function bothOf(one: SeenTo, other: SeenTo): SeenTo {
   };
 }
 
-/** Status and events, written when they say something new. */
+/** Writes the status and emits events for changes. */
 async function tell(
   deps: SignerDeps,
   observation: SignerObservation,
@@ -176,7 +177,7 @@ function next(
 ): Outcome {
   const result = verdict(observation, findings, step);
   if (step.kind === 'retry') return { kind: 'requeue', afterSeconds: Math.max(1, step.afterSeconds) };
-  // Secrets that the user brings are not in the caches, so nothing tells when they come or come back.
+  // User-supplied Secrets are not watched, so poll until they are created or restored.
   const outside = findings.some(({ reason }) =>
     (
       [

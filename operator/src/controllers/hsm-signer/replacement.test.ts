@@ -19,7 +19,7 @@ const noAccountPin = { ...pins, missing: ['so-pin', 'account-pin'] } as const;
 const changes = (...serials: string[]): SerialChange[] =>
   serials.slice(1).map((to, index) => ({ from: serials[index]!, to }));
 
-/** One token with two users. */
+/** Returns a token reading in which the account and service users share one token. */
 function on(serial: string, more: Partial<TokenFile> = {}): SignerObservation['token'] {
   return { kind: 'made', file: { ...made.file, serial, service: { ...made.file.service, serial }, ...more } };
 }
@@ -29,7 +29,7 @@ const proved = (serials: string[], accountProof: 'Signature' | 'FirstLogin' = 'S
     replacement: { declared: changes(...serials), earlierSerials: serials.slice(0, -1), accountProof },
   });
 
-/** @param known what status was written from; undefined: nothing yet */
+/** @param known the token recorded in the status, or undefined for a new signer */
 function reconciled(
   token: object,
   known: SignerObservation['token'] | undefined,
@@ -64,14 +64,14 @@ function gatewayOf({ seen, after }: ReturnType<typeof reconciled>) {
     .signer!;
 }
 
-describe('a replacement', () => {
+describe('a token replacement', () => {
   const declared = { serial: 'A', replacements: changes('A', 'B') };
 
   it.each([
-    ['the Secret of the old token', on('A')],
+    ["the old token's Secret", on('A')],
     ['a lost Secret', { kind: 'absent' } as const],
-    ['a Secret that was written from the new device without a proof', on('B')],
-  ])('starts the Job without the account PIN, and gateways stay on the old token: %s', (_, token) => {
+    ['an unverified Secret from the new device', on('B')],
+  ])('starts the Job without the account PIN and keeps the old token in the status, given %s', (_, token) => {
     const { seen, step, ready, after } = reconciled(declared, on('A'), { token, pin: noAccountPin });
     expect([step, ready.reason, after.token?.serial]).toEqual(['make', 'ReplacementPending', 'A']);
     expect(wantedSerials(seen)).toEqual({ account: 'B', service: 'B' });
@@ -83,7 +83,7 @@ describe('a replacement', () => {
     });
   });
 
-  it('reaches status, gateways and an event once it is proved', () => {
+  it('updates the status and the gateways, and emits an event, once it is verified', () => {
     const result = reconciled(declared, on('A'), { token: proved(['A', 'B']) });
     expect([result.step, result.ready.reason]).toEqual(['none', 'Usable']);
     expect(gatewayOf(result)).toMatchObject({
@@ -99,9 +99,9 @@ describe('a replacement', () => {
 
   it.each([
     ['appended', changes('A', 'B', 'C'), 'C', ['A', 'B']],
-    ['written over the first', changes('B', 'C'), 'C', ['A', 'B']],
-    ['back to the first device', changes('A', 'B', 'A'), 'A', ['B']],
-  ])('a second one keeps every earlier serial: %s', (_, replacements, serial, earlierSerials) => {
+    ['overwriting the first entry', changes('B', 'C'), 'C', ['A', 'B']],
+    ['returning to the first device', changes('A', 'B', 'A'), 'A', ['B']],
+  ])('keeps every earlier serial after a second replacement: %s', (_, replacements, serial, earlierSerials) => {
     const { seen, step } = reconciled({ serial: 'A', replacements }, proved(['A', 'B']));
     expect([step, wantedSerials(seen).account]).toEqual(['make', serial]);
     expect(replacementConfig(seen)?.earlierSerials).toEqual(earlierSerials);
@@ -113,21 +113,21 @@ describe('a replacement', () => {
     expect(wantedSerials(result.seen)).toEqual({ account: 'B', service: 'B' });
   });
 
-  it('is proved again by signatures once the account PIN is there', () => {
+  it('is verified again with signatures once the account PIN is available', () => {
     const token = proved(['A', 'B'], 'FirstLogin');
     expect(reconciled(declared, token, { pin: noAccountPin }).step).toBe('none');
     expect(reconciled(declared, token).step).toBe('make');
   });
 
   it.each([
-    ['a serial that the signer never had', changes('X', 'B'), on('A'), /replacements\[0\]\.from.*"X".*"A"/],
-    ['no known addresses', changes('A', 'B'), undefined, /no addresses/],
+    ['a serial that the signer never used', changes('X', 'B'), on('A'), /replacements\[0\]\.from.*"X".*"A"/],
+    ['a signer with no known addresses', changes('A', 'B'), undefined, /no addresses/],
   ])('is refused without a Job for %s', (_, replacements, known, message) => {
     const { step, ready } = reconciled({ replacements }, known);
     expect([step, ready.reason, ready.message]).toEqual(['none', 'ReplacementRefused', expect.stringMatching(message)]);
   });
 
-  it("shows the Job's refusal, and a stale account PIN", () => {
+  it("reports the Job's refusal, and a stale account PIN", () => {
     const jobMessage = `${REPLACEMENT_REFUSED}the token lacks key default`;
     expect(reconciled(declared, on('A'), { job: job(), jobMessage }).ready).toMatchObject({
       reason: 'ReplacementRefused',
@@ -140,19 +140,19 @@ describe('a replacement', () => {
     });
   });
 
-  it('is what KeyLost suggests for another serial', () => {
+  it('is suggested in the KeyLost message when the serial differs', () => {
     const { ready } = reconciled({}, on('A'), { token: on('B') });
     expect(ready).toMatchObject({ reason: 'KeyLost', message: expect.stringContaining('{from: "A", to: "B"}') });
   });
 
-  it('accepts a restored key without the opt-in for imports', () => {
+  it('accepts a restored key that is not marked as imported', () => {
     const attributes = { ...account.attributes, local: false };
     const token = on('A', { keys: [{ ...made.file.keys[0]!, attributes, restored: true }] });
     expect(reconciled({}, token).ready.reason).toBe('Usable');
   });
 });
 
-describe('a service PIN that signs for the accounts of a new signer', () => {
+describe('a service PIN that can sign for the accounts of a new signer', () => {
   function refused(generation: string, more: Partial<SignerObservation> = {}) {
     const failed = job('Failed', undefined, 'PodFailurePolicy');
     failed.metadata.annotations![GENERATION_ANNOTATION] = generation;
@@ -161,7 +161,7 @@ describe('a service PIN that signs for the accounts of a new signer', () => {
     return reconciled({}, undefined, { token: { kind: 'empty' }, job: failed, ...more });
   }
 
-  it("stalls it with the Job's message, and still does when the Job's pod is gone", () => {
+  it("stalls the signer with the Job's message, and keeps it stalled after the Job's pod is gone", () => {
     const jobMessage = `${LOGINS_NOT_SEPARATED}its login signed with key default.`;
     expect(refused('1', { jobMessage }).ready.message).toContain(jobMessage);
     expect(refused('1')).toMatchObject({ step: 'none', ready: { reason: 'LoginsNotSeparated' } });
@@ -186,23 +186,23 @@ describe('condition KeysExportable', () => {
   const YUBICO = '/usr/lib/yubihsm_pkcs11.so';
 
   it.each([
-    ['a YubiHSM without the opt-in', {}, on('A'), YUBICO, 'KeysNotExportable', /YubiHSM.*lost/],
+    ['a YubiHSM without spec.token.exportable', {}, on('A'), YUBICO, 'KeysNotExportable', /YubiHSM.*lost/],
     [
-      'a late opt-in',
+      'keys that predate spec.token.exportable',
       { exportable: true },
       accountsOnly,
       YUBICO,
       'KeysNotExportable',
       /: [\w ]*service key, [\w ]*sealing key\./,
     ],
-    ['the opt-in', { exportable: true }, all, undefined, 'KeysExportable', /sign.*policy/],
-  ])('warns of %s, and the signer is Ready', (_, token, known, path, reason, message) => {
+    ['exportable keys', { exportable: true }, all, undefined, 'KeysExportable', /sign.*policy/],
+  ])('warns of %s while the signer stays Ready', (_, token, known, path, reason, message) => {
     const { events, condition, ready } = reconciled(token, known, {}, path);
     expect(events).toEqual([{ type: 'Warning', reason, message: expect.stringMatching(message) }]);
     expect([condition('KeysExportable')?.reason, ready.reason]).toEqual([reason, 'Usable']);
   });
 
-  it('is absent for other HSMs without the opt-in', () => {
+  it('is absent for other HSMs without spec.token.exportable', () => {
     expect(reconciled({}, on('A')).condition('KeysExportable')).toBeUndefined();
   });
 });
@@ -221,7 +221,7 @@ it.each(['', '#12:34/56', '\u{fffd}\u{1}'.repeat(8)])(
   },
 );
 
-it('a signer without the new fields renders no new gateway settings', () => {
+it('a signer without replacements or exportable keys has neither in its gateway configuration', () => {
   expect(JSON.stringify(gatewayOf(reconciled({}, on('A'))))).not.toMatch(/earlierSerials|replacements|exportable/);
 });
 
@@ -233,7 +233,7 @@ it('replacements are refused for SoftHSM, and when they change nothing', () => {
   );
 });
 
-it('the event for a new token names the PIN Secret that the user referenced, once', () => {
+it("the event for a new token is emitted once and names the user's PIN Secret", () => {
   const first = reconciled({}, undefined, { token: made });
   expect(tokenEvents(first.seen.signer, first.after)).toMatchObject([
     { reason: 'TokenMade', message: expect.stringMatching(/Secrets \S+-token.* pins\b/) },

@@ -1,4 +1,4 @@
-/** `spec.token.replacements`: which tokens the signer is to use, and what the token Job must find on them. */
+/** Handles `spec.token.replacements`: selects the tokens to use, and defines what the token Job must find on them. */
 import { isDeepStrictEqual } from 'node:util';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { TokenConfig } from '@quorum-operator/common/contracts/token-config.ts';
@@ -18,21 +18,21 @@ interface Seen {
 const declaredBy = (signer: HsmSigner): SerialChange[] => signer.spec.token.replacements ?? [];
 const fileOf = ({ token }: Seen) => (token.kind === 'made' ? token.file : undefined);
 
-/** Status comes first: a Secret that was written from another device must not change what is known. */
+/** Prefers the status, so that a Secret written from another device cannot change the known serials. */
 function knownSerials(seen: Seen): { account: string | undefined; service: string | undefined } {
   const { status } = seen.signer;
   const file = fileOf(seen);
   return { account: status?.token?.serial ?? file?.serial, service: status?.service?.serial ?? file?.service.serial };
 }
 
-/** The serials that the changes lead from to `serial`. */
+/** Returns the serials that were replaced, directly or indirectly, by `serial`. */
 export function predecessors(serial: string, changes: readonly SerialChange[]): string[] {
   const found = new Set([serial]);
   for (const { from, to } of changes.toReversed()) if (found.has(to)) found.add(from);
   return [...found].slice(1);
 }
 
-/** The serials that the token Job looks for; undefined: the only token with the label. */
+/** Returns the serials that the token Job searches for. Undefined means the only token with the label. */
 export function wantedSerials(seen: Seen): { account: string | undefined; service: string | undefined } {
   const { token } = seen.signer.spec;
   const known = knownSerials(seen);
@@ -55,7 +55,10 @@ export function replacementRecorded(seen: Seen): boolean {
   return declared.length > 0 && isDeepStrictEqual(fileOf(seen)?.replacement?.declared, declared);
 }
 
-/** Whether the token Job has a replacement to prove. It proves one again once the account PIN allows signatures. */
+/**
+ * Whether the token Job must verify a replacement. It verifies again, with signatures, once the account PIN is
+ * available.
+ */
 export function replacementPending(seen: Seen): boolean {
   if (declaredBy(seen.signer).length === 0) return false;
   if (!replacementRecorded(seen)) return true;
@@ -63,7 +66,10 @@ export function replacementPending(seen: Seen): boolean {
   return hasPin && accepted(seen)?.accountProof !== 'Signature';
 }
 
-/** Why the declaration cannot be acted on. @returns a message that names the field, or undefined */
+/**
+ * Validates the declared replacements.
+ * @returns a message that names the invalid field, or undefined
+ */
 export function replacementProblem(seen: Seen): string | undefined {
   const changes = declaredBy(seen.signer);
   if (changes.length === 0 || replacementRecorded(seen)) return undefined;
@@ -78,7 +84,7 @@ export function replacementProblem(seen: Seen): string | undefined {
   return `spec.token.replacements[${index}].from is "${changes[index]!.from}", but the signer uses ${current}. Correct the serial.`;
 }
 
-/** What the replacement tokens must hold; undefined when there is nothing to prove. */
+/** Returns the keys that the replacement tokens must hold, or undefined if there is nothing to verify. */
 export function replacementConfig(seen: Seen): TokenConfig['replacement'] {
   if (!replacementPending(seen) || replacementProblem(seen) !== undefined) return undefined;
   const { spec, status } = seen.signer;
@@ -100,7 +106,7 @@ export function replacementConfig(seen: Seen): TokenConfig['replacement'] {
 
 type KnownAccount = Omit<NonNullable<TokenConfig['replacement']>['accounts'][number], 'required'>;
 
-/** Status lists the accounts in the spec; the Secret also has those whose entries were removed. */
+/** Merges the accounts from the status with those from the Secret, which also lists keys removed from the spec. */
 function knownAccounts(seen: Seen): KnownAccount[] {
   const { spec, status } = seen.signer;
   const recorded = (fileOf(seen)?.keys ?? []).map(({ absent: _, ...key }) => key);

@@ -22,10 +22,10 @@ import { policiesCondition, policyStatus } from './policies.ts';
 const progressing = (reason: Reason, message: string): Verdict => ({ kind: 'progressing', reason, message });
 const failing = (reason: Reason, message: string): Verdict => ({ kind: 'failing', reason, message });
 
-/** How it stands with the signer, in the terms of kstatus. */
+/** Computes the kstatus verdict of an HsmSigner. */
 export function verdict(observation: SignerObservation, findings: readonly Finding[], step: TokenStep): Verdict {
   const first = headline(findings);
-  // that keys are being made is no news when it failed
+  // A failed Job takes precedence over the finding that the Job is in progress.
   const working = first?.reason === reasons.KeysNotInToken || first?.reason === reasons.ReplacementPending;
   if (first && !(step.kind === 'retry' && working)) {
     const kind = first.kind === 'stalled' ? 'stalled' : 'progressing';
@@ -86,7 +86,6 @@ function usable({ signer, token }: SignerObservation): Verdict {
   };
 }
 
-/** The whole status of the signer. */
 export function status(
   observation: SignerObservation,
   findings: readonly Finding[],
@@ -126,7 +125,7 @@ export function status(
   };
 }
 
-/** What is known of the token now. One that is lost keeps its accounts here: that is how the loss is known. */
+/** Builds the token fields of the status. A lost token keeps its accounts there, which is how the loss is detected. */
 export function tokenStatus(
   { signer, token, doors = [] }: SignerObservation,
   findings: readonly Finding[],
@@ -150,7 +149,7 @@ export function tokenStatus(
   };
 }
 
-/** Nothing while nobody could look at them yet: the namespace is not prepared. */
+/** Returns the certificate condition, or none until the namespace is prepared and certificates can be checked. */
 function certificateCondition(observation: SignerObservation, now: Date): Domain[] {
   const { signer, certificates, certificateProblem: problem } = observation;
   const known = signer.status?.certificates;

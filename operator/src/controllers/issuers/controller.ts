@@ -10,10 +10,10 @@ import { Controller, type ControllerOptions, type Watch } from '../../runtime/co
 import { type GatewayOwner, IssuersReconciler } from './reconciler.ts';
 
 const CONCURRENCY = 16;
-/** A rejected write must not keep new keys away for long. */
+/** Short backoff, so that a rejected write does not delay new keys for long. */
 const BACKOFF = { baseMs: 100, maxMs: 10_000 };
 
-/** One controller for the gateways of QuorumNodes, and one for those of HsmSigners with placement Deployment. */
+/** Creates one controller for the gateways of QuorumNodes and one for those of HsmSigners with placement Deployment. */
 export function issuersControllers(deps: ControllerDeps): Controller[] {
   const { quorumNodes, hsmSigners, pods, secrets } = deps.informers;
   const reconciler = new IssuersReconciler(deps);
@@ -68,7 +68,7 @@ function signerOwner({ informers }: ControllerDeps, key: Key): GatewayOwner | un
   return { resource: signer, issuers: signerIssuers(signer), program: 'hsm-signer', component: 'signer' };
 }
 
-/** The garbage collector is deleting or orphaning its children. */
+/** Whether the garbage collector is deleting or orphaning the resource's children. */
 function isCollected({ metadata }: Pick<KubeObject, 'metadata'>): boolean {
   return metadata.finalizers?.some((name) => name === 'foregroundDeletion' || name === 'orphan') === true;
 }

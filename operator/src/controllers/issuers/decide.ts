@@ -1,4 +1,4 @@
-/** What a gateway's issuers Secret holds next, and which events that is worth. */
+/** Computes the next content of a gateway's issuers Secret, and the events for the change. */
 import { tokenRulesOf } from '@quorum-operator/common/api/token-rules.ts';
 import { type DeclaredIssuer, isFetched } from '../../domain/gateway/issuers.ts';
 import type { FetchOutcome, StoredIssuers } from '../../domain/gateway/issuers-secret.ts';
@@ -8,7 +8,7 @@ import { HostNotAllowedError } from './documents.ts';
 import type { KeysResult } from './key-sources.ts';
 
 export interface ReadIssuer extends DeclaredIssuer {
-  /** Undefined while the first read is under way. */
+  /** Undefined while the first read is in progress. */
   readonly result: KeysResult | undefined;
 }
 
@@ -38,7 +38,7 @@ function outcome(issuer: string, result: KeysResult): FetchOutcome {
   return { issuer, reason, message: error.message };
 }
 
-/** One event for each new set of keys, each new failure and each recovery. */
+/** Returns one event for each new set of keys, new failure and recovery. */
 export function fetchEvents(before: StoredIssuers, after: StoredIssuers): EventNote[] {
   return after.fetches
     .filter(({ issuer, message }) => of(before.fetches, issuer)?.message !== message)

@@ -1,9 +1,11 @@
-/** Checks what comes from an issuer: URLs, its discovery document and its JWK Set. */
+/** Validates an issuer's URLs, discovery document and JWK Set. */
 import { type Jwks, keyProblem } from '../../domain/gateway/jwks.ts';
 
 /** Sixteen issuers with keys of this size fit into one Secret. */
 const MAX_KEYS_BYTES = 56 * 1024;
-/** What a verification needs. Certificate chains (`x5c`) are most of a provider's JWK Set. */
+/**
+ * JWK members needed to verify a signature. This omits certificate chains (`x5c`), the bulk of a provider's JWK Set.
+ */
 const KEPT_MEMBERS = ['kty', 'kid', 'use', 'key_ops', 'alg', 'crv', 'x', 'y', 'n', 'e'];
 
 /** A failed fetch. The message is for the resource's status. */
@@ -15,12 +17,12 @@ export class HostNotAllowedError extends FetchError {
   override name = 'HostNotAllowedError';
 }
 
-/** Without the query, which may hold a credential or change with each redirect. */
+/** Formats a URL for messages. Omits the query, which may hold a credential or change with each redirect. */
 export const shown = (url: URL): string => `${url.origin}${url.pathname}`.slice(0, 256);
 
 /**
  * @param allowedHosts `host` (port 443), `host:port`, or `*.domain` for all of its subdomains
- * @param base for the relative URL of a redirect
+ * @param base base for the relative URL of a redirect
  * @throws FetchError unless the URL is HTTPS on an allowed host
  */
 export function allowedUrl(text: string, allowedHosts: readonly string[], base?: URL): URL {
@@ -55,8 +57,8 @@ export function jwksUriOf(document: unknown, issuer: string): string {
 }
 
 /**
- * The public signature keys of a JWK Set, in a stable order. Other entries are skipped, as RFC 7517, section 5 asks.
- * @throws FetchError if none is left, or if they are too large
+ * Returns the public signature keys of a JWK Set in a stable order. Other entries are skipped, per RFC 7517, section 5.
+ * @throws FetchError if no key is left, or if the keys are too large
  */
 export function signatureKeysOf(document: unknown): Jwks {
   const entries = (document as { keys?: unknown } | null)?.keys;

@@ -67,7 +67,7 @@ test('follows discovery, a jwksUri and a redirect', async () => {
   expect([await fetch(), await fetch(`${issuer}/old`)]).toEqual([jwks, jwks]);
 });
 
-test('accepts an answer with a byte order mark', async () => {
+test('accepts a response with a byte order mark', async () => {
   routes['/keys'] = (_, response) => response.end(`\uFEFF${JSON.stringify(jwks)}`);
   expect(await fetch()).toEqual(jwks);
 });
@@ -99,11 +99,11 @@ test.each<[string, RequestListener | undefined, string]>([
   ['a redirect to HTTP', redirect(`http://${host}/keys`), 'https.* http$'],
   ['a redirect loop', redirect('/bad'), `${issuer}/bad .*redirects.* 3\\b`],
   [
-    'an answer that is too large and never ends',
+    'an oversized response that never ends',
     (_, response) => response.write(' '.repeat(257 * 1024)),
     `${issuer}/bad .*256 KiB`,
   ],
-])('reports %s without quoting the answer', async (_, route, message) => {
+])('reports %s without quoting the response', async (_, route, message) => {
   if (route) routes['/bad'] = route;
   const attempt = fetch(`${issuer}/bad`);
   await expect(attempt).rejects.toThrow(new RegExp(message));
@@ -113,7 +113,7 @@ test.each<[string, RequestListener | undefined, string]>([
 test.each<[string, RequestListener]>([
   ['its headers', () => {}],
   ['its body', (_, response) => response.write('{')],
-])('gives up on a server that delays %s', async (_, route) => {
+])('times out when the server delays %s', async (_, route) => {
   routes['/slow'] = route;
   await expect(fetch(`${issuer}/slow`, { timeoutMs: 200 })).rejects.toThrow('NetworkPolicy');
 });

@@ -5,7 +5,7 @@ import { type IssuerSpec, readConfigMapText } from '../../domain/gateway/issuers
 import type { Jwks } from '../../domain/gateway/jwks.ts';
 import { allowedUrl, discoveryUrl, FetchError, jwksUriOf, shown, signatureKeysOf } from './documents.ts';
 
-/** For one fetch, with discovery and redirects. */
+/** Total timeout of one fetch, including discovery and redirects. */
 const TIMEOUT_MS = 10_000;
 const MAX_ANSWER_BYTES = 256 * 1024;
 const MAX_REDIRECTS = 3;
@@ -13,7 +13,7 @@ const REDIRECTS = new Set([301, 302, 303, 307, 308]);
 
 export interface HttpsOptions {
   readonly allowedHosts: readonly string[];
-  /** PEM. Replaces the public CAs. */
+  /** CA bundle in PEM format. Replaces the public CAs. */
   readonly ca?: string | undefined;
   readonly timeoutMs?: number;
 }
@@ -51,7 +51,7 @@ export async function fetchOverHttps(
   const tls = { ca, timeout: timeoutMs };
   const dispatcher = new EnvHttpProxyAgent({ connect: tls, requestTls: tls, maxResponseSize: MAX_ANSWER_BYTES });
   const signal = AbortSignal.timeout(timeoutMs);
-  // A request that is still connecting does not notice its signal.
+  // A request that is still connecting ignores its abort signal.
   signal.addEventListener('abort', () => void dispatcher.destroy().catch(() => undefined));
   const get = (url: string) => getJson(url, allowedHosts, dispatcher, signal);
   try {
@@ -87,7 +87,7 @@ async function getJson(
   }
 }
 
-/** Never quotes the answer, or an address that changes from one attempt to the next. */
+/** Describes a fetch error. Never quotes the response, or an address that changes between attempts. */
 function explain(error: unknown, timedOut: boolean): string {
   const { code = (error as Error).name } = error as NodeJS.ErrnoException;
   if (timedOut || code === 'UND_ERR_CONNECT_TIMEOUT') {

@@ -1,4 +1,4 @@
-/** Asks a resource's gateways which issuers they have loaded, and speeds up those that are behind. */
+/** Queries which issuers a resource's gateways have loaded, and triggers a refresh of outdated gateways. */
 import { GROUP, labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import type { IssuersStatus } from '@quorum-operator/common/contracts/issuers-file.ts';
 import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
@@ -9,16 +9,22 @@ import { issuersMount } from '../../domain/gateway/volumes.ts';
 import { DoorError } from '../../domain/gateway-client/errors.ts';
 
 const ISSUERS_ANNOTATION = `${GROUP}/issuers`;
-/** The kubelet may see the annotation before the Secret, so a pod that stays behind is annotated again after this time. */
+/**
+ * The kubelet may see the annotation before the Secret, so a pod that stays outdated is annotated again after this
+ * time.
+ */
 const REPEAT_MS = 3_000;
 
 export interface Gateway {
   readonly pod: KubeObject;
-  /** Undefined if it did not answer. */
+  /** Undefined if the gateway did not respond. */
   readonly status: IssuersStatus | undefined;
 }
 
-/** Leaves out pods without an address, and pods of release 0.1.0, which do not mount the Secret. */
+/**
+ * Queries each gateway's issuers. Skips pods without an IP address, and pods of release 0.1.0, which do not mount the
+ * Secret.
+ */
 export function askGateways(
   { informers, doors }: Pick<ControllerDeps, 'informers' | 'doors'>,
   { metadata: { name, namespace } }: KubeObject,
@@ -44,7 +50,10 @@ export function askGateways(
   );
 }
 
-/** The kubelet refreshes a mounted Secret about once a minute, and at once when the pod changes. */
+/**
+ * Annotates the pod to refresh its mounted Secret. The kubelet does that about once a minute, or at once when the pod
+ * changes.
+ */
 export async function refreshMount(
   { client, now }: Pick<ControllerDeps, 'client' | 'now'>,
   pod: KubeObject,

@@ -53,11 +53,11 @@ describe('allowed hosts', () => {
     ['http://login.example/', /https.* http$/],
     ['https://user:secret@login.example/', /^(?!.*(user|secret)).*https:\/\/login.example\/.*credentials/],
     ['/keys', 'invalid URL'],
-  ])('do not make %s acceptable', (url, message) => expect(() => allowedUrl(url, hosts)).toThrow(message));
+  ])('reject the invalid URL %s', (url, message) => expect(() => allowedUrl(url, hosts)).toThrow(message));
 });
 
 describe('discovery', () => {
-  test.each([issuer, `${issuer}/`])('of %s asks below the issuer', (name) => {
+  test.each([issuer, `${issuer}/`])('of %s uses the well-known path below the issuer', (name) => {
     expect(discoveryUrl(name)).toBe(`${issuer}/.well-known/openid-configuration`);
   });
 
@@ -68,7 +68,7 @@ describe('discovery', () => {
 });
 
 describe('a fetched JWK Set', () => {
-  test('is reduced to its public signature keys, in an order that does not depend on the answer', () => {
+  test('is reduced to its public signature keys, in a stable order', () => {
     const unusable = [{ ...key('e'), use: 'enc' }, { ...key('p'), d: 'AA' }, { kty: 'oct', k: 'AA' }, { kty: 'AKP' }];
     const keys = [{ ...key('b'), x5c: ['MII'] }, null, { ...key('n'), kid: 5 }, ...unusable, key('a')];
     expect(signatureKeysOf({ keys })).toEqual(set('a', 'b'));
@@ -89,14 +89,14 @@ test.each([
     'UTF-16',
     { binaryData: { 'jwks.json': Buffer.from(`\uFEFF${JSON.stringify(set('a'))}`, 'utf16le').toString('base64') } },
   ],
-])('a ConfigMap from a file with %s gives its keys', async (_, configMap) => {
+])('keys are read from a ConfigMap created from a file with %s', async (_, configMap) => {
   const client = { get: async () => configMap } as unknown as KubeClient;
   const spec = issuerSchema.parse({ issuer, jwksConfigMapRef: { name: 'keys' } });
   expect(await readSuppliedKeys(client, 'demo', spec)).toEqual({ kind: 'ok', jwks: set('a') });
 });
 
-describe('a source of keys', () => {
-  test('is read once per interval however many ask, and sooner after a failure', async () => {
+describe('a key source', () => {
+  test('is read once per interval for any number of callers, and sooner after a failure', async () => {
     let now = 0;
     const sources = new KeySources(() => now);
     const read = vi.fn(async () => set('a'));
@@ -112,7 +112,7 @@ describe('a source of keys', () => {
     ]);
   });
 
-  test('that hangs does not hold up its caller, and is not read twice', async () => {
+  test('does not block its caller or start a second read while a read hangs', async () => {
     const sources = new KeySources(() => 0, 1);
     const answer = Promise.withResolvers<Jwks>();
     const read = vi.fn(() => answer.promise);
@@ -132,13 +132,13 @@ describe('the issuers Secret', () => {
   const good = next(empty, { kind: 'ok', jwks: set('a', 'b') });
   const failure: KeysResult = { kind: 'failed', error: new Error('down') };
 
-  test('holds whole issuers, and reads back as it was written', () => {
+  test("holds each issuer's settings and keys, and reads back unchanged", () => {
     expect(good.issuers).toEqual([{ issuer, audience: 'a', rolePrefix: 'sso:', jwks: set('a', 'b'), fetched: true }]);
     const owner = { apiVersion: 'v1', kind: 'X', metadata: { name: 'x', namespace: 'n', uid: 'u' } };
     expect(storedIssuers(issuersSecret(owner, {}, good))).toEqual(good);
   });
 
-  test('keeps the last good keys while a fetch fails or is under way', () => {
+  test('keeps the last good keys while a fetch fails or is in progress', () => {
     expect(next(good, failure).issuers).toEqual(good.issuers);
     expect(next(good, undefined)).toEqual(good);
   });

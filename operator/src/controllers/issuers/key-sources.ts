@@ -1,4 +1,4 @@
-/** Reads each source of keys at a bounded rate, however many gateways use it and however often they ask. */
+/** Rate-limits reads of each key source, regardless of how many gateways use it. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Jwks } from '../../domain/gateway/jwks.ts';
 
@@ -9,7 +9,7 @@ export type KeysResult =
 /** Milliseconds from the end of one read of a source to the start of the next. */
 export const READ_EVERY_MS = { fetched: 60_000, failed: 15_000, supplied: 1_500, wanted: 5_000 } as const;
 
-/** A source that nobody asked for this long is forgotten, so that its old keys cannot come back. */
+/** A source unused for this long is evicted, so that its old keys cannot come back. */
 const FORGET_MS = 30_000;
 
 interface Source {
@@ -23,13 +23,13 @@ export class KeySources {
   readonly #now: () => number;
   readonly #patienceMs: number;
 
-  /** @param patienceMs how long a caller waits for a read, which then continues without it */
+  /** @param maxWaitMs how long a caller waits for a read, which then continues in the background */
   constructor(now: () => number = () => performance.now(), patienceMs = 1_000) {
     this.#now = now;
     this.#patienceMs = patienceMs;
   }
 
-  /** @returns the result of the last read, after a new one if that is due; undefined until the first has ended */
+  /** @returns the latest result, after a new read if one is due. Undefined until the first read finishes. */
   async get(id: string, everyMs: number, read: () => Promise<Jwks>): Promise<KeysResult | undefined> {
     const now = this.#now();
     for (const [other, { askedAt }] of this.#sources) if (now - askedAt > FORGET_MS) this.#sources.delete(other);

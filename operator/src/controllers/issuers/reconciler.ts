@@ -20,7 +20,10 @@ import { fetchKeys } from './fetch.ts';
 import { askGateways, refreshMount } from './gateways.ts';
 import { KeySources, type KeysResult, READ_EVERY_MS } from './key-sources.ts';
 
-/** Seconds until the next reconcile. A gateway may hold a request until the operator asks it, so fetched issuers are `soon`. */
+/**
+ * Requeue delays, in seconds. Fetched issuers use `soon`, because a gateway may hold a request until the operator polls
+ * it.
+ */
 const AGAIN = { soon: 2, later: 10 } as const;
 
 /** A resource that has gateway pods. */
@@ -81,7 +84,7 @@ export class IssuersReconciler {
     return polls ? { kind: 'requeue', afterSeconds: AGAIN.later } : { kind: 'done' };
   }
 
-  /** @param wanted a gateway has seen a token with an unknown key of this issuer */
+  /** @param wanted whether a gateway has seen a token with an unknown key of this issuer */
   #keys(namespace: string, spec: IssuerSpec, wanted: boolean): Promise<KeysResult | undefined> {
     const { issuer, jwks, jwksConfigMapRef, jwksUri, kubernetes, caConfigMapRef } = spec;
     const id = JSON.stringify([namespace, issuer, jwks, jwksConfigMapRef, jwksUri, kubernetes, caConfigMapRef]);
@@ -89,7 +92,7 @@ export class IssuersReconciler {
     return this.#sources.get(id, READ_EVERY_MS[wanted ? 'wanted' : 'fetched'], () => this.#fetch(namespace, spec));
   }
 
-  /** The resource's own controller reports what is wrong with them. */
+  /** Reads user-supplied keys. The resource's own controller reports any problem with them. */
   async #supplied(namespace: string, spec: IssuerSpec): Promise<Jwks> {
     const reading = await readSuppliedKeys(this.#deps.client, namespace, spec);
     if (reading.kind !== 'ok') throw new Error(`the JWK Set is ${reading.kind}`);

@@ -1,4 +1,4 @@
-/** The objects of one check. */
+/** Builds the manifests for one signer check. */
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { GROUP, labels, objectNames, uids } from '@quorum-operator/common/base/names.ts';
 import {
@@ -22,7 +22,7 @@ import { podDefaults, SECRET_MODE } from '../../domain/workload/security.ts';
 import { initSidecarContainer } from '../../domain/workload/sidecar.ts';
 import { grantPin, PIN_DIRECTORY, type PinMemory } from './pin-memory.ts';
 
-/** On the Job: the request that it answers. */
+/** Job annotation that identifies the check request. */
 export const REQUEST_ANNOTATION = `${GROUP}/check-request`;
 export const MEMORY_KEY = 'memory.json';
 export const DEADLINE_SECONDS = 540;
@@ -57,7 +57,7 @@ function child(
   );
 }
 
-/** @param pins trimmed; empty where the Secret has none */
+/** @param pins trimmed PINs, empty if missing from the Secret */
 export function checkConfig(
   signer: HsmSigner,
   module: ModulePlan,
@@ -97,7 +97,10 @@ export function checkConfig(
   };
 }
 
-/** The Job's configuration is here too, because it holds the salt and fingerprints. */
+/**
+ * Builds the Secret that records rejected PINs. It also holds the Job's configuration, which contains the salt and
+ * fingerprints.
+ */
 export function memorySecret(signer: HsmSigner, memory: PinMemory, config?: CheckConfig): KubeObject {
   const data = base64Values({ [MEMORY_KEY]: JSON.stringify(memory), [CONFIG_KEY]: JSON.stringify(config ?? {}) });
   return child(signer, 'v1', 'Secret', checkNames.memory(signer.metadata.name), { type: 'Opaque', data });
@@ -108,7 +111,7 @@ export function reportConfigMap(signer: HsmSigner, request: string, report: Chec
   return child(signer, 'v1', 'ConfigMap', checkNames.report(signer.metadata.name), { data });
 }
 
-/** The Job reaches the HSM and nothing else, not even the API server. */
+/** Allows the Job egress only to the HSM, not even to the API server. */
 export function checkNetworkPolicy(signer: HsmSigner, module: ModulePlan): KubeObject {
   const { name } = signer.metadata;
   const spec = policySpec({ [labels.instance]: name, [labels.component]: COMPONENT }, [], module.egress);
@@ -120,11 +123,14 @@ export interface CheckPlan {
   readonly sidecarImage: string;
   readonly module: ModulePlan;
   readonly config: CheckConfig;
-  /** Of the memory Secret, which owns the Job. If the signer did, a rejected check pod would change the signer's status. */
+  /**
+   * UID of the memory Secret, which owns the Job. If the signer owned it, a rejected check pod would change the
+   * signer's status.
+   */
   readonly memoryUid: string;
 }
 
-/** One pod that is never restarted: a retry would be another login attempt. */
+/** Builds the check Job. It is never retried, because a retry would be another login attempt. */
 export function checkJob(signer: HsmSigner, plan: CheckPlan): KubeObject {
   const { name, namespace } = signer.metadata;
   const { environment } = signer.spec;
@@ -149,7 +155,7 @@ export function checkJob(signer: HsmSigner, plan: CheckPlan): KubeObject {
     shareProcessNamespace: false,
     restartPolicy: 'Never',
     terminationGracePeriodSeconds: 5,
-    // The report quotes the output of `cp`. Not that of the daemon, which sees PINs.
+    // The report quotes the output of `cp`, but not that of the daemon, which sees PINs.
     initContainers: moduleContainers(environment, plan.module),
     containers: [check],
     volumes: [...moduleVolumes(plan.module), ...storage.map(([, volume]) => volume)],
@@ -167,14 +173,14 @@ export function checkJob(signer: HsmSigner, plan: CheckPlan): KubeObject {
     spec: {
       backoffLimit: 0,
       activeDeadlineSeconds: DEADLINE_SECONDS,
-      // Time to read the daemon's log.
+      // Leaves time to read the daemon's log.
       ttlSecondsAfterFinished: 3_600,
       template: { metadata: { labels: checkLabels(signer) }, spec: pod },
     },
   };
 }
 
-/** Only the PINs that may be tried are mounted. */
+/** Returns the Job's volumes with their mount paths. Only the PINs that may be tried are mounted. */
 function volumes(
   signer: HsmSigner,
   { config, module }: CheckPlan,

@@ -19,34 +19,40 @@ const waiting = (name: string, reason: string): KubeObject =>
 const progress: CheckProgress = { complete: false, pins: { account: 'untried', service: 'accepted' }, findings: [] };
 const failed = { conditions: [{ type: 'Failed', status: 'True', message: 'Job was active too long' }] };
 
-describe('how a check ended', () => {
+describe('the outcome of a signer check', () => {
   it.each([
     ['the Job is gone', undefined, undefined, 'unknown', /deleted/],
     ['the pod is gone', object(failed), undefined, 'unknown', /active too long/],
     [
-      'killed with a report',
+      'the container was killed after writing a report',
       object({}),
       ended({ reason: 'OOMKilled', message: JSON.stringify(progress) }),
       'accepted',
       /OOMKilled/,
     ],
-    ['killed while writing it', object({}), ended({ reason: 'Error', message: '{"comp' }), 'unknown', /interrupted/],
     [
-      'the copy failed',
+      'the container was killed while writing its report',
+      object({}),
+      ended({ reason: 'Error', message: '{"comp' }),
+      'unknown',
+      /interrupted/,
+    ],
+    [
+      'copying the module failed',
       object(failed),
       object({ initContainerStatuses: [{ state: { terminated: { exitCode: 1, message: 'cp: no libx.so' } } }] }),
       'untried',
       /libx.so.*spec.module.libraries/,
     ],
     [
-      'no image',
+      'the image cannot be pulled',
       object({}, 100),
       waiting('hsm-module', 'ImagePullBackOff'),
       'untried',
       /imagePullSecrets.*"stop":true/,
     ],
     ['the daemon crashes', object({}, 100), waiting('hsm-daemon', 'CrashLoopBackOff'), 'untried', /spec.module.daemon/],
-  ])('%s', (_, job, pod, service, text) => {
+  ])('is a failure when %s', (_, job, pod, service, text) => {
     const ending = endingOf(job, pod, NOW);
     expect(ending?.pins.service).toBe(service);
     expect(JSON.stringify(ending)).toMatch(text);
@@ -56,12 +62,12 @@ describe('how a check ended', () => {
   it.each([
     ['no pod yet', object({}, 5), undefined],
     ['a first failed pull', object({}, 20), waiting('hsm-module', 'ErrImagePull')],
-    ['a slow pull', object({}, 200), waiting('hsm-module', 'PodInitializing')],
+    ['a slow image pull', object({}, 200), waiting('hsm-module', 'PodInitializing')],
     ['a running check', object({}, 400), object({ containerStatuses: [{ state: { running: {} } }] })],
-  ])('not yet: %s', (_, job, pod) => expect(endingOf(job, pod, NOW)).toBeUndefined());
+  ])('is still open with %s', (_, job, pod) => expect(endingOf(job, pod, NOW)).toBeUndefined());
 });
 
-describe('which PINs a check may try', () => {
+describe('the PINs that a check may try', () => {
   const memory = { salt: 'salt', spent: [checkFingerprint('salt', 'hsm', 'wrong')] };
   const withKeys = { token: { label: 'hsm', serial: '1' } };
   const refused = { conditions: [{ type: 'Ready', reason: 'PinRefused' }] };
@@ -74,7 +80,7 @@ describe('which PINs a check may try', () => {
     ['account', '', {}, 'fail'],
     ['account', '', withKeys, 'skip'],
     ['service', 'right', refused, 'fail'],
-  ] as const)('%s PIN %j with status %j: %s', (role, pin, status, expected) => {
+  ] as const)('%s PIN %j with signer status %j results in %s', (role, pin, status, expected) => {
     const grant = grantPin(signer({}, status as HsmSignerStatus), memory, role, 'hsm', pin);
     expect(grant.kind === 'granted' ? grant.kind : grant.finding.result).toBe(expected);
   });
@@ -84,7 +90,7 @@ describe('which PINs a check may try', () => {
     ['untried', []],
     ['refused', ['f']],
     ['unknown', ['f']],
-  ] as const)('an attempt that is %s spends %j', (service, spent) => {
+  ] as const)('an attempt with result %s leaves the spent fingerprints %j', (service, spent) => {
     const run = { request: '1', granted: { service: 'f' }, findings: [] };
     expect(afterRun({ salt: 's', spent: [], run }, { account: 'unknown', service })).toEqual({ salt: 's', spent });
   });

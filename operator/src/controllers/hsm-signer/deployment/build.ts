@@ -37,14 +37,16 @@ import { podDefaults } from '../../../domain/workload/security.ts';
 import { sidecarContainer } from '../../../domain/workload/sidecar.ts';
 import { type SignerFrame, signerLabels, signerSelector } from '../frame.ts';
 
-/** Two pods: one can go at any time. They share accounts, nonces and the audit log in the database. */
+/**
+ * Two replicas, so that either can be disrupted. They share accounts, nonces and the audit log through the database.
+ */
 const REPLICAS = 2;
 /** The gateway exits within 29 s. It keeps serving after SIGTERM until its endpoint is removed, so it needs no preStop hook. */
 const GRACE_SECONDS = 30;
 
 export interface DeploymentPlan {
   readonly sidecarImage: string;
-  /** Without transaction manager: private payloads go through the doors of nodes that have one. */
+  /** Has no Tessera. Private payloads go through the gateways of nodes that have one. */
   readonly door: DoorPlan;
   readonly volumes: SignerVolumes;
   readonly regions: readonly string[];
@@ -52,7 +54,7 @@ export interface DeploymentPlan {
 
 export interface DeploymentAccess {
   readonly operatorNamespace: string;
-  /** Namespace of the organization's transaction managers, where they have one of their own. */
+  /** The organization's dedicated Tessera namespace, if any. */
   readonly tesseraNamespace?: string | undefined;
   /** `spec.rpc.clients`. */
   readonly clients: readonly {
@@ -60,7 +62,7 @@ export interface DeploymentAccess {
     readonly podLabels?: Readonly<Record<string, string>> | undefined;
   }[];
   readonly database: { readonly peers: readonly PolicyPeer[]; readonly port: number };
-  /** Where the HSM is. */
+  /** Egress rules for the HSM. */
   readonly hsm: readonly PolicyRule[];
 }
 
@@ -69,7 +71,10 @@ function head(frame: SignerFrame, apiVersion: string, kind: string, name = frame
   return { apiVersion, kind, name, namespace, labels: signerLabels(frame, 'signer'), owner };
 }
 
-/** ConfigMap `<signer>-doors`: the doors of the organization's nodes, and who is who in the network; both change without a restart. */
+/**
+ * Builds ConfigMap `<signer>-doors` with the gateways of the organization's nodes and the member directory. Both can
+ * change without a restart.
+ */
 export function doorsConfigMap(
   frame: SignerFrame,
   doors: readonly OtherDoor[],
@@ -81,8 +86,8 @@ export function doorsConfigMap(
 }
 
 /**
- * Immutable Secret `<signer>-door-<hash>`: another configuration is another pod template. These doors observe the ledger for the organization, as
- * they have its database and the doors of nodes do not.
+ * Builds the immutable Secret `<signer>-door-<hash>`, so a new configuration changes the pod template. These gateways
+ * observe the ledger for the organization, because only they have its database.
  */
 export function signerDoorSecret(frame: SignerFrame, plan: DoorPlan): KubeObject {
   const config = doorConfig({ ...frame, role: 'Member' }, plan);
@@ -104,7 +109,7 @@ export function signerDoorSecret(frame: SignerFrame, plan: DoorPlan): KubeObject
   );
 }
 
-/** Deployment `<signer>`: doors that sign, without a node. */
+/** Builds Deployment `<signer>`, which runs signing gateways without geth. */
 export function signerDeployment(frame: SignerFrame, plan: DeploymentPlan, doorSecret: string): KubeObject {
   const podLabels = { ...signerLabels(frame, 'signer'), [labels.signer]: frame.name };
   return manifest(head(frame, 'apps/v1', 'Deployment'), {
@@ -112,7 +117,7 @@ export function signerDeployment(frame: SignerFrame, plan: DeploymentPlan, doorS
       replicas: REPLICAS,
       revisionHistoryLimit: 1,
       minReadySeconds: 5,
-      // one at a time, and no third beside them: machines that may run it can be few
+      // No surge pod: few Kubernetes nodes may be eligible to run the signer.
       strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 1, maxSurge: 0 } },
       selector: { matchLabels: signerSelector(frame, 'signer') },
       template: { metadata: { labels: podLabels }, spec: podSpec(frame, plan, doorSecret) },
@@ -121,7 +126,7 @@ export function signerDeployment(frame: SignerFrame, plan: DeploymentPlan, doorS
 }
 
 function podSpec(frame: SignerFrame, plan: DeploymentPlan, doorSecret: string): Record<string, unknown> {
-  // here it is the pod's program, not the companion of one
+  // The gateway is the pod's main container here, not a native sidecar.
   const { restartPolicy: _, ...container } = sidecarContainer({
     name: 'door',
     image: plan.sidecarImage,
@@ -159,7 +164,7 @@ function podSpec(frame: SignerFrame, plan: DeploymentPlan, doorSecret: string): 
   };
 }
 
-/** Not two on one machine: in Production never, in Development where there are machines enough. */
+/** Spreads the pods across Kubernetes nodes. This is required in Production and preferred in Development. */
 function affinity(frame: SignerFrame, regions: readonly string[]): Record<string, unknown> {
   const { affinity: { nodeAffinity } = {} } = podAffinity({ ...frame, regions }) as {
     affinity?: { nodeAffinity?: unknown };
@@ -176,13 +181,13 @@ function affinity(frame: SignerFrame, regions: readonly string[]): Record<string
 }
 
 /**
- * NetworkPolicy `<signer>`: users to its door; from it to the organization's doors, the database
- * and the HSM, and nowhere else.
+ * Builds NetworkPolicy `<signer>`. Clients may reach the gateway, and egress is limited to the organization's node
+ * gateways, the database and the HSM.
  */
 export function signerNetworkPolicy(frame: SignerFrame, access: DeploymentAccess): KubeObject {
   const clients = access.clients.map((client) => podsIn(client.namespace, client.podLabels));
   const nodes = podsHere({ [labels.component]: 'node', [labels.organization]: frame.organization });
-  // whose keys it opens
+  // Tessera pods call the signer to unseal their keys.
   const managerLabels = { [labels.component]: 'tessera', [labels.organization]: frame.organization };
   const transactionManagers = [
     podsHere(managerLabels),
@@ -201,7 +206,7 @@ export function signerNetworkPolicy(frame: SignerFrame, access: DeploymentAccess
   });
 }
 
-/** A drain takes one at a time. */
+/** Lets a drain evict one pod at a time. */
 export function signerDisruptionBudget(frame: SignerFrame): KubeObject {
   return manifest(head(frame, 'policy/v1', 'PodDisruptionBudget'), {
     spec: { maxUnavailable: 1, selector: { matchLabels: signerSelector(frame, 'signer') } },

@@ -27,9 +27,9 @@ import { deploymentAccessOf, deploymentPlanOf } from './plan.ts';
 type ChildDeps = Pick<ControllerDeps, 'client' | 'applier' | 'informers' | 'now' | 'config'>;
 
 /**
- * The pods of a signer that has its own, and what they need. Nothing for one whose doors are in the nodes' pods; what it had when
- * it was otherwise is taken away.
- * @returns their certificate, by role and name that of a node, for the organization's doors; and the Deployment as it is now
+ * Applies the signer's Deployment and its supporting objects. With placement Sidecar, deletes them instead.
+ * @returns the pods' certificate, which identifies them as a node to the organization's gateways, and the current
+ * Deployment
  */
 export async function applyDeployment(
   deps: ChildDeps,
@@ -67,7 +67,7 @@ export async function applyDeployment(
   );
   const { object, changed } = await apply(deps, DEPLOYMENTS, wanted);
   await removeOldConfigurations(deps, frame, observation);
-  // the cache may show what was there before a change that this process has made already
+  // The cached Deployment may predate a change that this process has already applied.
   const changing = changed || !holds(wanted, object);
   return { certificates: [certificate], reading: { deployment: object, changing } };
 }
@@ -80,7 +80,10 @@ function cached(deps: ChildDeps, type: ResourceType, namespace: string, name: st
   return deps.informers.of<KubeObject>(type).get({ namespace, name }) ?? null;
 }
 
-/** Configurations that neither the template nor a pod names. There is no roll-back to one: the next change makes it anew. */
+/**
+ * Deletes configuration Secrets that neither the template nor a pod references. There is no rollback that needs them:
+ * reverting the spec recreates the Secret.
+ */
 async function removeOldConfigurations(
   deps: ChildDeps,
   { namespace, name }: SignerFrame,
@@ -88,7 +91,7 @@ async function removeOldConfigurations(
 ): Promise<void> {
   const live = cached(deps, DEPLOYMENTS, namespace, name);
   const named = JSON.stringify([live?.spec, ...(pods?.pods ?? []).map((pod) => pod.spec)]);
-  // while the cache lags behind what was applied just now, nothing is known to be old
+  // Until the Deployment is cached, no Secret is known to be unused.
   if (!live) return;
   const old = deps.informers
     .of<KubeObject>(SECRETS)
@@ -105,7 +108,7 @@ function olderThanAMinute({ creationTimestamp }: KubeObject['metadata'], now: Da
   return creationTimestamp !== undefined && now.getTime() - Date.parse(creationTimestamp) > 60_000;
 }
 
-/** After a change to placement Sidecar. What is left, a PodDisruptionBudget, concerns no pod any more. */
+/** Cleans up after a change to placement Sidecar. The PodDisruptionBudget remains, but selects no pods. */
 async function removeDeployment(deps: ChildDeps, { namespace, name, owner }: SignerFrame): Promise<void> {
   const live = cached(deps, DEPLOYMENTS, namespace, name);
   if (!live?.metadata.ownerReferences?.some(({ uid }) => uid === owner.metadata.uid)) return;

@@ -9,7 +9,7 @@ import { podIsReady, podTrouble } from '../../../domain/workload/pod.ts';
 import type { NewCondition, Verdict } from '../../../runtime/conditions.ts';
 import type { SignerObservation } from '../observation.ts';
 
-/** What stands in the way of the pods of a signer that has its own. */
+/** Returns the findings that block the pods of a signer with placement Deployment. */
 export function podFindings({ signer, consortium, prepared, pods }: SignerObservation): Finding[] {
   if (signer.spec.placement !== 'Deployment' || !consortium || !prepared) return [];
   const waiting = (reason: Finding['reason'], message: string): Finding[] => [
@@ -32,12 +32,14 @@ export function podFindings({ signer, consortium, prepared, pods }: SignerObserv
   return finding ? [{ ...finding, blocks: 'pods' }] : [];
 }
 
-/** The pods can be made: the token is known to status, from which their configuration is written. */
+/** Whether the status has the token and accounts, from which the pods' configuration is built. */
 export function podsCanBeMade(signer: HsmSigner): boolean {
   return signer.status?.token !== undefined && (signer.status.accounts ?? []).length > 0;
 }
 
-/** How it stands with the pods; undefined when enough of them serve, and for a signer without its own. */
+/**
+ * Returns the verdict on the signer's pods. Undefined if all are ready and current, or if placement is not Deployment.
+ */
 export function podsVerdict({ signer, pods }: SignerObservation): Verdict | undefined {
   if (signer.spec.placement !== 'Deployment') return undefined;
   const { wanted, ready, settled } = counts(pods?.deployment);
@@ -70,7 +72,7 @@ function counts(deployment: KubeObject | undefined): { wanted: number; ready: nu
   return { wanted: replicas, ready, settled };
 }
 
-/** Condition SignersReady, for a signer that has pods of its own. */
+/** Returns the SignersReady condition for a signer with placement Deployment. */
 export function podsCondition(observation: SignerObservation): Omit<NewCondition, 'observedGeneration'>[] {
   const { signer, pods } = observation;
   if (signer.spec.placement !== 'Deployment') return [];

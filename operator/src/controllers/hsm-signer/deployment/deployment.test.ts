@@ -69,7 +69,7 @@ function manifests(of: SignerObservation): KubeObject[] {
   ];
 }
 
-it("the pods run the module's daemon, and their gateways inspect it", () => {
+it("signer pods run the module's daemon, and their gateways inspect its process", () => {
   const module = { image: 'vendor:1', path: '/opt/vendor/module.so', daemon: { command: ['daemon'] } };
   const [secret, pods] = manifests(placed({}, { module, token: { pinSecretRef: { name: 'pins' } } })).slice(-2);
   expect(pods?.spec.template.spec.initContainers).toMatchObject([{ name: 'hsm-module' }, { name: 'hsm-daemon' }]);
@@ -85,21 +85,21 @@ const deployment = (status: object): KubeObject => ({
   status,
 });
 
-describe('a signer with pods of its own', () => {
-  it('gets these manifests', async () => {
+describe('a signer with placement Deployment', () => {
+  it('has manifests that match the golden file', async () => {
     await expect(goldenText(manifests(placed()))).toMatchFileSnapshot(
       '../../../../test/golden/hsm-signer/deployment.yaml',
     );
   });
 
-  it('has a configuration that the door accepts: it signs, and has no node', () => {
+  it('has a valid gateway configuration with a signer and no geth or Tessera', () => {
     const [secret] = manifests(placed()).filter(({ kind }) => kind === 'Secret');
     const config = doorConfigSchema.parse(JSON.parse(Buffer.from(secret!.data['door.json'], 'base64').toString()));
     expect(config).toMatchObject({ node: { role: 'Signer' }, upstream: null, signer: { name: 'alpha-signer' } });
     expect(config.tessera).toBeUndefined();
   });
 
-  it('is found by its Service, and its pods reach doors and database only', () => {
+  it('is selected by its Service, and has egress only to gateways and the database', () => {
     const objects = manifests(placed());
     const kind = (name: string) => objects.find((object) => object.kind === name)!;
     expect(kind('Deployment').spec.template.metadata.labels).toMatchObject(kind('Service').spec.selector);
@@ -107,7 +107,7 @@ describe('a signer with pods of its own', () => {
     expect(to).toEqual([8443, 5432]);
   });
 
-  it('lets in the transaction managers of the organization, also those in a namespace of their own', () => {
+  it("allows ingress from the organization's dedicated Tessera namespace", () => {
     const segmented = demoConsortium({
       organizations: organizations.map((name) => ({ name, transactionManagers: 'Namespace' })),
     });
@@ -117,7 +117,7 @@ describe('a signer with pods of its own', () => {
     expect(from(placed())).not.toContain('demo-alpha-tessera');
   });
 
-  it('in Production never has two pods on one machine', () => {
+  it('requires separate Kubernetes nodes in Production and prefers them in Development', () => {
     const term = (environment: string) => {
       const frame = { ...frameOf(placed().signer), environment: environment as 'Production' };
       const plan = deploymentPlanOf(placed());
@@ -128,27 +128,27 @@ describe('a signer with pods of its own', () => {
   });
 
   it.each([
-    ['nothing', {}, undefined],
-    ['no genesis', { pods: { ...reading, genesis: undefined } }, 'GenesisNotReady'],
+    ['no finding when all inputs exist', {}, undefined],
+    ['GenesisNotReady without a genesis', { pods: { ...reading, genesis: undefined } }, 'GenesisNotReady'],
     [
-      'no keys of an issuer',
+      "JwksNotFound without an issuer's keys",
       { pods: { ...reading, issuers: [{ ...reading.issuers[0]!, keys: { kind: 'missing', source: 'ConfigMap x' } }] } },
       'JwksNotFound',
     ],
-  ] as const)('finds in its way: %s', (_, changes, reason) => {
+  ] as const)('reports %s', (_, changes, reason) => {
     expect(decide(placed(changes as Partial<SignerObservation>))[0]?.reason).toBe(reason);
   });
 
   it.each([
-    ['none yet', undefined, 'SignersStarting'],
-    ['one of two', { observedGeneration: 2, readyReplicas: 1, updatedReplicas: 2 }, 'SignersStarting'],
+    ['no Deployment exists yet', undefined, 'SignersStarting'],
+    ['one of two pods is ready', { observedGeneration: 2, readyReplicas: 1, updatedReplicas: 2 }, 'SignersStarting'],
     [
-      'both, of the template before',
+      'both pods are ready but outdated',
       { observedGeneration: 1, readyReplicas: 2, updatedReplicas: 2 },
       'SignersStarting',
     ],
-    ['both', { observedGeneration: 2, readyReplicas: 2, updatedReplicas: 2 }, undefined],
-  ])('says how its pods are: %s', (_, status, reason) => {
+    ['both pods are ready and current', { observedGeneration: 2, readyReplicas: 2, updatedReplicas: 2 }, undefined],
+  ])('derives SignersReady when %s', (_, status, reason) => {
     const of = placed({ pods: { ...reading, ...(status ? { deployment: deployment(status) } : {}) } });
     expect(podsVerdict(of)?.reason).toBe(reason);
     expect(podsCondition(of)[0]).toMatchObject({ type: 'SignersReady', status: reason ? 'False' : 'True' });
@@ -164,26 +164,26 @@ describe('a signer with pods of its own', () => {
     });
   });
 
-  it('is not Ready by what its pods were before a change', () => {
+  it('is not Ready on a Deployment status that predates a change', () => {
     const both = deployment({ observedGeneration: 2, readyReplicas: 2, updatedReplicas: 2 });
     expect(podsVerdict(placed({ pods: { ...reading, deployment: both, changing: true } }))?.reason).toBe(
       'SignersStarting',
     );
   });
 
-  it('is a condition of these signers alone', () => {
+  it('is the only kind of signer with a SignersReady condition', () => {
     expect(podsCondition(observation())).toEqual([]);
     expect(podsVerdict(observation())).toBeUndefined();
   });
 });
 
-describe("a node that names it: its pod has no path to HSM and database, and its door doesn't sign", () => {
+describe('a node that references a signer with placement Deployment', () => {
   const node = observe({
     node: quorumNode({ signerRef: { name: 'alpha-signer' } }),
     signer: hsmSigner({ placement: 'Deployment' }),
   });
 
-  it('carries nothing of it', () => {
+  it('has no signer in its pod or gateway, and no access to the database', () => {
     expect(carriedSigner(node)).toBeUndefined();
     expect(doorPlanOf(node).signer).toBeUndefined();
     expect(podPlanOf(node, 'x').signer).toBeUndefined();

@@ -11,7 +11,7 @@ import type { DeploymentReading } from '../observation.ts';
 
 type Deps = Pick<ControllerDeps, 'client' | 'informers'>;
 
-/** @returns undefined for a signer whose doors are in the nodes' pods, and while the namespace is not prepared */
+/** @returns undefined if placement is not Deployment, or while the namespace is not prepared */
 export async function readDeployment(
   deps: Deps,
   signer: HsmSigner,

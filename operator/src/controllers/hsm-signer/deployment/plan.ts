@@ -6,7 +6,7 @@ import { organizationOf, tesseraNamespaceOf } from '../../../domain/workload/mem
 import type { SignerObservation } from '../observation.ts';
 import type { DeploymentAccess, DeploymentPlan } from './build.ts';
 
-/** The pods' plan. The observation must have no finding that blocks the pods. */
+/** Plans the signer's pods. The observation must have no finding that blocks the pods. */
 export function deploymentPlanOf({ signer, consortium, operator, pods }: SignerObservation): DeploymentPlan {
   if (!pods?.genesis) throw new Error(`the genesis for HsmSigner ${signer.metadata.name} is unknown`);
   const { genesis, issuers } = pods;
@@ -20,7 +20,7 @@ export function deploymentPlanOf({ signer, consortium, operator, pods }: SignerO
       limits,
       signer: doorSigner(signer),
     },
-    // its replicas share a database, so there is no claim of an embedded one
+    // The replicas share a database, so there is no PVC for an embedded one.
     volumes: signerVolumesFor(signer, operator.defaultSofthsmImage, ''),
     regions: regionsOf(consortium, signer.spec.organization),
   };
