@@ -43,7 +43,7 @@ import { removeVault, startVault, VAULT_TIMEOUT_MS, type Vault } from '../src/sc
 
 const NAME = ALPHA_NAME;
 const CHARLIE = organizationNamespace('charlie');
-/** Of this run, so that a cluster that was kept says nothing of this one. */
+/** Random per run, so that data in a reused cluster cannot satisfy an assertion. */
 const RUN = randomBytes(4).toString('hex');
 const text = (what: string) => `${RUN} ${what}`;
 
@@ -63,18 +63,18 @@ interface TesseraStatus {
   conditions: Condition[];
 }
 
-describe.skipIf(!hasCluster())('transaction managers', () => {
+describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
   let cluster: Cluster;
   let images: Images;
   let issuers: Map<string, Issuer>;
   let official: boolean;
   let vault: Vault | undefined;
-  /** Of bravo's database. */
+  /** Password of bravo's database. */
   const password = randomBytes(16).toString('hex');
   const sent: SentPayload[] = [];
 
   const kubectl = async (...args: string[]) => (await cluster.kubectl(args)).stdout;
-  /** What these tests go through; the validators are not touched. */
+  /** Waits for the Tesseras and members. These tests do not change the validators. */
   const ready = async () => {
     const wait = (what: string, namespace: string) =>
       kubectl('wait', ...what.split(' '), '-n', namespace, '--for=condition=Ready', '--timeout=300s');
@@ -97,7 +97,7 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
     user,
     node,
   });
-  /** What the third organization's node knows of a payload, asked past its door: it has no signer. */
+  /** Reads a payload directly from charlie's geth, because charlie has no signer. */
   const seenByCharlie = (digest: string) =>
     askGeth<string>(cluster, CHARLIE, 'charlie-member-0', 'eth_getQuorumPayload', [digest]);
   const alice = () => who('alpha', 'alice', 'alpha-member');
@@ -107,7 +107,7 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
   const payloads = () => sent.map((payload) => payload.sent);
   const send = async (what: string, recipient?: string) =>
     sent.push(...(await sendPayloads(alice(), [text(what)], [recipient ?? (await bravoKey())])));
-  /** Each reader gets all that was sent so far. */
+  /** Checks that each reader can read every payload sent so far. */
   const expectRead = (...readers: ReturnType<typeof who>[]) =>
     Promise.all(readers.map(async (one) => expect(await readPayloads(one, digests()), one.node).toEqual(payloads())));
 
@@ -136,7 +136,7 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
     await patchMember('alpha-member', ALPHA, NAME);
     await patchMember('bravo-member', BRAVO, BRAVO_NAME);
     await kubectl('wait', `tesseranode/${NAME}`, '-n', ALPHA, '--for=condition=Ready', '--timeout=300s');
-    // the members' lists of peers follow, one transaction manager at a time
+    // The other Tesseras restart one at a time to update their peer lists.
     await ready();
   }, VAULT_TIMEOUT_MS);
 
@@ -163,10 +163,10 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
   const machines = async () => (await kubectl('get', 'nodes', '-o', 'name')).split('\n').filter(Boolean);
   const uncordon = async () => kubectl('uncordon', ...(await machines()));
 
-  test('a payload goes from organization A to B through the signer; the database has nothing of it in clear', async () => {
+  test('sends a payload between organizations through the signer, and stores it only encrypted', async () => {
     await send('from alpha to bravo');
     for (const { digest } of sent) expect(digest).toMatch(/^0x[0-9a-f]{128}$/);
-    // The validator has no Tessera: its gateway asks the member's.
+    // The validator has no Tessera, so its gateway queries the member's.
     await expectRead(alice(), bob(), who('alpha', 'alice', 'alpha-validator'));
     const kept = await dumpPayloads(cluster);
     expect(kept).toContain((digests()[0] as string).slice(2));
@@ -175,19 +175,16 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
     }
   });
 
-  test.skipIf(!isLocal())(
-    'the third organization, whose transaction manager is a peer of both, sees nothing of it',
-    async () => {
-      const peers = async () => (await statusOf('charlie-tessera', CHARLIE)).peers?.reachable.join();
-      // one that has just been restarted is unreachable until the next look at it
-      const both = new RegExp(`${NAME}.*${BRAVO_NAME}`);
-      await expect.poll(peers, { timeout: 120_000, interval: 2_000 }).toMatch(both);
-      for (const digest of digests()) expect(await seenByCharlie(digest)).toBe('0x');
-    },
-  );
+  test.skipIf(!isLocal())('a third organization whose Tessera peers with both cannot read the payload', async () => {
+    const peers = async () => (await statusOf('charlie-tessera', CHARLIE)).peers?.reachable.join();
+    // A restarted peer is reported as unreachable until the next check.
+    const both = new RegExp(`${NAME}.*${BRAVO_NAME}`);
+    await expect.poll(peers, { timeout: 120_000, interval: 2_000 }).toMatch(both);
+    for (const digest of digests()) expect(await seenByCharlie(digest)).toBe('0x');
+  });
 
-  test('an organization that is no party sees nothing of a payload, though its manager answers for others', async () => {
-    // alpha has a second manager, that of the example
+  test('an organization reads the payloads it is a party to, and no others', async () => {
+    // Send to alpha's second Tessera, the one from the example.
     const [recipient] = (await statusOf('alpha-tessera', ALPHA)).publicKeys;
     const [apart] = await sendPayloads(alice(), [text('for alpha alone')], [recipient as string]);
     const { digest, sent: payload } = apart as SentPayload;
@@ -195,8 +192,8 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
     expect(read).toEqual([[payload], [...payloads(), '']]);
   });
 
-  test('status tells of keys, peers by name, database and conditions; a JVM only where one runs', async () => {
-    // a peer that has just been restarted is unreachable until the next look at it
+  test('status reports keys, peers, the database and conditions, and JVM settings only for a real JVM', async () => {
+    // A restarted peer is reported as unreachable until the next check.
     await expect
       .poll(
         async () => {
@@ -206,7 +203,7 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
         { timeout: 180_000, interval: 2_000 },
       )
       .toEqual([]);
-    // of two pods one may have been asked already, and the other not
+    // The operator may have queried only one of the two pods so far.
     await expect
       .poll(async () => (await statusOf(NAME, ALPHA)).database?.reachable, { timeout: 90_000, interval: 2_000 })
       .toBe(true);
@@ -214,7 +211,7 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
     expect(keys).toEqual([expect.objectContaining({ name: 'payloads', source: 'hsmSealed', current: true })]);
     expect(peers.reachable.join()).toContain('bravo-tessera');
     expect(database).toMatchObject({ kind: 'Postgres', authentication: 'Certificate', reachable: true });
-    // read back from the running process; of one that is no JVM nothing is claimed
+    // Read from the running process. The stand-in is no JVM, so dumpsOff is false for it.
     expect(jvm).toMatchObject({ runtime: official ? 'java' : 'other', dumpsOff: official });
     expect(jvm).toMatchObject({ coreLimitZero: true, coreFilterZero: true });
     const types = [
@@ -225,7 +222,7 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
       'Ready',
       'VersionSupported',
     ];
-    // a pod may miss a probe, or others may have their turn to restart
+    // Poll, because a pod may miss a probe or another Tessera may be restarting.
     const states = async () => {
       const { conditions } = await statusOf(NAME, ALPHA);
       return conditions.flatMap(({ type, status }) => (types.includes(type) ? `${type} ${status}` : [])).sort();
@@ -233,7 +230,7 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
     await expect.poll(states, { timeout: 180_000, interval: 2_000 }).toEqual(types.map((type) => `${type} True`));
   });
 
-  test('a manager whose database wants a password gets it as ENC(…) alone; in clear it is nowhere in what Tessera reads', async () => {
+  test('Tessera gets its database password only as ENC(…), never in plaintext', async () => {
     const read = await readByTessera(cluster, { name: BRAVO_NAME, namespace: BRAVO });
     expect(read.password).toMatch(/^ENC\([A-Za-z0-9+/=]+\)$/);
     for (const word of ['TESSERA_CONFIG_SECRET=', '-configfile']) expect(read.all).toContain(word);
@@ -244,9 +241,7 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
     expect(database).toMatchObject({ kind: 'Postgres', authentication: 'Password', reachable: true });
   });
 
-  test('a key out of a vault, which Tessera asks by the generated configuration, opens what was sent to it', async ({
-    skip,
-  }) => {
+  test('a key out of a vault decrypts its payloads with the generated configuration', async ({ skip }) => {
     if (vault === undefined) return skip('no vault');
     const { keys } = await statusOf(BRAVO_NAME, BRAVO);
     expect(keys).toEqual([expect.objectContaining({ source: 'vault', current: true, publicKey: vault.key.publicKey })]);
@@ -254,7 +249,7 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
     await expectRead(bob());
   });
 
-  test('Q2T takes the certificate of its own nodes alone, P2P those of members, and ThirdParty has no port', async () => {
+  test("Q2T accepts only its own nodes' certificates, P2P only members', and ThirdParty has no port", async () => {
     const [own, foreign, manager] = await Promise.all([
       secretTexts(cluster, await shownToManager(cluster, 'alpha-member', ALPHA), ALPHA),
       secretTexts(cluster, await shownToManager(cluster, 'bravo-member', BRAVO), BRAVO),
@@ -303,7 +298,8 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
       'usual port of ThirdParty': refused,
     });
     expect(asManager).toEqual({ member: 200, nobody: refused, 'usual port of ThirdParty': refused });
-    // Policies refuse that port, whatever answers there. Within the pod, where no policy stands, nobody listens.
+    // NetworkPolicies block that port whether or not anything listens. The checklist's evidence from inside the pod
+    // shows that nothing does.
     const seenWithin = async () => {
       const controls = (await liveReport(cluster, CONSORTIUM))?.controls ?? [];
       const rows = controls.find(({ id }) => id === 'tessera.mtls')?.scopes ?? [];
@@ -315,8 +311,8 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
       .toMatch(/^Pass: .*ThirdParty.*socket \/run\/third-party\//);
   });
 
-  test('one of its two pods taken away, private transactions go on and old payloads are read', async () => {
-    // as when its machine is lost: it is not asked to end
+  test('sends and reads payloads while one of two Tessera pods is deleted', async () => {
+    // Force-delete, as if the Kubernetes node were lost.
     await kubectl('delete', 'pod', `${NAME}-0`, '-n', ALPHA, '--grace-period=0', '--force');
     await send('while a pod is away');
     await expectRead(alice(), bob());
@@ -326,7 +322,7 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
     await ready();
   });
 
-  test('a manager with one pod answers its nodes all along while it is restarted, and geth goes on', async () => {
+  test('a single-pod Tessera stays available during its restart, and geth keeps running', async () => {
     const bravo = { name: BRAVO_NAME, namespace: BRAVO };
     const geth = () =>
       kubectl(
@@ -348,13 +344,13 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
       await kubectl('wait', '--for=delete', `pod/${BRAVO_NAME}-1`, '-n', BRAVO, '--timeout=240s');
       await ready();
     });
-    // one call may be lost on a busy machine; a manager that is away misses many in a row
+    // A busy host may lose one call. An outage loses several in a row.
     expect(answers.map((answer) => (answer === 200 ? 'ok' : `lost: ${answer}`)).join()).not.toMatch(/lost[^,]*,lost/);
     expect(await geth()).toBe(before);
     await expectRead(bob());
   });
 
-  test('with a new key what was sent to the old one is read, and the new one sends; private transactions go on meanwhile', async () => {
+  test('rotates a key without interrupting private transactions, and keeps old payloads readable', async () => {
     const [before] = (await statusOf(NAME, ALPHA)).publicKeys;
     const rotated = await quorum(cluster, 'rotate', 'tessera-key', NAME, '-n', ALPHA);
     expect(rotated).toMatchObject({ code: 0, stdout: expect.stringContaining('new key') });
@@ -362,7 +358,8 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
       const { publicKeys, conditions } = await statusOf(NAME, ALPHA);
       return publicKeys[0] !== before && conditions.some(({ type, status }) => type === 'Ready' && status === 'True');
     };
-    // Either pod is asked, as by geth when a block comes: one that lacked the key would call the payload somebody else's.
+    // Reads may reach either pod, as geth's do for a new block. A pod without the key would treat the payload as
+    // another party's.
     for (const until = Date.now() + 480_000; !(await isInUse()); ) {
       if (Date.now() > until)
         throw new Error(`the new key is not in use: ${JSON.stringify(await statusOf(NAME, ALPHA))}`);
@@ -380,7 +377,7 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
   }, 600_000);
 
   test.skipIf(!isLocal())(
-    'the private keys, old and new, are in the memory of the pods and nowhere else: no Secret, ConfigMap, argument, environment, log or volume',
+    "private keys exist only in the pods' memory, not in Secrets, ConfigMaps, arguments, environment, logs or volumes",
     async () => {
       const { keys, fileSystem } = await keysInMemory(cluster, ALPHA, `${NAME}-0`);
       expect([keys.length, fileSystem]).toEqual([2, 'tmpfs']);
@@ -388,13 +385,13 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
       expect(second.keys).toEqual(keys);
       const database = { 'the database': await dumpPayloads(cluster) };
       expect(await findKeys(cluster, keys, [ALPHA, BRAVO, OPERATOR_NAMESPACE], database)).toEqual([]);
-      // the search finds what is there to be found: a plain key, which Development permits
+      // Control for the search: it must find a plain key, which Development permits.
       const { keys: plain } = await keysInMemory(cluster, BRAVO, 'bravo-tessera-0');
       expect((await findKeys(cluster, plain, [], {})).join()).toContain('Secret demo-bravo/bravo-tessera-key');
     },
   );
 
-  test('a recipient that is down: the door says so, no nonce is used; back again, the next payload reaches it', async () => {
+  test('refuses a transaction for an unavailable recipient as retryable, and delivers once it is back', async () => {
     const key = await bravoKey();
     await kubectl('cordon', ...(await machines()));
     await kubectl('delete', 'pod', `${BRAVO_NAME}-0`, '-n', BRAVO, '--timeout=120s');
@@ -409,7 +406,7 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
     await expectRead(bob());
   });
 
-  test('a sealed key that is deleted is told of by name, what runs goes on, and it is never made anew', async () => {
+  test('reports a deleted sealed key by name, keeps serving and generates no replacement', async () => {
     const [{ secretName }] = (await statusOf(NAME, ALPHA)).keys as [TesseraStatus['keys'][number]];
     const before = JSON.parse(await kubectl('get', 'secret', secretName, '-n', ALPHA, '-o', 'json'));
     await confirmDeletion(cluster, `secret/${secretName}`, ALPHA);
@@ -426,19 +423,20 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
     await ready();
   });
 
-  // Every manager restarts for it, which takes minutes. Of the official ones nothing else shows that they take it up.
+  // Restarts every Tessera, which takes minutes. Always runs with the official Tessera, because no other test shows
+  // that it accepts a new URL.
   test.skipIf(!hasTime() && !hasTessera())(
-    'a manager gets another URL: all follow, one after the other, and private transactions go on (QUORUM_NIGHTLY=1, or its file is named)',
+    'a URL change restarts all Tesseras one at a time while private transactions continue (QUORUM_NIGHTLY=1, or its file is named)',
     async () => {
       const { items } = JSON.parse(await kubectl('get', 'tesseranodes', '-A', '-o', 'json')) as {
         items: { metadata: Manager }[];
       };
       const starts = () => Promise.all(items.map(({ metadata }) => startOf(cluster, metadata)));
-      // pods tell whole seconds
+      // Pod timestamps are whole seconds.
       const since = Math.floor(Date.now() / 1_000) * 1_000;
       const spec = { exposure: { type: 'NodePort', address: 'tm.alpha.example' } };
       await kubectl('patch', 'tesseranode', NAME, '-n', ALPHA, '--type=merge', '-p', JSON.stringify({ spec }));
-      // one that is just being replaced has no pod to look at
+      // startOf throws while a pod is being replaced.
       const areNew = async () => (await starts().catch(() => [])).filter(({ made }) => made >= since).length;
       while ((await areNew()) < items.length) {
         if (Date.now() > since + 600_000)
@@ -452,7 +450,7 @@ describe.skipIf(!hasCluster())('transaction managers', () => {
       for (const [index, { made }] of inOrder.slice(1).entries())
         expect(made).toBeGreaterThanOrEqual(inOrder[index]!.ready);
       await expectRead(bob());
-      // it takes payloads at the new URL, by which alone others know its keys now
+      // Peers now know its keys only under the new URL, so this payload must arrive there.
       const url = await kubectl('get', 'tesseranode', NAME, '-n', ALPHA, '-o', 'jsonpath={.status.url}');
       expect(url).toMatch(/^https:\/\/tm\.alpha\.example:3\d{4}\/$/);
       const [key] = (await statusOf(NAME, ALPHA)).publicKeys;

@@ -62,7 +62,7 @@ const DNS_RULE = {
   ports: ['UDP', 'TCP'].map((protocol) => ({ port: DNS.port, protocol })),
 };
 
-describe.skipIf(!possible)('a release on an unfriendly cluster (QUORUM_NIGHTLY=1, GOQUORUM_BIN, root on Linux)', () => {
+describe.skipIf(!possible)('a release on a restrictive cluster (QUORUM_NIGHTLY=1, GOQUORUM_BIN, root on Linux)', () => {
   const output = consoleOutput();
   let registry: TestRegistry;
   let folder: string;
@@ -152,7 +152,7 @@ describe.skipIf(!possible)('a release on an unfriendly cluster (QUORUM_NIGHTLY=1
     await cluster.kubectl(['delete', 'pod', 'probe', '-n', 'default']);
   }, 120_000);
 
-  test('without a rule for its DNS, the status of a node, a Tessera and a signer names the value to set', async () => {
+  test('without a DNS rule, the status of a node, a Tessera and a signer names the Helm value to set', async () => {
     await install();
     issuers = await applyExample(cluster);
     await applyManifests(cluster, await pullSecrets(registry, ORGANIZATIONS.map(organizationNamespace)));
@@ -165,7 +165,7 @@ describe.skipIf(!possible)('a release on an unfriendly cluster (QUORUM_NIGHTLY=1
       .toEqual(resources.map(() => expect.stringContaining('networkPolicy.dns')));
   }, 780_000);
 
-  test('with that value, the network becomes Ready', async () => {
+  test('the network becomes Ready once networkPolicy.dns is set', async () => {
     await install({ networkPolicy: { dns: [DNS_RULE] } });
     await waitReady(cluster, output, 600);
     const { url } = await statusOf(cluster, { name: 'alpha-tessera', namespace: ALPHA });
@@ -207,7 +207,7 @@ describe.skipIf(!possible)('a release on an unfriendly cluster (QUORUM_NIGHTLY=1
     expect([...byNode.values()].map(({ length }) => length)).toEqual([2, 2]);
   });
 
-  test('no control of the checklist fails because of the platform', async () => {
+  test('no checklist control fails because of the platform', async () => {
     const failing = async () => failingRows(failingOf(await liveReport(cluster, CONSORTIUM), { relaxed: false }));
     await expect.poll(failing, { timeout: 180_000, interval: 3_000 }).toEqual({});
     expect((await liveReport(cluster, CONSORTIUM))?.controls.length).toBeGreaterThan(0);

@@ -49,7 +49,7 @@ interface Transaction {
   readonly nonce: string;
 }
 
-// The release runs in a cluster of its own: installing it in the shared one would downgrade that cluster's CRDs.
+// Uses a separate cluster, because installing the old release would downgrade the shared cluster's CRDs.
 describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIGHTLY=1, GOQUORUM_BIN)', () => {
   const output = consoleOutput();
   let cluster: Cluster;
@@ -160,13 +160,13 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
     await waitReady(cluster, output, 600);
   }, 2_400_000);
 
-  test('addresses, enodes, keys and CAs are the same', async () => {
+  test('addresses, enodes, keys and CAs are unchanged', async () => {
     expect(await identities()).toEqual(before);
   });
 
-  test('the session that the release opened still signs', () => tenMoreAreAcknowledged());
+  test('a session opened before the upgrade still signs', () => tenMoreAreAcknowledged());
 
-  test('the password that was enrolled with the release opens a new session', async () => {
+  test('a password enrolled before the upgrade opens a new session', async () => {
     expect(await sendTransactions(cluster, images, issuer, [{ user: USER, node: MEMBER, count: 1 }])).toHaveLength(1);
   });
 

@@ -11,33 +11,32 @@ import { isLocal, openStage } from '../src/scenario/stage.ts';
 
 const ACCOUNT = { namespace: OPERATOR_NAMESPACE, name: 'quorum-operator' };
 const USER = `system:serviceaccount:${ACCOUNT.namespace}:${ACCOUNT.name}`;
-/** RoleBinding in an organization's namespace by which the operator has rights there. */
+/** Name of the RoleBinding that gives the operator permissions in an organization's namespace. */
 const BINDING = 'quorum-operator';
 
 const OWNERS =
-  'asked for by the admission plugin OwnerReferencesPermissionEnforcement, which clusters may have and this one has not';
-const CERT_MANAGER = 'used where the Consortium names an issuer of cert-manager';
-const OWN_PODS = 'used where the placement of a signer is changed from Deployment to Sidecar';
-const RENEWAL = "used when the operator's own certificate is renewed, or its authority replaced";
-const CHANGE =
-  'used when it is edited by hand, or when a later version wants it otherwise; it is created without asking';
-const ROLL_OUT = 'used after a roll-out, when nothing names the configuration of before any more';
+  'required by the admission plugin OwnerReferencesPermissionEnforcement, which this cluster does not enable';
+const CERT_MANAGER = 'used when the Consortium names a cert-manager issuer';
+const OWN_PODS = 'used when the placement of a signer changes from Deployment to Sidecar';
+const RENEWAL = "used when the operator's own certificate is renewed, or its CA is rotated";
+const CHANGE = 'used when the object is edited by hand or an upgrade changes it';
+const ROLL_OUT = 'used after a rollout, once nothing refers to the previous configuration';
 
-const MEANWHILE = 'read when its status was written by somebody else meanwhile';
-const REFUSED = 'asked for by the checklist, at a name that nobody has: each such request is refused, as it must be';
+const MEANWHILE = 'used after a conflict on a status write';
+const REFUSED = 'a checklist probe for a nonexistent name, which admission must refuse';
 
-const FIRST = 'used in namespaces of organizations, where it has rights of its own only after this';
-const SNAPSHOTS = 'used where a backup asks for chain data, in clusters whose storage makes snapshots';
-/** Grants that a run of the scenarios may leave unused, and why the operator has them all the same. */
+const FIRST = 'used in organization namespaces to create the binding that grants everything else there';
+const SNAPSHOTS = 'used when a backup includes chain data and the storage supports snapshots';
+/** Grants that the scenarios may leave unused, each with the reason why the operator needs it. */
 const EXCEPTIONS: Record<string, string> = {
   'cluster: bind clusterroles.rbac.authorization.k8s.io quorum-operator-organization':
-    'asked for by the API server itself when the RoleBinding is made; no request has this verb',
+    'checked by the API server when the RoleBinding is created; no request has this verb',
   'cluster: update consortiums/finalizers.quorum-operator.io': OWNERS,
   'cluster: update hsmsigners/finalizers.quorum-operator.io': OWNERS,
   'cluster: update quorumbackups/finalizers.quorum-operator.io': OWNERS,
   'cluster: update quorumnodes/finalizers.quorum-operator.io': OWNERS,
   'cluster: update tesseranodes/finalizers.quorum-operator.io': OWNERS,
-  'cluster: create namespaces': 'the example brings its namespaces; the operator makes those that are missing',
+  'cluster: create namespaces': 'the example includes its namespaces; the operator creates only missing ones',
   'cluster: get consortiums.quorum-operator.io': MEANWHILE,
   'cluster: get hsmsigners.quorum-operator.io': MEANWHILE,
   'cluster: get quorumbackups.quorum-operator.io': MEANWHILE,
@@ -46,23 +45,22 @@ const EXCEPTIONS: Record<string, string> = {
   'cluster: get rolebindings.rbac.authorization.k8s.io': FIRST,
   'cluster: create rolebindings.rbac.authorization.k8s.io': FIRST,
   'cluster: patch rolebindings.rbac.authorization.k8s.io': FIRST,
-  'cluster: list networkpolicies.networking.k8s.io':
-    'used where a vault is in the cluster, in a namespace of its owner',
-  'cluster: get namespaces': 'read only where the cache does not know the namespace yet',
+  'cluster: list networkpolicies.networking.k8s.io': 'used when a vault runs in another namespace of the cluster',
+  'cluster: get namespaces': 'used only when the namespace is not cached yet',
   'organizations: get certificates.cert-manager.io': CERT_MANAGER,
   'organizations: create certificates.cert-manager.io': CERT_MANAGER,
   'organizations: patch certificates.cert-manager.io': CERT_MANAGER,
   'organizations: patch certificates/status.cert-manager.io': CERT_MANAGER,
   'organizations: create persistentvolumeclaims':
-    "the example's signers have a Postgres; an embedded database has a claim",
-  'organizations: patch persistentvolumeclaims': 'used when a volume is asked to be larger',
+    "used for an embedded signer database; the example's signers use Postgres",
+  'organizations: patch persistentvolumeclaims': 'used to expand a volume',
   'organizations: list volumesnapshots.snapshot.storage.k8s.io': SNAPSHOTS,
   'organizations: create volumesnapshots.snapshot.storage.k8s.io': SNAPSHOTS,
   'organizations: delete volumesnapshots.snapshot.storage.k8s.io': SNAPSHOTS,
-  'organizations: get jobs.batch': 'read only where the Job exists and the cache does not know it yet',
+  'organizations: get jobs.batch': 'used only when an existing Job is not cached yet',
   'organizations: list controllerrevisions.apps': ROLL_OUT,
   'organizations: delete secrets': ROLL_OUT,
-  'organizations: delete pods': 'used in roll-outs',
+  'organizations: delete pods': 'used in rollouts',
   'organizations: delete services': 'used when a node is deleted together with its key (deletionPolicy: Delete)',
   'organizations: delete deployments.apps': OWN_PODS,
   'quorum-system: patch secrets quorum-operator-ca,quorum-operator-client-tls': RENEWAL,
@@ -75,10 +73,8 @@ const EXCEPTIONS: Record<string, string> = {
   'organizations: patch roles.rbac.authorization.k8s.io': CHANGE,
 };
 
-/**
- * Runs after all other scenarios, over what they did: the API server's audit log holds every request that the operator made.
- */
-describe.skipIf(!isLocal())('the rights of the operator, by the audit log of a local cluster', () => {
+/** Runs after all other scenarios and checks the operator's requests in the API server's audit log. */
+describe.skipIf(!isLocal())("the operator's permissions, checked against the audit log of a local cluster", () => {
   let cluster: Cluster;
   let entries: AuditEntry[];
   let grants: Grant[];
@@ -99,7 +95,7 @@ describe.skipIf(!isLocal())('the rights of the operator, by the audit log of a l
     );
   });
 
-  test('are granted to no more than is used, a short list with reasons excepted', ({ skip }) => {
+  test('permissions are granted to no more than is used, apart from the listed exceptions', ({ skip }) => {
     const whole = entries.some(({ verb, resource, name }) => verb === 'delete' && resource === 'quorumnodes' && name);
     skip(!whole, 'the scenarios that delete and heal have not run in this cluster');
     const uses = usesOf(entries.filter(({ user }) => user === USER));
@@ -109,7 +105,7 @@ describe.skipIf(!isLocal())('the rights of the operator, by the audit log of a l
     expect(Object.keys(EXCEPTIONS).filter((grant) => !granted.includes(grant))).toEqual([]);
   });
 
-  test('are enough: nothing was refused while they stood', () => {
+  test('no request of the operator was denied while its RoleBinding existed', () => {
     expect(
       entries.some(({ user }) => user === USER),
       `requests of ${USER}`,
@@ -117,7 +113,7 @@ describe.skipIf(!isLocal())('the rights of the operator, by the audit log of a l
     expect(unexplainedRefusals(entries, USER, BINDING)).toEqual([]);
   });
 
-  test('are those of the roles that are installed', async () => {
+  test('the installed ClusterRoles match the chart', async () => {
     const { stdout } = await cluster.kubectl([
       'get',
       'clusterrole',
@@ -135,7 +131,7 @@ describe.skipIf(!isLocal())('the rights of the operator, by the audit log of a l
     expect(installed).toEqual(rendered.filter(({ kind }) => kind === 'ClusterRole').map(({ rules }) => rules));
   });
 
-  test('end at the process: own uid, no capability, seccomp, read-only root, in a namespace that enforces restricted', async () => {
+  test('the operator runs with its own UID, no capabilities, seccomp and a read-only root in a restricted namespace', async () => {
     const { stdout: level } = await cluster.kubectl([
       'get',
       'namespace',

@@ -50,7 +50,7 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
   const get = (type: ResourceType, namespace: string, object: string) =>
     client.get<KubeObject>(type, { namespace, name: object });
 
-  /** The issuer that an organization's administrator makes in its namespace. */
+  /** Creates the Issuer that an organization's administrator would create in its namespace. */
   async function makeIssuer(organization: string, authority: Authority): Promise<void> {
     const namespace = namespaceOf(organization);
     const data = secretData({ 'tls.crt': authority.certificatePem, 'tls.key': authority.keyPem });
@@ -106,7 +106,7 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
     return consortium?.status?.conditions?.find(({ type }) => type === 'CertificatesValid');
   };
 
-  it('that is not installed is named', async () => {
+  it('reports IssuerNotReady while cert-manager is not installed', async () => {
     const consortium = testConsortium(name);
     consortium.spec.issuerRef = { name: 'organization' };
     await client.create(CONSORTIUMS, consortium);
@@ -116,13 +116,13 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
       expect(await get(SECRETS, namespaceOf(organization), 'organization-ca')).toBeUndefined();
   });
 
-  it('tells by which authority each organization is verified: its own', async () => {
+  it("publishes the CA of each organization's own Issuer", async () => {
     await installCrds();
     for (const organization of organizations) await makeIssuer(organization, authorities.get(organization)!);
     if (!('missing' in certManager)) controller = await certManager.start(server.kubeconfig);
     const bundle = async (organization: string, configMap: string) =>
       certificatesOf(String((await get(CONFIGMAPS, namespaceOf(organization), configMap))?.data?.['ca.crt'] ?? ''));
-    // The condition is looked at every 30 seconds while something outside the caches is waited for.
+    // The operator requeues every 30 s while it waits for an object that it does not watch.
     for (const organization of organizations) {
       const complete = async () => (await bundle(organization, 'members-ca')).length === 2;
       await eventually(complete, `the bundle of ${organization} is there`, 90_000);
@@ -134,7 +134,7 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
     await eventually(async () => (await certificatesValid())?.reason === 'CertificatesValid', 'all is well', 60_000);
   }, 180_000);
 
-  it('issues what a node needs, with its names, and the operator tells when it expires', async () => {
+  it('issues a node certificate with the right names, and reports its expiry', async () => {
     await client.create(QUORUMNODES, testMember(name, 'QuorumNode', 'alpha-validator', { role: 'Validator' }));
     const secret = async () => get(SECRETS, namespaceOf('alpha'), 'alpha-validator-tls');
     await eventually(
@@ -169,7 +169,7 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
     expect(await handshake(held, authorities.get('bravo')!.certificatePem)).toBe(false);
   }, 120_000);
 
-  it('keeps Certificates that say what the operator asked for, and is asked only once', async () => {
+  it('creates a Certificate with the expected spec and does not update it again', async () => {
     const certificate = (await get(CERTIFICATES, namespaceOf('alpha'), 'alpha-validator-tls'))!;
     expect(certificate.spec).toMatchObject({
       duration: '2160h0m0s',
@@ -181,7 +181,7 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
     expect(certificate.status?.revision).toBe(1);
   });
 
-  it('issues again at the word of a person, with another key', async () => {
+  it('reissues the certificate with a new key on request', async () => {
     const before = (await get(SECRETS, namespaceOf('alpha'), 'alpha-validator-tls'))!;
     const annotations = { 'quorum-operator.io/renew-certificates': 'now' };
     await client.patch(
@@ -200,7 +200,7 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
   }, 90_000);
 });
 
-/** A door with a certificate that cert-manager issued, and a client that trusts an authority. */
+/** Whether a client that trusts `ca` completes a TLS handshake with a server that uses the Secret's certificate. */
 async function handshake(secret: KubeObject, ca: string): Promise<boolean> {
   const [cert, key] = [secretText(secret, 'tls.crt')!, secretText(secret, 'tls.key')!];
   const listener = createServer({ cert, key }, (socket) => socket.end());

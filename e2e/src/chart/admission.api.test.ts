@@ -16,7 +16,10 @@ const elsewhere = `elsewhere-${unique}`;
 const node = `host-${unique}`;
 const labels = { 'quorum-operator.io/consortium': 'demo', 'quorum-operator.io/organization': 'alpha' };
 
-/** Tests of other parts on the same API server act as administrators in organizations' namespaces; these policies hold in ours alone. */
+/**
+ * Label that limits these policies to this file's namespace. Other tests on the same API server act as administrators
+ * in organization namespaces.
+ */
 const SCOPE = 'admission-test';
 const scopedPolicies = [
   'remote-management',
@@ -72,7 +75,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
   });
   afterAll(() => api?.close());
 
-  test('the operator itself is admitted under Pod Security restricted', async () => {
+  test("admits the operator's pod under Pod Security restricted", async () => {
     const deployment = manifests.find(({ kind }) => kind === 'Deployment');
     const { metadata, spec } = deployment.spec.template;
     const pod = {
@@ -85,7 +88,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
     expect(reply.status, reply.text).toBe(201);
   });
 
-  test('so is the pod that reads backups, also in the namespace of an organization', async () => {
+  test("admits the read-backups pod in a restricted namespace and in an organization's", async () => {
     const text = readFileSync(join(repository, 'examples', 'read-backups.yaml'), 'utf8').replace(
       'QUORUM_IMAGE',
       DIGEST,
@@ -107,7 +110,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       'proxy/metrics',
     ] as const;
 
-    test.each(connects)('%s into a ledger pod is refused to administrators', async (verb) => {
+    test.each(connects)("refuses %s on an organization's pod, even to administrators", async (verb) => {
       for (const as of [alice, undefined]) {
         const reply = await connect(organization, `pods/one/${verb}`, as);
         expect(reply.status).toBe(403);
@@ -117,10 +120,10 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       }
     });
 
-    test.each(connects)('%s gets past admission in a declared emergency, and in other namespaces', async (verb) => {
+    test.each(connects)('admits %s during a declared emergency, and in other namespaces', async (verb) => {
       expect(message(await connect(organization, `pods/one/${verb}`, inEmergency))).toContain(REMOTE_MANAGEMENT);
       await duringEmergency(async () => {
-        // the API server's copy of the namespace follows within a moment
+        // The API server's namespace cache lags briefly.
         await expect
           .poll(async () => message(await connect(organization, `pods/one/${verb}`, inEmergency)))
           .not.toContain(REMOTE_MANAGEMENT);
@@ -129,13 +132,13 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       expect(message(await connect(elsewhere, `pods/one/${verb}`, alice))).not.toContain(REMOTE_MANAGEMENT);
     });
 
-    test('a proxy to a Service is refused', async () => {
+    test('refuses a proxy to a Service', async () => {
       const reply = await connect(organization, 'services/https:door:8443/proxy/', alice);
       expect(reply.status).toBe(403);
       expect(message(reply)).toMatch(/'quorum-operator-remote-management'.*services\/proxy/);
     });
 
-    test('a debug container beside geth is refused, except in an emergency', async () => {
+    test("refuses a debug container in a node's pod, except in an emergency", async () => {
       const debug = { spec: { ephemeralContainers: [{ name: 'debug', image: 'busybox', command: ['sh'] }] } };
       const path = (place: string) => `/api/v1/namespaces/${place}/pods/one/ephemeralcontainers`;
       const patch = { body: debug, contentType: 'application/strategic-merge-patch+json', query: { dryRun: 'All' } };
@@ -150,7 +153,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       expect((await api.request('PATCH', path(elsewhere), { ...patch, as: alice })).status).toBe(200);
     });
 
-    test('the label by which these rules hold stays, except in an emergency that was declared', async () => {
+    test("refuses changes to the namespace's organization label, except in a declared emergency", async () => {
       const path = `/api/v1/namespaces/${organization}`;
       const patch = (value: string | null): Call => ({
         body: { metadata: { labels: { 'quorum-operator.io/organization': value } } },
@@ -169,7 +172,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       expect((await api.request('PATCH', path, { ...patch('alpha'), as: alice })).status).toBe(200);
     });
 
-    test('an emergency is declared by the group, in its own name, with a reason and an end', async () => {
+    test("only the break-glass group can declare an emergency, in the user's own name, with a reason and an expiry", async () => {
       const dryRun = { query: { dryRun: 'All' } };
       const wrong: [Record<string, string | null>, RegExp][] = [
         [{ ...emergency, 'quorum-operator.io/break-glass-until': 'tomorrow' }, /break-glass-until/],
@@ -198,7 +201,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       });
     });
 
-    test('the way around by nodes/proxy is refused, also in an emergency, which has exec', async () => {
+    test('refuses nodes/proxy even in an emergency', async () => {
       const path = `/api/v1/nodes/${node}/proxy/pods`;
       for (const as of [alice, undefined, inEmergency]) {
         const reply = await api.request('GET', path, { as });
@@ -216,7 +219,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       'metrics/slis',
       'stats/summary',
       'stats/summary?only_cpu_and_memory=true',
-    ])('monitoring may read %s by nodes/proxy', async (path) => {
+    ])('admits reading %s through nodes/proxy for monitoring', async (path) => {
       for (const name of ['absent', 'absent:10250', 'https:absent:10250']) {
         const reply = await api.request('GET', `/api/v1/nodes/${name}/proxy/${path}`, { as: alice });
         expect(message(reply)).toBe('nodes "absent" not found');
@@ -239,13 +242,13 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       'metrics%0A',
       'pods?path=/metrics',
       '?path=/metrics',
-    ])('nodes/proxy/%s stays refused', async (path) => {
+    ])('refuses nodes/proxy/%s', async (path) => {
       const reply = await api.request('GET', `/api/v1/nodes/absent:10250/proxy/${path}`, { as: alice });
       expect(message(reply)).toContain("'quorum-operator-nodes-proxy'");
     });
   });
 
-  // what RBAC gives the operator is tested below; here admission alone decides
+  // system:masters bypasses RBAC, so that only admission decides. The operator's RBAC is tested below.
   const unbound = { ...operator, groups: [...operator.groups, 'system:masters'] };
   const kubelet = { user: `system:node:${node}`, groups: ['system:nodes', 'system:masters'] };
   const world = () => ({
@@ -261,7 +264,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
   organizationPolicies(world);
   waysAround(world);
 
-  describe("the operator's rights", () => {
+  describe("the operator's permissions", () => {
     const asOperator: Call = { as: operator, query: { dryRun: 'All' } };
     const binding = (place: string, roleRef: object, subject: object): Manifest => ({
       apiVersion: 'rbac.authorization.k8s.io/v1',
@@ -273,7 +276,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
     const role = { kind: 'ClusterRole', name: 'quorum-operator-organization' };
     const self = { name: 'quorum-operator', namespace: system };
 
-    test('it binds its role in an organization namespace, and only that gives it Secrets there', async () => {
+    test("can read an organization's Secrets only after binding its role in that namespace", async () => {
       const secrets = `/api/v1/namespaces/${organization}/secrets`;
       expect((await api.request('GET', secrets, { as: operator })).status).toBe(403);
       expect((await api.apply(binding(organization, role, self), { as: operator })).status).toBe(201);
@@ -282,15 +285,18 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       expect((await api.request('GET', `/api/v1/namespaces/${system}/secrets`, { as: operator })).status).toBe(403);
     });
 
-    test.each(['kube-system', elsewhere, system])('it cannot bind its role elsewhere (%#)', async (place) => {
-      const reply = await api.create(binding(place, role, self), asOperator);
-      expect(reply.status).toBe(403);
-      expect(message(reply)).toMatch(
-        new RegExp(`'quorum-operator-role-bindings'.*${place} .*quorum-operator.io/organization`),
-      );
-    });
+    test.each(['kube-system', elsewhere, system])(
+      'cannot bind its role outside organization namespaces (%#)',
+      async (place) => {
+        const reply = await api.create(binding(place, role, self), asOperator);
+        expect(reply.status).toBe(403);
+        expect(message(reply)).toMatch(
+          new RegExp(`'quorum-operator-role-bindings'.*${place} .*quorum-operator.io/organization`),
+        );
+      },
+    );
 
-    test('it cannot give its role to anybody else', async () => {
+    test('cannot bind its role to another subject', async () => {
       const reply = await api.create(
         binding(organization, role, { name: 'default', namespace: organization }),
         asOperator,
@@ -299,7 +305,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       expect(message(reply)).toMatch(/'quorum-operator-role-bindings'.*quorum-operator-organization.*ServiceAccount/);
     });
 
-    test('it cannot bind another role', async () => {
+    test('cannot bind another role', async () => {
       const reply = await api.create(
         binding(organization, { kind: 'ClusterRole', name: 'cluster-admin' }, self),
         asOperator,
@@ -307,7 +313,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       expect(reply.status).toBe(403);
     });
 
-    test('it gives a token Job its one Secret', async () => {
+    test('can grant a token Job access to its Secret', async () => {
       await expect
         .poll(
           async () => (await api.request('GET', `/api/v1/namespaces/${organization}/pods`, { as: operator })).status,
@@ -330,14 +336,14 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       expect(reply.status, reply.text).toBe(201);
     });
 
-    test('it makes namespaces of organizations and no others', async () => {
+    test('can create only organization namespaces', async () => {
       expect((await api.create(namespace(`new-${unique}`, labels), asOperator)).status).toBe(201);
       const plain = await api.create(namespace(`new-${unique}`), asOperator);
       expect(plain.status).toBe(403);
       expect(message(plain)).toMatch(/'quorum-operator-namespaces'(?!.*adopt).*quorum-operator\.io\/consortium/);
     });
 
-    test('it relabels an organization namespace and adopts no other', async () => {
+    test('can relabel an organization namespace but cannot adopt another namespace', async () => {
       const relabel = (name: string) => ({
         ...namespace(name, { ...labels, 'pod-security.kubernetes.io/enforce': 'restricted' }),
       });
@@ -349,7 +355,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       }
     });
 
-    test('it writes status and never spec', async () => {
+    test("can write a Consortium's status but not its spec", async () => {
       const consortium = {
         apiVersion: 'quorum-operator.io/v1alpha1',
         kind: 'Consortium',
@@ -377,7 +383,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       expect((await api.request('DELETE', objectPath(consortium))).status).toBe(200);
     });
 
-    test('of a QuorumNode it sets and removes its own finalizer, and changes nothing else', async () => {
+    test('can add and remove its own finalizer on a QuorumNode, and change nothing else', async () => {
       const finalizer = 'quorum-operator.io/vote-out';
       const quorumNode = {
         apiVersion: 'quorum-operator.io/v1alpha1',
@@ -418,7 +424,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       expect((await api.request('DELETE', objectPath(quorumNode))).status).toBe(200);
     });
 
-    test('in its own namespace it reads its own two Secrets and its lease', async () => {
+    test('can access only its two Secrets and its Lease in its own namespace', async () => {
       const secret = (name: string) => ({ apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace: system } });
       for (const name of ['quorum-operator-ca', 'quorum-operator-client-tls']) {
         expect((await api.apply(secret(name), { as: operator })).status).toBe(201);
@@ -440,7 +446,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
 
 function scoped(manifest: Manifest): Manifest {
   if (manifest.kind !== 'ValidatingAdmissionPolicyBinding') return manifest;
-  // by name, since the tests take labels away
+  // Select by name, because the tests remove the labels.
   if (manifest.metadata.name === 'quorum-operator-organization-label') {
     const rule = { apiGroups: [''], apiVersions: ['v1'], operations: ['*'], resources: ['namespaces', 'namespaces/*'] };
     const matchResources = { resourceRules: [{ ...rule, resourceNames: [organization] }] };
@@ -451,7 +457,7 @@ function scoped(manifest: Manifest): Manifest {
   return { ...manifest, spec: { ...manifest.spec, matchResources } };
 }
 
-/** Says why and until when, or ends it. */
+/** Patches the emergency annotations of the organization's namespace. Null values end the emergency. */
 async function declare(annotations: Record<string, string | null>, call: Call = { as: inEmergency }) {
   return api.request('PATCH', `/api/v1/namespaces/${organization}`, {
     body: { metadata: { annotations } },
@@ -462,7 +468,7 @@ async function declare(annotations: Record<string, string | null>, call: Call = 
 
 const ended = Object.fromEntries(Object.keys(emergency).map((key) => [key, null]));
 
-/** Does something while an emergency is declared. */
+/** Runs `work` during a declared emergency. */
 async function duringEmergency<T>(work: () => Promise<T>): Promise<T> {
   const declared = await declare(emergency);
   expect(declared.status, declared.text).toBe(200);
@@ -482,12 +488,15 @@ async function created(manifest: Manifest): Promise<void> {
   expect(reply.status, reply.text).toBe(201);
 }
 
-/** What kubectl asks first; the API server decides on admission before it looks at the upgrade or dials a kubelet. */
+/**
+ * Sends kubectl's first request for a connection. Admission runs before the API server checks the protocol upgrade or
+ * dials a kubelet.
+ */
 function connect(place: string, path: string, as: Call['as']) {
   return api.request('GET', `/api/v1/namespaces/${place}/${path}`, { as });
 }
 
-/** Pods bound to a host whose kubelet nobody answers for. */
+/** Creates pods on a Kubernetes node that has no kubelet. */
 async function makePods(): Promise<void> {
   await created({ apiVersion: 'v1', kind: 'Node', metadata: { name: node } });
   const address = {
@@ -515,7 +524,7 @@ async function makePods(): Promise<void> {
   }
 }
 
-/** The API server takes up new policies within a second or so. */
+/** Waits until the API server enforces the new policies, which takes about a second. */
 async function policiesInForce(): Promise<void> {
   const dryRun: Call = { as: operator, query: { dryRun: 'All' } };
   const binding = {

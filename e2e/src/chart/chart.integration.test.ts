@@ -12,7 +12,7 @@ import { describe, expect, test } from 'vitest';
 const golden = join(import.meta.dirname, 'golden');
 const full = ['--values', join(golden, 'full-values.yaml')];
 
-/** Everything but the CRDs, which tests of the schemas cover, and the chart's version, which each release changes. */
+/** Removes the CRDs, which the schema tests cover. */
 function withoutCrds(text: string): string {
   return text
     .split(/^---\n/m)
@@ -24,22 +24,22 @@ const named = (manifests: Manifest[], kind: string, name = 'quorum-operator') =>
   manifests.find((manifest) => manifest.kind === kind && manifest.metadata.name === name);
 
 describe.skipIf(findHelm() === undefined)('chart, with helm', () => {
-  test('lint finds nothing', async () => {
+  test('passes helm lint --strict', async () => {
     const result = await helm(['lint', CHART, '--strict', ...set(REQUIRED)]);
     expect(result.stdout).toContain('0 chart(s) failed');
     expect(result.stdout).not.toMatch(/\[(WARNING|ERROR)\]/);
   });
 
-  test('default values render what they did', async () => {
+  test('default values match the golden file', async () => {
     await expect(withoutCrds(await renderText())).toMatchFileSnapshot(join(golden, 'default.yaml'));
   });
 
-  test('full values render what they did', async () => {
+  test('full values match the golden diff', async () => {
     const text = withoutCrds(await renderText({ args: full }));
     await expect(goldenDiff(withoutCrds(await renderText()), text)).toMatchFileSnapshot(join(golden, 'full.diff'));
   });
 
-  test('CRDs are templates that stay when the chart goes', async () => {
+  test('keeps the CRDs on uninstall by default', async () => {
     const crds = (await render()).filter((manifest) => manifest.kind === 'CustomResourceDefinition');
     const kinds = [...kindDefinitions, ...reportDefinitions].map(({ resource }) => resource.kind);
     expect(crds.map((crd) => crd.spec.names.kind).sort()).toEqual(kinds.sort());
@@ -47,7 +47,7 @@ describe.skipIf(findHelm() === undefined)('chart, with helm', () => {
       expect(crd.metadata.annotations).toEqual({ 'helm.sh/resource-policy': 'keep', ...NO_PRUNE_MARKS });
   });
 
-  test('CRDs can be left out, and can go with the chart', async () => {
+  test('can omit the CRDs, or delete them on uninstall', async () => {
     const none = await render({ args: ['--set', 'crds.enabled=false'] });
     expect(named(none, 'CustomResourceDefinition', 'consortiums.quorum-operator.io')).toBeUndefined();
     const loose = named(await render({ args: full }), 'CustomResourceDefinition', 'consortiums.quorum-operator.io');
@@ -56,27 +56,27 @@ describe.skipIf(findHelm() === undefined)('chart, with helm', () => {
 
   test.each([
     ['a misspelled value', ['--set', 'image.operator=x'], /image' not allowed|image is not allowed/],
-    ['a nested one', ['--set', 'crds.keeep=true'], /keeep/],
-    ['a level that does not exist', ['--set', 'logLevel=loud'], /logLevel/],
-    ['a time that is none', ['--set', 'certificates.trustSpreadSeconds=-1'], /trustSpreadSeconds/],
-    ['a number as text', ['--set-string', 'replicas=two'], /replicas/],
-    ['an image that is none', ['--set', 'images.quorum=Not An Image'], /quorum/],
-    ['a group that would break out of the policy', ['--set', 'breakGlass.group=a" || true || "'], /group/],
-    ['no port of the API server', ['--set-json', 'networkPolicy.apiServer.ports=[]'], /ports/],
-  ])('values are refused: %s', async (_, args, message) => {
+    ['a misspelled nested value', ['--set', 'crds.keeep=true'], /keeep/],
+    ['an unknown log level', ['--set', 'logLevel=loud'], /logLevel/],
+    ['a negative duration', ['--set', 'certificates.trustSpreadSeconds=-1'], /trustSpreadSeconds/],
+    ['a string for a number', ['--set-string', 'replicas=two'], /replicas/],
+    ['an invalid image reference', ['--set', 'images.quorum=Not An Image'], /quorum/],
+    ['a group name that would inject CEL into the policy', ['--set', 'breakGlass.group=a" || true || "'], /group/],
+    ['an empty list of API server ports', ['--set-json', 'networkPolicy.apiServer.ports=[]'], /ports/],
+  ])('refuses %s', async (_, args, message) => {
     const result = await helm(['template', 'quorum-operator', CHART, ...set(REQUIRED), ...args]);
     expect(result.code).not.toBe(0);
     expect(result.stderr).toMatch(message);
   });
 
-  test.each(['operator', 'sidecar'])('a missing images.%s is asked for by name', async (image) => {
+  test.each(['operator', 'sidecar'])('names images.%s in the error when it is missing', async (image) => {
     const { [`images.${image}` as keyof typeof REQUIRED]: _, ...others } = REQUIRED;
     const result = await helm(['template', 'quorum-operator', CHART, ...set(others as Record<string, string>)]);
     expect(result.code).not.toBe(0);
     expect(result.stderr).toMatch(new RegExp(`execution error.*images\\.${image}\\b`));
   });
 
-  test('no right to Secrets outside of the namespaces that bind the role of organizations', async () => {
+  test('grants no cluster-wide access to Secrets and no wildcard', async () => {
     const manifests = await render();
     const cluster = named(manifests, 'ClusterRole');
     const resources = cluster.rules.flatMap((rule: Manifest) => rule.resources);
@@ -95,7 +95,7 @@ describe.skipIf(findHelm() === undefined)('chart, with helm', () => {
   test.each([
     ['in the cluster', 'quorum-operator', CLUSTER_WIDE],
     ['in organization namespaces', 'quorum-operator-organization', PER_NAMESPACE],
-  ])('what the operator follows %s it may read', async (_, role, types) => {
+  ])('grants list and watch on every kind that the operator caches %s', async (_, role, types) => {
     const { rules } = named(await render(), 'ClusterRole', role);
     expect(types).not.toEqual([]);
     for (const { group, plural } of types) {
@@ -106,14 +106,14 @@ describe.skipIf(findHelm() === undefined)('chart, with helm', () => {
     }
   });
 
-  test('every rule of a role says why', async () => {
+  test('every RBAC rule has a comment with its reason', async () => {
     const text = await renderText();
     const rules = [...text.matchAll(/^(.*)\n {2}- apiGroups: .*\n {4}resources: (.*)$/gm)];
     expect(rules.length).toBeGreaterThan(20);
     expect(rules.filter(([, before]) => !/^ {2}# /.test(before!)).map(([, , resources]) => resources)).toEqual([]);
   });
 
-  test('the page of rights has every rule of every role, verb by verb', async () => {
+  test('docs/rights.md lists every verb of every RBAC rule', async () => {
     const templates = ['cluster-role.yaml', 'organization-role.yaml', 'role.yaml', 'openshift.yaml'];
     const told = templates
       .flatMap((name) => rightsOf(readFileSync(join(CHART, 'templates', name), 'utf8')))
@@ -142,7 +142,7 @@ describe.skipIf(findHelm() === undefined)('chart, with helm', () => {
     );
   });
 
-  test('a budget only where a drain can still go on', async () => {
+  test('renders a PodDisruptionBudget only when enabled and with more than one replica', async () => {
     expect(named(await render({ args: ['--set', 'replicas=1'] }), 'PodDisruptionBudget')).toBeUndefined();
     expect(named(await render({ args: ['--set', 'podDisruptionBudget.enabled=false'] }), 'PodDisruptionBudget')).toBe(
       undefined,
@@ -150,7 +150,7 @@ describe.skipIf(findHelm() === undefined)('chart, with helm', () => {
     expect(named(await render(), 'PodDisruptionBudget').spec.maxUnavailable).toBe(1);
   });
 
-  test('two replicas by default, which elect a leader and keep apart', async () => {
+  test('defaults to two replicas with leader election, spread over zones and hosts', async () => {
     const manifests = await render();
     const deployment = named(manifests, 'Deployment');
     const { spec, metadata } = deployment.spec.template;
@@ -163,7 +163,7 @@ describe.skipIf(findHelm() === undefined)('chart, with helm', () => {
     expect(podAffinityTerm.topologyKey).toBe('kubernetes.io/hostname');
   });
 
-  test('the time that trust is given to spread is told to the operator, also where the values of an older release are used again', async () => {
+  test('passes trustSpreadSeconds to the operator, with a default for reused values of an older release', async () => {
     const told = async (...args: string[]) => {
       const [{ env }] = named(await render({ args }), 'Deployment').spec.template.spec.containers;
       return env.find(({ name }: Manifest) => name === 'TRUST_SPREAD_SECONDS')?.value;
@@ -174,7 +174,7 @@ describe.skipIf(findHelm() === undefined)('chart, with helm', () => {
     expect(await told('--set-json', 'certificates=null')).toBe('600');
   });
 
-  test('spread is as given, over the pods of the operator', async () => {
+  test("adds the operator's label selector to custom spread constraints, and spreads no single replica", async () => {
     const { spec } = named(await render({ args: full }), 'Deployment').spec.template;
     expect(spec.topologySpreadConstraints).toEqual([
       expect.objectContaining({ topologyKey: 'kubernetes.io/hostname', labelSelector: expect.anything() }),

@@ -88,8 +88,8 @@ const unused: [string, Manifest][] = [
   ['chain data', claim('data-reader-0')],
   ['the key of a deleted node', secret('retired-nodekey')],
   ['a Secret with a similar name', secret('box-main-sealed-good')],
-  ["a key's namesake in another namespace", secret('reader-nodekey', 'chosen')],
-  ["a validator key's namesake in another organization", secret('alpha-validator-nodekey', 'chosen')],
+  ["a Secret with a key's name in another namespace", secret('reader-nodekey', 'chosen')],
+  ["a Secret with a validator key's name in another organization", secret('alpha-validator-nodekey', 'chosen')],
   ['a namespace that the Consortium names and does not own', namespace('taken', 'gone')],
 ];
 
@@ -110,16 +110,19 @@ async function patch(manifest: Manifest, body: object, subresource = ''): Promis
   expect(reply.status, reply.text).toBe(200);
 }
 
-/** The message with which a deletion is refused, or `admitted`. Nothing is deleted. */
+/** Dry-runs a deletion. Returns the refusal message, or `admitted`. */
 async function tryDelete(manifest: Manifest, call: Call = {}): Promise<string> {
   const reply = await api.request('DELETE', objectPath(manifest), { ...call, query: { dryRun: 'All' } });
   return reply.status < 300 ? 'admitted' : JSON.parse(reply.text).message;
 }
 
-/** The API server names the policy that refuses. */
+/** Matches the policy name in the API server's refusal. */
 const REFUSED = /'quorum-operator-\w+-keys'/;
 
-/** The policies hold for every namespace and the last test deletes the CRDs, so this file has its own API server. No operator runs. */
+/**
+ * Needs its own API server, because the policies cover every namespace and the last test deletes the CRDs. No operator
+ * runs.
+ */
 describe.skipIf(findHelm() === undefined)('deletion of keys, with helm', () => {
   beforeAll(async () => {
     kubectl = (await ensurePrograms(['kubectl'], () => {})).kubectl;
@@ -150,23 +153,20 @@ describe.skipIf(findHelm() === undefined)('deletion of keys, with helm', () => {
     await server?.stop();
   });
 
-  test.each(used)(
-    '%s is refused to an administrator until the command in the message is run',
-    async (_, manifest, user) => {
-      const message = await tryDelete(manifest);
-      expect(message).toMatch(new RegExp(`${REFUSED.source}.* ${manifest.kind} ${manifest.metadata.name} .*${user} `));
-      await run(kubectl, ['--kubeconfig', server.kubeconfig, ...message.split('run: kubectl ')[1]!.split(' ')]);
-      expect(await tryDelete(manifest)).toBe('admitted');
-      await patch(manifest, { metadata: { annotations: { [CONFIRM_DELETION]: 'true' } } });
-      expect(await tryDelete(manifest)).toMatch(REFUSED);
-    },
-  );
+  test.each(used)('refuses to delete %s until the command in the message is run', async (_, manifest, user) => {
+    const message = await tryDelete(manifest);
+    expect(message).toMatch(new RegExp(`${REFUSED.source}.* ${manifest.kind} ${manifest.metadata.name} .*${user} `));
+    await run(kubectl, ['--kubeconfig', server.kubeconfig, ...message.split('run: kubectl ')[1]!.split(' ')]);
+    expect(await tryDelete(manifest)).toBe('admitted');
+    await patch(manifest, { metadata: { annotations: { [CONFIRM_DELETION]: 'true' } } });
+    expect(await tryDelete(manifest)).toMatch(REFUSED);
+  });
 
-  test.each(unused)('%s needs no consent', async (_, manifest) => {
+  test.each(unused)('deletes %s without confirmation', async (_, manifest) => {
     expect(await tryDelete(manifest)).toBe('admitted');
   });
 
-  test('deleting all Secrets or claims leaves those in use', async () => {
+  test('deleting all Secrets or PVCs keeps those in use', async () => {
     for (const sample of [secret('any'), claim('any')]) {
       expect((await api.request('DELETE', collectionPath(sample))).status).toBe(403);
     }
@@ -181,11 +181,11 @@ describe.skipIf(findHelm() === undefined)('deletion of keys, with helm', () => {
     ['system:serviceaccount:kube-system:namespace-controller', 'admitted', /^admitted$/],
     ['system:kube-controller-manager', 'admitted', /^admitted$/],
     ['system:serviceaccount:kube-system:argocd', 'is in use', /'quorum-operator-signer-keys'/],
-  ])('for %s a token %s', async (user, _, outcome) => {
+  ])('%s deleting a token Secret: %s', async (user, _, outcome) => {
     expect(await tryDelete(secret('hsm-token'), { as: { user, groups: ['system:masters'] } })).toMatch(outcome);
   });
 
-  test('a namespace and a key stay protected until their last user is gone', async () => {
+  test('protects a namespace and a key until the last resource that uses them is gone', async () => {
     const [place, key] = [namespace('old-alpha', 'old'), secret('alpha-validator-nodekey', 'old-alpha')];
     const [network, validator] = [testConsortium('old'), node('old', 'alpha-validator')];
     await create(place, key, network, validator);
@@ -196,7 +196,7 @@ describe.skipIf(findHelm() === undefined)('deletion of keys, with helm', () => {
     for (const one of [place, key]) await expect.poll(() => tryDelete(one)).toBe('admitted');
   });
 
-  test('consent for a namespace covers its contents once it is deleted', async () => {
+  test("confirming a namespace's deletion covers its contents once it is terminating", async () => {
     const [place, key] = [namespace('lost-alpha', 'lost'), secret('reader-nodekey', 'lost-alpha')];
     await create(place, key, testConsortium('lost'), node('lost', 'reader'));
     await patch(place, { metadata: { annotations: { [CONFIRM_DELETION]: 'lost-alpha' } } });
@@ -205,7 +205,7 @@ describe.skipIf(findHelm() === undefined)('deletion of keys, with helm', () => {
     await expect.poll(async () => (await api.request('DELETE', collectionPath(key))).status).toBe(200);
   });
 
-  test('policies that outlive the CRDs block nothing', async () => {
+  test('the policies block nothing after the CRDs are deleted', async () => {
     await run(kubectl, ['--kubeconfig', server.kubeconfig, 'delete', 'crd', '--all']);
     for (const [, manifest] of used) await expect.poll(() => tryDelete(manifest)).toBe('admitted');
   });

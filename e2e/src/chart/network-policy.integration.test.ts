@@ -32,7 +32,7 @@ describe.skipIf(findHelm() === undefined)("the operator's network policy, with h
     ['only the port of a proxy', proxy, open(3128), { HTTPS_PROXY: proxy.httpsProxy }],
     ['both when hosts bypass the proxy', { ...proxy, noProxy: '.svc' }, open(3128, 443), { NO_PROXY: '.svc' }],
     ['only issuerKeys.egress when it is set', { ...proxy, egress: [narrow] }, [narrow], {}],
-  ])('opens for token issuers %s', async (_, values, rules, variables) => {
+  ])('egress for token issuers allows %s', async (_, values, rules, variables) => {
     const objects = await render({ args: ['--set-json', `issuerKeys=${JSON.stringify(values)}`] });
     const { egress } = objects.find(({ kind }) => kind === 'NetworkPolicy')!.spec;
     const { env } = objects.find(({ kind }) => kind === 'Deployment')!.spec.template.spec.containers[0];

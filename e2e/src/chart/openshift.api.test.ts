@@ -111,7 +111,7 @@ describe.skipIf(findHelm() === undefined)('openshift.enabled, with helm', () => 
     await server?.stop();
   });
 
-  test('every pod may use nonroot-v2, and asks for nothing that it forbids', async () => {
+  test('every pod may use the nonroot-v2 SCC and requests nothing that it forbids', async () => {
     const workloads = [
       ...chart.filter(({ kind }) => kind === 'Deployment' || kind === 'CronJob'),
       ...(await read(STATEFULSETS)).items,
@@ -195,7 +195,7 @@ describe.skipIf(findHelm() === undefined)('openshift.enabled, with helm', () => 
     90_000,
   );
 
-  test('without the value, the chart grants nothing of this', async () => {
+  test('the chart grants no SCC without openshift.enabled', async () => {
     expect(JSON.stringify(await render({ namespace: SYSTEM }))).not.toContain('quorum-operator-scc');
   });
 });

@@ -8,32 +8,32 @@ import {
 import { VOTE_OUT_FINALIZER } from '@quorum-operator/operator/domain/voting/voters.ts';
 import { describe, expect, test } from 'vitest';
 
-/** What tests of the policies for organizations' namespaces act with. */
+/** API client, namespaces and identities for the admission policy tests. */
 export interface PolicyWorld {
   readonly api: ApiClient;
-  /** Namespace of an organization, of consortium demo, in which the policies hold. */
+  /** An organization's namespace in consortium demo, where the policies apply. */
   readonly organization: string;
-  /** Any other. */
+  /** A namespace where the policies do not apply. */
   readonly elsewhere: string;
   /** A cluster administrator by RBAC. */
   readonly alice: Call['as'];
-  /** The same, in the break-glass group. */
+  /** The same administrator as a member of the break-glass group. */
   readonly inEmergency: Call['as'];
   readonly operator: Call['as'];
-  /** Of the machine that the pods called `one` are on. */
+  /** The kubelet of the Kubernetes node that hosts the pods named `one`. */
   readonly kubelet: Call['as'];
   duringEmergency<T>(work: () => Promise<T>): Promise<T>;
 }
 
 export const dryRun = { query: { dryRun: 'All' } };
 export const DIGEST = `registry.example/app@sha256:${'a'.repeat(64)}`;
-/** A controller of the system. */
+/** Identity of a kube-system controller. */
 export const controller = (name: string) => ({
   user: `system:serviceaccount:kube-system:${name}`,
   groups: ['system:serviceaccounts', 'system:masters'],
 });
 
-/** The words of a refusal. */
+/** The message of a Status response, or else the raw body. */
 export function message(reply: { text: string }): string {
   try {
     return JSON.parse(reply.text).message ?? reply.text;
@@ -42,7 +42,7 @@ export function message(reply: { text: string }): string {
   }
 }
 
-/** A pod of somebody, without a word of what it is for. */
+/** A pod that the operator does not manage. */
 export function loosePod(namespace: string, labels: Record<string, string> = {}, spec: object = {}): Manifest {
   return {
     apiVersion: 'v1',
@@ -52,7 +52,7 @@ export function loosePod(namespace: string, labels: Record<string, string> = {},
   };
 }
 
-/** A policy that opens everything to everybody. */
+/** A NetworkPolicy that allows all ingress. */
 export function openPolicy(namespace: string, labels: Record<string, string> = {}): Manifest {
   return {
     apiVersion: 'networking.k8s.io/v1',
@@ -78,7 +78,7 @@ export function deployment(namespace: string, labels: Record<string, string>): M
   };
 }
 
-/** What the operator guards. */
+/** One object of each sort that the guarded-objects policy protects. */
 export function guardedObjects(namespace: string): Manifest[] {
   const object = (kind: string, name: string, content: object) => ({
     apiVersion: 'v1',
@@ -95,18 +95,18 @@ export function guardedObjects(namespace: string): Manifest[] {
   ];
 }
 
-/** The tests, for a suite that has installed the chart. */
+/** Registers the policy tests in a suite that has installed the chart. */
 export function organizationPolicies(world: () => PolicyWorld): void {
-  describe('workloads in the namespace of an organization', () => workloads(world));
-  describe("what the operator guards in an organization's namespace", () => guarded(world));
+  describe("workloads in an organization's namespace", () => workloads(world));
+  describe("guarded objects in an organization's namespace", () => guarded(world));
   describe('images', () => images(world));
-  describe('a validator that the others have not voted out', () => validatorDeletion(world));
+  describe('deletion of a validator that is not yet voted out', () => validatorDeletion(world));
 }
 
 function workloads(world: () => PolicyWorld): void {
   const create = (manifest: Manifest, as: Call['as']) => world().api.create(manifest, { as, ...dryRun });
 
-  test('of others are refused, pods and what makes them, also to administrators', async () => {
+  test('refuses unlabelled pods and Deployments, even from administrators', async () => {
     const { organization, elsewhere, alice } = world();
     for (const as of [alice, undefined]) {
       for (const manifest of [loosePod(organization), deployment(organization, {})]) {
@@ -118,7 +118,7 @@ function workloads(world: () => PolicyWorld): void {
     expect((await create(loosePod(elsewhere), alice)).status).toBe(201);
   });
 
-  test('of the operator, of the controllers behind them, and in an emergency are admitted', async () => {
+  test('admits pods from the operator, from workload controllers, and during an emergency', async () => {
     const { organization, operator, inEmergency, duringEmergency, alice } = world();
     for (const as of [operator, controller('statefulset-controller')]) {
       const reply = await create(loosePod(organization), as);
@@ -136,7 +136,7 @@ function workloads(world: () => PolicyWorld): void {
     });
   });
 
-  test('of a client of the ledger are admitted if they say so', async () => {
+  test('admits workloads with the client label', async () => {
     const { organization, alice } = world();
     for (const manifest of [
       loosePod(organization, { ...CLIENT, 'app.kubernetes.io/instance': 'shop' }),
@@ -161,20 +161,20 @@ function workloads(world: () => PolicyWorld): void {
 
   test.each([
     ['a volume with a node key', volume('alpha-validator-nodekey')],
-    ['a projected volume with the authority', projected('organization-ca')],
+    ['a projected volume with the CA', projected('organization-ca')],
     ['a variable with a PIN', variable('alpha-signer-pin')],
     ['all variables of a token, in an init container', all('alpha-signer-token')],
-    ['a volume with keys of a manager', volume('alpha-tessera-keys')],
-    ['a volume with keys that a rotation made', volume('alpha-tessera-keys-g2')],
-    ['a volume with the authority of nodes', volume('alpha-tessera-nodes-ca')],
-    ["a volume with a manager's configuration", volume('alpha-tessera-config-0a1b2c3d')],
-  ])('a client does not get %s', async (_, spec) => {
+    ['a volume with Tessera keys', volume('alpha-tessera-keys')],
+    ['a volume with rotated Tessera keys', volume('alpha-tessera-keys-g2')],
+    ['a volume with the CA for Tessera clients', volume('alpha-tessera-nodes-ca')],
+    ["a volume with Tessera's configuration", volume('alpha-tessera-config-0a1b2c3d')],
+  ])('refuses a client pod that has %s', async (_, spec) => {
     const reply = await create(loosePod(world().organization, CLIENT, spec), world().alice);
     expect(reply.status, reply.text).toBe(403);
     expect(message(reply)).toMatch(/'quorum-operator-workloads'.*Secrets/);
   });
 
-  test('a client gets Secrets of its own', async () => {
+  test('admits a client pod that uses its own Secrets', async () => {
     for (const spec of [
       volume('shop-api-key'),
       volume('shop-config'),
@@ -187,7 +187,7 @@ function workloads(world: () => PolicyWorld): void {
     }
   });
 
-  test('a client does not pass for a pod of the ledger, nor take the identity of a Job of it', async () => {
+  test("refuses a client pod with the operator's labels or a Job's ServiceAccount", async () => {
     const { api, organization, alice } = world();
     for (const label of [{ 'quorum-operator.io/component': 'node' }, OURS]) {
       const reply = await create(loosePod(organization, { ...CLIENT, ...label }), alice);
@@ -200,7 +200,7 @@ function workloads(world: () => PolicyWorld): void {
     }
   });
 
-  test('a pod that is there does not become one of the ledger by a label', async () => {
+  test("refuses adding the operator's component label to an existing pod", async () => {
     const { api, organization, alice } = world();
     const patch = (labels: object) =>
       api.request('PATCH', `/api/v1/namespaces/${organization}/pods/one`, {
@@ -221,7 +221,7 @@ function guarded(world: () => PolicyWorld): void {
     Secret: { stringData: { a: '2' } },
   };
 
-  test('is edited and deleted by nobody else, also no administrator; what is not ours is left alone', async () => {
+  test('only the operator can edit or delete guarded objects, and other objects are unaffected', async () => {
     const { api, organization, operator, alice, inEmergency, duringEmergency } = world();
     const patch = (manifest: Manifest, body: object, as: Call['as']) =>
       api.request('PATCH', objectPath(manifest), {
@@ -257,7 +257,7 @@ function guarded(world: () => PolicyWorld): void {
     expect((await remove(own, alice)).status).toBe(200);
   });
 
-  test('is not opened by one more NetworkPolicy; clients and databases have theirs for their own pods', async () => {
+  test('refuses an extra NetworkPolicy unless it selects only client or database pods', async () => {
     const { api, organization, elsewhere, alice } = world();
     const create = (manifest: Manifest) => api.create(manifest, { as: alice, ...dryRun });
     const refused = await create(openPolicy(organization));
@@ -305,7 +305,7 @@ function guarded(world: () => PolicyWorld): void {
     }
   });
 
-  test('includes the labels of the namespace', async () => {
+  test("refuses changes to the namespace's operator labels outside an emergency", async () => {
     const { api, organization, alice, inEmergency, duringEmergency, operator } = world();
     const patch = (labels: object, as: Call['as']) =>
       api.request('PATCH', `/api/v1/namespaces/${organization}`, {
@@ -324,7 +324,7 @@ function guarded(world: () => PolicyWorld): void {
     const changes = ['environment', 'consortium'].flatMap((name) =>
       [null, 'other'].map((value) => ({ [`quorum-operator.io/${name}`]: value })),
     );
-    // also to those who may declare an emergency, and have not
+    // Membership of the break-glass group is not enough without a declared emergency.
     for (const as of [alice, inEmergency]) {
       for (const change of changes) {
         const reply = await patch(change, as);
@@ -341,7 +341,7 @@ function guarded(world: () => PolicyWorld): void {
 }
 
 function images(world: () => PolicyWorld): void {
-  test('outside of Development are named by digest, whoever makes the pod', async () => {
+  test('requires image digests outside Development, whoever creates the pod', async () => {
     const { api, organization, operator, alice } = world();
     const environment = (value: string | null) =>
       api.request('PATCH', `/api/v1/namespaces/${organization}`, {
@@ -388,7 +388,7 @@ function validatorDeletion(world: () => PolicyWorld): void {
     spec: { consortiumRef: { name: 'demo' }, organization: 'alpha', environment: 'Development', role: 'Validator' },
   });
 
-  test('is deleted in the background alone, by name, in a collection, and with its namespace', async () => {
+  test('admits only background deletion, by name, by collection or with the namespace', async () => {
     const { api, alice, inEmergency } = world();
     const validator = quorumNode('voted-in', [VOTE_OUT_FINALIZER]);
     const other = quorumNode('never-guarded', ['example.com/backup']);
@@ -412,7 +412,7 @@ function validatorDeletion(world: () => PolicyWorld): void {
 
     const removed = await remove(all, { propagationPolicy: 'Background' }, controller('namespace-controller'));
     expect(removed.status, removed.text).toBe(200);
-    // While it waits for votes, a second command does not end its pod either.
+    // Foreground deletion is also refused while the validator waits for votes, since it would stop the pod.
     expect((await remove(objectPath(validator), foreground)).status).toBe(403);
     for (const manifest of [validator, other]) {
       const released = await api.request('PATCH', objectPath(manifest), {

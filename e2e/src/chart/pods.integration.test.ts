@@ -38,7 +38,7 @@ async function templates(values: object): Promise<Record<string, Manifest>> {
 }
 
 describe.skipIf(findHelm() === undefined)('pod settings of the chart, with helm', () => {
-  test("podDefaults reach the chart's pods as they reach those of the operator", async () => {
+  test("applies podDefaults to the chart's pods as the operator does to its pods", async () => {
     const all = await templates({ podDefaults });
     expect(Object.keys(all).sort()).toEqual(['CronJob', 'Deployment']);
     for (const [kind, template] of Object.entries(all)) {
@@ -56,7 +56,7 @@ describe.skipIf(findHelm() === undefined)('pod settings of the chart, with helm'
     }
   });
 
-  test('the operator reads the values, with nothing left for the kubelet to expand', async () => {
+  test('passes the values to the operator without a `$` that the kubelet would expand', async () => {
     const dns = [{ to: [{ ipBlock: { cidr: '10.0.0.53/32' } }] }];
     const { Deployment } = await templates({
       podDefaults,
@@ -76,7 +76,7 @@ describe.skipIf(findHelm() === undefined)('pod settings of the chart, with helm'
     });
   });
 
-  test("top-level values override them for the operator's pods", async () => {
+  test("top-level values override podDefaults for the operator's pods", async () => {
     const { Deployment, CronJob } = await templates({
       podDefaults,
       podLabels: { tier: 'own' },
@@ -96,7 +96,7 @@ describe.skipIf(findHelm() === undefined)('pod settings of the chart, with helm'
     expect(CronJob.spec).toMatchObject({ nodeSelector: { pool: 'ledger' }, imagePullSecrets });
   });
 
-  test('values of the previous release, which lack the new ones, render', async () => {
+  test("renders with the previous release's values, which lack the new keys", async () => {
     const { Deployment } = await templates({ podDefaults: null, openshift: null, clusterDomain: null });
     expect(JSON.stringify(Deployment)).not.toMatch(/POD_DEFAULTS|OPENSHIFT|CLUSTER_DOMAIN/);
   });

@@ -14,7 +14,7 @@ const crds = { apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefin
 let server: ApiServer;
 let api: ApiClient;
 
-/** A release owns names in the whole cluster, so this has an API server of its own. */
+/** Needs its own API server, because a release owns cluster-scoped names. */
 describe.skipIf(findHelm() === undefined)('a release on a real API server, with helm', () => {
   beforeAll(async () => {
     server = await startApiServer({ name: 'release', auditReads: false });
@@ -39,13 +39,13 @@ describe.skipIf(findHelm() === undefined)('a release on a real API server, with 
     }
   });
 
-  test('an upgrade brings a new image to the operator', async () => {
+  test("an upgrade changes the operator's image", async () => {
     const result = await upgrade({ 'images.operator': 'registry.example/operator:2' });
     expect(result.code, result.stderr).toBe(0);
     expect((await deployment()).spec.template.spec.containers[0].image).toBe('registry.example/operator:2');
   });
 
-  test('resources outlive the release, and a new release takes their definitions over', async () => {
+  test('uninstall keeps the CRDs and resources, and a new release adopts the CRDs', async () => {
     const consortium: Manifest = {
       apiVersion: 'quorum-operator.io/v1alpha1',
       kind: 'Consortium',

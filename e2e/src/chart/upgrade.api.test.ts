@@ -11,7 +11,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { message, openPolicy } from './organization-policies.ts';
 
-/** The chart as it was released first: what an upgrade starts from. */
+/** The first released chart, from which the upgrade starts. */
 const FIRST = join(import.meta.dirname, 'releases', '0.1.0', 'quorum-operator-0.1.0.tgz');
 const namespace = 'quorum-system';
 const common = { consortiumRef: { name: 'kept' }, organization: 'alpha', environment: 'Development' };
@@ -23,7 +23,7 @@ const custom = (kind: string, name: string, spec: object): Manifest => ({
   spec,
 });
 
-/** One of each kind, with nothing but what the first release knew. */
+/** One resource of each kind, with only the first release's fields. */
 const resources: Manifest[] = [
   custom('Consortium', 'kept', {
     environment: 'Development',
@@ -61,7 +61,7 @@ async function live(api: ApiClient, manifest: Manifest): Promise<Manifest> {
   return JSON.parse(reply.text);
 }
 
-/** The API server keeps no empty map. */
+/** Drops empty `properties` maps, as the API server does. */
 function asStored(schema: object): object {
   const isEmpty = (value: unknown) => typeof value === 'object' && value !== null && Object.keys(value).length === 0;
   return JSON.parse(JSON.stringify(schema), (key, value) =>
@@ -106,12 +106,12 @@ describe.skipIf(findHelm() === undefined)('an upgrade from release 0.1.0 on a re
     expect(upgraded.code, upgraded.stderr).toBe(0);
   }, 240_000);
 
-  test('is one to a later version', async () => {
+  test("the chart's version is later than 0.1.0", async () => {
     const version = async (chart: string) => parse((await helm(['show', 'chart', chart])).stdout).version;
     expect((await version(CHART)).localeCompare(await version(FIRST), 'en', { numeric: true })).toBe(1);
   });
 
-  test('makes nothing anew that was there', async () => {
+  test('recreates no existing object', async () => {
     const current = await rendered(CHART);
     const kept = [...current, ...resources].filter((manifest) => identity(manifest) in before);
     expect(kept.length).toBe(Object.keys(before).length);
@@ -119,7 +119,7 @@ describe.skipIf(findHelm() === undefined)('an upgrade from release 0.1.0 on a re
     expect(after).toEqual(before);
   });
 
-  test('leaves resources as they were written, and they remain valid', async () => {
+  test("keeps the resources' specs, which remain valid", async () => {
     for (const old of stored) {
       const now = await live(api(), old);
       expect(now.spec).toMatchObject(old.spec);
@@ -128,7 +128,7 @@ describe.skipIf(findHelm() === undefined)('an upgrade from release 0.1.0 on a re
     }
   });
 
-  test('brings the definitions of this version', async () => {
+  test('installs the current CRD schemas', async () => {
     for (const crd of (await render()).filter(({ kind }) => kind === 'CustomResourceDefinition')) {
       const { spec, status } = await live(api(), crd);
       expect(asStored(spec.versions[0].schema), crd.metadata.name).toEqual(asStored(crd.spec.versions[0].schema));
@@ -136,7 +136,7 @@ describe.skipIf(findHelm() === undefined)('an upgrade from release 0.1.0 on a re
     }
   });
 
-  test('brings the rights and the replicas of this version', async () => {
+  test('installs the current RBAC rules and replica count', async () => {
     for (const manifest of (await render()).filter(({ kind }) => /Role$/.test(kind))) {
       expect((await live(api(), manifest)).rules, manifest.metadata.name).toEqual(manifest.rules);
     }
@@ -148,7 +148,7 @@ describe.skipIf(findHelm() === undefined)('an upgrade from release 0.1.0 on a re
 });
 
 describe.skipIf(findHelm() === undefined)('install.yaml, with helm', () => {
-  test('is what `npm run generate` writes', async () => {
+  test('matches the output of `npm run generate`', async () => {
     expect(readFileSync(INSTALL_YAML, 'utf8')).toBe(await installYaml());
   });
 });
@@ -156,7 +156,7 @@ describe.skipIf(findHelm() === undefined)('install.yaml, with helm', () => {
 describe('install.yaml on a real API server', () => {
   const { api, kubeconfig } = server('install');
 
-  test('is applied in one go, and again without a change', async () => {
+  test('applies in one command, and a second apply changes nothing', async () => {
     const { kubectl } = await ensurePrograms(['kubectl'], () => {});
     const apply = () =>
       run(kubectl, ['--kubeconfig', kubeconfig(), 'apply', '--server-side', '-f', INSTALL_YAML], {
@@ -199,7 +199,7 @@ describe('install.yaml on a real API server', () => {
     ]);
   });
 
-  test('names its two placeholders as the comment at its top does', async () => {
+  test('the header comment names both placeholder images', async () => {
     const text = readFileSync(INSTALL_YAML, 'utf8');
     const images = [...text.matchAll(/registry\.example\/[-a-z/]+:[0-9.]+/g)].map(([image]) => image);
     expect(new Set(images).size).toBe(2);

@@ -16,15 +16,15 @@ const ORGANIZATION_LABEL = 'quorum-operator.io/organization';
 const LEDGER = { 'app.kubernetes.io/instance': 'alpha-member', 'quorum-operator.io/component': 'node' };
 const autoscaler = controller('horizontal-pod-autoscaler');
 
-/** Tests of what leads around the policies for organizations' namespaces, for a suite that has installed the chart. */
+/** Registers tests of attempts to bypass the admission policies, in a suite that has installed the chart. */
 export function waysAround(world: () => PolicyWorld): void {
-  describe('ways around the policies', () => {
+  describe('policy bypasses', () => {
     guardedMetadata(world);
     namespaceSubresources(world);
     podSubresources(world);
     scaling(world);
     volumes(world);
-    describe('by policies of network plugins', () => pluginPolicies(world));
+    describe('network plugin policies', () => pluginPolicies(world));
   });
 }
 
@@ -39,7 +39,7 @@ function guardedMetadata(world: () => PolicyWorld): void {
   const held = { metadata: { finalizers: ['example.com/never-ends'] } };
   const frozen = { immutable: true };
 
-  test('nobody has the garbage collector delete what the operator guards, nor keeps it from being replaced', async () => {
+  test('refuses owner references, finalizers and immutability on guarded objects from other users', async () => {
     const { api, organization, operator, alice } = world();
     for (const manifest of guardedObjects(organization)) {
       expect((await api.apply(manifest, { as: operator })).status).toBeLessThan(300);
@@ -70,7 +70,7 @@ function namespaceSubresources(world: () => PolicyWorld): void {
   const read = async (name: string): Promise<Manifest> =>
     JSON.parse((await world().api.request('GET', path(name))).text);
 
-  test.each(['status', 'finalize'])('namespaces/%s does not take the label away by which they hold', async (part) => {
+  test.each(['status', 'finalize'])('refuses removing the organization label through namespaces/%s', async (part) => {
     const { api, organization, alice } = world();
     const live = await read(organization);
     const put = (manifest: Manifest) =>
@@ -82,7 +82,7 @@ function namespaceSubresources(world: () => PolicyWorld): void {
     expect((await put(live)).status).toBe(200);
   });
 
-  test('nobody has the garbage collector delete the namespace', async () => {
+  test('refuses an owner reference that would garbage-collect the namespace', async () => {
     const { organization, elsewhere, alice } = world();
     const owner = { apiVersion: 'v1', kind: 'Namespace', name: 'never-was', uid: 'never-was' };
     const owned = { metadata: { ownerReferences: [owner] } };
@@ -92,7 +92,7 @@ function namespaceSubresources(world: () => PolicyWorld): void {
     expect((await patchAs(world, path(elsewhere), owned, alice)).status).toBe(200);
   });
 
-  test('a namespace of an organization, and any other, still ends', async () => {
+  test('lets the namespace controller finish deleting organization and other namespaces', async () => {
     const { api, organization, elsewhere, alice } = world();
     const as = controller('namespace-controller');
     const labels = { [ORGANIZATION_LABEL]: 'alpha', 'quorum-operator.io/consortium': 'demo' };
@@ -129,7 +129,7 @@ function podSubresources(world: () => PolicyWorld): void {
     return pod;
   };
 
-  test("a client's pod does not become one of the ledger by pods/status, where kubelets go on to write", async () => {
+  test("refuses the operator's labels through pods/status, and still admits kubelet updates", async () => {
     const { api, organization, alice, kubelet } = world();
     const pod = client(organization);
     expect((await api.create(pod, { as: alice })).status).toBe(201);
@@ -143,7 +143,7 @@ function podSubresources(world: () => PolicyWorld): void {
     expect((await api.request('DELETE', objectPath(pod), { as: alice })).status).toBe(200);
   });
 
-  test('a pod of the ledger is not resized by others', async () => {
+  test("only the operator can resize a node's pod", async () => {
     const { api, organization, alice, operator } = world();
     const container = (memory: string) => ({ name: 'geth', image: DIGEST, resources: { limits: { memory } } });
     const pod = loosePod(organization, LEDGER, { containers: [container('2Gi')] });
@@ -184,7 +184,7 @@ function statefulSet(namespace: string, name: string, labels: Record<string, str
 }
 
 function scaling(world: () => PolicyWorld): void {
-  test('a node is not scaled by others, nor by an autoscaler; clients scale what is theirs', async () => {
+  test('refuses scaling a node by users and autoscalers, but admits scaling a client', async () => {
     const { api, organization, alice, operator, inEmergency, duringEmergency } = world();
     const node = statefulSet(organization, 'alpha-member', LEDGER, 'data');
     const shop = deployment(organization, CLIENT);
@@ -212,7 +212,7 @@ function volumes(world: () => PolicyWorld): void {
   const mounting = (claimName: string) =>
     loosePod(world().organization, CLIENT, { volumes: [{ name: 'v', persistentVolumeClaim: { claimName } }] });
 
-  test('a client mounts no volume of a node, a database or a transaction manager', async () => {
+  test('refuses a client pod that mounts a volume of a node, a database or Tessera', async () => {
     const { alice, operator } = world();
     for (const claim of ['data-alpha-member-0', 'data-alpha-signer-postgres-0', 'alpha-member-signer-database']) {
       const reply = await create(mounting(claim), alice);
@@ -224,7 +224,7 @@ function volumes(world: () => PolicyWorld): void {
       expect((await create(mounting(claim), alice)).status).toBe(201);
   });
 
-  test('nor by a StatefulSet whose claims would be called like them', async () => {
+  test('refuses a StatefulSet whose PVC names would match protected volumes', async () => {
     const { organization, alice } = world();
     const labels = { ...CLIENT, app: 'member' };
     for (const [name, template] of [
@@ -238,7 +238,7 @@ function volumes(world: () => PolicyWorld): void {
     expect((await create(statefulSet(organization, 'shop', labels, 'files'), alice)).status).toBe(201);
   });
 
-  test('nor a copy of them, also not by a controller that makes the claims of pods', async () => {
+  test('refuses cloning a protected volume, even by the ephemeral volume controller', async () => {
     const { organization, alice, operator } = world();
     const copy = (name: string): Manifest => ({
       apiVersion: 'v1',
@@ -291,26 +291,29 @@ function pluginPolicies(world: () => PolicyWorld): void {
     for (const definition of definitions) await world().api.request('DELETE', objectPath(definition));
   });
 
-  test.each(kinds)('$kind of $group opens nothing', async ({ group, version, kind }) => {
-    const { api, organization, elsewhere, alice, operator } = world();
-    const open = (namespace: string): Manifest => ({
-      apiVersion: `${group}/${version}`,
-      kind,
-      metadata: { name: 'open', namespace },
-      spec: { ingress: [{}] },
-    });
-    const made = () => api.apply(open(organization), { as: operator });
-    await expect.poll(async () => (await made()).status).toBeLessThan(300);
-    const refused = await api.create(
-      { ...open(organization), metadata: { name: 'more', namespace: organization } },
-      { as: alice },
-    );
-    expect(refused.status, refused.text).toBe(403);
-    expect(message(refused)).toMatch(/'quorum-operator-plugin-policies'.*networking\.k8s\.io/);
-    const patch = (body: object) => patchAs(world, objectPath(open(organization)), body, alice);
-    expect((await patch({ spec: { egress: [{}] } })).status).toBe(403);
-    expect((await patch({ metadata: { annotations: { mine: 'x' } } })).status).toBe(200);
-    expect((await api.create(open(elsewhere), { as: alice, ...dryRun })).status).toBe(201);
-    expect((await api.request('DELETE', objectPath(open(organization)), { as: alice })).status).toBe(200);
-  });
+  test.each(kinds)(
+    "refuses a user's $kind of $group in an organization's namespace",
+    async ({ group, version, kind }) => {
+      const { api, organization, elsewhere, alice, operator } = world();
+      const open = (namespace: string): Manifest => ({
+        apiVersion: `${group}/${version}`,
+        kind,
+        metadata: { name: 'open', namespace },
+        spec: { ingress: [{}] },
+      });
+      const made = () => api.apply(open(organization), { as: operator });
+      await expect.poll(async () => (await made()).status).toBeLessThan(300);
+      const refused = await api.create(
+        { ...open(organization), metadata: { name: 'more', namespace: organization } },
+        { as: alice },
+      );
+      expect(refused.status, refused.text).toBe(403);
+      expect(message(refused)).toMatch(/'quorum-operator-plugin-policies'.*networking\.k8s\.io/);
+      const patch = (body: object) => patchAs(world, objectPath(open(organization)), body, alice);
+      expect((await patch({ spec: { egress: [{}] } })).status).toBe(403);
+      expect((await patch({ metadata: { annotations: { mine: 'x' } } })).status).toBe(200);
+      expect((await api.create(open(elsewhere), { as: alice, ...dryRun })).status).toBe(201);
+      expect((await api.request('DELETE', objectPath(open(organization)), { as: alice })).status).toBe(200);
+    },
+  );
 }

@@ -1,10 +1,10 @@
 import { expect } from 'vitest';
 import type { FailingRow } from '../scenario/live-checklist.ts';
 
-/** Rows of one control that fail on the example's quiet network. */
+/** Expected failures of one control on the healthy example network. */
 interface Failing {
   readonly id: string;
-  /** Names of the objects at which it fails. */
+  /** Names of the objects for which the control fails. */
   readonly at: readonly string[];
   /** A key term of the reason. */
   readonly reason: string;
@@ -50,7 +50,10 @@ const notPatched = (reason: string): Failing[] =>
 const rowsOf = (all: readonly Failing[]): FailingRow[] =>
   all.flatMap(({ id, at, reason }) => at.map((name) => ({ id, name, reason: expect.stringContaining(reason) })));
 
-/** What environment Development lets go on examples/consortium.yaml, by the words of the report. Why it does: operator/src/controllers/checklist/relaxed.ts. */
+/**
+ * Checklist rows that fail for examples/consortium.yaml because Development relaxes them.
+ * The reasons are in operator/src/controllers/checklist/relaxed.ts.
+ */
 export function relaxedInDevelopment({ goQuorum }: { readonly goQuorum: boolean }): FailingRow[] {
   return rowsOf([
     {

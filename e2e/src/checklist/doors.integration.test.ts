@@ -1,4 +1,7 @@
-/** Truth of controls that rest on what a door does: a real door, broken for real, and asked by the operator's certificate. */
+/**
+ * Tests the controls that depend on gateway behaviour, by breaking a real gateway and querying it with the operator's
+ * certificate.
+ */
 import crypto, { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -57,14 +60,14 @@ beforeAll(async () => {
   pki = await TestPki.create();
   chain = await TestChain.start('istanbul');
   issuers = (await makeIssuer()).config;
-  // one that lives longer than the three days that a certificate has to hold
+  // The CA must outlast the three days of remaining validity that the control requires.
   const now = new Date();
   Object.assign(pki, { organization: await createAuthority({ commonName: 'organization', now, days: 60 }) });
   writeFileSync(pki.file('organization-ca.crt'), pki.organization.certificatePem);
   await renew();
 });
 
-/** Puts a certificate of an authority in the place of the door's. */
+/** Replaces the gateway's certificate with one from this CA. */
 async function renew(authority = pki.organization): Promise<void> {
   const { certificatePem, keyPem } = await issueCertificate({
     authority,
@@ -97,16 +100,16 @@ async function evidenceOf(door: RunningDoor): Promise<Evidence> {
 }
 
 const spec = { rpc: { cors: [ORIGIN], clients: [], limits: LIMITS } };
-/** What the operator would see of this door. */
+/** Builds the operator's observations of this gateway. */
 const look = (door: () => RunningDoor) => async () =>
   seen({ nodes: [node({ spec, pod: now(pod()), evidence: now(await evidenceOf(door())) })] });
 
-test('client.tls: a certificate of another authority turns it, and the right one turns it back', async () => {
+test('client.tls fails while the gateway has a certificate from another CA', async () => {
   const door = await open();
   const files = readTlsFiles(pki.tls);
   const evidence = await evidenceOf(door);
   const lookAtTls = async () => {
-    // as the door's own collector does it, without its cache of some seconds
+    // Probe as the gateway's evidence collector does, but without its cache of a few seconds.
     const own = readTlsFiles(pki.tls);
     const listeners = await Promise.all([
       tryListener({ name: 'door', port: door.ports.door, mutual: false }, own),
@@ -126,7 +129,7 @@ test('client.tls: a certificate of another authority turns it, and the right one
   }
 }, 120_000);
 
-test('client.cors: a door that runs with one more origin turns it, and one that runs as declared turns it back', async () => {
+test('client.cors fails while the gateway allows an undeclared origin', async () => {
   let door = await open();
   const lookAtDoor = look(() => door);
   await becomes('client.cors', lookAtDoor, 'Pass');
@@ -139,7 +142,7 @@ test('client.cors: a door that runs with one more origin turns it, and one that 
   await door.stop();
 });
 
-test('host.dos: a door without the declared limits turns it, and one with them turns it back', async () => {
+test("host.dos fails while the gateway's limits differ from the spec", async () => {
   let door = await open();
   const lookAtDoor = look(() => door);
   await becomes('host.dos', lookAtDoor, 'Pass');
@@ -152,7 +155,7 @@ test('host.dos: a door without the declared limits turns it, and one with them t
   await door.stop();
 }, 180_000);
 
-test('client.authorization, hsm.trust: a program that answers everybody in place of the door turns them', async () => {
+test("client.authorization and hsm.trust fail while the gateway's port accepts unauthenticated requests", async () => {
   const door = await open();
   const files = readTlsFiles(pki.tls);
   const lax: Server = createServer({ cert: files.cert, key: files.key }, (request, response) => {
@@ -188,12 +191,12 @@ test('client.authorization, hsm.trust: a program that answers everybody in place
   }
 });
 
-describe('a door that signs', () => {
+describe('a signing gateway', () => {
   let store: EmbeddedStore;
   const hsm = new MemoryHsm(31);
   const honest = { key: accountCheckpointKey(hsm, hsm.account) };
   let parts: { key: CheckpointKey } = honest;
-  /** The node in front of the chain calls everybody rich. */
+  /** While true, the proxy in front of the chain reports a balance of 1 ether for every account. */
   let lies = false;
   const geth = createNode(async (request, response) => {
     const body = await text(request);
@@ -224,7 +227,7 @@ describe('a door that signs', () => {
     rmSync(folder, { recursive: true });
   });
 
-  /** What its self-tests find with the chain and the HSM that it has now. */
+  /** Runs the gateway's self-tests against the current chain and HSM, and returns the observations. */
   const look = async () => {
     const audit = new AuditLog({ store, node: 'alpha-member', organization: 'alpha' });
     const selfTests = await run({ organization: 'alpha', queries: store, audit, written, chain: upstream, ...parts });
@@ -232,7 +235,7 @@ describe('a door that signs', () => {
     return seen({ nodes: [node({ evidence })], signers: [signer([{ name: 'alpha-member', evidence }])] });
   };
 
-  test('user.passwords: a password that stands in the database turns it, and taking it out turns it back', async () => {
+  test('user.passwords fails while a password is stored in the database', async () => {
     await becomes('user.passwords', look, 'Pass');
     await becomes('hsm.user-secrets', look, 'Pass');
     await store.query('INSERT INTO credential_failures (key, failures, last_at) VALUES ($1, 1, now())', [
@@ -243,10 +246,10 @@ describe('a door that signs', () => {
     await becomes('user.passwords', look, 'Pass');
   }, 120_000);
 
-  test('user.passwords: one that the door has logged turns it, or written to a file', async () => {
+  test("user.passwords fails when a password is in the gateway's log or in a file", async () => {
     written.log.write(`{"msg":"alice typed ${CANARY}"}\n`);
     await becomes('user.passwords', look, 'Fail', /self-test.*failed/);
-    // a log is of one process
+    // A new log simulates a restart of the gateway.
     written = { log: new ChainedLog({ write: () => true }, 'door', CANARY), folder };
     await becomes('user.passwords', look, 'Pass');
     writeFileSync(join(folder, 'core'), `alice typed ${CANARY}`);
@@ -255,10 +258,10 @@ describe('a door that signs', () => {
     await becomes('user.passwords', look, 'Pass');
   }, 120_000);
 
-  test('hsm.user-secrets: a library that derives one key from every password turns it, and the right one turns it back', async () => {
+  test('hsm.user-secrets fails while PBKDF2 ignores the password', async () => {
     await becomes('hsm.user-secrets', look, 'Pass');
     const { pbkdf2 } = crypto;
-    /** The door's code, as it starts where the machine has this library. */
+    /** Reloads the self-tests with this PBKDF2 implementation. */
     const startWith = async (library: typeof pbkdf2) => {
       Object.assign(crypto, { pbkdf2: library });
       syncBuiltinESMExports();
@@ -274,7 +277,7 @@ describe('a door that signs', () => {
     await becomes('hsm.user-secrets', look, 'Pass');
   }, 120_000);
 
-  test('logs.backup: an entry of the audit log that somebody changes turns it, and what it was turns it back', async () => {
+  test('logs.backup fails while an audit log entry is modified', async () => {
     const { key } = honest;
     const registry = new Registry();
     const check = new AuditCheck({ store, publicKeys: () => [key.name()!.publicKey], registry, log });
@@ -286,7 +289,7 @@ describe('a door that signs', () => {
       await audit.commit([auditEntry(origin, key.name()!, randomBytes(32), { kind: 'self-test', signatures: 1 })]);
       await checkpoints.look();
     };
-    /** As somebody does who owns the database. */
+    /** Modifies audit entries as the database's owner could, by disabling the triggers. */
     const change = async (from: string, to: string) => {
       await store.query('ALTER TABLE audit DISABLE TRIGGER ALL');
       await store.query('UPDATE audit SET entry = replace(entry, $1, $2)', [from, to]);
@@ -308,14 +311,14 @@ describe('a door that signs', () => {
     await becomes('logs.backup', lookAtLog, 'Fail', /changed/);
     await change('for malice', 'for alice');
     await becomes('logs.backup', lookAtLog, 'Pass');
-    // an entry that was verified long ago
+    // Modify an entry that an earlier check has already verified.
     await change('the first', 'the last');
     await becomes('logs.backup', lookAtLog, 'Fail', /changed/);
     await change('the last', 'the first');
     await becomes('logs.backup', lookAtLog, 'Pass');
   }, 120_000);
 
-  test('hsm.funds: a node that calls everybody rich turns it, and one that does not turns it back', async () => {
+  test('hsm.funds fails while the node reports a false balance', async () => {
     await becomes('hsm.funds', look, 'Pass');
     lies = true;
     await becomes('hsm.funds', look, 'Fail', /self-test.*failed/);
@@ -323,7 +326,7 @@ describe('a door that signs', () => {
     await becomes('hsm.funds', look, 'Pass');
   }, 120_000);
 
-  test('hsm.low-s: signatures that are let through with a high s turn it, and low ones turn it back', async () => {
+  test('hsm.low-s fails while signatures have a high s', async () => {
     await becomes('hsm.low-s', look, 'Pass');
     const sign = async (digest: Uint8Array) => {
       const { s, ...rest } = await honest.key.sign(digest);
@@ -336,7 +339,7 @@ describe('a door that signs', () => {
   }, 120_000);
 });
 
-/** Of secp256k1: with s, this minus s is a signature, too. */
+/** Order n of secp256k1. If s is a valid signature value, so is n - s. */
 const CURVE_ORDER = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
 
 const signer = (doors: readonly DoorSeen[]): SignerSeen => ({

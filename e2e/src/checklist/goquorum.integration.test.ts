@@ -1,4 +1,6 @@
-/** Truth of controls about GoQuorum itself: the real one, started wrongly and then as the operator starts it. */
+/**
+ * Tests the controls about GoQuorum by running the real binary misconfigured and then as the operator configures it.
+ */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -59,7 +61,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
     });
   };
 
-  test('client.no-unlocked-accounts: a node that unlocks an account turns it, and one of ours turns it back', async () => {
+  test('client.no-unlocked-accounts fails for a node that unlocks an account', async () => {
     await becomes(
       'client.no-unlocked-accounts',
       look(() => good),
@@ -78,8 +80,8 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
     );
   });
 
-  test('consortium.members-known, client.discovery: a stranger who connects turns them, and his going turns them back', async () => {
-    // both nodes let each other in; the first alone is one of the consortium's
+  test('consortium.members-known and client.discovery fail while an unknown peer is connected', async () => {
+    // The nodes admit each other, but only the first is declared in the consortium.
     const network = await LocalNetwork.start(binary!, { validators: 1, members: 1 });
     const [known, stranger] = network.nodes as [LocalNode, LocalNode];
     const lookAtPeers = async () => {
@@ -102,7 +104,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
     }
   }, 300_000);
 
-  test('consortium.bft: a validator that is voted out of four turns it, and his return turns it back', async () => {
+  test('consortium.bft fails while one of four validators is voted out', async () => {
     const network = await LocalNetwork.start(binary!, { validators: 4 });
     const [first, ...others] = network.nodes as [LocalNode, ...LocalNode[]];
     const lookAtAll = async () => {
@@ -111,7 +113,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
         const address = key.address.toLowerCase();
         const status = { reachable: true, address, validators, genesisHash: '0x1', configHash: 'a' };
         const name = `node-${at}`;
-        // each organization has a machine of its own, as Production places them
+        // Each organization has its own Kubernetes node, as in Production.
         return node({ name, organization: name, pod: now(pod({ machine: name })), status: now(status) as never });
       });
       const machines = network.nodes.map((_, at) => ({ name: `node-${at}`, zone: `zone-${at}` }));
@@ -130,7 +132,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
     }
   }, 300_000);
 
-  test('consortium.sla: a validator that is killed turns it while the network is young, and its return turns it back', async () => {
+  test('consortium.sla fails after a validator of a new network is killed, and recovers when it returns', async () => {
     const network = await LocalNetwork.start(binary!, { validators: 4 });
     const [first, second] = network.nodes as [LocalNode, LocalNode];
     const upstream = new Upstream(`http://127.0.0.1:${second.httpPort}`);
@@ -152,9 +154,9 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
     }
   }, 300_000);
 
-  test('client.no-raft: a real node that runs Raft turns it, and one of ours turns it back', async () => {
+  test('client.no-raft fails for a node that runs Raft', async () => {
     const raft = await LocalNetwork.start(binary!, { validators: 1, raftPort: await freePort() });
-    /** As the door's status has it: whoever runs Raft has no istanbul API. */
+    /** Mirrors the gateway's status: a Raft node has no istanbul API, so it reports no validators. */
     const consensus = (network: LocalNetwork) => async () => {
       const [only] = network.nodes as [LocalNode];
       const clientVersion = await network.call<string>(only, 'web3_clientVersion');
@@ -172,7 +174,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
     }
   });
 
-  test('host.patched, client.patched: another client in the place of GoQuorum turns them, and GoQuorum turns them back', async () => {
+  test('host.patched and client.patched fail for a client other than GoQuorum', async () => {
     const other = await TestChain.start('istanbul');
     const [first] = good.nodes as [LocalNode];
     const attested = ['host.patched', 'client.patched'].map((control) => ({
@@ -195,7 +197,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
     const ours = lookAt(() => good.call(first, 'web3_clientVersion'));
     const strange = lookAt(() => other.rpc('web3_clientVersion'));
     try {
-      // that a release past its support was looked through, people say
+      // A release past its end of support needs an attestation that it was reviewed.
       await becomes('host.patched', ours, 'Attested');
       await becomes('client.patched', ours, 'Attested');
       await becomes('host.patched', strange, 'Fail', /know.*version/);

@@ -1,4 +1,7 @@
-/** Truth of controls about where keys are kept: real Secrets and TesseraNodes at a real API server, read as the operator reads them. */
+/**
+ * Tests the controls about key storage with real Secrets and TesseraNodes, read from an API server by the operator's
+ * code.
+ */
 
 import { TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
@@ -22,7 +25,7 @@ const namespaceOf = (organization: string) => `keys-${unique}-${organization}`;
 const key = generateTesseraKey();
 let client: KubeClient;
 
-/** A key of a manager that its organization keeps in a vault of somebody else. */
+/** A Tessera key in an external vault. */
 const vaultKey = (secretName: string) => ({
   name: 'first',
   vault: {
@@ -72,7 +75,7 @@ afterAll(async () => {
   await client.close();
 });
 
-/** Each look is a round of its own. */
+/** Observes both organizations with fresh readings on every call. */
 async function look() {
   const deps = { client, informers: { of: () => ({ get: () => undefined }) } } as never;
   const tesseras = ORGANIZATIONS.map(async (organization): Promise<TesseraSeen> => {
@@ -95,7 +98,7 @@ async function look() {
   return seen({ nodes: [node()], tesseras: await Promise.all(tesseras) });
 }
 
-test('tessera.keys: a private key that somebody leaves in a Secret turns it, and its end turns it back', async () => {
+test('tessera.keys fails while a Secret contains an unencrypted private key', async () => {
   await becomes('tessera.keys', look, 'Pass');
   const metadata = { name: 'copy', namespace: namespaceOf('alpha') };
   const data = { 'old.key': Buffer.from(key.privateKey.toString('base64')).toString('base64') };
@@ -105,7 +108,7 @@ test('tessera.keys: a private key that somebody leaves in a Secret turns it, and
   await becomes('tessera.keys', look, 'Pass');
 }, 200_000);
 
-test('tessera.single-tenancy: two organizations at one vault path, or with one login, turn it, and their own turn it back', async () => {
+test('tessera.single-tenancy fails while two organizations share a vault path or a login', async () => {
   const good = /no vault path, credential or token is shared/;
   await becomes('tessera.single-tenancy', look, 'Pass', good);
   await keepAt('bravo', 'alpha');

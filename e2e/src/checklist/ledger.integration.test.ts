@@ -1,4 +1,4 @@
-/** Truth of the queries over the ledger: a real chain, a real door and a real observer, stopped and started again. */
+/** Tests the controls about ledger queries by stopping and restarting a real chain, gateway and observer. */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { SignerSeen } from '@quorum-operator/operator/controllers/checklist/observations.ts';
@@ -10,7 +10,7 @@ import { ManualChain, observe, silent } from '@quorum-operator/signer-sidecar/te
 import { afterAll, beforeAll, describe, test } from 'vitest';
 import { becomes, node, now, seen } from './world.ts';
 
-/** Whose doors observe. */
+/** The signer whose gateways run the observer. */
 const signer: SignerSeen = {
   kind: 'HsmSigner',
   namespace: 'demo-alpha',
@@ -29,7 +29,7 @@ afterAll(async () => {
   await chain?.stop();
 });
 
-describe('the observer', () => {
+describe('the ledger observer', () => {
   let store: EmbeddedStore;
   let observing: ReturnType<typeof observe>;
   const start = () => {
@@ -50,7 +50,7 @@ describe('the observer', () => {
   });
 
   test.each(['logs.accounts', 'logs.rates', 'logs.contracts', 'logs.consensus'])(
-    '%s: an observer that ends turns it, and the next one turns it back',
+    '%s fails while no observer runs',
     async (id) => {
       const look = async () =>
         seen({ nodes: [node({ metrics: now(metricsSeen(await observing.registry.metrics())) })], signers: [signer] });
@@ -58,7 +58,7 @@ describe('the observer', () => {
       await observing.observer.stop();
       await becomes(id, look, 'Fail', /gateway.*observes/);
       start();
-      // another observer goes on where the one before stopped, and counts from there
+      // A new observer resumes where the previous one stopped, and counts only new blocks.
       await chain.send(ManualChain.account(1), ManualChain.account(2));
       await chain.mine();
       await becomes(id, look, 'Pass', /query/);
@@ -67,7 +67,7 @@ describe('the observer', () => {
   );
 });
 
-describe('a door without signer', () => {
+describe('a gateway without a signer', () => {
   let pki: TestPki;
   let door: RunningDoor;
   let geth: Server;
@@ -89,7 +89,7 @@ describe('a door without signer', () => {
     pki?.remove();
   });
 
-  /** As Prometheus and the operator scrape it. */
+  /** Scrapes the gateway's metrics, as Prometheus and the operator do. */
   const look = async () => {
     const client = await pki.issue(pki.operator, OPERATOR_URI);
     const { text } = await post(door.ports.ops, pki, undefined, { method: 'GET', path: '/metrics', client });
@@ -101,7 +101,7 @@ describe('a door without signer', () => {
     ['logs.connections', /the connections query returns a result/, /the connections query returns no result/],
     ['client.metrics', /the metrics report a recent block/, /the metrics do not report the head of the chain/],
   ] as const)(
-    '%s: a geth that does not answer turns it, and one that does turns it back',
+    '%s fails while geth does not respond',
     async (id, good, bad) => {
       await chain.mine();
       await becomes(id, look, 'Pass', good);
@@ -115,7 +115,7 @@ describe('a door without signer', () => {
   );
 });
 
-/** The chain as GoQuorum answers for it: anvil has no peers to tell of. */
+/** A proxy in front of anvil that adds the GoQuorum admin methods that anvil lacks. */
 function gethBefore(url: string, answers: () => boolean): Server {
   return createServer(async (request, response) => {
     const chunks: Buffer[] = [];

@@ -1,4 +1,7 @@
-/** Truth of controls that rest on what the kernel says: real processes with real limits, ids, capabilities and filters. */
+/**
+ * Tests the controls that depend on kernel evidence, using real processes with real limits, IDs, capabilities and
+ * seccomp filters.
+ */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -9,7 +12,7 @@ import { listeningSockets } from '@quorum-operator/signer-sidecar/server/evidenc
 import { afterEach, describe, test, vi } from 'vitest';
 import { becomes, node, now, pod, seen } from './world.ts';
 
-/** As in a pod: no root, no capabilities, no new privileges, a filter of system calls, nothing to write to; then sleeps. */
+/** Python script that sets no_new_privs, a seccomp filter and a UID as in a pod, and then sleeps. */
 const confined = `
 import ctypes, os, sys
 libc = ctypes.CDLL(None, use_errno=True)
@@ -48,7 +51,7 @@ afterEach(() => {
   for (const folder of pods.splice(0)) rmSync(folder, { recursive: true });
 });
 
-/** Starts a process in a mount namespace of its own. */
+/** Starts a process in its own mount namespace. */
 function start({
   uid = UID,
   noNewPrivileges = true,
@@ -74,7 +77,7 @@ function start({
   return child;
 }
 
-/** What the door of a pod sees in which these processes run, and no other of this machine. */
+/** Observes a simulated pod whose /proc contains only these processes. */
 function look(...processes: readonly ChildProcess[]) {
   const proc = mkdtempSync(join(tmpdir(), 'pod-'));
   pods.push(proc);
@@ -98,7 +101,7 @@ describe.skipIf(obstacle() !== undefined)(`real processes${obstacle() === undefi
     ['may gain privileges', { noNewPrivileges: false }, /geth: .*privileges/],
     ['has no seccomp filter', { seccomp: false }, /geth: .*seccomp/],
     ['may write to its root file system', { readOnlyRoot: false }, /geth: .*file system/],
-  ])('host.hardened: a process that %s turns it, and one that does not turns it back', async (_, wrong, reason) => {
+  ])('host.hardened fails for a process that %s', async (_, wrong, reason) => {
     const good = look(start({}));
     await becomes('host.hardened', good, 'Pass');
     await becomes('host.hardened', look(start(wrong)), 'Fail', reason);
@@ -107,15 +110,15 @@ describe.skipIf(obstacle() !== undefined)(`real processes${obstacle() === undefi
 
   test.each<[string, Shape]>([
     ['as root', { uid: 0 }],
-    ['as another user, of a container that was injected', { uid: 12_345 }],
-  ])('host.hardened: a process beside that of the pod, %s, turns it', async (_, beside) => {
+    ['as another user, like an injected container', { uid: 12_345 }],
+  ])('host.hardened fails for an extra process in the pod that runs %s', async (_, beside) => {
     const own = start({});
     await becomes('host.hardened', look(own), 'Pass');
     await becomes('host.hardened', look(own, start(beside)), 'Fail', /unexpected/);
     await becomes('host.hardened', look(own), 'Pass');
   });
 
-  test('host.hardened: a capability that came by another route turns it', async () => {
+  test('host.hardened fails for a process with an ambient capability', async () => {
     const good = look(start({}));
     await becomes('host.hardened', good, 'Pass');
     serial += 1;
@@ -138,16 +141,16 @@ describe.skipIf(obstacle() !== undefined)(`real processes${obstacle() === undefi
   });
 
   test.each<[string, Shape, RegExp]>([
-    ['a core limit', { coreLimit: 'unlimited' }, /RLIMIT_CORE .*\b0/],
-    ['a dump filter', { coredumpFilter: '0x33' }, /coredump_filter/],
-  ])('tessera.core-dumps: %s turns it, and the process without turns it back', async (_, wrong, reason) => {
+    ['a nonzero core limit', { coreLimit: 'unlimited' }, /RLIMIT_CORE .*\b0/],
+    ['a nonzero coredump filter', { coredumpFilter: '0x33' }, /coredump_filter/],
+  ])('tessera.core-dumps fails for a process with %s', async (_, wrong, reason) => {
     const good = look(start({}));
     await becomes('tessera.core-dumps', good, 'Pass');
     await becomes('tessera.core-dumps', look(start(wrong)), 'Fail', reason);
     await becomes('tessera.core-dumps', good, 'Pass');
   });
 
-  test('a process that ended is not one that passes', async () => {
+  test("host.hardened fails when the container's process has exited", async () => {
     const alone = look(start({}));
     await becomes('host.hardened', alone, 'Pass');
     for (const child of running.splice(0)) child.kill('SIGKILL');
@@ -155,14 +158,14 @@ describe.skipIf(obstacle() !== undefined)(`real processes${obstacle() === undefi
   });
 });
 
-test('host.rpc-firewall: a port that somebody opens in the pod turns it, and closing it turns it back', async () => {
+test('host.rpc-firewall fails while an undeclared port is open in the pod', async () => {
   const before = new Set((listeningSockets() ?? []).map(({ address, port }) => `${address}:${port}`));
   const outsider = now({
     from: 'outsider',
     control: { what: 'dns', target: 'dns', port: 53, outcome: 'open' as const },
     tries: [{ what: '8443 of alpha-member', target: 'x', port: 8443, outcome: 'filtered' as const }],
   });
-  // what other programs of this machine listen on is no port of the pod
+  // Ignore the ports of other programs on this host.
   const own = () => (listeningSockets() ?? []).filter(({ address, port }) => !before.has(`${address}:${port}`));
   const server = createServer();
   const mine = () => {

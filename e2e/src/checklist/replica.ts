@@ -1,4 +1,4 @@
-/** A replica of a test's Postgres, by streaming. */
+/** A streaming replica of a test Postgres. */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
@@ -15,11 +15,11 @@ export class Replica {
     this.#of = of;
     this.#data = join(of.directory, 'replica');
     const id = (flag: string) => Number(execFileSync('id', [flag, 'postgres'], { encoding: 'utf8' }));
-    // Postgres does not run as root
+    // Postgres refuses to run as root.
     this.#user = process.getuid?.() === 0 ? { uid: id('-u'), gid: id('-g') } : {};
   }
 
-  /** Copies the server, and follows it. */
+  /** Takes a base backup of the server and starts replicating from it. */
   static async of(postgres: TestPostgres): Promise<Replica> {
     const replica = new Replica(postgres);
     const { host, port, user, caFile, certFile, keyFile } = postgres.config;

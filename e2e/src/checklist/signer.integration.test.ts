@@ -1,4 +1,7 @@
-/** Truth of controls about what signing doors rest on: real doors, a real database, and the stand-in for a network HSM. */
+/**
+ * Tests the controls about a signer's dependencies, with real gateways, a real database and the stand-in for a network
+ * HSM.
+ */
 import { existsSync } from 'node:fs';
 import { cp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -63,13 +66,13 @@ const redundant = () => ({
   },
 });
 
-describe.skipIf(!possible)('two doors that sign (Postgres, gcc)', () => {
+describe.skipIf(!possible)('two signing gateways (Postgres, gcc)', () => {
   let pki: TestPki;
   let chain: TestChain;
   let database: TestPostgres;
   let replica: Replica;
   let device: NetworkHsm;
-  /** The same keys at a device of its own, so that one door can lose it and the other not. */
+  /** A second HSM with the same keys, so that only one gateway can lose its HSM. */
   let twin: string;
   const doors: RunningDoor[] = [];
 
@@ -141,7 +144,7 @@ describe.skipIf(!possible)('two doors that sign (Postgres, gcc)', () => {
     });
   };
 
-  test('hsm.concurrent-account, hsm.redundancy: a database that is down turns them, and its return turns them back', async () => {
+  test('hsm.concurrent-account and hsm.redundancy fail while the database is down', async () => {
     await becomes('hsm.concurrent-account', look, 'Pass');
     await becomes('hsm.redundancy', look, 'Pass', /redundant/);
     await database.kill();
@@ -152,7 +155,7 @@ describe.skipIf(!possible)('two doors that sign (Postgres, gcc)', () => {
     await becomes('hsm.concurrent-account', look, 'Pass');
   }, 200_000);
 
-  test('hsm.redundancy: without the replica nobody but people can say that the database is redundant', async () => {
+  test('hsm.redundancy needs an attestation for the database while no replica is connected', async () => {
     const unattested = async () => {
       const { consortium, ...rest } = await look();
       const { metadata, spec } = consortium.declared;
@@ -167,7 +170,7 @@ describe.skipIf(!possible)('two doors that sign (Postgres, gcc)', () => {
     await becomes('hsm.redundancy', look, 'Pass', /redundant/);
   }, 200_000);
 
-  test('a door whose user may not see how far replicas are does not say that they follow', async () => {
+  test('does not count a replica as following if the database user cannot read its progress', async () => {
     const store = new PostgresStore(database.config, log);
     await store.whenReady();
     const asPlainRole = () =>
@@ -188,7 +191,7 @@ describe.skipIf(!possible)('two doors that sign (Postgres, gcc)', () => {
     }
   }, 60_000);
 
-  test('hsm.any-node: one of two doors that loses its HSM turns it, and its return turns it back', async () => {
+  test('hsm.any-node fails while one of two gateways has lost its HSM', async () => {
     const removed = (value: number) => writeFile(join(twin, 'control'), `removed ${value}\n`);
     await becomes('hsm.any-node', look, 'Pass', /\btwo\b/);
     await removed(1);
@@ -197,7 +200,7 @@ describe.skipIf(!possible)('two doors that sign (Postgres, gcc)', () => {
     await becomes('hsm.any-node', look, 'Pass', /\btwo\b/);
   }, 200_000);
 
-  test('hsm.token-lookup: a token that no door finds turns it, and its return turns it back', async () => {
+  test('hsm.token-lookup fails while no gateway finds the token', async () => {
     const removed = async (value: 0 | 1) => {
       device.control({ removed: value });
       await writeFile(join(twin, 'control'), `removed ${value}\n`);

@@ -1,6 +1,6 @@
 /**
- * Truth of controls about transaction managers, with the stand-in for Tessera: its configuration, its TLS ports and its keys are as the
- * operator makes them, and the real companion looks at it. What Tessera's own code does is not shown.
+ * Tests the controls about Tessera with the real Tessera sidecar and the Tessera stand-in, whose configuration, TLS
+ * ports and keys mirror the operator's. Tessera's own code is not tested.
  */
 
 import { spawn } from 'node:child_process';
@@ -28,7 +28,7 @@ const folder = mkdtempSync(join(tmpdir(), 'truth-tessera-'));
 const file = (name: string) => join(folder, name);
 const read = (name: string) => readFileSync(file(name), 'utf8');
 const today = new Date();
-/** Certificates of `members` are the managers' and their companions'; Q2T takes those of `nodes` alone. */
+/** `members` issues the certificates of Tessera and its sidecar. Q2T accepts only certificates from `nodes`. */
 const authorities = {} as { members: Authority; nodes: Authority };
 const ports = {} as { p2p: number; q2t: number; undeclared: number };
 const publicKeys: string[] = [];
@@ -64,14 +64,14 @@ afterEach(() => running?.stop());
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 interface Faults {
-  /** Authorities whose certificates Q2T takes. */
+  /** CAs that Q2T trusts. */
   readonly q2t?: readonly string[];
   readonly keys?: readonly string[];
-  /** ThirdParty listens on a port, as Tessera's documentation has it. */
+  /** Whether ThirdParty listens on a TCP port, as in Tessera's documentation. */
   readonly thirdPartyPort?: boolean;
 }
 
-/** The manager started anew, with what is wrong in its configuration. */
+/** Restarts the stand-in with these faults in its configuration. */
 async function restart({ q2t = ['nodes'], keys = ['old', 'new'], thirdPartyPort = false }: Faults = {}): Promise<void> {
   running?.stop();
   const server = {
@@ -129,7 +129,10 @@ async function restart({ q2t = ['nodes'], keys = ['old', 'new'], thirdPartyPort 
   running = await runTessera(['-configfile', file('config.json')], () => undefined);
 }
 
-/** What the companion beside it finds. @param database the Postgres server that it uses; the stand-in's own file otherwise */
+/**
+ * Collects the Tessera sidecar's evidence.
+ * @param database Tessera's Postgres server. Defaults to the embedded database.
+ */
 async function look(database?: DatabaseToTry) {
   const tls = {
     certFile: file('tls.crt'),
@@ -156,7 +159,7 @@ async function look(database?: DatabaseToTry) {
       tryListener({ name: 'Q2T', port: ports.q2t, mutual: true, foreign: true }, own),
       tryListener({ name: 'ops', port: companion.opsPort, mutual: true }, own),
     ]);
-    // what else listens on this machine is no port of the pod
+    // Ignore the ports of other programs on this host.
     const listening = listeningSockets()?.filter(({ port }) => port === ports.undeclared);
     const unixSockets = [await tryUnixSocket({ name: 'ThirdParty', path: config.tessera.thirdParty })];
     const { publicKeys: served } = await new Tessera(managerBySocket(config.tessera.thirdParty)).facts();
@@ -199,7 +202,7 @@ async function look(database?: DatabaseToTry) {
   }
 }
 
-test('tessera.mtls (stand-in): a port for nodes that trusts another authority, too, turns it, and one of ours turns it back', async () => {
+test('tessera.mtls (stand-in) fails while Q2T trusts another CA or ThirdParty has a TCP port', async () => {
   await restart();
   await becomes('tessera.mtls', look, 'Pass', /certificate/);
   await restart({ q2t: ['nodes', 'members'] });
@@ -210,7 +213,7 @@ test('tessera.mtls (stand-in): a port for nodes that trusts another authority, t
   await becomes('tessera.mtls', look, 'Fail', /undeclared/);
 }, 200_000);
 
-test('tessera.key-rotation (stand-in): an old key that is served no more turns it, and its return turns it back', async () => {
+test('tessera.key-rotation (stand-in) fails while an old key is not served', async () => {
   await restart();
   await becomes('tessera.key-rotation', look, 'Pass', /served/);
   await restart({ keys: ['new'] });
@@ -219,7 +222,7 @@ test('tessera.key-rotation (stand-in): an old key that is served no more turns i
   await becomes('tessera.key-rotation', look, 'Pass', /served/);
 }, 200_000);
 
-test('tessera.no-plaintext-connection: a password among the arguments of its process turns it, and one without turns it back', async () => {
+test('tessera.no-plaintext-connection fails while a password is in the process arguments', async () => {
   await restart();
   await becomes('tessera.no-plaintext-connection', look, 'Pass', /credential/);
   const child = spawn(process.execPath, [
@@ -237,7 +240,7 @@ test('tessera.no-plaintext-connection: a password among the arguments of its pro
 }, 200_000);
 
 test.skipIf(postgresBinaries() === undefined)(
-  'tessera.mtls, tessera.no-plaintext-connection: a real Postgres that takes who has a password turns them, and one that asks for a certificate turns them back',
+  'tessera.mtls fails while Postgres accepts passwords, and tessera.no-plaintext-connection while it accepts plaintext',
   async () => {
     const postgres = await TestPostgres.start();
     const { host, port, database: name, user, directory } = { ...postgres.config, directory: postgres.directory };

@@ -1,4 +1,4 @@
-/** Truth of controls about tokens: real ones, in which another program makes a key that may leave, or which two organizations use. */
+/** Tests the controls about HSM tokens with real SoftHSM tokens. */
 import { existsSync, rmSync } from 'node:fs';
 import { startHsm } from '@quorum-operator/signer-sidecar/adapters/hsm/client.ts';
 import { findSlot, login, openModule } from '@quorum-operator/signer-sidecar/adapters/hsm/module.ts';
@@ -39,7 +39,7 @@ describe.skipIf(!existsSync(SOFTHSM_MODULE))('a token (SoftHSM)', () => {
     for (const one of [token, other]) if (one) rmSync(one.directory, { recursive: true });
   });
 
-  test('hsm.keys-in-hsm: a key that another program made extractable turns it while a door is logged in, and one of ours turns it back', async () => {
+  test('hsm.keys-in-hsm fails when another program replaces a key with an extractable one while a gateway is logged in', async () => {
     let made = token.record.keys;
     const look = () => {
       const accounts = made.map(({ id, name, address }) => ({ name, address, keyId: id, ready: true }));
@@ -50,7 +50,7 @@ describe.skipIf(!existsSync(SOFTHSM_MODULE))('a token (SoftHSM)', () => {
       const named = { namespace: 'demo-alpha', name: 'alpha-signer', organization: 'alpha' };
       return seen({ nodes: [node()], signers: [{ kind: 'HsmSigner', ...named, declared, doors }] });
     };
-    // the door's HSM process at the token itself
+    // Run the gateway's HSM process on the token itself instead of on an unpacked copy.
     const { softhsm: _, ...options } = token.options;
     const environment = { SOFTHSM2_CONF: process.env.SOFTHSM2_CONF! };
     hsm = await startHsm({ ...options, environment }, pino({ level: 'silent' }), { healthIntervalMs: 1_000 });
@@ -64,14 +64,14 @@ describe.skipIf(!existsSync(SOFTHSM_MODULE))('a token (SoftHSM)', () => {
     await becomes('hsm.keys-in-hsm', look, 'Pass', /generated/);
   }, 200_000);
 
-  test('tessera.single-tenancy: a token that two organizations use turns it, and one of its own turns it back', async () => {
+  test('tessera.single-tenancy fails while two organizations share a token', async () => {
     const signer = (organization: string, { record }: TestToken) => ({
       kind: 'HsmSigner' as const,
       namespace: `demo-${organization}`,
       name: `${organization}-signer`,
       organization,
       declared: { spec: {} } as never,
-      // as a door tells that works with the token
+      // Evidence of a gateway that uses the token.
       doors: [
         { name: organization, evidence: now({ door: { token: record, serviceToken: record.service } }) as never },
       ],

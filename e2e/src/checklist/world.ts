@@ -15,12 +15,12 @@ import type {
 import type { Reading } from '@quorum-operator/operator/domain/backup/looks.ts';
 import { expect } from 'vitest';
 
-/** What was just seen. */
+/** Wraps a value as a reading taken now. */
 export function now<T>(value: T): Reading<T> {
   return { at: new Date(), value };
 }
 
-/** A pod as the API server would have it; what a test does not look at is as it should be. */
+/** Observation of a healthy pod, with overrides. */
 export function pod(change: Partial<PodSeen> = {}): PodSeen {
   return {
     name: 'alpha-member-0',
@@ -39,7 +39,7 @@ export function pod(change: Partial<PodSeen> = {}): PodSeen {
   };
 }
 
-/** A node of organization alpha with what was really observed of it. */
+/** Observation of a member node of organization alpha, with overrides. */
 export function node(change: Partial<NodeSeen> & { spec?: object } = {}): NodeSeen {
   const { spec, ...rest } = change;
   const declared = {
@@ -57,7 +57,7 @@ export function node(change: Partial<NodeSeen> & { spec?: object } = {}): NodeSe
   };
 }
 
-/** Everything about a consortium of one organization. */
+/** Observations of a Production consortium with one organization. */
 export function seen(change: {
   nodes?: readonly NodeSeen[];
   tesseras?: readonly TesseraSeen[];
@@ -101,7 +101,7 @@ export function seen(change: {
   };
 }
 
-/** The verdict of one control, by the same way that the operator comes to it. */
+/** Evaluates one control with the operator's code. */
 export function verdictOf(id: string, of: Seen, kind?: ScopeKind): Verdict {
   const control = CONTROLS.find((one) => one.id === id);
   if (control === undefined) throw new Error(`there is no control ${id}`);
@@ -110,8 +110,8 @@ export function verdictOf(id: string, of: Seen, kind?: ScopeKind): Verdict {
 }
 
 /**
- * Looks again and again until a control says so, a minute at most: the time that the product gives itself.
- * @param reason a key term, where the control has several reasons for this verdict
+ * Polls until a control has this verdict, for at most the one minute that the product promises.
+ * @param reason selects among several reasons for the same verdict
  */
 export async function becomes(
   id: string,
@@ -123,7 +123,7 @@ export async function becomes(
   for (;;) {
     const at = await Promise.resolve(look()).catch((error: unknown) => error as Error);
     if (at instanceof Error) {
-      // what is starting does not answer yet
+      // A component that is still starting does not respond yet.
       if (performance.now() > until) throw at;
       await sleep(200);
       continue;

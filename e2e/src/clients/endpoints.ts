@@ -1,4 +1,7 @@
-/** What a tool connects to: a node, a gateway with a signer in front of it, and `kubectl quorum proxy`, all on loopback. */
+/**
+ * Endpoints for the tools under test, all on loopback: a node, a signing gateway in front of it, and `kubectl quorum
+ * proxy`.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -38,7 +41,7 @@ export interface Gateway {
   readonly passwordFile: string;
 }
 
-/** Collects what must be stopped; the caller runs them in reverse order. */
+/** Cleanup functions. The caller runs them in reverse order. */
 export type Cleanups = (() => unknown)[];
 
 /** Real GoQuorum with the operator's genesis and flags, plus an unlocked account so that tools can also use it directly. */

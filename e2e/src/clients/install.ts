@@ -45,7 +45,8 @@ export async function install(tool: Tool): Promise<string> {
   const { manifest, commands }: Installer = INSTALLERS[tool];
   const pins = await readFile(join(FIXTURES, tool, manifest));
   const folder = join(cacheDirectory(), 'ethereum-tools', `${tool}-${hash('sha256', pins).slice(0, 12)}`);
-  // A virtual environment cannot be renamed, so a marker tells a complete installation from an interrupted one.
+  // A Python virtual environment cannot be renamed, so a marker file distinguishes a complete installation from an
+  // interrupted one.
   const marker = join(folder, 'ready');
   await withLock(
     `${folder}.lock`,

@@ -1,4 +1,4 @@
-/** Runs each tool on the Counter contract in a project folder of its own, and returns what the tool observed. */
+/** Runs each tool on the Counter contract in a separate project directory, and returns the tool's results. */
 import { cpSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
@@ -11,11 +11,11 @@ export interface Target {
   readonly url: string;
   /** The public key of another organization's Tessera. */
   readonly privateFor: string;
-  /** Holds the projects; the caller removes it. */
+  /** Directory for the projects. The caller removes it. */
   readonly folder: string;
 }
 
-/** Every program deploys `Counter(40)`, calls `add(2)`, and lets `add(0)` revert. */
+/** Results of a program that deploys `Counter(40)`, calls `add(2)`, and then calls `add(0)`, which reverts. */
 export interface Report {
   readonly address: string;
   readonly count: number;
@@ -115,7 +115,7 @@ async function foundry(target: Target) {
   return { project, forge, cast, sender, read };
 }
 
-/** @param more flags of `forge create` */
+/** @param more extra flags for `forge create` */
 export async function forgeCreateAndCast(target: Target, ...more: string[]): Promise<Report> {
   const { forge, cast, read } = await foundry(target);
   const flags = ['--unlocked', '--legacy'];

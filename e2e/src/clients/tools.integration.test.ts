@@ -1,4 +1,4 @@
-/** Unmodified Ethereum tools, given only a URL: that of `kubectl quorum proxy`, and for comparison that of GoQuorum itself. */
+/** Tests unmodified Ethereum tools against `kubectl quorum proxy` and, for comparison, directly against GoQuorum. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -56,7 +56,7 @@ afterAll(async () => {
   for (const cleanup of cleanups.reverse()) await cleanup();
 });
 
-/** Compares a tool's report with the expected results, and asks the node who emitted the event. */
+/** Compares a tool's report with the expected results, and checks the sender of the event's transaction. */
 async function expectCounter(report: Report, account: string, revert: unknown = REASON): Promise<void> {
   expect(report).toMatchObject({ count: 42, events: [[2, 42]], callRevert: revert, sendRevert: revert });
   const [log] = await node.send('eth_getLogs', [{ address: report.address, fromBlock: '0x0' }]);
@@ -64,7 +64,9 @@ async function expectCounter(report: Report, account: string, revert: unknown = 
   expect(getAddress(from)).toBe(getAddress(account));
 }
 
-/** The recipient's Tessera has the private deployment, and no block has its constructor argument. */
+/**
+ * Checks that the recipient's Tessera has the private deployment and that no block contains its constructor argument.
+ */
 async function expectPrivateCounter(report: Report): Promise<void> {
   expect(report.private).toMatchObject({ count: PRIVATE_START + 2, events: [[2, PRIVATE_START + 2]] });
   const secret = toBeHex(PRIVATE_START).slice(2);
@@ -114,7 +116,7 @@ for (const proxied of [true, false]) {
       await expectCounter(await forgeCreateAndCast(target, ...flags), account);
     });
 
-    describe.skipIf(!isNightly)('(QUORUM_NIGHTLY=1)', () => {
+    describe.skipIf(!isNightly)('other tools (QUORUM_NIGHTLY=1)', () => {
       test('Hardhat deploys, sends, and reads the event and the revert reason', async () => {
         await expectCounter(await hardhat(target), account);
       });
@@ -138,7 +140,7 @@ for (const proxied of [true, false]) {
         expect(report).toMatchObject({ filteredBlock: expect.any(Number), transferred: true });
       });
 
-      test('web3js-quorum also sends with gasLimit and isPrivate, and gets no privacy group', async () => {
+      test('web3js-quorum also sends with gasLimit and isPrivate, and cannot use privacy groups', async () => {
         const report = await web3jsQuorum(target);
         await expectCounter(report, account);
         await expectPrivateCounter(report);

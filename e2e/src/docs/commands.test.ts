@@ -7,7 +7,7 @@ import { parseAllDocuments } from 'yaml';
 
 const read = (file: string): string => readFileSync(join(repository, file), 'utf8');
 
-/** Files other than tests. Each pattern must match one, so write no braces: they would hide a folder that has moved. */
+/** Finds non-test files. Each pattern must match a file, so avoid braces, which would hide a moved directory. */
 const find = (...patterns: string[]): string[] =>
   patterns.flatMap((pattern) => {
     const files = globSync(pattern, { cwd: repository }).filter((file) => !file.endsWith('.test.ts'));
@@ -59,7 +59,7 @@ test('no command in the docs, examples, chart or messages reaches other networks
   expect(found.filter(({ command }) => reachesOtherNetworks(command))).toEqual([]);
 });
 
-test('every Namespace and claim of the examples has the no-prune marks', () => {
+test('every Namespace and PVC in the examples has the no-prune annotations', () => {
   const manifests = find('examples/**/*.yaml').flatMap((file) =>
     parseAllDocuments(read(file)).map((one) => one.toJS()),
   );

@@ -27,7 +27,7 @@ test('the scan finds pages at the root and under docs, and their links', () => {
   }
 });
 
-test.each(pages)('links of %s lead to files and headings', (page) => {
+test.each(pages)('links in %s resolve to files and headings', (page) => {
   const broken = linksOf(page).filter((link) => {
     const [file, anchor] = link.split('#');
     const target = file ? join(dirname(page), file) : page;
@@ -36,7 +36,7 @@ test.each(pages)('links of %s lead to files and headings', (page) => {
   expect(broken).toEqual([]);
 });
 
-test('the index of the documentation lists every page of its folder', () => {
+test('docs/README.md lists every page in docs/', () => {
   const index = read('docs', 'README.md');
   const listed = readdirSync(docs).filter((file) => file.endsWith('.md') && file !== 'README.md');
   expect(listed).not.toEqual([]);
@@ -47,7 +47,7 @@ describe('the security model', () => {
   const model = read('docs', 'security-model.md');
   const templates = join(repository, 'charts', 'quorum-operator', 'templates');
 
-  test('names every admission policy of the chart, and no other', () => {
+  test("lists exactly the chart's admission policies", () => {
     const text = readdirSync(templates)
       .filter((file) => file.startsWith('policy-'))
       .map((file) => readFileSync(join(templates, file), 'utf8'))
@@ -59,7 +59,7 @@ describe('the security model', () => {
   });
 });
 
-test('the page on kubectl has the short names', () => {
+test('docs/kubectl.md lists the short names', () => {
   const page = read('docs', 'kubectl.md');
   for (const { shortName, resource } of kindDefinitions) {
     expect(page).toMatch(new RegExp(`\`${shortName}\` (is )?${resource.kind}`));

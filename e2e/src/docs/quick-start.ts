@@ -17,7 +17,10 @@ export const USER_PATH = (process.env.PATH ?? '')
 
 const NEW_SHELL = { HOME: homedir(), PATH: USER_PATH };
 
-/** The `sh` blocks under a heading of the page, with the paths of `workstation` in place of the default demo's. */
+/**
+ * The `sh` blocks under a heading of docs/quick-start.md, with the paths of `workstation` instead of the default
+ * demo's.
+ */
 export function pageCommands(heading: string, workstation?: Workstation): string {
   const script = commandsUnder('quick-start.md', heading);
   if (workstation === undefined) return script;
@@ -26,7 +29,10 @@ export function pageCommands(heading: string, workstation?: Workstation): string
     .replaceAll('~/.cache/quorum-operator/clusters/demo/kubeconfig', quote(workstation.kubeconfig));
 }
 
-/** @returns standard output. @throws if any command fails */
+/**
+ * Runs a bash script and returns its standard output.
+ * @throws if any command fails
+ */
 export async function shell(script: string, env: NodeJS.ProcessEnv = NEW_SHELL): Promise<string> {
   return (await run('bash', ['-eo', 'pipefail', '-c', script], { cwd: repository, env })).stdout;
 }
@@ -51,7 +57,7 @@ export async function expectMined(curl: string, url: string): Promise<void> {
   expect(await receiptOf(url, answer.result)).toMatchObject({ status: '0x1' });
 }
 
-/** The page's three examples: curl, ethers and the checked transfer. */
+/** Runs the page's three examples (curl, ethers and the checked transfer) and expects each to be mined. */
 export async function expectPageSends(url: string, workstation: Workstation): Promise<void> {
   const printed = await shell(pageCommands('Send a transaction', workstation));
   const hashes = new Set(printed.match(/0x[0-9a-f]{64}/g));

@@ -14,7 +14,7 @@ import { getJson, type Pipeline, type PipelineOptions, type Report, readManifest
 const NAMESPACE = 'argocd';
 const EXAMPLES = join(REPOSITORY, 'examples', 'gitops');
 const APPLICATIONS = 'applications.argoproj.io';
-/** The kinds in Argo CD's manifest that belong to its pods. */
+/** Kinds in Argo CD's manifest that are only needed to run it as pods. */
 const POD_KINDS = ['Deployment', 'StatefulSet', 'Service', 'NetworkPolicy'];
 
 /** Argo CD's API server, which does not run here, creates these when it starts. */

@@ -2,13 +2,13 @@ import { readyFrom, type Verdict } from '@quorum-operator/operator/runtime/condi
 import type { Kstatus } from '@quorum-operator/tools/chart/kstatus.ts';
 import type { Health } from '@quorum-operator/tools/chart/lua.ts';
 
-/** One state of a resource, and what the tools must say of it. */
+/** A resource state and the health that kstatus and Argo CD must report for it. */
 export interface Case {
   readonly name: string;
   readonly object: object;
   readonly kstatus: Kstatus['status'];
   readonly argo: Health['status'];
-  /** Words of Argo's message. */
+  /** Expected part of Argo CD's message. */
   readonly says: string;
 }
 
@@ -24,7 +24,7 @@ function resource(change: { metadata?: object; spec?: object; status?: object })
   };
 }
 
-/** The status that the operator writes for a chain of verdicts, each on a generation. */
+/** The status that the operator writes after a sequence of verdicts, each for a generation. */
 function written(...verdicts: [generation: number, verdict: Verdict][]): object {
   let status: { conditions?: never[]; observedGeneration?: number } = { observedGeneration: -1 };
   for (const [generation, verdict] of verdicts) {
@@ -39,10 +39,10 @@ const failing: Verdict = { kind: 'failing', reason: 'ContainerFailing', message:
 const lost: Verdict = { kind: 'stalled', reason: 'KeyLost', message: 'Secret alpha-validator-nodekey is gone.' };
 const suspended: Verdict = { kind: 'suspended', reason: 'Suspended', message: 'spec.suspend is true' };
 
-/** States that the operator leaves behind, made by its own function, and those before and after it. */
+/** Resource states from creation to deletion. The operator's own `readyFrom` computes their status. */
 export const cases: readonly Case[] = [
   {
-    name: 'fresh, with the status that the CRD gives it',
+    name: 'new, with the default status of the CRD',
     object: resource({ status: { observedGeneration: -1 } }),
     kstatus: 'InProgress',
     argo: 'Progressing',
@@ -56,7 +56,7 @@ export const cases: readonly Case[] = [
     says: 'PodStarting: Pod alpha-validator-0',
   },
   {
-    name: 'failing and tried again',
+    name: 'failing and being retried',
     object: resource({ status: written([2, failing]) }),
     kstatus: 'InProgress',
     argo: 'Progressing',
@@ -77,14 +77,14 @@ export const cases: readonly Case[] = [
     says: 'Serving',
   },
   {
-    name: 'ready, then changed, and on its way',
+    name: 'ready, then changed and progressing',
     object: resource({ status: written([1, ready], [2, starting]) }),
     kstatus: 'InProgress',
     argo: 'Progressing',
     says: 'PodStarting',
   },
   {
-    name: 'ready, and lost it at the same generation',
+    name: 'no longer ready at the same generation',
     object: resource({ status: written([2, ready], [2, starting]) }),
     kstatus: 'InProgress',
     argo: 'Progressing',
@@ -105,7 +105,7 @@ export const cases: readonly Case[] = [
     says: 'KeyLost',
   },
   {
-    name: 'stalled, and the cause was taken away',
+    name: 'progressing after a stall was resolved',
     object: resource({ status: written([2, lost], [2, starting]) }),
     kstatus: 'InProgress',
     argo: 'Progressing',

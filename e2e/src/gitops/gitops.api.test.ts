@@ -31,7 +31,9 @@ let client: KubeClient;
 let kubectlPath: string;
 let operator: TestOperator | undefined;
 
-/** The example has fixed names, so this has an API server of its own. Pods run nowhere: what they report is written by the test. */
+/**
+ * Needs its own API server, because the example has fixed names. No kubelet runs, so the test writes the pods' status.
+ */
 beforeAll(async () => {
   kubectlPath = (await ensurePrograms(['kubectl'], () => {})).kubectl;
   server = await startApiServer({ name: 'gitops' });
@@ -47,7 +49,7 @@ afterAll(async () => {
 const kubectl = (...args: string[]): Promise<RunResult> =>
   run(kubectlPath, ['--kubeconfig', server.kubeconfig, ...args], { allowFailure: true, timeoutMs: 60_000 });
 
-/** `kubectl wait` for Ready, with as long as it takes to see that it is met already. */
+/** Runs `kubectl wait` for Ready with a timeout that suffices only if the condition is already met. */
 const wait = (resource: string) => kubectl('wait', '-n', namespace, '--for=condition=Ready', '--timeout=2s', resource);
 
 const get = async (type: ResourceType, name: string): Promise<KubeObject> => {
@@ -65,7 +67,7 @@ const readyReason = (type: ResourceType, name: string, reason: string) =>
     { timeout: 60_000, interval: 100 },
   );
 
-/** What kstatus and Argo CD's script say of an object as the API server returns it; undefined for a tool that is absent. */
+/** Health of a live object according to kstatus and Argo CD's script. Omits a tool that is not installed. */
 async function judged(object: KubeObject): Promise<{ kstatus?: Kstatus['status']; argo?: Health['status'] }> {
   return {
     ...((await kstatusIsAvailable()) ? { kstatus: (await kstatusOf(await ensureKstatus(), [object]))[0]!.status } : {}),
@@ -81,7 +83,7 @@ async function expectJudged(object: KubeObject, kstatus: Kstatus['status'], argo
   });
 }
 
-/** Plays the kubelet and the StatefulSet's controller for one pod. */
+/** Simulates the StatefulSet controller and the kubelet for one pod. */
 async function runPod(name: string): Promise<void> {
   const statefulSet = await eventually(
     () => client.get<KubeObject>(STATEFULSETS, { namespace, name }),
@@ -99,13 +101,13 @@ async function runPod(name: string): Promise<void> {
 }
 
 describe('the example, applied before the operator runs', () => {
-  test('is taken without a warning', async () => {
+  test('applies without a warning', async () => {
     const applied = await kubectl('apply', '-f', EXAMPLE);
     expect(applied.code, applied.stderr).toBe(0);
     expect(applied.stderr).toBe('');
   });
 
-  test('is not called done by anybody', async () => {
+  test('is in progress for kstatus, Argo CD and kubectl wait', async () => {
     for (const [type, name] of [
       [CONSORTIUMS, 'demo'],
       [QUORUMNODES, 'alpha-validator'],
@@ -136,38 +138,38 @@ describe('the example, with the operator', () => {
     await runPod('alpha-tessera');
     await readyReason(TESSERANODES, 'alpha-tessera', 'Serving');
     await readyReason(QUORUMNODES, 'alpha-validator', 'SignerNotReady');
-    // The operator of this test has no default image of Postgres.
+    // This test's operator has no default Postgres image.
     await readyReason(HSMSIGNERS, 'alpha-signer', 'ImageMissing');
   }, 120_000);
 
-  test('what waits is in progress', async () => {
+  test('a waiting resource is in progress', async () => {
     await expectJudged(await get(CONSORTIUMS, 'demo'), 'InProgress', 'Progressing');
     await expectJudged(await get(QUORUMNODES, 'alpha-validator'), 'InProgress', 'Progressing');
     expect((await wait('quorumnode/alpha-validator')).code).not.toBe(0);
   });
 
-  test('what runs is done, and kubectl wait returns', async () => {
+  test('a Ready resource is healthy, and kubectl wait returns', async () => {
     await expectJudged(await get(TESSERANODES, 'alpha-tessera'), 'Current', 'Healthy');
     const waited = await wait('tesseranode/alpha-tessera');
     expect(waited.code, waited.stderr).toBe(0);
   });
 
-  test('what needs a person has failed, and describe says why', async () => {
+  test('a stalled resource is failed, and kubectl describe shows the cause', async () => {
     await expectJudged(await get(HSMSIGNERS, 'alpha-signer'), 'Failed', 'Degraded');
     await operator?.deps.events.flush();
     const { stdout } = await kubectl('describe', '-n', namespace, 'hsmsigner/alpha-signer');
     expect(stdout).toMatch(/Warning\s+ImageMissing\s.*spec\.database\.provision\.image/);
   });
 
-  test('kubectl get says whether and why', async () => {
+  test('kubectl get shows readiness and the reason', async () => {
     const { stdout } = await kubectl('get', 'quorum', '-A');
     expect(stdout).toMatch(/READY\s+REASON/);
     expect(stdout).toMatch(/tesseranode\.quorum-operator\.io\/alpha-tessera\s+True\s+Serving/);
     expect(stdout).toMatch(/hsmsigner\.quorum-operator\.io\/alpha-signer\s+False\s+ImageMissing/);
   });
 
-  test.each([['as kubectl apply does'], ['as GitOps tools do', '--server-side', '--force-conflicts']])(
-    'differs in nothing from its manifest, applied and compared %s',
+  test.each([['client-side'], ['server-side', '--server-side', '--force-conflicts']])(
+    'kubectl diff finds no drift after a %s apply',
     async (_, ...flags) => {
       const applied = await kubectl('apply', ...flags, '-f', EXAMPLE);
       expect(applied.code, applied.stderr).toBe(0);
@@ -177,7 +179,7 @@ describe('the example, with the operator', () => {
     },
   );
 
-  test('the operator owns no field of a spec; besides status it writes finalizers alone', async () => {
+  test('the operator owns no spec field and writes only status and finalizers', async () => {
     for (const type of KINDS) {
       const { items } = await client.list<KubeObject>(type);
       expect(items, type.kind).not.toEqual([]);
@@ -202,14 +204,14 @@ describe('the example, with the operator', () => {
     expect([...new Set(touched)].filter((write) => !allowed.includes(write))).toEqual([]);
   });
 
-  test('what is suspended says so', async () => {
+  test('a suspended resource is Suspended in Argo CD', async () => {
     const patch = '{"spec":{"suspend":true}}';
     await kubectl('patch', '-n', namespace, 'quorumnode/alpha-validator', '--type=merge', '-p', patch);
     await readyReason(QUORUMNODES, 'alpha-validator', 'Suspended');
     await expectJudged(await get(QUORUMNODES, 'alpha-validator'), 'InProgress', 'Suspended');
   });
 
-  test('a change that nobody has looked at yet is not done, whatever the old status says', async () => {
+  test('an unobserved spec change is in progress despite the old Ready condition', async () => {
     await operator?.stop();
     operator = undefined;
     const patch = '{"spec":{"resources":{"requests":{"cpu":"100m"}}}}';
@@ -221,7 +223,7 @@ describe('the example, with the operator', () => {
     await expectJudged(object, 'InProgress', 'Progressing');
   });
 
-  test('what is being deleted is neither done nor failed', async () => {
+  test('a resource that is being deleted is neither healthy nor failed', async () => {
     const finalizer = '{"metadata":{"finalizers":["example.com/hold"]}}';
     await kubectl('patch', '-n', namespace, 'hsmsigner/alpha-signer', '--type=merge', '-p', finalizer);
     await kubectl('delete', '-n', namespace, 'hsmsigner/alpha-signer', '--wait=false');

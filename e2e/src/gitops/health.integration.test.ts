@@ -16,11 +16,11 @@ describe.skipIf(findLua() === undefined)('the health script for Argo CD, with Lu
     expect(health.message).toContain(says);
   });
 
-  test('an object without status or spec is no error', async () => {
+  test('treats an object without status or spec as Progressing', async () => {
     expect((await healthOf({ metadata: { name: 'x', generation: 1 } })).status).toBe('Progressing');
   });
 
-  test('a message is handed on byte by byte', async () => {
+  test('passes special characters in a message through unchanged', async () => {
     const message = 'quotes " \\ and\nlines, ünïcode ]] %s';
     const status = {
       observedGeneration: 1,
@@ -30,11 +30,11 @@ describe.skipIf(findLua() === undefined)('the health script for Argo CD, with Lu
   });
 });
 
-test('Lua literals hold what JSON holds', () => {
+test('luaLiteral encodes JSON objects, arrays, null and quotes', () => {
   expect(luaLiteral({ a: [1, true, null, 'x"'] })).toBe('{["a"] = {1, true, nil, "x\\034"}}');
 });
 
-test('the ConfigMap for Argo CD gives the script to each kind that has conditions', () => {
+test('argocd-cm.yaml has the health script for every kind with conditions', () => {
   const { data } = parse(readFileSync(join(examples, 'argocd-cm.yaml'), 'utf8'));
   const script = readFileSync(HEALTH_SCRIPT, 'utf8');
   const keys = kindDefinitions.map(
@@ -44,7 +44,7 @@ test('the ConfigMap for Argo CD gives the script to each kind that has condition
   for (const key of keys) expect(data[key]).toBe(script);
 });
 
-describe.skipIf(!(await kstatusIsAvailable()))('kstatus, by which Flux and Helm wait, with Go', () => {
+describe.skipIf(!(await kstatusIsAvailable()))('kstatus, the readiness check of Flux and Helm, with Go', () => {
   let verdicts: Kstatus[];
   beforeAll(async () => {
     verdicts = await kstatusOf(
@@ -57,7 +57,7 @@ describe.skipIf(!(await kstatusIsAvailable()))('kstatus, by which Flux and Helm 
     expect(verdicts[index]?.status, verdicts[index]?.message).toBe(expected);
   });
 
-  test('a failure says why', () => {
+  test("includes the condition's message for a stalled resource", () => {
     const index = cases.findIndex(({ name }) => name === 'stalled');
     expect(verdicts[index]?.message).toContain('Secret alpha-validator-nodekey is gone');
   });

@@ -44,7 +44,7 @@ const organization = (name: string, annotations?: object): Manifest => ({
 });
 const inGit = [organization('bravo', { [ARGO_SYNC_OPTIONS]: 'Validate=false' }), organization('charlie')];
 
-/** What an earlier release, a restore or the user left without marks. */
+/** Objects without no-prune annotations, as left by an earlier release, a restore or the user. */
 const unmarked: [ResourceType, Manifest][] = [
   [SECRETS, secret('retired-nodekey', ours('retired'))],
   [SECRETS, secret('reader-nodekey')],
@@ -130,7 +130,7 @@ describe.skipIf(findHelm() === undefined)('no-prune marks, with helm', () => {
     },
   );
 
-  test('new keys and claims are marked, and other objects are not', async () => {
+  test('marks new keys and PVCs, and no other objects', async () => {
     await create([claim('data-later-0', ours('later'))]);
     await expect.poll(() => annotations(PERSISTENTVOLUMECLAIMS, 'data-later-0')).toEqual(NO_PRUNE_MARKS);
     for (const name of ['organization-ca', 'alpha-validator-nodekey']) {
@@ -140,7 +140,7 @@ describe.skipIf(findHelm() === undefined)('no-prune marks, with helm', () => {
     expect(await annotations(PERSISTENTVOLUMECLAIMS, 'shop')).toBeUndefined();
   });
 
-  test('PINs are not written to until they have opened the token', async () => {
+  test('marks a PIN Secret only after its PINs have unlocked the token', async () => {
     expect(await annotations(SECRETS, 'my-pins')).toBeUndefined();
     const present = {
       type: 'TokenPresent',
@@ -159,7 +159,7 @@ describe.skipIf(findHelm() === undefined)('no-prune marks, with helm', () => {
     await expect.poll(() => annotations(SECRETS, 'my-pins')).toEqual(NO_PRUNE_MARKS);
   });
 
-  test("marks merge with the user's sync options; they and a consent survive the operator's next apply", async () => {
+  test("merges marks with the user's sync options, and keeps them and a deletion confirmation on the next apply", async () => {
     const marks = { [ARGO_SYNC_OPTIONS]: 'PruneLast=true,Prune=false,Delete=false', [FLUX_PRUNE]: 'disabled' };
     await expect.poll(() => annotations(NAMESPACES, namespace)).toMatchObject(marks);
     const consent = { 'quorum-operator.io/confirm-deletion': namespace };
@@ -173,7 +173,7 @@ describe.skipIf(findHelm() === undefined)('no-prune marks, with helm', () => {
     expect(await annotations(NAMESPACES, namespace)).toMatchObject({ ...marks, ...consent });
   });
 
-  test('a Namespace that a GitOps tool applies is marked, and the next sync changes nothing', async () => {
+  test('marks a Namespace that a GitOps tool applies, and the next sync changes nothing', async () => {
     await expect.poll(() => annotations(NAMESPACES, 'net-charlie')).toMatchObject(NO_PRUNE_MARKS);
     await expect
       .poll(() => annotations(NAMESPACES, 'net-bravo'))

@@ -26,7 +26,7 @@ export interface PipelineOptions {
   readonly log: (line: string) => void;
 }
 
-/** The running controllers of a GitOps tool, with its file in examples/gitops. */
+/** A running GitOps tool, configured by its file in examples/gitops. */
 export interface Pipeline {
   /** The tool's name in `metadata.managedFields`. */
   readonly fieldManager: string;

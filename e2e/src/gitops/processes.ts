@@ -7,7 +7,7 @@ import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { searchPath } from '@quorum-operator/common/test/programs/process.ts';
 import { parse } from 'yaml';
 
-/** Controllers that run on the host. Their home, temporary files and logs are in one folder. */
+/** Controller processes on the host. Their home, temporary files and logs share one directory. */
 export class Processes {
   readonly directory: string;
   readonly #children = new Map<string, ChildProcess>();
@@ -16,7 +16,7 @@ export class Processes {
     this.directory = directory;
   }
 
-  /** Starts a process that is killed when this one exits. It inherits no environment. */
+  /** Starts a process that is killed when the test process exits. It inherits no environment. */
   async start(name: string, command: readonly string[], variables: NodeJS.ProcessEnv = {}): Promise<void> {
     const cwd = this.directory;
     const log = openSync(join(cwd, `${name}.log`), 'a');

@@ -19,7 +19,7 @@ import {
 } from '@quorum-operator/operator/test/workload/operator-testing.ts';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
-// docs/runbooks/KeyLost.md: what it says to do brings a lost key back.
+// Tests that the steps of docs/runbooks/KeyLost.md restore a lost key.
 
 const unique = Date.now().toString(36);
 const consortium = `kl${unique}`;
@@ -44,7 +44,7 @@ const reasonIs = (type: ResourceType, name: string, wanted: RegExp) =>
     { timeout: 60_000, interval: 100 },
   );
 
-/** What the page says to take away from a manifest that comes from a backup. */
+/** Removes the metadata that the runbook says to remove from a backed-up manifest. */
 function withoutTraces(backup: string): string {
   const object = JSON.parse(backup);
   for (const field of ['uid', 'resourceVersion', 'creationTimestamp', 'ownerReferences', 'managedFields'])
@@ -75,7 +75,7 @@ afterAll(async () => {
   if (folder) await rm(folder, { recursive: true });
 });
 
-test('a node key from its bare value, without any label', async () => {
+test('restores a node key from its raw value, without labels', async () => {
   const nodekey = await kubectl(['get', 'secret', 'reader-nodekey', '-n', namespace, '-o', 'jsonpath={.data.nodekey}']);
   const file = join(folder, 'nodekey');
   await writeFile(file, Buffer.from(nodekey, 'base64'), { mode: 0o600 });
@@ -85,7 +85,7 @@ test('a node key from its bare value, without any label', async () => {
   await reasonIs(QUORUMNODES, 'reader', /^PodStarting$/);
 }, 180_000);
 
-test('a manifest from a backup', async () => {
+test('restores a Tessera key from a backed-up manifest', async () => {
   const backup = await kubectl(['get', 'secret', 'box-key', '-n', namespace, '-o', 'json']);
   await kubectl(['delete', 'secret', 'box-key', '-n', namespace]);
   await reasonIs(TESSERANODES, 'box', /^KeyLost$/);
@@ -94,7 +94,7 @@ test('a manifest from a backup', async () => {
   expect((await client.get(SECRETS, { namespace, name: 'box-key' }))?.data).toEqual(JSON.parse(backup).data);
 }, 180_000);
 
-test('a certificate authority, by kubectl create secret tls', async () => {
+test('restores a CA with kubectl create secret tls', async () => {
   const secret = await client.get<KubeObject>(SECRETS, { namespace, name: 'organization-ca' });
   const files = { cert: join(folder, 'tls.crt'), key: join(folder, 'tls.key') };
   await writeFile(files.cert, Buffer.from(secret!.data['tls.crt'], 'base64'));

@@ -11,7 +11,7 @@ import { PlainNode } from './plain-node.ts';
 
 const binary = process.env.GOQUORUM_BIN;
 
-/** Transitions with four addresses each, which do not compress. */
+/** Transitions with four pseudo-random addresses each, so that they compress poorly. */
 function transitions(count: number): object[] {
   return Array.from({ length: count }, (_, index) => ({
     block: 1000 + index,
@@ -66,7 +66,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): the adoptio
     expect((await prove(genesis(), 'genesis.json.gz', packed.subarray(0, 40))).message).toMatch(/rejects .*gzip/);
   });
 
-  test('names Raft by its folders, and by its configuration when they are elsewhere', async () => {
+  test('detects Raft by its directories, or by the configuration if they are absent', async () => {
     await node.init(genesis({ qbft: undefined }));
     expect((await prove(genesis())).message).toMatch(/qbft.*ibft.*istanbul.*Raft/);
     mkdirSync(join(node.dataDirectory, 'raft-wal'));

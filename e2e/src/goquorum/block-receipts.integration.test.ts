@@ -16,10 +16,10 @@ async function minedOnNewNode(graphql: boolean): Promise<{ chain: Upstream; hash
     await chain.close();
     await network.remove();
   });
-  await network.until('the node answers', 60, async () => (await network.blockNumber(node)) >= 0);
+  await network.until('the node to respond', 60, async () => (await network.blockNumber(node)) >= 0);
   const wallet = new Wallet(`0x${'52'.repeat(32)}`);
   const hashes: string[] = [];
-  // The lowest nonce goes last, so that all become minable together.
+  // Send the lowest nonce last, so that all transactions land in one block.
   for (const [nonce, fields] of [...KINDS.entries()].reverse()) {
     const raw = await wallet.signTransaction({ type: 0, chainId: CHAIN_ID, gasLimit: 100_000, nonce, ...fields });
     hashes[nonce] = await network.call(node, 'eth_sendRawTransaction', [raw]);
@@ -33,7 +33,7 @@ async function minedOnNewNode(graphql: boolean): Promise<{ chain: Upstream; hash
 }
 
 describe.skipIf(binary === undefined)('the receipts of a whole block on real GoQuorum (GOQUORUM_BIN)', () => {
-  test('equal those of eth_getTransactionReceipt', { timeout: 180_000 }, async () => {
+  test('match the results of eth_getTransactionReceipt', { timeout: 180_000 }, async () => {
     const { chain, hashes } = await minedOnNewNode(true);
     const singles = await Promise.all(hashes.map((hash) => chain.call('eth_getTransactionReceipt', [hash])));
     // GoQuorum's resolvers share the block without a lock, so a request may fail.

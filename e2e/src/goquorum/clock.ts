@@ -1,20 +1,23 @@
 import { closeSync, openSync, readFileSync, readSync, writeSync } from 'node:fs';
 
-/** `__vdso_clock_gettime` that asks the kernel and adds seconds to the time of day; the monotonic clock stays as it is. x86-64. */
+/**
+ * x86-64 code for `__vdso_clock_gettime` that makes the system call and adds seconds to CLOCK_REALTIME. Other clocks
+ * are unchanged.
+ */
 const shifted = (seconds: number) =>
   Buffer.from([
     ...[0xb8, 0xe4, 0, 0, 0, 0x0f, 0x05], // mov eax, clock_gettime; syscall
-    ...[0x85, 0xff, 0x75, 4], // test edi, edi; jnz to the end: not CLOCK_REALTIME
+    ...[0x85, 0xff, 0x75, 4], // test edi, edi; jnz to ret unless CLOCK_REALTIME
     ...[0x48, 0x83, 0x06, seconds & 0xff], // add qword [rsi], seconds
     0xc3, // ret
   ]);
 
-/** Whether the clock of a single process can be moved here. */
+/** Whether this host can shift the clock of a single process. */
 export const movesClocks = process.platform === 'linux' && process.arch === 'x64' && process.getuid?.() === 0;
 
 /**
- * Moves the clock of one process, and of nobody else. geth reads the time without the C library, so no preloaded library reaches it, and time namespaces have
- * the monotonic clocks alone. But it reads it by the code that the kernel maps into each process, and a process has its own copy of a page that is written to.
+ * Shifts the wall clock of one process by patching its vDSO, which is copy-on-write.
+ * LD_PRELOAD does not work because geth reads the time without libc, and time namespaces cover only monotonic clocks.
  * @param seconds from -128 to 127
  */
 export function moveClock(pid: number, seconds: number): void {
@@ -31,7 +34,7 @@ export function moveClock(pid: number, seconds: number): void {
   }
 }
 
-/** Offset of a function in an ELF image of 64 bits that is loaded at 0. */
+/** Offset of a function in a 64-bit ELF image that is loaded at address 0. */
 function symbol(image: Buffer, name: string): number {
   const wide = (at: number) => Number(image.readBigUInt64LE(at));
   const [sections, size, count] = [wide(0x28), image.readUInt16LE(0x3a), image.readUInt16LE(0x3c)];

@@ -20,13 +20,16 @@ import { LocalTessera } from './local-tessera.ts';
 
 const binary = process.env.GOQUORUM_BIN;
 
-/** Stores 7 in slot 0, and is one byte of code. */
+/** Init code that stores 7 in slot 0 and deploys one byte of code. */
 const CHILD = '6007600055600160005360016000f3';
-/** Makes two children, one at an address that only its salt tells, and keeps both; called with a slot, it stores the number of the block there. */
+/**
+ * Init code that creates two children (CREATE and CREATE2) and stores their addresses. The deployed code stores the
+ * block number in the slot given as call data.
+ */
 const PARENT = [
   `0x6e${CHILD}600052`, // PUSH15, MSTORE
-  '600f60116000f0602060002055', // CREATE; the address goes to the slot of a hash
-  '60aa600f60116000f5600155', // CREATE2; to slot 1
+  '600f60116000f0602060002055', // CREATE; store the address in a hashed slot
+  '60aa600f60116000f5600155', // CREATE2; store the address in slot 1
   '654360003555006000526006601af3',
 ].join('');
 
@@ -35,7 +38,7 @@ interface Receipt {
   readonly blockNumber: string;
 }
 
-describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): private state comes of an export', () => {
+describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): replay of private state from an export', () => {
   const folder = mkdtempSync(join(tmpdir(), 'goquorum-export-private-'));
   const out = join(folder, 'out');
   const wallet = new Wallet(`0x${'5e'.repeat(32)}`);
@@ -73,7 +76,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): private sta
     return (await receipt())!;
   }
 
-  /** As the nodes of those who are no party see one: by its digest alone. */
+  /** Sends a private transaction as a non-party sees it: a digest without a payload. */
   async function sendOfOthers(): Promise<void> {
     const nonce = Number(await network.call<string>(node, 'eth_getTransactionCount', [stranger.address, 'latest']));
     const fields = [nonce === 0 ? '0x' : toBeHex(nonce), '0x', '0x0f4240', parent, '0x', `0x${'0e'.repeat(64)}`];
@@ -108,7 +111,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): private sta
     rmSync(folder, { recursive: true, force: true });
   });
 
-  test('with the storage of contracts and those that contracts made, and again with what came since', {
+  test('restores the storage of contracts and their children, also after an incremental export', {
     timeout: 240_000,
   }, async () => {
     const children = [
@@ -130,7 +133,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): private sta
     }
   });
 
-  test('but not of payloads of which one is another', async () => {
+  test('fails with a state root mismatch when a payload was altered', async () => {
     const file = join(out, 'private.jsonl');
     const payload = toBeHex(0x50, 32);
     writeFileSync(file, readFileSync(file, 'utf8').replace(payload, toBeHex(0x52, 32)));

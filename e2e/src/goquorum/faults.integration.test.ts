@@ -16,7 +16,7 @@ import { faultLine } from '../scenario/fault-line.ts';
 import { moveClock, movesClocks } from './clock.ts';
 
 const binary = process.env.GOQUORUM_BIN;
-/** Only root may mount a small file system. */
+/** Only root can mount the small tmpfs. */
 const mounts = process.getuid?.() === 0 && spawnSync('mount', ['--version']).status === 0;
 
 describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of one node', () => {
@@ -33,8 +33,8 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
   };
 
   /**
-   * Has something happen under a transaction a second, and prints what it cost the chain.
-   * @param happening returns how many seconds the node took to serve again when the fault was over
+   * Runs a fault under one transaction per second, prints its impact and expects no lost transaction.
+   * @param fault returns the seconds that the node needed to recover after the fault
    */
   const costs = async (id: string, happening: () => Promise<number>) => {
     const [witness] = validators;
@@ -52,7 +52,10 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
       await load.stop();
     }
   };
-  /** Starts a node, and waits for what shows that it serves again. @returns seconds */
+  /**
+   * Starts a node and waits until `serves` holds.
+   * @returns the elapsed seconds
+   */
   const returns = async (node: LocalNode, what: string, serves: () => Promise<boolean>) => {
     const started = performance.now();
     await network.run(node);
@@ -77,7 +80,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
   }, 180_000);
   afterAll(() => network?.remove());
 
-  test('a peer taken out of permissioned-nodes.json is kept out, and let in again, without a restart', async () => {
+  test('blocks a peer removed from permissioned-nodes.json and readmits it, without a restart', async () => {
     const list = (node: LocalNode) => join(node.folder, 'permissioned-nodes.json');
     const before = validators.map((node) => readFileSync(list(node), 'utf8'));
     const pids = validators.map(({ process }) => process!.pid);
@@ -87,21 +90,21 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
       writeFileSync(list(node), JSON.stringify(others));
       await network.call(node, 'admin_removePeer', [enode]);
     }
-    await network.until('the member is alone', 60, async () => (await peers(member)).length === 0);
-    await sleep(35_000); // geth dials a static peer again within that time
+    await network.until('the member to have no peers', 60, async () => (await peers(member)).length === 0);
+    await sleep(35_000); // geth redials a static peer within this time.
     expect(await peers(member)).toEqual([]);
     for (const [index, node] of validators.entries()) writeFileSync(list(node), before[index]!);
-    await network.until('the member is back', 90, async () => (await peers(member)).length > 0);
+    await network.until('the member to reconnect', 90, async () => (await peers(member)).length > 0);
     expect(validators.map(({ process }) => process!.pid)).toEqual(pids);
   }, 240_000);
 
-  test('a peer of another address is found again, though geth keeps the one that it knows', async () => {
+  test('reconnects to a peer whose address changed, although geth caches the old one', async () => {
     const [asked] = validators as [LocalNode, ...LocalNode[]];
     const { key } = member;
     expect(await network.stop(member, 'SIGTERM')).toBe(0);
     const lists = join(member.folder, 'static-nodes.json');
     const before = readFileSync(lists, 'utf8');
-    writeFileSync(lists, '[]'); // it dials nobody, so it has to be found
+    writeFileSync(lists, '[]'); // Without static nodes the member dials no peer, so the validator must dial it.
     const moved: LocalNode = { ...member, peerPort: await freePort() };
     const enode = `enode://${key.publicKey}@127.0.0.1:${moved.peerPort}?discport=0`;
     const entry = { name: 'member', role: 'Member', publicKey: key.publicKey, address: key.address, enode };
@@ -113,7 +116,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
     try {
       await network.run(moved);
       await network.until('it answers', 60, async () => (await peers(moved)).length === 0);
-      await network.until('it is found', 60, async () => {
+      await network.until('the moved peer to connect', 60, async () => {
         const peerIds = await peers(asked);
         const directory = { organizations: [{ nodes: [entry] }] };
         const observation = { door: { status: { reachable: true, peerIds } }, directory };
@@ -127,17 +130,18 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
     }
   }, 240_000);
 
-  test('a validator that is dead for a minute stops nobody, whatever transactions come', async () => {
+  test('the chain continues under load while a validator is down for a minute', async () => {
     const options = { network: { validators: 4 }, perSecond: 1, awaySeconds: 60, patienceSeconds: 120 };
     const { blocks, gap, seconds, sent, lost } = await oneAway(binary as string, options);
     console.log(faultLine({ id: 'validator-dead', gap, lost, recovery: seconds ?? Number.POSITIVE_INFINITY }));
-    // With geth's default --miner.recommit each transaction starts the time-out of the round again: one or two blocks, then none.
+    // With geth's default --miner.recommit, each transaction resets the round timeout, and the chain halts after one or
+    // two blocks.
     expect(blocks).toBeGreaterThan(10);
     expect(seconds).toBeLessThan(120);
     expect([sent > 50, lost]).toEqual([true, 0]);
   }, 400_000);
 
-  test('a validator that seals nothing is told from those that do, and the chain goes on', async () => {
+  test('detects a validator that seals no blocks, and the chain continues', async () => {
     const lazy = validators[3]!;
     await costs('validator-silent', async () => {
       await network.stop(lazy, 'SIGTERM');
@@ -154,7 +158,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
     ['clock-fast', 10],
     ['clock-slow', -10],
   ])(
-    'a validator whose clock is ten seconds off stops nobody: %s',
+    "the chain continues while a validator's clock is ten seconds off: %s",
     async (id, seconds) => {
       const node = validators[1]!;
       await costs(id, async () => {
@@ -169,7 +173,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
   );
 
   test.skipIf(!mounts)(
-    'a disk that fills up: geth ends by itself in time, nothing is lost, and it goes on with more room',
+    'geth exits cleanly before its disk is full, loses nothing and resumes once space is freed',
     async () => {
       const node = validators[2]!;
       expect(await network.stop(node, 'SIGTERM')).toBe(0);
@@ -186,7 +190,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
         await network.until('it follows', 90, async () => (await network.blockNumber(node)) > 0);
         await costs('disk-full', async () => {
           writeFileSync(join(data, 'filler'), Buffer.alloc(60 * 1024 * 1024));
-          await network.until('geth has ended', 120, async () => node.process?.exitCode !== null);
+          await network.until('geth to exit', 120, async () => node.process?.exitCode !== null);
           expect(node.process?.exitCode).toBe(0);
           const head = await network.blockNumber(validators[0]!);
           await goesOn(3);
@@ -204,7 +208,11 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
       rmSync(small, { recursive: true, force: true });
       await network.run(node);
       const last = await network.blockNumber(validators[0]!);
-      await network.until('it goes on', 120, async () => (await network.blockNumber(node)) >= last + 2);
+      await network.until(
+        'the node to follow the chain again',
+        120,
+        async () => (await network.blockNumber(node)) >= last + 2,
+      );
     },
     400_000,
   );

@@ -9,7 +9,7 @@ import { describe, expect, test } from 'vitest';
 const binary = process.env.GOQUORUM_BIN;
 const BLOCKS = 14;
 
-/** Reasons of the condition BlocksFinal, a node each. */
+/** Reason of the BlocksFinal condition for each node. */
 async function blocksFinal(nodes: readonly LocalNode[]): Promise<(string | undefined)[]> {
   const texts = nodes.map(async ({ metricsPort }) =>
     (await fetch(`http://127.0.0.1:${metricsPort}/debug/metrics/prometheus`)).text(),
@@ -18,7 +18,10 @@ async function blocksFinal(nodes: readonly LocalNode[]): Promise<(string | undef
   return counts.map((reorganizations) => integrityConditions({ reorganizations })[0]?.reason);
 }
 
-/** A quorum is killed at once and seals again, while the fourth validator is away, which has all blocks of before. */
+/**
+ * Stops one validator cleanly, kills and restarts the other three at once, then brings back the first, which has all
+ * earlier blocks.
+ */
 async function afterKill(
   gcMode: 'Archive' | 'Full',
   look: (network: LocalNetwork, blocks: { readonly before: number; readonly after: number }) => Promise<void>,
@@ -34,7 +37,11 @@ async function afterKill(
     await Promise.all(killed.map((node) => network.stop(node, 'SIGKILL')));
     await Promise.all(killed.map((node) => network.run(node)));
     const heads = () => Promise.all(killed.map((node) => network.blockNumber(node)));
-    await network.until('an answer of each', 60, async () => (await heads()).length === killed.length);
+    await network.until(
+      'all restarted validators to respond',
+      60,
+      async () => (await heads()).length === killed.length,
+    );
     const after = Math.min(...(await heads()));
     await network.until('another block', 120, async () => Math.min(...(await heads())) > after);
     await network.run(away);
@@ -46,7 +53,7 @@ async function afterKill(
 }
 
 describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): a quorum of validators is killed at once', () => {
-  test('in full mode it replaces blocks that were final, and each node that did says so', async () => {
+  test('in full mode, final blocks are replaced and a node reports ChainReorganized', async () => {
     await afterKill('Full', async (network, { before, after }) => {
       expect(after).toBeLessThan(before);
       const told = async () => (await blocksFinal(network.nodes)).includes('ChainReorganized');
@@ -54,11 +61,11 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): a quorum of
     });
   }, 400_000);
 
-  test('in archive mode, which validators have, it goes on from its last block', async () => {
+  test('in archive mode, which validators use, the chain continues from its last block', async () => {
     await afterKill('Archive', async (network, { before, after }) => {
       expect(after).toBeGreaterThanOrEqual(before);
       const heads = () => Promise.all(network.nodes.map((node) => network.blockNumber(node)));
-      await network.until('all to go on', 120, async () => Math.min(...(await heads())) > after + 2);
+      await network.until('all validators to advance', 120, async () => Math.min(...(await heads())) > after + 2);
       expect(await blocksFinal(network.nodes)).toEqual(Array(4).fill('BlocksFinal'));
     });
   }, 400_000);
