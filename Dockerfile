@@ -4,10 +4,11 @@
 #
 # `npm run release` builds and pushes these four. The fixture-* targets are stand-ins and test programs.
 #
-# PROGRAMS=from-source (the default) installs by the lockfile and bundles inside the build. PROGRAMS=from-context takes
-# dist/ as scripts/bundle.mjs left it in the build context: much faster for someone who has installed already.
-# A registry that asks for credentials: --secret id=npmrc,src=$HOME/.npmrc. One behind a certificate authority of one's
-# own: --secret id=ca,src=ca.crt. Neither file is in any layer. Podman 4 wants --build-arg PROGRAMS=from-source spelt out.
+# PROGRAMS=from-source (the default) installs from the lockfile and bundles inside the build. PROGRAMS=from-context
+# copies the dist/ that scripts/bundle.mjs wrote to the build context, which is much faster.
+# For an npm registry that requires credentials, pass --secret id=npmrc,src=$HOME/.npmrc.
+# For a registry with a private CA, pass --secret id=ca,src=ca.crt. Neither file is stored in a layer.
+# Podman 4 needs an explicit --build-arg PROGRAMS=from-source.
 ARG NODE_IMAGE=docker.io/library/node:24-bookworm-slim
 ARG BUILD_IMAGE=docker.io/library/node:24-bookworm
 ARG DEBIAN_IMAGE=docker.io/library/debian:bookworm-slim
@@ -19,7 +20,7 @@ RUN true
 
 FROM ${BUILD_IMAGE} AS from-source
 WORKDIR /src
-# Headers of the Node in the image, so that native modules are built without fetching any.
+# Build native modules against the image's Node.js headers instead of downloading them.
 ENV npm_config_nodedir=/usr/local
 COPY package.json package-lock.json ./
 COPY scripts/prepare.mjs scripts/
@@ -45,7 +46,7 @@ COPY dist /src/dist
 
 FROM ${PROGRAMS} AS programs
 
-# Node, and a name for each user id of ours (common/src/base/names.ts), because some libraries look their own user up.
+# Adds a passwd entry for each uid in common/src/base/names.ts, because some libraries look up the current user.
 FROM ${NODE_IMAGE} AS node-runtime
 RUN for user in operator:10000 geth:10001 tessera:10002 sidecar:10003 client:10005; do \
       name=${user%:*} id=${user#*:}; \
@@ -62,9 +63,9 @@ LABEL org.opencontainers.image.title="quorum-operator" \
       org.opencontainers.image.licenses="Apache-2.0"
 COPY --from=programs /src/dist/operator /app
 USER 10000:10000
-# Node would let the heap grow with the machine's memory, and malloc keeps an arena for each thread. A fleet of many thousand
-# nodes needs a larger heap: set NODE_OPTIONS, and the pod's limit to half as much again. One thread beside the main one collects and
-# compiles: four, which is what V8 takes anywhere, wait for each other on the core or two that a pod has.
+# By default, V8 sizes the heap by the host's memory and malloc keeps one arena per thread. For many thousands of nodes,
+# raise the heap in NODE_OPTIONS and set the pod's memory limit to 1.5 times the heap. V8 gets one background thread for
+# garbage collection and compilation: its default of four contend for a pod's one or two cores.
 ENV NODE_OPTIONS="--max-semi-space-size=8 --max-old-space-size=256 --v8-pool-size=1" MALLOC_ARENA_MAX=2
 ENTRYPOINT ["/usr/local/bin/node", "/app/main.mjs"]
 
@@ -76,7 +77,7 @@ COPY --from=programs /src/dist/cli /app
 USER 10000:10000
 ENTRYPOINT ["/usr/local/bin/node", "/app/main.mjs"]
 
-# Debian and glibc, because vendors' PKCS#11 modules are built for them; libssl3 and libstdc++6 are what they link to.
+# Vendors' PKCS#11 modules are built for Debian and glibc, and link to libssl3 and libstdc++6.
 FROM node-runtime AS signer-sidecar-runtime
 RUN apt-get update && apt-get install -y --no-install-recommends libssl3 libstdc++6 && apt-get clean \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/*.bin
@@ -87,8 +88,9 @@ LABEL org.opencontainers.image.title="quorum-operator signer-sidecar" \
       org.opencontainers.image.licenses="Apache-2.0"
 COPY --from=programs /src/dist/signer-sidecar /app
 USER 10003:10003
-# As above: by itself a busy door would take more than its pod's limit, and on few cores its requests would wait for four threads that
-# collect garbage. Its HSM process has limits of its own (hsm/child.ts). With a fixed mmap threshold, malloc returns large buffers to the system.
+# With the defaults, a busy gateway would exceed its pod's memory limit, and on few cores its requests would wait for
+# four garbage collection threads. The HSM child process has its own limits (hsm/child.ts). With a fixed mmap threshold,
+# malloc returns large buffers to the system.
 ENV NODE_OPTIONS="--max-semi-space-size=8 --max-old-space-size=192 --v8-pool-size=1" MALLOC_ARENA_MAX=2 MALLOC_MMAP_THRESHOLD_=131072
 ENTRYPOINT ["/usr/local/bin/node", "/app/main.mjs"]
 
@@ -103,7 +105,7 @@ FROM node-runtime AS fixture-tessera
 LABEL org.opencontainers.image.title="Stand-in for Tessera (tests only)"
 COPY e2e/fixtures/tessera/tessera /tessera/bin/tessera
 COPY e2e/fixtures/tessera/java /usr/local/bin/java
-# where the real one has its jars, and no driver of Postgres among them
+# The official image keeps its jars here. They include no Postgres driver.
 RUN mkdir -p /tessera/lib
 COPY --from=programs /src/dist/fixture-tessera /app
 USER 10002:10002
@@ -123,7 +125,7 @@ RUN apt-get update && apt-get install -y --no-install-recommends libsofthsm2 && 
 USER 10003:10003
 ENTRYPOINT ["/bin/cp"]
 
-# Its name in 0.1.0.
+# The name of the softhsm target in 0.1.0.
 FROM softhsm AS fixture-softhsm
 
 # Stand-in for the official postgres image (Debian, up to version 17), with the properties that can break a pod: the only database
@@ -146,7 +148,7 @@ VOLUME /var/lib/postgresql/data
 STOPSIGNAL SIGINT
 ENTRYPOINT ["postgres"]
 
-# Postgres' own driver as the distribution packs it, and a cp: what spec.database.driver of a TesseraNode names.
+# The distribution's Postgres JDBC driver and cp, as spec.database.driver of a TesseraNode requires.
 FROM ${DEBIAN_IMAGE} AS fixture-jdbc-driver
 LABEL org.opencontainers.image.title="The distribution's JDBC driver of PostgreSQL (tests and development only)"
 RUN apt-get update && apt-get install -y --no-install-recommends libpostgresql-jdbc-java && apt-get clean \
@@ -155,14 +157,14 @@ RUN apt-get update && apt-get install -y --no-install-recommends libpostgresql-j
 USER 10002:10002
 ENTRYPOINT ["/bin/cp"]
 
-# What scenarios run on every machine as its intrusion detection.
+# The intrusion detection that scenarios run on every Kubernetes node.
 FROM ${DEBIAN_IMAGE} AS fixture-aide
 LABEL org.opencontainers.image.title="The distribution's AIDE, which reports changed files (tests only)"
 RUN apt-get update && apt-get install -y --no-install-recommends aide && apt-get clean \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/*.bin
 ENTRYPOINT ["/usr/bin/aide"]
 
-# Around a vault server that tests build from its Go modules (common/test/programs/tools.ts).
+# Wraps a Vault server that tests build from its Go modules (common/test/programs/tools.ts).
 FROM node-runtime AS fixture-vault
 LABEL org.opencontainers.image.title="A vault with one key in it (tests only)"
 COPY vault/vault /usr/local/bin/vault
@@ -170,8 +172,8 @@ COPY --from=programs /src/dist/fixture-vault /app
 USER 10005:10005
 ENTRYPOINT ["/usr/local/bin/node", "/app/main.mjs"]
 
-# Around a GoQuorum binary of one's own: put it into the build context as goquorum/geth.
-# As in the official image, the uid has no passwd entry.
+# Wraps a GoQuorum binary, which must be at goquorum/geth in the build context. As in the official image, the uid has no
+# passwd entry.
 FROM ${DEBIAN_IMAGE} AS fixture-goquorum
 LABEL org.opencontainers.image.title="GoQuorum, from a binary at hand (tests only)"
 COPY goquorum/geth /usr/local/bin/geth
@@ -179,8 +181,8 @@ RUN chmod 0755 /usr/local/bin/geth
 USER 10001:10001
 ENTRYPOINT ["/usr/local/bin/geth"]
 
-# Around CloudNativePG's operator, which tests build from its Go modules (common/test/programs/tools.ts). It copies itself into the pods of its databases, and looks
-# for that under the name of their processor.
+# Wraps the CloudNativePG operator, which tests build from its Go modules (common/test/programs/tools.ts). It copies its
+# own binary into database pods, and expects the CPU architecture in the file name.
 FROM ${DEBIAN_IMAGE} AS fixture-cloudnative-pg
 LABEL org.opencontainers.image.title="CloudNativePG's operator (tests only)"
 COPY cloudnative-pg/manager /operator/manager

@@ -1,17 +1,17 @@
 #!/usr/bin/env node
 /**
- * Bundles each program into `<out>/<program>/main.mjs`, with what cannot be bundled (native modules, WebAssembly) beside
- * it under `node_modules/`, so that an image needs Node and that folder only. `packages.json` in the folder lists the npm
- * packages that it contains, for the SBOM. The AWS SDK is `aws-sdk.mjs` in the folders of the programs that use it.
+ * Bundles each program into `<out>/<program>/main.mjs`. Native modules and WebAssembly are copied to `node_modules/` in
+ * that folder, so an image needs only Node.js and the folder. `packages.json` lists the included npm packages for the
+ * SBOM. Programs that use the AWS SDK get it as a separate `aws-sdk.mjs`.
  *
  *   node scripts/bundle.mjs [--out dist] [--if-present] [program…]
  *
- * `kubectl-quorum` is the command line once more, as one executable file `<out>/kubectl-quorum/kubectl-quorum`, for Node alone. What is
- * beside it makes that folder an npm package: `npm pack` does the rest.
+ * `kubectl-quorum` is the CLI as a single executable file, `<out>/kubectl-quorum/kubectl-quorum`, that needs only
+ * Node.js. Its folder is an npm package, ready for `npm pack`.
  *
- * A program whose entry is missing is an error, unless `--if-present` is given. The last line on stdout is JSON:
- * `{"bundled": string[], "missing": string[], "native": string[]}`; `native` lists the machine-code files that were
- * copied, so that a caller can tell whether they fit the image.
+ * A missing entry point is an error, unless `--if-present` is given. The last line on stdout is JSON: `{"bundled":
+ * string[], "missing": string[], "native": string[]}`. `native` lists the copied native binaries, so that a caller can
+ * check that they match the image.
  */
 import { chmodSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -23,12 +23,12 @@ import { build } from 'esbuild';
 const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '..');
 const platform = `linux-${process.arch}`;
 
-/** Program (also the target in the Dockerfile) → its entry, and files of packages that it runs as they are. */
+/** Entry point and native binaries of each program. The names are also the Dockerfile's targets. */
 const programs = {
   operator: { entry: 'operator/src/main.ts' },
   'signer-sidecar': { entry: 'signer-sidecar/src/main.ts' },
   cli: { entry: 'cli/src/main.ts' },
-  // One file to be put on the PATH: kubectl finds it by its name.
+  // A single file for the PATH, where kubectl finds plugins by name.
   'kubectl-quorum': { entry: 'cli/src/main.ts', single: true },
   'fixture-quorum': { entry: 'e2e/fixtures/quorum/main.ts', binaries: [anvil] },
   'fixture-tessera': { entry: 'e2e/fixtures/tessera/main.ts' },
@@ -37,8 +37,8 @@ const programs = {
 };
 
 /**
- * Packages that stay outside the bundle: `keep` says which of their files are needed at run time, `with` which packages
- * they load themselves.
+ * Packages that stay outside the bundle. `keep` selects the files needed at run time, and `with` lists the packages
+ * that they load.
  */
 const external = {
   pkcs11js: { keep: (file) => /^(package\.json|LICENSE|index\.js|build\/Release\/pkcs11\.node)$/.test(file) },
@@ -67,7 +67,7 @@ const withoutGeneratedClients = {
     })),
 };
 
-/** The SDK's default credential chain, which ends at the instance metadata service, is never used. It is not shipped either. */
+/** Drops the SDK's default credential chain, which falls back to the instance metadata service and is never used. */
 const withoutCredentialChain = {
   name: 'without-credential-chain',
   setup: ({ onLoad }) =>
@@ -78,8 +78,8 @@ const withoutCredentialChain = {
 };
 
 /**
- * Keeps the AWS SDK out of the code that Node parses, and keeps in memory, at every start. It becomes a file of its own, or in a single
- * file a string that is compiled on first use.
+ * Keeps the AWS SDK out of the code that Node.js parses and holds in memory at every start. The SDK becomes a separate
+ * file or, in a single-file build, a string that is compiled on first use.
  * @param outputs receives the outputs of the SDK's metafile
  */
 const separateAwsSdk = (folder, single, outputs) => ({
@@ -87,7 +87,7 @@ const separateAwsSdk = (folder, single, outputs) => ({
   setup({ onResolve, onLoad }) {
     const filter = /[\\/]aws-sdk\.ts$/;
     if (single) {
-      // In a namespace of its own the module is CommonJS, whatever its package says.
+      // In a separate namespace, esbuild treats the module as CommonJS regardless of its package type.
       onResolve({ filter }, ({ path: specifier, resolveDir }) => ({
         path: path.relative(root, path.join(resolveDir, specifier)),
         namespace: 'aws-sdk',
@@ -113,7 +113,7 @@ const separateAwsSdk = (folder, single, outputs) => ({
 // A property of globalThis, because a constant called `require` would clash with one that bundled code declares.
 const requireBanner =
   "import { createRequire as bundleRequire } from 'node:module'; globalThis.require ??= bundleRequire(import.meta.url);";
-// The single file runs with whatever Node people have. cli/src/node20.ts adds what this one lacks.
+// The single file runs on the user's own Node.js. cli/src/node20.ts polyfills what this version lacks.
 const OLDEST_NODE = '20.19.0';
 const nodeCheck = `{
   const [major, minor] = process.versions.node.split('.').map(Number);
@@ -161,7 +161,7 @@ function compile(entry, outfile, single, { plugins = [], ...options } = {}) {
     platform: 'node',
     format: 'esm',
     target: single ? `node${OLDEST_NODE}` : 'node24',
-    // The text of a program stays in its memory. Names are kept, and lines short, for stack traces.
+    // A program's source text stays in memory, so minify it. Keep names and short lines for stack traces.
     minifySyntax: true,
     minifyWhitespace: true,
     lineLimit: 200,
@@ -201,7 +201,7 @@ async function bundle(name, { entry, binaries = [], single = false }) {
   for (const binary of binaries) copyBinary(binary(), folder);
 }
 
-/** Makes an npm package of the folder with the one file: without dependencies, and without anything that runs when it is installed. */
+/** Turns the single-file folder into an npm package without dependencies or install scripts. */
 function describePackage(name, folder, metafile) {
   const manifest = {
     name,
@@ -214,7 +214,7 @@ function describePackage(name, folder, metafile) {
   };
   writeFileSync(path.join(folder, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
   writeFileSync(path.join(folder, 'THIRD-PARTY-LICENSES'), licencesOf(metafile));
-  // Images are built without these two, and need no package.
+  // Image builds have neither file, and do not need the package.
   for (const file of ['LICENSE', 'cli/README.md'].filter((file) => existsSync(path.join(root, file)))) {
     cpSync(path.join(root, file), path.join(folder, path.basename(file)));
   }
@@ -238,7 +238,7 @@ function listPackages(folder, metafile) {
   writeFileSync(path.join(folder, 'packages.json'), `${JSON.stringify(folders.map(identify))}\n`);
 }
 
-/** The licences of the packages in a bundle ask to be passed on with it. */
+/** Collects the licence texts of the bundled packages, which must be distributed with the bundle. */
 function licencesOf(metafile) {
   const texts = bundledPackages(metafile).map((folder) => {
     const { name, version, license } = identify(folder);
@@ -271,7 +271,7 @@ function copyBinary(source, folder) {
   result.native.push(path.relative(out, target));
 }
 
-/** The machine code of anvil, in a package of its own for each platform. */
+/** Locates the anvil binary, which has one npm package per platform. */
 function anvil() {
   const name = `@foundry-rs/anvil-linux-${process.arch === 'x64' ? 'amd64' : process.arch}`;
   try {

@@ -1,5 +1,5 @@
-// Adds the entries of other platforms' optional packages to package-lock.json when the registry at hand carries only
-// this platform's, since `npm ci` refuses a lockfile without them. Run after changing dependencies:
+// Adds other platforms' optional packages to package-lock.json. A registry may carry only this platform's, and `npm ci`
+// refuses a lockfile without the others. Run after changing dependencies:
 //   node scripts/complete-lockfile.mjs
 import { readFileSync, writeFileSync } from 'node:fs';
 

@@ -22,7 +22,7 @@ function undoGlobalLink() {
 }
 
 function run(program, ...args) {
-  // The standard output of `npm pack` is the name of the file.
+  // Redirect stdout to stderr, because `npm pack` must print only the file name.
   const { status, error } = spawnSync(program, args, { cwd: root, stdio: ['ignore', 2, 2] });
   if (status === 0) return;
   console.error(`kubectl-quorum was not built: ${program} ${args[0]} failed. ${error?.message ?? 'See above.'}`);

@@ -1,4 +1,4 @@
-// What this host lacks for the demo. It runs before `npm ci`, so it is plain JavaScript for Node 20 without dependencies.
+// Checks the demo's prerequisites. It runs before `npm ci`, so it is plain JavaScript for Node 20 without dependencies.
 import { spawnSync } from 'node:child_process';
 import { closeSync, existsSync, openSync, readdirSync, readSync } from 'node:fs';
 import { homedir } from 'node:os';
@@ -9,13 +9,13 @@ const { env, platform } = process;
 const isMac = platform === 'darwin';
 const isRoot = process.getuid?.() === 0;
 
-/** Looks where common/test/programs/process.ts does. */
+/** Searches the same folders as common/test/programs/process.ts. */
 function find(program) {
   const folders = [...(env.PATH ?? '').split(delimiter), '/usr/local/sbin', '/usr/sbin', '/sbin', '/usr/local/go/bin'];
   return folders.flatMap((folder) => (folder ? join(folder, program) : [])).find(existsSync);
 }
 
-/** What a program prints; undefined if it is missing, fails or hangs. */
+/** Returns a program's output, or undefined if it is missing, fails or hangs. */
 function output(program, ...args) {
   const file = find(program);
   const result = file && spawnSync(file, args, { encoding: 'utf8', timeout: 10_000 });
@@ -27,7 +27,7 @@ const canInstall = () => isRoot && find('apt-get') !== undefined;
 /** pkcs11js has no prebuilt binary, so `npm ci` compiles it. */
 export const missingCompilers = () => ['g++', 'make', 'python3'].filter((program) => !find(program));
 
-/** One line for each thing that `npm ci` needs and that cannot be installed automatically. */
+/** Lists the prerequisites of `npm ci` that are missing and cannot be installed automatically. */
 export function missingForInstall() {
   const missing = find('npm') ? [] : ['npm: install it with Node.js, from https://nodejs.org'];
   // macOS has stubs of these programs even without the tools.
@@ -39,7 +39,7 @@ export function missingForInstall() {
   return missing;
 }
 
-/** One line for each thing that `npm run demo -- ARGS` lacks, with how to get it. */
+/** Lists the missing prerequisites of `npm run demo -- ARGS`, each with how to get it. */
 export function missingForDemo(args) {
   const text = { type: 'string' };
   const options = { context: text, kubeconfig: text, registry: text };
@@ -100,7 +100,9 @@ function missingWithoutDocker(given) {
 const LOCAL_CLUSTER = ['kube-apiserver', 'kubelet', 'coredns', 'kube-network-policies'];
 const IN_CONDA_FORGE = ['kubectl', 'helm', 'kube-apiserver', 'kubelet', 'coredns'];
 
-/** The sources are those of `ensurePrograms` in common/test/programs/tools.ts: the cache, PATH, conda-forge and Go. */
+/**
+ * Checks the same sources as `ensurePrograms` in common/test/programs/tools.ts: the cache, PATH, conda-forge and Go.
+ */
 function missingTools(programs) {
   const cache = env.QUORUM_OPERATOR_CACHE || join(env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'quorum-operator');
   const folders = existsSync(join(cache, 'bin')) ? readdirSync(join(cache, 'bin')) : [];
@@ -116,7 +118,7 @@ function missingTools(programs) {
   return [`${missing.join(', ')}: ${isRoot ? '' : `${install}, or `}install ${go}, with which the demo builds them`];
 }
 
-/** @param architecture as Node names it; undefined if it is not known yet */
+/** @param architecture in the form of `process.arch`, or undefined if unknown */
 function unfitGoQuorum(architecture) {
   if (!env.GOQUORUM_BIN) return [];
   const header = Buffer.alloc(20);

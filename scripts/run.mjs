@@ -1,5 +1,5 @@
-// Runs a TypeScript program of this repository with the pinned Node, after setting up what it needs. Plain JavaScript,
-// since it is started by whatever Node (20 or newer) the machine has:
+// Installs dependencies if needed, then runs a TypeScript program of this repository with the pinned Node.js. This file
+// is plain JavaScript because the host's Node.js (20 or newer) starts it:
 //   node scripts/run.mjs tools/src/demo/main.ts [arguments]
 import { spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -48,21 +48,25 @@ function ensureCompiler() {
   if (result.status !== 0) fail(`could not install ${missing.join(', ')}; run: ${line}`);
 }
 
-/** Headers that lie beside the running Node spare node-gyp a download; N-API makes their version irrelevant. */
+/**
+ * Uses the running Node.js's headers so that node-gyp need not download any. With N-API, their version does not matter.
+ */
 function headerSettings() {
   if (process.env.npm_config_nodedir) return {};
   const prefix = dirname(dirname(process.execPath));
   return existsSync(join(prefix, 'include', 'node', 'node_api.h')) ? { npm_config_nodedir: prefix } : {};
 }
 
-/** The binding goes into images of Debian 12: without g++'s own _GNU_SOURCE it needs nothing that only glibc 2.38 and newer have. */
+/**
+ * The binding must load on Debian 12. With g++'s default _GNU_SOURCE, it would need symbols from glibc 2.38 or newer.
+ */
 function compilerSettings() {
   if (process.platform !== 'linux') return {};
   const flags = [process.env.CXXFLAGS, '-U_GNU_SOURCE', '-D_DEFAULT_SOURCE', '-D_XOPEN_SOURCE=700'];
   return { CXXFLAGS: flags.filter(Boolean).join(' ') };
 }
 
-/** An installation takes a minute or two; after this time the pid in the lock belongs to somebody else. */
+/** An installation takes a minute or two. After this long, assume that the lock's pid was reused by another process. */
 const LOCK_MS = 20 * 60_000;
 
 function ownerIsAlive() {
@@ -71,7 +75,7 @@ function ownerIsAlive() {
     process.kill(Number(readFileSync(join(lock, 'pid'), 'utf8')), 0);
     return true;
   } catch {
-    // Without a readable pid the owner may have been about to write it: believe it for a few seconds.
+    // The owner may not have written its pid yet, so honour a new lock for a few seconds.
     try {
       return !existsSync(join(lock, 'pid')) && Date.now() - statSync(lock).mtimeMs < 5_000;
     } catch {
@@ -96,7 +100,7 @@ async function withLock(action) {
       await new Promise((resolve) => setTimeout(resolve, 500));
     }
   }
-  // Also when the action ends the process.
+  // Release the lock even if the action exits the process.
   const release = () => rmSync(lock, { recursive: true, force: true });
   process.once('exit', release);
   writeFileSync(join(lock, 'pid'), String(process.pid));

@@ -21,14 +21,14 @@ interface Refusal {
   retryAfterSeconds?: number;
 }
 
-/** Errors that a new session resolves, or a file that the kubelet updates. */
+/** Errors that a new session or a file refreshed by the kubelet resolves. */
 const STALE_CREDENTIALS = ['session_invalid', 'invalid_token', 'wrong_password'];
 
 const log = (line: object): void => console.log(JSON.stringify(line));
 /** Drops a byte order mark and final line breaks, as `kubectl quorum signer` does with a password file. */
 const read = (name: string): string => readFileSync(join(CREDENTIALS, name), 'utf8').replace(/^\uFEFF|[\r\n]+$/g, '');
 
-/** @throws Error whose `cause` is the Refusal, if the gateway answered */
+/** @throws Error whose `cause` is the Refusal, if the gateway responded */
 async function post<Answer>(path: string, body: object, headers: object = {}): Promise<Answer> {
   const options = {
     method: 'POST',
@@ -65,10 +65,10 @@ async function rpc<Result>(method: string, params: unknown[], headers: object = 
 }
 
 /**
- * Sends one transaction, however many attempts it takes. Store the key with the payment that it stands for: with the same key, the
- * gateway sends the transaction once, also after this pod restarts.
+ * Sends one transaction, retrying as often as needed. Store the idempotency key with its payment: the gateway sends
+ * only one transaction per key, even after this pod restarts.
  * @returns the transaction's hash
- * @throws Error for a refusal that a retry does not change, for example by a policy
+ * @throws Error for a permanent refusal, for example by a policy
  */
 async function send(transaction: object, key: string): Promise<string> {
   for (let attempt = 0; ; attempt++) {

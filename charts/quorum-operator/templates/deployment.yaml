@@ -23,7 +23,7 @@ spec:
     spec:
       serviceAccountName: quorum-operator
       enableServiceLinks: false
-      # The lease is released on SIGTERM, and running reconciles end.
+      # On SIGTERM, the operator releases its Lease and lets running reconciles finish.
       terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true

@@ -12,7 +12,7 @@ spec:
       {{- include "quorum-operator.selector" . | nindent 6 }}
   policyTypes: [Ingress, Egress]
   ingress:
-    # Probes: status codes only.
+    # Health probes, which return only a status code.
     - ports:
         - {port: 9403, protocol: TCP}
     {{- with (.Values.monitoring).namespace }}
@@ -29,7 +29,7 @@ spec:
         - {port: 9402, protocol: TCP}
     {{- end }}
   egress:
-    # Names of Services.
+    # DNS.
     - to:
         - namespaceSelector:
             matchLabels: {kubernetes.io/metadata.name: kube-system}

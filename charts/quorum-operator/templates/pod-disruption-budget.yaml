@@ -1,5 +1,6 @@
 {{- if and .Values.podDisruptionBudget.enabled (gt (int .Values.replicas) 1) }}
-# One replica of several stays up while hosts are drained. With one replica a budget would only block the drain.
+# Keeps a replica running while Kubernetes nodes are drained. With a single replica, a budget would only block the
+# drain.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

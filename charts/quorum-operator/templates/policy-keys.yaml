@@ -18,7 +18,8 @@ matchConstraints:
       operations: [DELETE]
       resources: [namespaces, secrets, persistentvolumeclaims]
 matchConditions:
-  # These carry out a deletion that was already admitted: of an owner, of a namespace, or of a resource with deletionPolicy Delete.
+  # These callers only carry out deletions that were already admitted: of an owner, a namespace, or a resource with
+  # deletionPolicy Delete.
   - name: not-a-controller
     expression: >-
       !(request.userInfo.username in [{{ include "quorum-operator.username" .root | quote }}, "system:kube-controller-manager",
@@ -60,7 +61,7 @@ spec:
       expression: >-
         params.spec.organizations.filter(o, o.hosted && o.?transactionManagers.orValue("") == "Namespace" &&
         variables.namespaceName == o.?namespace.orValue(params.metadata.name + "-" + o.name) + "-tessera").map(o, o.name)
-    # A Consortium that names the namespace of another one does not use it.
+    # A Consortium does not count as using a namespace that belongs to another Consortium.
     - name: owner
       expression: >-
         (variables.kind == "Namespace" ? oldObject.metadata.labels : namespaceObject.metadata.labels)[?"quorum-operator.io/consortium"].orValue("")
@@ -113,7 +114,8 @@ spec:
       expression: >-
         params.spec.keys.filter(k, !has(k.vault)).map(k,
         has(k.secretRef) ? k.secretRef.name : k.hsmSealed.?secretRef.?name.orValue(params.metadata.name + "-" + k.name + "-sealed"))
-    # Rotation appends -g<number>. The status also lists keys that left the spec and were not given up with forget-key.
+    # Rotation appends -g<number> to the Secret's name. The status also lists keys that were removed from the spec
+    # without forget-key.
     - name: key
       expression: >-
         variables.declared.exists(base, variables.name == base || variables.name.startsWith(base) && variables.name.substring(size(base)).matches("^-g[0-9]+$")) ||

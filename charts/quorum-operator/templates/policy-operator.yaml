@@ -1,7 +1,8 @@
 {{- if .Values.admissionPolicies.enabled }}
 {{- $user := include "quorum-operator.username" . | quote }}
-# RBAC lets the operator bind one named role in any namespace, because it cannot say "in namespaces of organizations". These
-# policies say it: without them, whoever took over the operator could bind that role in kube-system and read its Secrets.
+# RBAC can restrict which role the operator binds, but not in which namespaces. These policies confine it to
+# organizations' namespaces. Without them, a compromised operator could bind the role in kube-system and read its
+# Secrets.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -97,8 +98,8 @@ spec:
   policyName: quorum-operator-namespaces
   validationActions: [Deny]
 ---
-# The operator follows what people declare and never declares anything itself: whoever took it over could neither change a node's
-# image nor confirm a removal in somebody's name. Status has a right of its own.
+# The operator may not edit its custom resources, so a compromised operator can neither change a node's image nor
+# confirm a removal. Status is a subresource with its own permission.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

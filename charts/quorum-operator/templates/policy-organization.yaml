@@ -2,9 +2,10 @@
 {{- $exceptions := ((.Values.admissionPolicies).workloads) | default dict }}
 {{- $claims := "^data-.+-[0-9]+$|-signer-database$" | quote }}
 {{- $dnsRanges := list "[0-9.]+/32" "[0-9a-fA-F:]+/128" "10[.][0-9.]+/([89]|[1-3][0-9])" "172[.](1[6-9]|2[0-9]|3[01])[.][0-9.]+/(1[2-9]|[23][0-9])" "(192[.]168|169[.]254)[.][0-9.]+/(1[6-9]|[23][0-9])" "[fF][dD][0-9a-fA-F]{2}:[0-9a-fA-F:]+/([89]|[1-9][0-9]+)" | join "|" | printf "^(%s)$" | quote }}
-# What runs in an organization's namespace is what the operator made. An application of the organization may run there too if its pods say that they
-# are clients (label quorum-operator.io/client): then they pass for no ledger pod, use none of the operator's identities, and mount none of its Secrets
-# and volumes. Without this, whoever may create pods there could read node keys, and make his pod a target of the ledger's Services and policies.
+# Only the operator creates workloads in an organization's namespace. The exception is client applications (label
+# quorum-operator.io/client), which may not use the labels of ledger pods or the operator's ServiceAccounts, Secrets and
+# volumes. Without this policy, any user who can create pods there could read node keys, or have the ledger's Services
+# and NetworkPolicies select their pod.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -38,7 +39,7 @@ spec:
         (has(request.userInfo.groups) && request.userInfo.groups.exists(g, g in {{ include "quorum-operator.celList" (default list $exceptions.allowedGroups) }}))
     - name: ours
       expression: variables.operator || variables.system || variables.breakGlass || variables.excepted
-    # What ends a workload, annotates it or tells its status changes no pod, and is left to RBAC. Who scales has a rule of his own.
+    # Updates of finalizers, annotations or status change no pod and are left to RBAC. Scaling has its own validation.
     - name: unchanged
       expression: >-
         object.kind == "Scale" || request.operation == "UPDATE" && object.spec == oldObject.spec &&
@@ -61,7 +62,7 @@ spec:
     - name: claims
       expression: >-
         has(variables.pod.volumes) ? variables.pod.volumes.filter(v, has(v.persistentVolumeClaim)).map(v, v.persistentVolumeClaim.claimName) : []
-    # A StatefulSet takes the claim <template>-<its name>-<number> if there is one: that of a node that is gone, for example.
+    # A StatefulSet adopts an existing claim named <template>-<StatefulSet>-<ordinal>, such as that of a deleted node.
     - name: claimTemplates
       expression: >-
         object.kind == "StatefulSet" && request.operation == "CREATE" && has(object.spec.volumeClaimTemplates) ? object.spec.volumeClaimTemplates.map(t, t.metadata.name) : []
@@ -102,7 +103,7 @@ spec:
       message: >-
         a client StatefulSet must not have a volumeClaimTemplate named data or data-<name>: its pods could mount the volume of an existing or deleted node with the same name.
         Rename the template
-    # Also not to controllers of the system: a HorizontalPodAutoscaler of anybody works through one.
+    # System controllers are not exempt, because any user's HorizontalPodAutoscaler acts through one.
     - expression: >-
         object.kind != "Scale" || variables.operator || variables.breakGlass || variables.excepted || object.spec == oldObject.spec ||
         !(has(oldObject.status.selector) && oldObject.status.selector.contains("quorum-operator.io/component"))
@@ -123,9 +124,9 @@ spec:
   policyName: quorum-operator-workloads
   validationActions: [Deny]
 ---
-# Policies of a namespace add up: one more that allows everything undoes all of the operator's. So nobody else makes any, but for pods of clients and of
-# Clusters of CloudNativePG, which keep payloads of transaction managers, and for DNS alone; nobody edits or deletes those of the operator, the genesis, or certificate authorities.
-# And nobody makes a volume that begins as a copy of a node's.
+# NetworkPolicies are additive, so one permissive policy would undo the operator's. Users may create them only for
+# client pods, for CloudNativePG Clusters (which store Tessera payloads) and for DNS. Users may not edit or delete the
+# operator's policies, the genesis or the CAs, and may not clone a node's volume.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -161,21 +162,22 @@ spec:
       expression: "'quorum-operator.io/consortium' in namespaceObject.metadata.labels ? namespaceObject.metadata.labels['quorum-operator.io/consortium'] : ''"
     - name: labelsBefore
       expression: "has(variables.before.metadata.labels) ? variables.before.metadata.labels : {}"
-    # A collection that is deleted comes with an empty name, an object at a time.
+    # request.name is empty when a collection is deleted, but each object is admitted separately.
     - name: guarded
       expression: >-
         request.resource.resource == "networkpolicies" ? "app.kubernetes.io/managed-by" in variables.labelsBefore && variables.labelsBefore["app.kubernetes.io/managed-by"] == "quorum-operator" :
         request.resource.resource == "persistentvolumeclaims" ? has(object.spec.dataSourceRef) && object.spec.dataSourceRef.kind == "PersistentVolumeClaim" && object.spec.dataSourceRef.name.matches({{ $claims }}) :
         request.resource.resource == "configmaps" ? variables.before.metadata.name in [variables.consortium + "-genesis", "organization-ca", "operator-ca", "members-ca"] :
         variables.before.metadata.name == "organization-ca" || variables.before.metadata.name.endsWith("-nodes-ca")
-    # Annotations of one's own on them stay one's own; so does the word that rotates an authority. An owner that does not exist has the garbage
-    # collector delete the object, a finalizer keeps the operator from replacing it, and what is immutable is rotated no more.
+    # Users may change annotations, including the one that rotates a CA. Other fields are protected: a dangling owner
+    # reference makes the garbage collector delete the object, a finalizer keeps the operator from replacing it, and an
+    # immutable object cannot be rotated.
     - name: harmless
       expression: >-
         request.operation == "UPDATE" && object.metadata.?labels == oldObject.metadata.?labels &&
         object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers &&
         object.?spec == oldObject.?spec && object.?data == oldObject.?data && object.?binaryData == oldObject.?binaryData && object.?immutable == oldObject.?immutable
-    # No pod of the operator's has these labels, so such a policy opens none of them.
+    # The operator's pods never have these labels, so such a policy cannot select them.
     - name: clientPolicy
       expression: >-
         request.resource.resource == "networkpolicies" && request.operation != "DELETE" && has(object.spec.podSelector.matchLabels) &&
@@ -202,7 +204,7 @@ spec:
     - expression: variables.ours || request.resource.resource != "networkpolicies" || request.operation != "CREATE" || !variables.guarded
       reason: Forbidden
       message: only the operator can create a NetworkPolicy with the label app.kubernetes.io/managed-by=quorum-operator
-    # Also not to controllers of the system, which make the claims of pods and StatefulSets.
+    # System controllers are not exempt, because they create claims on behalf of pods and StatefulSets.
     - expression: variables.operator || variables.breakGlass || request.resource.resource != "persistentvolumeclaims" || !variables.guarded
       reason: Forbidden
       messageExpression: >-
@@ -222,7 +224,8 @@ spec:
   policyName: quorum-operator-guarded-objects
   validationActions: [Deny]
 ---
-# Network plugins have policies of their own, which add to those of Kubernetes or go before them. Those for the whole cluster belong to its administrators.
+# Network plugins have their own policy kinds, which add to or take precedence over NetworkPolicies. Their cluster-wide
+# kinds are left to cluster administrators.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -267,8 +270,8 @@ spec:
   policyName: quorum-operator-plugin-policies
   validationActions: [Deny]
 ---
-# A tag says nothing of what runs: every image is named by its digest, whoever makes the pod. Development lets that go, by the label with which the
-# operator tells the environment of the Consortium; a namespace without the label is no Development.
+# Tags are mutable, so every pod must pin its images by digest, whoever creates it. Development is exempt. The operator
+# labels each namespace with its Consortium's environment, and an unlabelled namespace is not exempt.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -288,13 +291,13 @@ spec:
         operations: [CREATE, UPDATE]
         resources: [pods, pods/ephemeralcontainers]
   variables:
-    # Of the pod as it is to be, then as it was.
+    # The images of the new pod spec, followed by those of the old spec on an update.
     - name: images
       expression: >-
         (request.operation == "UPDATE" ? [object.spec, oldObject.spec] : [object.spec]).map(spec,
         spec.containers.map(c, c.image) + (has(spec.initContainers) ? spec.initContainers.map(c, c.image) : []) +
         (has(spec.ephemeralContainers) ? spec.ephemeralContainers.map(c, c.image) : []))
-    # A pod that was admitted before keeps its images until it ends: its metadata change on the way.
+    # An admitted pod may keep its images, because its metadata must remain updatable until it is deleted.
     - name: loose
       expression: >-
         variables.images[0].filter(image, !image.matches("@sha256:[0-9a-f]{64}$") && !(request.operation == "UPDATE" && image in variables.images[1]))
@@ -314,8 +317,9 @@ spec:
   policyName: quorum-operator-image-digests
   validationActions: [Deny]
 ---
-# A finalizer keeps a validator until the others have voted it out. Deletion in the foreground takes what it owns first, its pod and perhaps its volume,
-# whatever the finalizer says, and nothing brings them back. That is the default of Argo CD. The namespace controller deletes in the background.
+# A finalizer keeps a validator until it is voted out. Foreground deletion, which is Argo CD's default, deletes the
+# validator's pod and possibly its volume first, regardless of the finalizer, and they are not recreated. The namespace
+# controller deletes in the background.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

@@ -1,7 +1,7 @@
 {{- if .Values.admissionPolicies.enabled }}
 {{- $group := .Values.breakGlass.group | quote }}
-# No remote management of ledger pods: who could exec into a node, or open a debug container beside it, could read keys.
-# CONNECT is refused before the kubelet is dialled. Use in an emergency is written to the audit log.
+# Denies remote management of ledger pods, because exec or a debug container could read keys. CONNECT is refused before
+# the kubelet is dialled. Break-glass use is written to the audit log.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -45,8 +45,9 @@ spec:
   policyName: quorum-operator-remote-management
   validationActions: [Deny]
 ---
-# Another way around: a namespace without its labels is not covered by the above, and its subresources change labels as well. And the word for an
-# emergency is given by the group alone, in the name of who gives it; the operator takes it away when its time is over.
+# Protects the namespace labels that the other policies select on, including against changes through subresources. Only
+# members of the break-glass group may declare an emergency, in their own name. The operator removes the annotations
+# when the emergency expires.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -75,7 +76,7 @@ spec:
       expression: "has(object.metadata.annotations) ? object.metadata.annotations : {}"
     - name: saidBefore
       expression: "has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {}"
-    # Who takes a label away opens more than who uses exec, so he has said why before, too.
+    # Removing a label opens more than exec does, so it also requires an emergency that was declared beforehand.
     - name: breakGlass
       expression: >-
         variables.inGroup && ["until", "reason", "by"].all(word, "quorum-operator.io/break-glass-" + word in variables.saidBefore)
@@ -94,14 +95,15 @@ spec:
       messageExpression: >-
         "label quorum-operator.io/organization cannot be changed or removed: the admission policies for namespace " + object.metadata.name +
         " depend on it. To remove the organization, delete the namespace. {{ include "quorum-operator.emergency" . }}"
-    # With an owner that does not exist the garbage collector deletes it, and all keys with it.
+    # A dangling owner reference would make the garbage collector delete the namespace with all its keys.
     - expression: >-
         variables.breakGlass || variables.operator ||
         object.metadata.?ownerReferences.orValue([]).all(owner, oldObject.metadata.?ownerReferences.orValue([]).exists(before, before.uid == owner.uid))
       reason: Forbidden
       messageExpression: >-
         "namespace " + object.metadata.name + " cannot have an owner reference: deleting the owner would delete the namespace with the organization's keys and chain data"
-    # Of an adopted namespace an administrator sets the first labels himself; those that the operator has set are its own.
+    # An administrator may add the first labels to adopt a namespace. Once they are set, only the operator may change
+    # them.
     - expression: >-
         variables.breakGlass || variables.operator || oldObject.metadata.labels.all(key,
         !(key in ["app.kubernetes.io/managed-by", "quorum-operator.io/consortium", "quorum-operator.io/environment"] || key.startsWith("pod-security.kubernetes.io/")) ||
@@ -149,8 +151,9 @@ spec:
   validationActions: [Deny]
 {{- if .Values.admissionPolicies.nodesProxy.enabled }}
 ---
-# The way around: nodes/proxy is the kubelet's API, exec included, and names no namespace, so that nobody can say there why and until when. It
-# is open to nobody but the exceptions, the break-glass group included: in an emergency there is exec. Monitoring may read metrics.
+# nodes/proxy exposes the kubelet's API, including exec, and so bypasses the policies above. It has no namespace on
+# which to declare an emergency, so it is denied even to the break-glass group, which can use exec. The configured
+# exceptions and metrics paths are allowed.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

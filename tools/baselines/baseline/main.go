@@ -1,6 +1,6 @@
-// The measure that the operator is held against: a small operator written with controller-runtime that makes the same
-// children for the same QuorumNodes. It gets them rendered, as a file with placeholders, so that it spends nothing on keys,
-// certificates or decisions; what it does per node is what no operator can leave out: watch, apply, write a status.
+// The baseline for the operator's benchmarks: a minimal controller-runtime operator that creates the same children for
+// the same QuorumNodes. It reads them pre-rendered from a file with placeholders, so it spends nothing on keys,
+// certificates or decisions. It does only what every operator must: watch, apply and write a status.
 package main
 
 import (
@@ -45,7 +45,7 @@ const (
 
 var nodeKind = schema.GroupVersionKind{Group: "quorum-operator.io", Version: "v1alpha1", Kind: "QuorumNode"}
 
-// template is what the file holds: JSON with the placeholders __NAME__, __NAMESPACE__ and __UID__.
+// template is the content of the template file: JSON with the placeholders __NAME__, __NAMESPACE__ and __UID__.
 type template struct {
 	Children []json.RawMessage `json:"children"`
 	Status   json.RawMessage   `json:"status"`
@@ -74,7 +74,7 @@ func (r *nodeReconciler) Reconcile(ctx context.Context, request ctrl.Request) (c
 	return ctrl.Result{}, r.writeStatus(ctx, node, replacer(r.template.Status))
 }
 
-// apply sends nothing when the cache holds what is wanted.
+// apply skips the request if the cached object already has the desired hash.
 func (r *nodeReconciler) apply(ctx context.Context, text []byte) error {
 	desired := &unstructured.Unstructured{}
 	if err := json.Unmarshal(text, &desired.Object); err != nil {
@@ -127,7 +127,7 @@ func newNode() *unstructured.Unstructured {
 	return node
 }
 
-// nodeOf finds the node that a child belongs to by its labels: some children have no owner, so that they outlive it.
+// nodeOf maps a child to its node by labels, because children that must outlive the node have no owner reference.
 func nodeOf(_ context.Context, object client.Object) []reconcile.Request {
 	held := object.GetLabels()
 	if held[componentLabel] != "node" || held[instanceLabel] == "" {

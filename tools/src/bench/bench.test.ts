@@ -12,6 +12,6 @@ it.each([
   [['signer'], [two]],
   [['operator.bringup_cpu_ratio'], [one]],
   [['nonsense'], []],
-])('names %j choose', (names, expected) => {
+])('the names %j select benchmarks by figure prefix', (names, expected) => {
   expect(selectBenches([one, two], names)).toEqual(expected);
 });

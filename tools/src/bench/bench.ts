@@ -1,16 +1,16 @@
 import type { Figure } from './figures.ts';
 
-/** One run that yields several figures. */
+/** A benchmark: one run that yields several figures. */
 export interface Bench {
-  /** The figures it yields, all beginning with `<part>.`. */
+  /** Names of the figures, each starting with `<part>.`. */
   readonly figures: readonly string[];
-  /** Why it cannot run here; undefined when it can. */
+  /** Returns the reason why the benchmark cannot run on this host, or undefined. */
   missing(): Promise<string | undefined>;
-  /** Measures, and takes down what it started also when it fails. */
+  /** Measures the figures. Stops everything that it started, even on failure. */
   run(log: (line: string) => void): Promise<Figure[]>;
 }
 
-/** Benches whose figures have a name that is, or begins with, one of `names`; all when none is given. */
+/** Selects the benchmarks with a figure whose name starts with one of `names`, or all if `names` is empty. */
 export function selectBenches(benches: readonly Bench[], names: readonly string[]): Bench[] {
   if (names.length === 0) return [...benches];
   return benches.filter(({ figures }) => figures.some((figure) => names.some((name) => figure.startsWith(name))));

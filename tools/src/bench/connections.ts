@@ -1,6 +1,7 @@
 /**
- * The benchmarks' HTTP client: kept connections, one request at a time on each, and no parser beyond Content-Length. A library would take
- * as much CPU as the server under test, on the same cores, and pull every ratio towards 1.
+ * The benchmarks' HTTP client: keep-alive connections, one request at a time on each, and no parsing beyond
+ * Content-Length. A library would use as much CPU as the server under test, on the same cores, and pull every ratio
+ * towards 1.
  */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
@@ -9,7 +10,7 @@ import { connect as connectTls } from 'node:tls';
 /** A JSON-RPC server on loopback. */
 export interface Endpoint {
   readonly port: number;
-  /** PEM. Absent: plain HTTP. */
+  /** PEM CA certificate. If absent, the client uses plain HTTP. */
   readonly ca?: string;
   /** `name: value` */
   readonly headers?: readonly string[];
@@ -85,10 +86,10 @@ export class Connections implements Disposable {
   }
 
   /**
-   * Waits for a free connection first.
+   * Sends a request on the next free connection.
    * @param body ASCII
-   * @param header `name: value`, for this request alone
-   * @returns the answer's body, whatever its status
+   * @param header `name: value`, for this request only
+   * @returns the response body, whatever the status
    */
   async post(body: string, header?: string): Promise<string> {
     const connection = this.#free.pop() ?? (await new Promise<Connection>((resolve) => this.#waiting.push(resolve)));
@@ -102,7 +103,7 @@ export class Connections implements Disposable {
     }
   }
 
-  /** @returns the call's result @throws Error for any other answer */
+  /** @returns the JSON-RPC result @throws Error if the response has none */
   async result<Result>(body: string, header?: string): Promise<Result> {
     const text = await this.post(body, header);
     const { result } = JSON.parse(text) as { result?: Result };
@@ -115,7 +116,6 @@ export class Connections implements Disposable {
   }
 }
 
-/** The body of one JSON-RPC call. */
 export function callBody(method: string, ...params: unknown[]): string {
   return JSON.stringify({ jsonrpc: '2.0', id: 1, method, params });
 }

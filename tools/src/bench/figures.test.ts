@@ -21,17 +21,17 @@ describe('a figure', () => {
     [figure(0, { comparison: '==', value: 0 }), 'figure part.thing_ratio 0 goal == 0'],
     [figure(1234.5, { comparison: '<', value: 1000 }), 'figure part.thing_ratio 1235 goal < 1000'],
     [figure(12.345), 'figure part.thing_ratio 12.3'],
-  ])('is one line', (given, line) => {
+  ])('is printed as one line', (given, line) => {
     expect(figureLine(given)).toBe(line);
   });
 
-  it('that rounds to its goal without reaching it shows that it does not', () => {
+  it('that narrowly misses its goal is not rounded to look met', () => {
     expect(figureLine(figure(0.49996, { comparison: '>=', value: 0.5 }))).not.toContain('0.500 goal');
   });
 });
 
 describe('the summary', () => {
-  it('names what was missed and what was not measured', () => {
+  it('lists missed and skipped figures', () => {
     const figures = [
       figure(1, { comparison: '<=', value: 1 }),
       { ...figure(2, { comparison: '<=', value: 1 }), name: 'part.slow_ratio' },

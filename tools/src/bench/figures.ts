@@ -5,12 +5,15 @@ export interface Goal {
   readonly value: number;
 }
 
-/** One measured number. Its unit is the end of its name: `_ratio`, `_s`, `_ms`, `_us`, `_mib`, `_per_s`, else a count. */
+/**
+ * One measured number. The name's suffix gives the unit: `_ratio`, `_s`, `_ms`, `_us`, `_mib` or `_per_s`. Others are
+ * counts.
+ */
 export interface Figure {
   /** e.g. `operator.idle_writes` */
   readonly name: string;
   readonly value: number;
-  /** Absent: printed to be read beside the others. */
+  /** If absent, the figure is informational. */
   readonly goal?: Goal | undefined;
 }
 
@@ -28,17 +31,17 @@ export function isMet({ value, goal }: Figure): boolean {
   }
 }
 
-/** `figure NAME VALUE goal OP GOAL`, or `figure NAME VALUE` when no goal is set for it. */
+/** Formats a figure as `figure NAME VALUE goal OP GOAL`, or `figure NAME VALUE` if it has no goal. */
 export function figureLine(figure: Figure): string {
   const { name, value, goal } = figure;
   const short = numberText(value);
-  // Rounded away, a goal barely missed would look met.
+  // Print the exact value if rounding would change whether the goal looks met.
   const exact = isMet({ ...figure, value: Number(short) }) === isMet(figure) ? short : String(value);
   const line = `figure ${name} ${exact}`;
   return goal === undefined ? line : `${line} goal ${goal.comparison} ${goalText(goal.value)}`;
 }
 
-/** What is printed at the end: how many goals are met, each missed one by name, and what was not measured and why. */
+/** Formats the final summary: missed goals, skipped figures with their reasons, and totals. */
 export function summaryLines(figures: readonly Figure[], skipped: readonly { name: string; why: string }[]): string[] {
   const withGoal = figures.filter(({ goal }) => goal !== undefined);
   const missed = withGoal.filter((figure) => !isMet(figure));
@@ -49,7 +52,7 @@ export function summaryLines(figures: readonly Figure[], skipped: readonly { nam
   ];
 }
 
-/** Three significant digits; whole numbers and large ones without a fraction. */
+/** Rounds to three significant digits. Integers and values from 100 up have no fraction. */
 function numberText(value: number): string {
   if (Number.isInteger(value) || Math.abs(value) >= 100) return String(Math.round(value));
   return value.toPrecision(3);

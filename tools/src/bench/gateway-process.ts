@@ -42,13 +42,13 @@ export interface Gateway {
   readonly pid: number;
   readonly port: number;
   readonly pki: TestPki;
-  /** Of the account that it signs for. */
+  /** Address of the signing account. */
   readonly address: string;
   readonly bearer: string;
   readonly session: string;
-  /** With the token and the session as headers. */
+  /** The gateway's endpoint, with the token and the session as headers. */
   readonly endpoint: Endpoint;
-  /** Makes tokens for further users. */
+  /** Issues tokens for further users. */
   readonly token: TokenMaker;
   stop(): Promise<void>;
 }
@@ -95,7 +95,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   }
 }
 
-/** @returns the file */
+/** @returns the path of the configuration file */
 function writeConfig(
   { token, database, upstream, receiver, logLevel, tracing }: GatewayOptions,
   pki: TestPki,
@@ -126,7 +126,7 @@ function writeConfig(
   return file;
 }
 
-/** What the signer-sidecar's image sets: how much memory the gateway may take. */
+/** Reads the memory settings of the signer-sidecar image from the Dockerfile. */
 function environmentOfImage(): Record<string, string> {
   const text = readFileSync(new URL('../../../Dockerfile', import.meta.url), 'utf8');
   const target = text.slice(text.indexOf('FROM signer-sidecar-runtime AS signer-sidecar\n'));

@@ -1,7 +1,8 @@
 /**
- * `npm run bench`: measures operator and signer against a baseline written for each, on this machine, in the same run.
- * Prints a line a figure and a summary; ends with 0 when all was measured, whatever the figures. docs/benchmarks.md
- * says what each figure means. `npm run bench -- signer operator.bringup` runs those whose names begin so.
+ * `npm run bench` measures the operator and the signer against baselines on the same host in the same run. It prints
+ * one line per figure and a summary, and exits with 0 if everything was measured, whatever the results.
+ * docs/benchmarks.md explains the figures. Arguments select figures by prefix: `npm run bench -- signer
+ * operator.bringup`.
  */
 import { provideGoQuorum } from '../goquorum/binary.ts';
 import { type Bench, selectBenches } from './bench.ts';
@@ -43,7 +44,7 @@ if (selected.length === 0) {
   process.exit(2);
 }
 
-// Operators, doors and databases would go on without us.
+// Operators, gateways and databases would otherwise outlive this process.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) {
   process.once(signal, () => {
     for (const pid of descendants(process.pid)) process.kill(pid, 'SIGKILL');

@@ -15,7 +15,10 @@ const FILES = {
   v2: { limit: 'memory.max', swap: 'memory.swap.max', peak: 'memory.peak', events: 'memory.events' },
 } as const;
 
-/** Version 1 nests below this process's own cgroup. In version 2, a cgroup with processes cannot limit children. */
+/**
+ * Finds the parent cgroup. With v1, it is this process's own. With v2 it is the root, because a cgroup with processes
+ * cannot limit children.
+ */
 function parent(): { directory: string; version: keyof typeof FILES } | undefined {
   try {
     const own = /^\d+:memory:(.*)$/m.exec(readFileSync('/proc/self/cgroup', 'utf8'))?.[1];
@@ -45,12 +48,12 @@ export class MemoryCgroup {
     if (existsSync(this.#path(this.#files.swap))) writeFileSync(this.#path(this.#files.swap), '0');
   }
 
-  /** Put before a command, this runs it in the cgroup under the same process id. */
+  /** A command prefix that runs the command in the cgroup, under the same process ID. */
   get launcher(): string[] {
     return ['sh', '-c', 'echo $$ > "$0" && exec "$@"', this.#path('cgroup.procs')];
   }
 
-  /** Moves a running process in. Only what it allocates from now on is counted. */
+  /** Moves a running process into the cgroup. Only its later allocations are counted. */
   add(pid: number): void {
     writeFileSync(this.#path('cgroup.procs'), String(pid));
   }
@@ -64,7 +67,7 @@ export class MemoryCgroup {
     return Number(/^oom_kill (\d+)$/m.exec(this.#read(this.#files.events))?.[1]);
   }
 
-  /** Waits for the processes to end. */
+  /** Waits for the processes to exit, then removes the cgroup. */
   async remove(): Promise<void> {
     await until(async () => this.#read('cgroup.procs') === '', { timeoutMs: 30_000, what: 'an empty cgroup' });
     rmdirSync(this.#directory);

@@ -1,17 +1,19 @@
 import { percentile } from './statistics.ts';
 
-/** What came of requests that were sent at a rate of their own, whatever became of those before. */
+/** Result of sending requests at a fixed rate, without waiting for responses. */
 export interface OpenLoop {
   readonly goodPerSecond: number;
   readonly failed: number;
-  /** Of the good ones, milliseconds from when each should have been sent: a generator that falls behind counts, too. */
+  /** Latency of successful requests in ms, from their scheduled send time, so generator delay is included. */
   readonly p50: number;
   readonly p99: number;
-  /** How late the generator itself was, milliseconds; it is in the latencies above. */
+  /** 99th percentile of the generator's own delay, in ms. */
   readonly late99: number;
 }
 
-/** Sends `perSecond` requests a second for `seconds`, and waits for the last answer. @param one rejects when it fails */
+/**
+ * Sends `perSecond` requests per second for `seconds`, and waits for the last response. @param one rejects on failure
+ */
 export async function openLoop(
   perSecond: number,
   seconds: number,
@@ -24,7 +26,7 @@ export async function openLoop(
   let failed = 0;
   const started = performance.now();
   for (let index = 0; index < total; ) {
-    // the first is due at once
+    // The first request is due immediately.
     const due = Math.min(total, Math.floor(((performance.now() - started) / 1000) * perSecond) + 1);
     for (; index < due; index++) {
       const at = started + (index / perSecond) * 1000;
@@ -38,7 +40,7 @@ export async function openLoop(
     }
     await new Promise((resolve) => setTimeout(resolve, 1));
   }
-  // those that hang are not waited for, as their users would: the rate is that of the time in which requests were sent
+  // The rate covers only the sending period, so requests that are still pending do not count as successful.
   const took = (performance.now() - started) / 1000;
   const good = latencies.length;
   await Promise.all(pending);

@@ -1,4 +1,4 @@
-/** Calls `one` with 0…count-1, at most `inFlight` at a time. Ends with the first error. */
+/** Calls `one` with 0…count-1, at most `inFlight` at a time. Rejects with the first error. */
 export async function inParallel(
   count: number,
   inFlight: number,

@@ -2,14 +2,14 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** What /proc tells about one process. */
+/** Fields of /proc/<pid>/stat. */
 interface ProcessFacts {
   readonly pid: number;
   readonly parent: number;
   readonly command: string;
-  /** User and system time, seconds, in steps of one clock tick (10 ms on Linux). */
+  /** User plus system time, with a resolution of one clock tick (10 ms on Linux). */
   readonly cpuSeconds: number;
-  /** The same of its children that have exited. */
+  /** CPU time of the children that have exited. */
   readonly exitedCpuSeconds: number;
 }
 
@@ -21,9 +21,9 @@ function factsOf(pid: number): ProcessFacts | undefined {
   try {
     line = readFileSync(`/proc/${pid}/stat`, 'utf8');
   } catch {
-    return undefined; // it has ended
+    return undefined; // the process has exited
   }
-  // The command name stands in brackets and may hold blanks and brackets itself.
+  // The command name is in parentheses, and may itself contain spaces and parentheses.
   const close = line.lastIndexOf(')');
   const fields = line.slice(close + 2).split(' ');
   const cpuSeconds = (Number(fields[11]) + Number(fields[12])) / ticksPerSecond;
@@ -32,12 +32,12 @@ function factsOf(pid: number): ProcessFacts | undefined {
   return { pid, parent: Number(fields[1]), command, cpuSeconds, exitedCpuSeconds };
 }
 
-/** Seconds of CPU that a process has used, user and system; 0 when it has ended. */
+/** Returns a process's user plus system CPU time, or 0 if it has exited. */
 export function cpuSeconds(pid: number): number {
   return factsOf(pid)?.cpuSeconds ?? 0;
 }
 
-/** All processes below one, at any depth, as they are now; `command` keeps those whose name is that. */
+/** Lists a process's current descendants, optionally only those named `command`. */
 export function descendants(ancestor: number, command?: string): number[] {
   const all = readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
@@ -54,25 +54,25 @@ export function descendants(ancestor: number, command?: string): number[] {
     .map(({ pid }) => pid);
 }
 
-/** Seconds of CPU of several processes together. */
 export function cpuSecondsOf(pids: readonly number[]): number {
   return pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0);
 }
 
-/** Seconds of CPU of a process and all below it, including those that have exited, such as Postgres's autovacuum workers. */
+/**
+ * Returns the CPU time of a process and its descendants, including exited ones such as Postgres's autovacuum workers.
+ */
 export function treeCpuSeconds(ancestor: number): number {
   return [ancestor, ...descendants(ancestor)]
     .flatMap((pid) => factsOf(pid) ?? [])
     .reduce((sum, facts) => sum + facts.cpuSeconds + facts.exitedCpuSeconds, 0);
 }
 
-/** Resident memory, MiB. */
 export function residentMib(pid: number): number {
   const match = /^VmRSS:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'));
   return Number(match?.[1] ?? Number.NaN) / 1024;
 }
 
-/** Established TCP connections of a process to a port. */
+/** Counts a process's established TCP connections to a port. */
 export function connectionsTo(pid: number, port: number): number {
   const wanted = port.toString(16).toUpperCase().padStart(4, '0');
   const inodes = new Set<string>();
@@ -87,7 +87,7 @@ export function connectionsTo(pid: number, port: number): number {
     try {
       return readlinkSync(join(`/proc/${pid}/fd`, name));
     } catch {
-      return ''; // closed meanwhile
+      return ''; // closed since it was listed
     }
   });
   return descriptors.filter((target) => inodes.has(/^socket:\[(\d+)\]$/.exec(target)?.[1] ?? '')).length;

@@ -1,11 +1,12 @@
--- Of every container: whose it is, and what its line says of program, level and time. The line itself (log) stays as it is, byte by
--- byte, since its chain of hashes is over these bytes.
+-- Labels each line with its consortium, organization, member and container, and parses its program, level and time. The
+-- line (`log`) is kept byte for byte, because its hash chain covers these bytes.
 local levels = {
   ["10"] = "debug", ["20"] = "debug", ["30"] = "info", ["40"] = "warn", ["50"] = "error", ["60"] = "fatal",
   trce = "debug", dbug = "debug", eror = "error", crit = "fatal", -- as geth writes them
 }
 
--- Seconds since 1970 of "2026-01-31T12:00:00.000Z" (Gregorian calendar, UTC); nil: it is none. os.time would take the machine's zone.
+-- Converts "2026-01-31T12:00:00.000Z" to Unix seconds, or returns nil for another format. os.time is not used because
+-- it applies the host's time zone.
 local function seconds(text)
   local y, m, d, h, min, s = (text or ""):match("^(%d%d%d%d)-(%d%d)-(%d%d)T(%d%d):(%d%d):(%d%d%.?%d*)Z$")
   if y == nil then return nil end
@@ -29,11 +30,12 @@ function named(tag, timestamp, record)
     member = labels["app.kubernetes.io/instance"] or "",
     container = kubernetes["container_name"] or "",
   }
-  -- JSON: door, companion, ledger, operator (pino) and geth (--log.json); text: Tessera and Postgres
+  -- The gateway, Tessera sidecar, ledger observer, operator (pino) and geth (--log.json) log JSON. Tessera and Postgres
+  -- log text.
   new.program = line:match('^{.-"program":"([%w-]+)"') or new.container
   local level = line:match('^{"level":(%d+)') or line:match('^{.-"lvl":"(%a+)"') or line:match("^%d+-%d+-%d+[ T][%d:.,]+%S*%s+.-%s?(%u%u%u%u%u?)%s")
   new.level = levels[level or ""] or (level or "info"):lower()
-  -- filed under the line's own time: that of the block, for what is on the chain
+  -- Use the line's own timestamp. For on-chain events, that is the time of the block.
   local own = seconds(line:match('^{.-"time":"([^"]+)"') or line:match('^{.-"t":"([^"]+)"'))
   if own == nil then return 2, timestamp, new end
   return 1, own, new

@@ -87,7 +87,8 @@
     (fd.name startswith /data or fd.name startswith /tmp or fd.name startswith /dev/ or fd.name startswith /run/ or fd.name startswith /proc/ or
     fd.name startswith /hsm or fd.name startswith /var/lib/postgresql or fd.name startswith /var/run/postgresql)
 
-# Where HSM vendors' clients write. Override this macro if spec.module.writablePaths of an HsmSigner names other directories.
+# Directories that HSM vendors' clients write to. Override this macro if spec.module.writablePaths of an HsmSigner names
+# others.
 - macro: quorum_hsm_written
   condition: (fd.name startswith /opt/cloudhsm/run/ or fd.name startswith /opt/nfast/log/ or fd.name startswith /opt/nfast/sockets/)
 

@@ -24,7 +24,7 @@ metadata:
     {{- include "quorum-operator.labels" . | nindent 4 }}
 spec:
   schedule: {{ $export.schedule | quote }}
-  # two at once would write one manifest
+  # Concurrent Jobs would write the same manifest.
   concurrencyPolicy: Forbid
   successfulJobsHistoryLimit: 1
   failedJobsHistoryLimit: 3

@@ -25,7 +25,7 @@ spec:
       scheme: https
       path: /metrics
       interval: {{ $monitors.interval | default "15s" }}
-      # Tessera's lines come with the labels of their own that the relabelling below would put.
+      # Tessera's metrics already carry the labels that the relabelings below would set.
       honorLabels: true
       tlsConfig:
         ca:
@@ -35,7 +35,7 @@ spec:
         keySecret: {name: quorum-operator-monitoring-tls, key: tls.key}
       relabelings:
         - {action: keep, sourceLabels: [__meta_kubernetes_pod_container_name], regex: {{ $what }}}
-        # The name in the door's certificate is that of its Service, which leads to this one pod.
+        # The gateway's certificate is issued for the name of its Service, which selects only this pod.
         - {sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_instance, __meta_kubernetes_namespace], regex: (.+);(.+), replacement: '$1.$2.svc:9443', targetLabel: __address__}
         - {sourceLabels: [__meta_kubernetes_pod_label_quorum_operator_io_consortium], targetLabel: consortium}
         - {sourceLabels: [__meta_kubernetes_pod_label_quorum_operator_io_organization], targetLabel: organization}
@@ -59,6 +59,6 @@ spec:
   endpoints:
     - port: metrics
       interval: {{ $monitors.interval | default "15s" }}
-      # Labels such as namespace and name are those of what a metric is about.
+      # The namespace and name labels identify the object that a metric describes, not the operator's pod.
       honorLabels: true
 {{- end }}

@@ -8,17 +8,17 @@ import { longestGap, rollOut, type Step } from '../../goquorum/roll-out.ts';
 import type { Bench } from '../bench.ts';
 import type { Figure } from '../figures.ts';
 
-/** Three block periods and one round time-out, of the settings that new networks get. */
+/** Three block periods plus one round timeout, with the default settings. */
 const GAP_SECONDS = 3 * consensusDefaults.blockPeriodSeconds + consensusDefaults.requestTimeoutSeconds;
-/** Time between end and start of a node's process in a roll-out: a pod is made, its volume mounted, its init containers run. */
+/** Downtime of a node during a rollout: pod creation, volume mount and init containers. */
 const AWAY_SECONDS = 10;
 const PER_SECOND = 5;
-/** Seconds after which a halt that did not end counts as for ever. */
+/** A halt that lasts longer than this counts as permanent. */
 const PATIENCE_SECONDS = 240;
 
 const remedies: readonly Remedy[] = ['nothing', 'operator', 'all at once'];
 
-/** The halts that are made: settings, seconds without a quorum. */
+/** Halt scenarios: the network's settings, and the seconds without a quorum. */
 const halts: readonly { readonly name: string; readonly network: LocalNetworkOptions; readonly seconds: number }[] = [
   { name: 'of new networks', network: { validators: 4 }, seconds: 60 },
   { name: 'imported, no cap', network: { validators: 4, maxRequestTimeoutSeconds: 'uncapped' }, seconds: 200 },
@@ -42,7 +42,7 @@ async function binary(): Promise<string | undefined> {
 const missing = async () =>
   (await binary()) ? undefined : 'GOQUORUM_BIN names no GoQuorum; the figures are about the real one alone';
 
-/** A roll-out over four validators and a member by the operator's rules, under constant load. */
+/** Measures a rollout of four validators and a member, by the operator's rules and under constant load. */
 export const rollOutBench: Bench = {
   figures: [
     'consensus.rollout.longest_gap_s',
@@ -92,7 +92,7 @@ function stepTable(steps: readonly Step[]): string[] {
   return ['| node | waited, s | back after, s | exit code |', '|---|---|---|---|', ...rows];
 }
 
-/** How one validator of four is away: flags, transactions a second, seconds. */
+/** Outage scenarios for one of four validators: its flags, transactions per second, and downtime in seconds. */
 const absences: readonly {
   readonly name: string;
   readonly recommit?: string;
@@ -105,7 +105,10 @@ const absences: readonly {
   { name: 'dead, recommit 3 s', recommit: '3s', perSecond: 1, seconds: 60 },
 ];
 
-/** One validator of four is killed under load and comes back: what the others do meanwhile, and when it proposes again. */
+/**
+ * Kills and restarts one of four validators under load. Measures block gaps, losses and the time until it proposes
+ * again.
+ */
 export const awayBench: Bench = {
   figures: absences.flatMap(({ name }) =>
     ['gap_s', 'lost_transactions', 'return_s'].map((what) => `consensus.away.${slug(name)}.${what}`),
@@ -119,7 +122,7 @@ export const awayBench: Bench = {
       const options = { network, perSecond, awaySeconds: seconds, patienceSeconds: PATIENCE_SECONDS };
       const result = await oneAway((await binary()) as string, options);
       const prefix = `consensus.away.${slug(name)}`;
-      // What geth does with its own default is there to be seen beside the others.
+      // The case with geth's default recommit interval is only for comparison and has no goal.
       const goal = recommit === undefined ? ({ comparison: '==', value: 0 } as const) : undefined;
       figures.push(
         { name: `${prefix}.gap_s`, value: result.gap },
@@ -147,7 +150,7 @@ function awayCells({ blocks, gap, lost, sent, seconds }: AwayResult): string {
 const figureName = (halt: string, perSecond: number, remedy: Remedy) =>
   `consensus.halt.${slug(halt)}.${perSecond === 0 ? 'idle' : 'load'}.${slug(remedy)}_s`;
 
-/** Two of four validators are killed and come back: seconds until the first block, by what is done about it. */
+/** Kills and restarts two of four validators. Measures the seconds until the first block, for each remedy. */
 export const haltBench: Bench = {
   figures: halts.flatMap(({ name }) =>
     loads.flatMap((perSecond) => remedies.map((remedy) => figureName(name, perSecond, remedy))),
@@ -182,7 +185,7 @@ async function measure(options: HaltOptions): Promise<HaltResult> {
   return haltAndRecover((await binary()) as string, options);
 }
 
-/** A halt that did not end is told by the time that was waited. */
+/** A halt that did not end is reported as the time waited. */
 function figureOf(name: string, { seconds }: HaltResult): Figure {
   return { name, value: seconds ?? PATIENCE_SECONDS };
 }

@@ -9,7 +9,7 @@ import { IN_FLIGHT, missing, Stage } from './stage.ts';
 
 const ROUNDS = 7;
 const CALLS = scaled(6_000);
-/** Until V8 has optimized the gateway's code. */
+/** Enough calls for V8 to optimize the gateway's code. */
 const WARM_UP = scaled(15_000);
 
 const name = {
@@ -21,7 +21,7 @@ const name = {
   nodeCpu: 'gateway.call_node_cpu_us',
 };
 
-/** `eth_call`s of a token's `balanceOf` per second: through the gateway, against nginx with TLS in front of the same node. */
+/** Measures `balanceOf` calls per second through the gateway, against nginx with TLS in front of the same node. */
 export const callBench: Bench = {
   figures: Object.values(name),
   async missing() {

@@ -24,7 +24,7 @@ export class TokenChain {
   readonly contract: string;
   readonly #network: LocalNetwork;
   readonly #node: LocalNode;
-  /** The key of the transactions that go straight to the node. */
+  /** Signs the transactions that go directly to the node. */
   readonly #key = new MemoryHsm(1);
   #nonce = 0;
 
@@ -78,7 +78,10 @@ export class TokenChain {
     return { http: `http://127.0.0.1:${this.#node.httpPort}`, ws: `ws://127.0.0.1:${this.#node.wsPort}` };
   }
 
-  /** `eth_sendRawTransaction` calls with the next nonces, each a token transfer. All of them must be sent. */
+  /**
+   * Builds `eth_sendRawTransaction` requests for token transfers with the next nonces. The caller must send all of
+   * them.
+   */
   async presigned(count: number): Promise<string[]> {
     const calls: string[] = [];
     while (calls.length < count) {
@@ -87,7 +90,7 @@ export class TokenChain {
     return calls;
   }
 
-  /** The same transfer as an `eth_sendTransaction` call. */
+  /** Builds an `eth_sendTransaction` request for the same transfer. */
   unsigned(from: string): string {
     return callBody('eth_sendTransaction', { from, to: this.contract, data: TRANSFER, gas: toQuantity(GAS) });
   }
@@ -102,7 +105,7 @@ export class TokenChain {
     return this.#network.call(this.#node, method, params);
   }
 
-  /** Waits for the receipt. @returns its block's number @throws Error when the transaction reverted */
+  /** Waits for the receipt. @returns the block number @throws Error if the transaction reverted */
   async mined(hash: string): Promise<number> {
     const read = () => this.call<Receipt | null>('eth_getTransactionReceipt', hash);
     await this.#network.until(`a receipt for ${hash}`, 120, async () => (await read()) !== null);

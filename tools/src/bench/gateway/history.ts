@@ -13,9 +13,9 @@ import { storeHistory } from './stored-history.ts';
 
 const ROUNDS = 5;
 const PER_SECOND = 100;
-/** All rounds together span one period of the slowest background loop, the check of the audit log. */
+/** All rounds together span one period of the slowest background loop, audit log verification. */
 const SECONDS = 5;
-/** One more round warms up. */
+/** Includes one warm-up round. */
 const SENDS = (ROUNDS + 1) * PER_SECOND * SECONDS;
 const SMALL = scaled(17_000);
 /** Ten times what the small database holds after the last round. */
@@ -36,7 +36,10 @@ interface Signer {
   readonly address: string;
 }
 
-/** What a send costs with ten times the stored transactions. Two gateways with a database each get the same load at the same time. */
+/**
+ * Measures the cost of a send with ten times the stored transactions. Two gateways, each with its own database, get the
+ * same load at the same time.
+ */
 export const historyBench: Bench = {
   figures: Object.values(name),
   missing,
@@ -77,7 +80,10 @@ async function signerWith(stage: Stage, transactions: number): Promise<Signer> {
   return { token, postgres, address };
 }
 
-/** Starts the gateway. @returns one round. Its CPU time is that of gateway, HSM process and Postgres, background work included. */
+/**
+ * Starts a gateway and returns a function that measures one round. CPU time covers the gateway, the HSM process and
+ * Postgres, including background work.
+ */
 async function side(
   stage: Stage,
   chain: TokenChain,

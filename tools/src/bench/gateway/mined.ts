@@ -27,7 +27,10 @@ const name = {
   nodeCpu: 'gateway.mined_node_cpu_us',
 };
 
-/** Token transfers mined per second from one account: through the gateway, against pre-signed ones sent straight to the node. */
+/**
+ * Measures token transfers mined per second from one account through the gateway, against pre-signed ones sent directly
+ * to the node.
+ */
 export const minedBench: Bench = {
   figures: Object.values(name),
   missing,
@@ -78,7 +81,10 @@ export const minedBench: Bench = {
   },
 };
 
-/** Sends the calls as fast as they are answered, and waits until all are mined. @returns also the first and last block with one */
+/**
+ * Sends the requests as fast as the server responds, and waits until all are mined. `first` and `last` are block
+ * numbers.
+ */
 async function mine(
   chain: TokenChain,
   endpoint: Endpoint,
@@ -91,7 +97,7 @@ async function mine(
     hashes[index] = await connections.result<string>(calls[index]!);
   });
   const acceptedPerS = (calls.length / (performance.now() - started)) * 1000;
-  // Requests that are in flight together get their nonces in any order.
+  // Concurrent requests get their nonces in any order.
   const blocks: number[] = [];
   for (const hash of [...hashes.slice(-IN_FLIGHT), ...hashes.slice(0, IN_FLIGHT)]) blocks.push(await chain.mined(hash));
   return { acceptedPerS, first: Math.min(...blocks), last: Math.max(...blocks) };
@@ -105,7 +111,7 @@ function settled(postgres: TestPostgres): Promise<void> {
   return until(done, { timeoutMs: 120_000, everyMs: 500, what: 'the gateway to record all receipts' });
 }
 
-/** @returns each with `gasUsed` as a part of its gas limit */
+/** Reads a range of blocks. `gasUsed` is a fraction of the gas limit. */
 async function readBlocks(
   chain: TokenChain,
   first: number,

@@ -19,7 +19,9 @@ export async function findNginx(): Promise<string | undefined> {
   return (await findProgram('nginx')) ?? (existsSync(DEBIAN_NGINX) ? DEBIAN_NGINX : undefined);
 }
 
-/** A reverse proxy at its best: a worker per core, no access log, and connections on both sides that are never closed. */
+/**
+ * Configures nginx for best performance: one worker per core, no access log, and persistent connections on both sides.
+ */
 function configuration(pki: TestPki, port: number, node: Endpoint): string {
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'];
   return `daemon off;
@@ -54,7 +56,7 @@ http {
 `;
 }
 
-/** nginx in front of the node, with the gateway's certificate. */
+/** Starts nginx in front of the node, with the gateway's certificate. */
 export async function startNginx(pki: TestPki, node: Endpoint): Promise<Nginx> {
   const port = await freePort();
   const file = pki.file('nginx.conf');

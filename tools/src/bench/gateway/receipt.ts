@@ -23,7 +23,10 @@ const name = {
   directHash: 'gateway.receipt_direct_hash_p50_ms',
 };
 
-/** Median time from sending a transfer to reading its receipt: through the gateway, against a pre-signed one straight at the node. */
+/**
+ * Measures the median time from sending a transfer to reading its receipt through the gateway, against a pre-signed one
+ * sent directly to the node.
+ */
 export const receiptBench: Bench = {
   figures: Object.values(name),
   missing,
@@ -48,7 +51,7 @@ export const receiptBench: Bench = {
   },
 };
 
-/** Sends at a fixed rate. As ethers does, it polls the block number and asks for its open receipts at each new block. */
+/** Sends at a fixed rate. Like ethers, polls the block number and requests the pending receipts at each new block. */
 async function timeReceipts(
   endpoint: Endpoint,
   calls: readonly string[],

@@ -1,6 +1,6 @@
 import { median } from '../statistics.ts';
 
-/** What was measured of the subject and of its baseline in one round. */
+/** One round's samples of the subject and its baseline. */
 export interface Pair<Sample> {
   readonly ours: Sample;
   readonly baseline: Sample;
@@ -36,7 +36,7 @@ export function medians<Key extends string>(
   };
 }
 
-/** For the log: `key ours/baseline, ...`. */
+/** Formats a pair for the log: `key ours/baseline, ...`. */
 export function pairText<Key extends string>({ ours, baseline }: Pair<Readonly<Record<Key, number>>>): string {
   const short = (value: number) => Number(value.toPrecision(3));
   return (Object.keys(ours) as Key[]).map((key) => `${key} ${short(ours[key])}/${short(baseline[key])}`).join(', ');

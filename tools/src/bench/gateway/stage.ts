@@ -1,4 +1,4 @@
-/** What the benchmarks of this folder start: GoQuorum, and gateways with SoftHSM and a Postgres that waits for the disk. */
+/** Test bed of the gateway benchmarks: GoQuorum, and gateways with SoftHSM and a Postgres with fsync on. */
 import { existsSync, rmSync } from 'node:fs';
 import { postgresBinaries, TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import {
@@ -9,7 +9,7 @@ import {
 import { type Gateway, startGateway } from '../gateway-process.ts';
 import { TokenChain } from './chain.ts';
 
-/** Requests in flight when a side is driven as fast as it answers. */
+/** Concurrent requests when a server is driven at full speed. */
 export const IN_FLIGHT = 64;
 
 export async function missing(): Promise<string | undefined> {
@@ -21,7 +21,7 @@ export async function missing(): Promise<string | undefined> {
   return process.platform === 'linux' ? undefined : 'CPU time of other processes is read from /proc';
 }
 
-/** Stops what it started, in reverse order. */
+/** Starts benchmark components, and stops them in reverse order on disposal. */
 export class Stage extends AsyncDisposableStack {
   async token(): Promise<TestToken> {
     return this.adopt(await makeTestToken(), ({ directory }) => rmSync(directory, { recursive: true, force: true }));
@@ -41,7 +41,10 @@ export class Stage extends AsyncDisposableStack {
     return this.adopt(gateway, () => gateway.stop());
   }
 
-  /** A new chain with one gateway. Direct sends need another chain: on this one they would pay for the gateway's ledger observer. */
+  /**
+   * Starts a chain with one gateway. Direct sends need a separate chain, or they would pay for this gateway's ledger
+   * observer.
+   */
   async single(): Promise<{ chain: TokenChain; gateway: Gateway; postgres: TestPostgres }> {
     const token = await this.token();
     const postgres = await this.postgres();

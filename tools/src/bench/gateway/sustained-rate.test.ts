@@ -11,6 +11,6 @@ it.each([
   expect(sustainedRate(given)).toBe(rate);
 });
 
-it('two blocks give no rate', () => {
+it('fewer than three blocks give no rate', () => {
   expect(() => sustainedRate(blocks([10, 5], [12, 5]))).toThrow('at least 3');
 });

@@ -1,5 +1,5 @@
 export interface CountedBlock {
-  /** Seconds since 1970. */
+  /** Unix time in seconds. */
   readonly timestamp: number;
   readonly transactions: number;
 }

@@ -1,4 +1,7 @@
-/** The ledger observer: its cost beside fetching and parsing the same blocks, its memory, and catching up beside the head. */
+/**
+ * Benchmarks the ledger observer: CPU cost against only fetching and parsing the same blocks, memory, and head lag
+ * while catching up.
+ */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -11,7 +14,7 @@ import { LongChain } from './long-chain.ts';
 import type { WorkerResult } from './worker-main.ts';
 
 const BLOCKS = Math.max(Math.round(20 * scale), 4);
-/** A block of two seconds at 500 transactions a second. */
+/** One two-second block at 500 transactions per second. */
 const TRANSACTIONS = 1_000;
 const RUNS = 3;
 const CATCH_UP = Math.round(100_000 * scale);
@@ -32,7 +35,7 @@ async function worker(way: string, url: string, database: object, limit?: number
   return JSON.parse(stdout) as WorkerResult;
 }
 
-/** Blocks of transactions from fifty accounts, each with a call's worth of data. */
+/** Mines blocks of transactions from fifty accounts, each with 36 bytes of call data. */
 async function load(chain: ManualChain): Promise<void> {
   const data = `0x${'ab'.repeat(36)}`;
   for (let sent = 0; sent < BLOCKS * TRANSACTIONS; ) {
@@ -76,7 +79,7 @@ async function cost(log: (line: string) => void): Promise<Figure[]> {
     return [
       { name: 'ledger.cpu_ratio', value: observer / bare, goal: { comparison: '>=', value: 0.5 } },
       { name: 'ledger.cpu_without_receipts_ratio', value: observer / blocks },
-      // 500 a second on half a core
+      // For scale: 1,000 means 500 transactions per second on half a core.
       { name: 'ledger.transactions_per_cpu_s', value: observer },
       { name: 'ledger.heap_growth_mib', value: Math.max(median(growth), 0), goal: { comparison: '<=', value: 8 } },
     ];

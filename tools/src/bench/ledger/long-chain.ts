@@ -1,6 +1,6 @@
 /**
- * A stand-in for a node with a long chain of empty blocks: neither anvil nor GoQuorum makes a hundred thousand in minutes. It answers
- * what the observer asks for, in the form of a node's answers; its head grows by a block a second.
+ * Stand-in for a node with a long chain of empty blocks, because neither anvil nor GoQuorum can mine 100,000 in
+ * minutes. It serves only the observer's requests. Its head grows by one block per second.
  */
 import { hash } from 'node:crypto';
 import { createServer, type Server } from 'node:http';

@@ -1,7 +1,9 @@
 /**
- * One run in a process of its own, so that its CPU time is its alone: `worker-main.ts WAY URL DATABASE`. WAY `bare` fetches and parses
- * blocks and receipts as the observer asks for them and does nothing with them, `blocks` does so without receipts, `observer` is the
- * real thing with Postgres and a log. Prints one line of JSON.
+ * Runs one measurement in its own process to isolate CPU time, and prints one JSON line: `worker-main.ts WAY URL
+ * DATABASE`.
+ * - `bare` fetches and parses blocks and receipts as the observer does, and discards them
+ * - `blocks` does the same without receipts
+ * - `observer` runs the real observer with Postgres and a log
  */
 import { createWriteStream } from 'node:fs';
 import type { DatabaseConfig } from '@quorum-operator/common/contracts/door-config.ts';
@@ -21,9 +23,9 @@ export interface WorkerResult {
   transactions: number;
   cpuSeconds: number;
   seconds: number;
-  /** Of the heap after a collection, at a third of the way and at the end; MiB. */
+  /** Heap size after garbage collection, a third of the way through and at the end. */
   heapMib: [number, number];
-  /** Farthest that the newest block taken in was behind the node's head once the head was followed. */
+  /** Largest distance between the node's head and the newest processed block while catching up. */
   headLag: number;
 }
 
@@ -68,7 +70,7 @@ async function observe(
   const store = new PostgresStore(JSON.parse(database) as Extract<DatabaseConfig, { kind: 'postgres' }>, log);
   await store.whenReady();
   await store.query('SELECT 1');
-  begin(); // an observer runs for months: its start is not counted
+  begin(); // startup is excluded, because an observer runs for months
   const registry = new Registry();
   const members = new Members(undefined, log);
   const observer = new Observer({

@@ -2,7 +2,7 @@ import { open } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type AuditEntry, parseAuditLog, writes } from '@quorum-operator/common/test/api-server/audit.ts';
 
-/** Reads what was appended to an audit log since the last look, so that watching a run costs the API server nothing. */
+/** Tails the API server's audit log, so that watching a run puts no load on the API server. */
 export class AuditTail {
   readonly #file: string;
   #position = 0;
@@ -12,7 +12,7 @@ export class AuditTail {
     this.#file = file;
   }
 
-  /** Writes since the last call, oldest first; those to Leases, which are made every few seconds whatever happens, are left out. */
+  /** Returns the writes since the last call, oldest first. Lease renewals, which never stop, are excluded. */
   async read(): Promise<AuditEntry[]> {
     const file = await open(this.#file);
     try {
@@ -27,7 +27,10 @@ export class AuditTail {
     }
   }
 
-  /** Reads until nothing was written for `quietMs`; hands each batch to `onEntries`. @throws Error after timeoutMs */
+  /**
+   * Passes each batch to `onEntries` until it returns true and nothing was written for `quietMs`. @throws Error after
+   * timeoutMs
+   */
   async untilQuiet(quietMs: number, timeoutMs: number, onEntries: (entries: AuditEntry[]) => boolean): Promise<void> {
     const deadline = performance.now() + timeoutMs;
     for (let last = performance.now(), complete = false; !complete || performance.now() - last < quietMs; ) {

@@ -12,7 +12,10 @@ import { createConsortiums, createNamespaces, createNodes, startWorld, type Worl
 
 const NODES = scaled(300);
 const ROUNDS = 3;
-/** Two Services, key, certificate, configuration, peers, policy, disruption budget, StatefulSet. */
+/**
+ * Children per node: two Services, key, certificate, configuration, peers, NetworkPolicy, PodDisruptionBudget and
+ * StatefulSet.
+ */
 const CHILDREN = 9;
 const QUIET_MS = 3_000;
 const TIMEOUT_MS = 420_000;
@@ -43,7 +46,7 @@ const FIGURES: readonly { name: string; goal?: number; value: (round: Round) => 
 const allCpu = ({ cpuSeconds, serverCpuSeconds }: Run) => cpuSeconds + serverCpuSeconds;
 const figureName = (name: string) => `operator.bringup_${name}`;
 
-/** Many nodes at once: our operator against the baseline, each on an API server of its own, taking turns. */
+/** Measures bringing up many nodes at once. The operator and the baseline take turns, each on its own API server. */
 export const bringUpBench: Bench = {
   figures: FIGURES.map(({ name }) => figureName(name)),
   missing: missingForOperator,
@@ -101,7 +104,7 @@ async function runBaseline(program: string, template: Template): Promise<Run> {
   }
 }
 
-/** Makes the nodes and waits until they are up and nothing is written any more. */
+/** Creates the nodes, and waits until they are up and writes have stopped. */
 async function bringUp(world: World, operator: OperatorProcess): Promise<Run> {
   const { pid } = operator;
   await world.audit.untilQuiet(QUIET_MS, TIMEOUT_MS, () => true);

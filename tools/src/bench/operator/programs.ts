@@ -14,21 +14,23 @@ import { REPOSITORY } from '../../demo/install.ts';
 import { profilingFlags } from '../profiling.ts';
 import { OPERATOR_NAMESPACE, type World } from './world.ts';
 
-/** An operator that runs as a process. */
 export interface OperatorProcess {
   readonly pid: number;
-  /** @throws Error with the end of its log when it has ended, so that nobody waits for it. */
+  /** @throws Error with the tail of the log if the process has exited, so that callers stop waiting for it. */
   assertRunning(): void;
-  /** SIGTERM, and SIGKILL after a while. */
+  /** Sends SIGTERM, and SIGKILL after 15 s. */
   stop(): Promise<void>;
 }
 
 export interface OurOperator extends OperatorProcess {
-  /** Reads its metrics once; the answer sums a metric's samples whose labels contain `labels`, e.g. `controller="quorumnode"`. */
+  /**
+   * Scrapes the metrics once. The returned function sums a metric's samples whose labels contain `labels`, e.g.
+   * `controller="quorumnode"`.
+   */
   metrics(): Promise<(name: string, labels?: string) => number>;
 }
 
-/** The operator as its image has it. */
+/** The operator, bundled as in its image. */
 export interface Bundle {
   readonly program: string;
   remove(): Promise<void>;
@@ -62,7 +64,7 @@ export async function startOurs(world: World, bundle: Bundle): Promise<OurOperat
       KUBERNETES_SERVICE_PORT: url.port,
       BENCH_SERVICE_ACCOUNT: folder,
       LOG_LEVEL: 'warn',
-      LEADER_ELECTION: 'false', // as in the baseline: a busy machine would end it for a late answer
+      LEADER_ELECTION: 'false', // as in the baseline; on a busy host, a late renewal would stop the operator
       HEALTH_PORT: String(health),
       METRICS_PORT: String(metrics),
     },
@@ -73,7 +75,7 @@ export async function startOurs(world: World, bundle: Bundle): Promise<OurOperat
   return {
     ...child,
     async metrics() {
-      // A connection each: the server closes idle ones, perhaps in the moment of the next request.
+      // Use a new connection each time, because the server may close an idle one just as it is reused.
       const reply = await fetch(`http://127.0.0.1:${metrics}/metrics`, { headers: { connection: 'close' } });
       const lines = (await reply.text()).split('\n');
       return (name, labels = '') =>
@@ -84,14 +86,14 @@ export async function startOurs(world: World, bundle: Bundle): Promise<OurOperat
   };
 }
 
-/** `service-account.ts` as JavaScript: Node's way with types would be in the operator's memory for good. */
+/** Converts `service-account.ts` to JavaScript. Otherwise Node's type stripper would stay in the operator's memory. */
 async function preload(folder: string): Promise<string> {
   const file = join(folder, 'service-account.mjs');
   await writeFile(file, stripTypeScriptTypes(await readFile(join(import.meta.dirname, 'service-account.ts'), 'utf8')));
   return file;
 }
 
-/** The environment that the image gives the operator: what it is measured with is what runs. */
+/** Reads the operator image's environment from the Dockerfile, so that the benchmark uses the production settings. */
 async function imageEnvironment(): Promise<Record<string, string>> {
   const stages = (await readFile(join(REPOSITORY, 'Dockerfile'), 'utf8')).split(/^FROM /m);
   const own = ['node-runtime', 'operator'].map((name) =>
@@ -102,7 +104,7 @@ async function imageEnvironment(): Promise<Record<string, string>> {
   return Object.fromEntries(pairs.map(([, name, value]) => [name!, value!.replaceAll('"', '')]));
 }
 
-/** Starts the operator to compare with on a file with the children of one node. */
+/** Starts the baseline operator with a template of one node's children. */
 export async function startBaseline(world: World, program: string, template: unknown): Promise<OperatorProcess> {
   const folder = join(world.server.kubeconfig, '..');
   const file = join(folder, 'template.json');

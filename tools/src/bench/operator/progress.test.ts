@@ -14,8 +14,8 @@ const entry = (second: number, verb: string, resource: string, name: string, cod
   group: '',
 });
 
-describe('progress', () => {
-  it('counts a node as up with the first status after its last child', () => {
+describe('Progress', () => {
+  it('counts a node as up at the first status write after its last child is created', () => {
     const progress = new Progress(1, 2);
     expect(progress.add([entry(1, 'create', 'quorumnodes', 'node-0001', 201)])).toBe(false);
     const before = [

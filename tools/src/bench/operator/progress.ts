@@ -11,11 +11,11 @@ const CHILD_RESOURCES = new Set([
 
 interface Node {
   readonly children: Set<string>;
-  /** When the first status after the last child was written; undefined until then. */
+  /** Time of the first status write after the last child was created. */
   done: number | undefined;
 }
 
-/** Follows, by the API server's audit log, how the nodes of a bench come up. */
+/** Tracks how a benchmark's nodes come up, from the API server's audit log. */
 export class Progress {
   readonly #nodes: number;
   readonly #children: number;
@@ -26,18 +26,18 @@ export class Progress {
   #last = 0;
   #writes = 0;
 
-  /** @param children that each node has */
+  /** @param children number of children per node */
   constructor(nodes: number, children: number) {
     this.#nodes = nodes;
     this.#children = children;
   }
 
-  /** Writes that succeeded, but for the bench's own creation of the nodes. */
+  /** Successful writes, excluding the benchmark's own creation of the nodes. */
   get writes(): number {
     return this.#writes;
   }
 
-  /** Seconds from the first node's creation to when all children and status of all nodes were written. */
+  /** Seconds from the first node's creation until every node has all its children and a status. */
   get upSeconds(): number {
     return (this.#completed! - this.#first!) / 1000;
   }

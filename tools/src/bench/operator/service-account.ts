@@ -1,6 +1,6 @@
 /**
- * Preloaded into the operator (`node --import`): a pod's ServiceAccount is a folder at a path that is fixed in every
- * container; here $BENCH_SERVICE_ACCOUNT stands in for it. So the operator reaches the API server as it does in a pod.
+ * Preloaded into the operator (`node --import`). Redirects the fixed ServiceAccount path to $BENCH_SERVICE_ACCOUNT, so
+ * that the operator connects to the API server as it does in a pod.
  */
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';

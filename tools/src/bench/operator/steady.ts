@@ -16,11 +16,11 @@ const NODES = scaled(1000);
 const CHILDREN = 9;
 const QUIET_MS = 5_000;
 const UP_TIMEOUT_MS = 900_000;
-/** Each node without a pod is looked at again every 30 s: in this time all of them are, twice. */
+/** A node without a pod is requeued every 30 s, so this covers two reconciles of each. */
 const IDLE_MS = 65_000;
 const CHANGES = 200;
 const CHANGES_PER_S = 10;
-/** What an operator may hold open besides its watches. */
+/** Connections that the operator may keep open besides its watches. */
 const REQUEST_CONNECTIONS = 16;
 
 const NAMES = {
@@ -34,7 +34,7 @@ const NAMES = {
   connections: 'operator.connections',
 } as const;
 
-/** Our operator with many nodes: what it costs when nothing happens, how soon it acts, how soon it is back. */
+/** Measures the operator with many nodes: idle cost, reaction time and cold start. */
 export const steadyBench: Bench = {
   figures: Object.values(NAMES),
   missing: missingForOperator,
@@ -89,7 +89,7 @@ async function idleFigures(world: World, { pid }: OurOperator): Promise<Figure[]
 
 const isOurs = ({ user }: AuditEntry) => user.startsWith(`system:serviceaccount:${OPERATOR_NAMESPACE}:`);
 
-/** From the answer to a change of a node's spec to the answer to the change of its StatefulSet, by the server's clock. */
+/** Measures the time from a node's spec update to its StatefulSet update, by the API server's audit timestamps. */
 async function changeFigures({ client, nodes, audit }: World, operator: OurOperator): Promise<Figure[]> {
   const changed = Array.from({ length: CHANGES }, (_, index) => nodes[Math.floor((index * nodes.length) / CHANGES)]!);
   for (const { namespace, name } of changed) {

@@ -21,13 +21,15 @@ export const CHILD_TYPES: readonly ResourceType[] = [
   STATEFULSETS,
 ];
 
-/** What the baseline makes for each node; strings in it hold `__NAME__`, `__NAMESPACE__` and `__UID__`. */
+/**
+ * The objects that the baseline applies for each node. Strings may contain `__NAME__`, `__NAMESPACE__` and `__UID__`.
+ */
 export interface Template {
   readonly children: readonly unknown[];
   readonly status: unknown;
 }
 
-/** The children of one node as our operator applied them, without what others added, and its status. */
+/** Builds a template from one node's status and children, with only the fields that the operator applied. */
 export async function templateOf(client: KubeClient, { namespace, name }: NodeName): Promise<Template> {
   const labelSelector = `${labels.instance}=${name},${labels.component}=node`;
   const lists = await Promise.all(
@@ -51,7 +53,7 @@ function typeMeta({ group, version, kind }: ResourceType): { apiVersion: string;
 
 type Fields = { readonly [key: string]: Fields };
 
-/** Only the fields that our field manager set. */
+/** Keeps only the fields that the operator's field manager owns. */
 function applied(object: KubeObject): unknown {
   const managed = (object.metadata as { managedFields?: { manager: string; fieldsV1: Fields }[] }).managedFields ?? [];
   const ours = managed.find(({ manager }) => manager === FIELD_MANAGER);
@@ -66,7 +68,10 @@ function applied(object: KubeObject): unknown {
   };
 }
 
-/** Keeps what a `fieldsV1` names: `f:` a field, `k:` an element of a list by its key, `v:` an element by its value. */
+/**
+ * Keeps the parts that a `fieldsV1` lists: `f:` is a field, `k:` a list element by key, and `v:` a list element by
+ * value.
+ */
 function pick(value: unknown, fields: Fields): unknown {
   const keys = Object.keys(fields).filter((key) => key !== '.');
   if (keys.length === 0) return value;

@@ -11,8 +11,8 @@ import { inParallel } from '../parallel.ts';
 import { AuditTail } from './audit-tail.ts';
 
 /**
- * Organizations have dozens of nodes, not hundreds, and each node's list of peers holds its whole consortium: so many
- * nodes are many consortiums.
+ * Large fleets are split into many consortiums. An organization has dozens of nodes, not hundreds, and each node's peer
+ * list holds its whole consortium.
  */
 const ORGANIZATIONS = ['alpha', 'bravo'] as const;
 const NODES_PER_ORGANIZATION = 25;
@@ -27,7 +27,7 @@ export interface NodeName {
   readonly name: string;
 }
 
-/** A bare API server with our resource definitions, and the names of the nodes that a bench will make there. */
+/** A bare API server with the CRDs installed, and the names of the nodes that a benchmark creates there. */
 export interface World {
   readonly server: ApiServer;
   readonly client: KubeClient;
@@ -69,7 +69,7 @@ function nodeNames(count: number): NodeName[] {
   });
 }
 
-/** Namespaces alone, for an operator that knows nothing of Consortiums. */
+/** Creates only the namespaces, for the baseline, which does not reconcile Consortiums. */
 export async function createNamespaces({ client, nodes }: World): Promise<void> {
   for (const { namespace: name, consortium, organization } of oneOfEachNamespace(nodes)) {
     const held = { [labels.consortium]: consortium, [labels.organization]: organization };
@@ -77,7 +77,7 @@ export async function createNamespaces({ client, nodes }: World): Promise<void> 
   }
 }
 
-/** The Consortiums, prepared by the running operator: namespaces, authorities, genesis. */
+/** Creates the Consortiums, and waits for the operator to prepare their namespaces, CAs and genesis. */
 export async function createConsortiums({ client, nodes }: World): Promise<void> {
   const names = [...new Set(nodes.map(({ consortium }) => consortium))];
   for (const name of names) await client.create(CONSORTIUMS, consortium(name));
@@ -111,7 +111,7 @@ function consortium(name: string): KubeObject {
   };
 }
 
-/** Makes all nodes, as fast as the API server takes them. */
+/** Creates all nodes as fast as the API server accepts them. */
 export async function createNodes({ client, nodes }: World): Promise<void> {
   await inParallel(nodes.length, 16, (index) => client.create(QUORUMNODES, quorumNode(nodes[index]!)));
 }
