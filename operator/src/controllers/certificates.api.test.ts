@@ -41,7 +41,7 @@ const becomes = (type: ResourceType, name: string, reason: string) =>
   }, `${type.kind} ${name} tells ${reason}`);
 const annotate = (type: ResourceType, name: string, annotations: object) =>
   client.patch(type, { namespace, name }, { metadata: { annotations } });
-/** The gauge as monitoring reads it: seconds since 1970. */
+/** Reads a certificate's expiry gauge, in seconds since the epoch. */
 async function metric(where: string, name: string): Promise<number | undefined> {
   const text = await operator.deps.client.metrics.registry.metrics();
   const line = `quorum_certificate_not_after_seconds{namespace="${where}",name="${name}"} `;
@@ -50,7 +50,7 @@ async function metric(where: string, name: string): Promise<number | undefined> 
 }
 const seconds = (text: string) => Date.parse(text) / 1000;
 
-/** A client certificate that the platform's own authority issued for a database. */
+/** Stores a user-provided database client certificate that expires at `end`. */
 async function bring(name: string, end: Date): Promise<void> {
   const authority = await createAuthority({
     commonName: 'platform',
@@ -99,7 +99,7 @@ afterAll(async () => {
 });
 
 describe('certificates on a real API server', () => {
-  it('each resource tells of its own, and when each ends, in status and metrics', async () => {
+  it('each resource reports the expiry of its certificates in status and metrics', async () => {
     await becomes(QUORUMNODES, 'alpha-validator', 'CertificatesValid');
     const node = (await get(QUORUMNODES, 'alpha-validator'))!;
     const [certificate] = node.status.certificates;
@@ -128,7 +128,7 @@ describe('certificates on a real API server', () => {
     }
   });
 
-  it('one that a user brings and that has ended is named; so is one that is none', async () => {
+  it('reports a user-provided certificate that is expired or unreadable', async () => {
     await bring('own-tls', new Date(Date.now() - day));
     await annotate(HSMSIGNERS, 'signer', { look: 'again' });
     await annotate(TESSERANODES, 'box', { look: 'again' });
@@ -151,7 +151,7 @@ describe('certificates on a real API server', () => {
     expect(condition.message).toMatch(/tls\.crt.*PEM certificate/);
   });
 
-  it('one that its authority cannot replace is named with the reason, and told to be good when it can', async () => {
+  it('reports a certificate that a damaged CA cannot renew, and recovers once the CA is repaired', async () => {
     const key = { namespace, name: 'organization-ca' };
     const good = (await get(SECRETS, key.name))!.data['tls.key'];
     const before = secretText(await get(SECRETS, 'alpha-validator-tls'), 'tls.crt');

@@ -20,7 +20,7 @@ import { decide as decideTessera } from './tessera-node/decide.ts';
 import type { TesseraObservation } from './tessera-node/observation.ts';
 import { status as tesseraStatus, verdict as tesseraVerdict } from './tessera-node/status.ts';
 
-// What all four kinds have in common about certificates: the condition CertificatesValid, and when each one ends in status and metrics.
+// Certificate reporting shared by four kinds: the CertificatesValid condition, and expiry in status and metrics.
 
 const { now } = network;
 const day = 86_400_000;
@@ -103,7 +103,7 @@ describe.each<[string, (certificates?: EnsuredCertificate[], problem?: string, k
       }),
   ],
 ])('%s', (kind, tell) => {
-  it('tells of good certificates, and when each ends', () => {
+  it('reports valid certificates and their expiry', () => {
     const told = tell([issued('a-tls'), issued('b-tls')]);
     expect(valid(told)).toMatchObject({ status: 'True', reason: 'CertificatesValid' });
     expect(told.certificates).toEqual([
@@ -114,7 +114,7 @@ describe.each<[string, (certificates?: EnsuredCertificate[], problem?: string, k
     expect(expiriesOfOwner(owner)).toContainEqual({ namespace: 'demo-alpha', name: 'b-tls', notAfter: text(90) });
   });
 
-  it('names one that has expired while its authority issues nothing', () => {
+  it('reports an expired certificate that the CA cannot renew', () => {
     const told = tell(undefined, 'Secret demo-alpha/a-tls needs a new certificate, but the authority is damaged', [
       { name: 'a-tls', notAfter: text(-1), renewAt: text(-30) },
       { name: 'b-tls', notAfter: text(9), renewAt: text(1) },
@@ -126,7 +126,7 @@ describe.each<[string, (certificates?: EnsuredCertificate[], problem?: string, k
     expect(told.certificates).toHaveLength(2);
   });
 
-  it('waits for one that is not issued yet, and says nothing before it could look', () => {
+  it('reports a certificate that is not issued yet, and sets no condition before the first check', () => {
     expect(valid(tell(undefined, 'waiting for cert-manager'))).toMatchObject({
       status: 'False',
       reason: 'CertificateNotReady',
@@ -151,13 +151,13 @@ describe.each<[string, (given: GivenCertificate) => Told]>([
     (given) =>
       ofSigner({ certificates: [], givenCertificate: given, signer: signers.signer({ database: { postgres } }) }),
   ],
-])('%s with a database certificate of the user', (_, tell) => {
-  it('has its end in the status, without a time of renewal', () => {
+])('%s with a user-provided database certificate', (_, tell) => {
+  it('reports the expiry in the status, without a renewal time', () => {
     expect(valid(tell(brought(60)))).toMatchObject({ status: 'True', reason: 'CertificatesValid' });
     expect(tell(brought(60)).certificates).toContainEqual({ name: 'own-tls', notAfter: text(60) });
   });
 
-  it('says by name that it ends soon, has ended, or cannot be used', () => {
+  it('names the Secret when the certificate is expiring, expired or unusable', () => {
     expect(valid(tell(brought(20)))).toMatchObject({ status: 'True', reason: 'CertificateExpiring' });
     expect(valid(tell(brought(-1)))).toMatchObject({ status: 'False', reason: 'CertificateExpired' });
     const broken = valid(tell({ kind: 'unusable', secretName: 'own-tls', message: 'lacks tls.crt or tls.key' }));
@@ -194,7 +194,7 @@ describe('Consortium', () => {
     return { status, consortium: { ...of, status } };
   };
 
-  it('tells when every authority ends, those of members elsewhere too, in status and metrics', () => {
+  it("reports the expiry of every CA, including remote organizations', in status and metrics", () => {
     const { status, consortium } = tell(pem('long', 'ended'));
     expect(valid(status as Told)).toMatchObject({ status: 'True', reason: 'CertificatesValid' });
     expect(status.organizations).toContainEqual({ name: 'echo', caNotAfter: text(400) });
@@ -210,21 +210,18 @@ describe('Consortium', () => {
   });
 
   it.each<[string, string, string[], 'False']>([
-    ['that has ended', 'CertificateExpired', ['ended'], 'False'],
-    ['that is none', 'CertificateInvalid', [], 'False'],
-  ])(
-    'names a member elsewhere with an authority %s; the network here is no less Ready for it',
-    (_, reason, names, status) => {
-      const told = tell(
-        names.length > 0 ? pem(...names) : '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n',
-      ).status;
-      expect(valid(told as Told)).toMatchObject({ status, reason, message: expect.stringContaining('echo') });
-      const ready = told.conditions?.find(({ type }) => type === 'Ready');
-      expect(ready?.reason).not.toMatch(/^Certificate/);
-    },
-  );
+    ['expired', 'CertificateExpired', ['ended'], 'False'],
+    ['unreadable', 'CertificateInvalid', [], 'False'],
+  ])('reports a remote organization whose CA is %s, without affecting Ready', (_, reason, names, status) => {
+    const told = tell(
+      names.length > 0 ? pem(...names) : '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n',
+    ).status;
+    expect(valid(told as Told)).toMatchObject({ status, reason, message: expect.stringContaining('echo') });
+    const ready = told.conditions?.find(({ type }) => type === 'Ready');
+    expect(ready?.reason).not.toMatch(/^Certificate/);
+  });
 
-  it('is not Ready when an authority here has ended', () => {
+  it("is not Ready when a hosted organization's CA has expired", () => {
     const { conditions } = tell(pem('long'), { bravo: 'ended' }).status;
     expect(conditions?.find(({ type }) => type === 'Ready')).toMatchObject({
       status: 'False',

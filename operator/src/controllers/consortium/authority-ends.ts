@@ -2,10 +2,10 @@ import { isInFuture } from '@quorum-operator/common/kube/server-clock.ts';
 import { certificatesOf, inspect } from '../../domain/pki/inspect.ts';
 import type { Observation } from './observation.ts';
 
-/** Warn this long before a certificate authority expires: members have to exchange the new one. */
+/** Warning period before a CA expires. Organizations need this time to exchange the new CA. */
 const AUTHORITY_WARNING_MS = 90 * 86_400_000;
 
-/** Expired or soon expiring authorities, of members elsewhere too unless only what is here matters. */
+/** Lists expired and expiring CAs. With `only`, the CAs of remote organizations are left out. */
 export function expiringAuthorities(
   observation: Observation,
   only?: 'here',
@@ -20,7 +20,9 @@ export function expiringAuthorities(
   return { expired, expiring };
 }
 
-/** Organizations none of whose CA certificates is valid yet, each with the time from which one is. Unreadable bundles are left out. */
+/**
+ * Lists organizations that have no CA certificate valid yet, with the earliest start time. Skips unreadable bundles.
+ */
 export function prematureAuthorities({ consortium, organizations, now }: Observation): string[] {
   const bundles = [
     ...organizations.map(({ name, authority }) => ({ name, pem: authority.kind === 'present' ? authority.value : '' })),
@@ -53,7 +55,10 @@ function authorityEnds(observation: Observation, only?: 'here'): { name: string;
   ];
 }
 
-/** What members elsewhere gave as their authorities. Of several, while one is replaced, the last to end counts; none: they cannot be read. */
+/**
+ * Returns the CA expiry of each remote organization, or undefined for an unreadable bundle. A bundle holds several CAs
+ * during a rotation, and the latest expiry counts.
+ */
 export function remoteAuthorities({ consortium }: Observation): { organization: string; notAfter: Date | undefined }[] {
   return consortium.spec.organizations.flatMap(({ name: organization, hosted, remote }) => {
     if (hosted || remote?.caBundle === undefined) return [];

@@ -23,7 +23,7 @@ function namespace(until?: string, more: Record<string, string> = {}): KubeObjec
   };
 }
 
-test('an emergency holds until its end, and the condition says who, why and until when', () => {
+test('break-glass access stays open until it expires, and the condition gives user, reason and expiry', () => {
   const { open, ended } = emergencies([namespace(soon), namespace()], now);
   expect(ended).toEqual([]);
   expect(breakGlassOpen(open)).toMatchObject({
@@ -38,24 +38,24 @@ test('an emergency holds until its end, and the condition says who, why and unti
 test.each([
   ['over', '2026-03-01T12:00:00Z', 'BreakGlassEnded'],
   ['longer than eight hours', '2026-03-01T20:00:01Z', 'BreakGlassRefused'],
-  ['without an end that can be read', 'tomorrow', 'BreakGlassRefused'],
-])('one that is %s is ended', (_, until, reason) => {
+  ['missing a valid end time', 'tomorrow', 'BreakGlassRefused'],
+])('closes break-glass access that is %s', (_, until, reason) => {
   const { open, ended } = emergencies([namespace(until)], now);
   expect(open).toEqual([]);
   expect(ended.map(({ event }) => event.reason)).toEqual([reason]);
 });
 
-test('a part of the words alone is no emergency', () => {
+test('closes break-glass access whose annotations are incomplete', () => {
   const { ended } = emergencies([namespace(undefined, { [breakGlass.reason]: 'x' })], now);
   expect(ended).toHaveLength(1);
 });
 
-test('only namespaces of the Consortium count', () => {
+test('ignores namespaces that do not belong to the Consortium', () => {
   const other = { ...namespace(soon), metadata: { ...namespace(soon).metadata, labels: {} } };
   expect(namespacesOf(consortium(), [other, namespace()])).toHaveLength(1);
 });
 
-/** The operator's side with what it would send. */
+/** Fake controller dependencies that record patches and events. */
 function world(namespaces: KubeObject[], pods: KubeObject[] = []) {
   const patches: object[] = [];
   const events: string[] = [];
@@ -71,7 +71,7 @@ function world(namespaces: KubeObject[], pods: KubeObject[] = []) {
   return { deps: deps as never, patches, events };
 }
 
-test('at its end the annotations are taken away, and an event says so', async () => {
+test('removes the annotations and emits an event when break-glass access expires', async () => {
   const { deps, patches, events } = world([namespace('2026-03-01T11:00:00Z')]);
   expect(await watchEmergencies(deps, consortium() as never)).toEqual([]);
   const gone = { [breakGlass.until]: null, [breakGlass.reason]: null, [breakGlass.by]: null };
@@ -79,7 +79,7 @@ test('at its end the annotations are taken away, and an event says so', async ()
   expect(events).toEqual([expect.stringMatching(/^BreakGlassEnded: .*demo-alpha.*expired/)]);
 });
 
-test('one that begins is told of once, and so is a debug container', async () => {
+test('reports new break-glass access and a debug container only once', async () => {
   const pod = {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -102,7 +102,7 @@ test('one that begins is told of once, and so is a debug container', async () =>
   expect(again.events).toEqual([]);
 });
 
-/** Where nothing else is looked at. */
+/** A suspended Consortium, for which the reconcile checks only break-glass access. */
 const unwatched = (change: object) => {
   const of = consortium({ suspend: true }, { conditions: [] } as never);
   return { ...of, metadata: { ...of.metadata, ...change } } as never;
@@ -111,7 +111,7 @@ const unwatched = (change: object) => {
 test.each([
   ['is suspended', {}],
   ['is being deleted', { deletionTimestamp: '2026-03-01T11:00:00Z' }],
-])('one ends in time when its Consortium %s', async (_, change) => {
+])('break-glass access expires on time when the Consortium %s', async (_, change) => {
   const write = vi.fn(async () => {});
   const during = world([namespace(soon)]);
   const outcome = await reconcileConsortium(
@@ -125,10 +125,10 @@ test.each([
   expect(after.patches).toHaveLength(1);
 });
 
-test('one ends when the reconcile fails for another reason', async () => {
+test('break-glass access expires even when the reconcile fails', async () => {
   const { deps, patches } = world([namespace('2026-03-01T11:00:00Z')]);
   const broken = { ...(deps as object), config: {}, status: { write: async () => {} } } as never;
-  // Nothing can be read here, so not even the operator's authority.
+  // The dependencies are incomplete, so the reconcile fails at reading the operator's CA.
   await expect(reconcileConsortium(broken, consortium() as never)).rejects.toThrow();
   expect(patches).toHaveLength(1);
 });

@@ -4,7 +4,10 @@ import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { DomainCondition } from '../../domain/reasons/consortium.ts';
 import { type Reason, reasons } from '../../domain/reasons/consortium.ts';
 
-/** What somebody of the break-glass group says on a namespace; admission policies ask for all three. */
+/**
+ * Namespace annotations with which a member of the break-glass group declares an emergency. The admission policies
+ * require all three.
+ */
 export const breakGlass = {
   until: `${GROUP}/break-glass-until`,
   reason: `${GROUP}/break-glass-reason`,
@@ -13,24 +16,24 @@ export const breakGlass = {
 
 export const BREAK_GLASS = 'BreakGlass';
 
-/** An emergency lasts no longer; who needs more says so again. */
+/** Maximum duration of an emergency. A longer one must be declared again. */
 const LONGEST_MS = 8 * 3_600_000;
 
-/** An emergency that is declared on a namespace. */
+/** Break-glass access declared on a namespace. */
 export interface Emergency {
   readonly namespace: string;
   readonly by: string;
   readonly reason: string;
-  /** As it was written. */
+  /** Raw annotation value, which may not be a valid time. */
   readonly until: string;
 }
 
-/** Why an emergency is over, or never was one. */
+/** An expired or refused emergency, with the event to emit. */
 export interface EndedEmergency extends Emergency {
   readonly event: { readonly type: 'Normal' | 'Warning'; readonly reason: Reason; readonly message: string };
 }
 
-/** What is declared on a namespace, whole or not. */
+/** Reads the break-glass annotations of a namespace, even if some are missing. */
 function declared({ metadata }: KubeObject): Emergency | undefined {
   const { annotations = {}, name } = metadata;
   if (!Object.values(breakGlass).some((key) => key in annotations)) return undefined;
@@ -43,7 +46,7 @@ function declared({ metadata }: KubeObject): Emergency | undefined {
   };
 }
 
-/** Emergencies that hold, and those that are to be ended: the API server has no clock, so the operator is it. */
+/** Splits emergencies into open and ended. Admission policies have no clock, so the operator enforces the expiry. */
 export function emergencies(
   namespaces: readonly KubeObject[],
   now: Date,
@@ -64,7 +67,7 @@ export function emergencies(
   return { open, ended };
 }
 
-/** Condition BreakGlass, which is there only while somebody may do what is refused otherwise. */
+/** Builds the BreakGlass condition, which is present only while an emergency is open. */
 export function breakGlassOpen(open: readonly Emergency[]): DomainCondition | undefined {
   if (open.length === 0) return undefined;
   const message = open
@@ -73,13 +76,16 @@ export function breakGlassOpen(open: readonly Emergency[]): DomainCondition | un
   return { type: BREAK_GLASS, status: 'True', reason: reasons.BreakGlassOpened, message };
 }
 
-/** When the next emergency ends. */
+/** Returns the earliest expiry of the open emergencies. */
 export function breakGlassDue(open: readonly Emergency[]): Date | undefined {
   const times = open.map(({ until }) => Date.parse(until));
   return times.length === 0 ? undefined : new Date(Math.min(...times));
 }
 
-/** Debug containers: the one use that leaves a trace in what the operator follows. Exec and its kin are in the audit log alone. */
+/**
+ * Lists debug containers, the only break-glass use that the operator can observe. Exec and similar requests appear only
+ * in the audit log.
+ */
 export function debugContainers(pods: readonly KubeObject[]): string[] {
   return pods.flatMap(({ metadata, spec }) =>
     ((spec?.ephemeralContainers ?? []) as { name: string }[]).map(
@@ -88,7 +94,6 @@ export function debugContainers(pods: readonly KubeObject[]): string[] {
   );
 }
 
-/** Namespaces of one Consortium. */
 export function namespacesOf(consortium: Consortium, all: readonly KubeObject[]): KubeObject[] {
   return all.filter(({ metadata }) => metadata.labels?.[`${GROUP}/consortium`] === consortium.metadata.name);
 }

@@ -19,7 +19,7 @@ beforeAll(async () => {
 
 const pemOf = (name: string) => authorities.get(name)!.certificatePem;
 
-/** A network whose organizations have cert-manager issue, each by an authority of its own unless told otherwise. */
+/** Observes a network whose organizations use cert-manager, by default each with its own CA. */
 function managed(spec: object, change: (name: string) => Partial<ManagedAuthority> = () => ({})): Observation {
   const issuerRef = { name: 'organization', kind: 'Issuer' as const, group: 'cert-manager.io' };
   const of = consortium({ issuerRef, ...spec });
@@ -50,8 +50,8 @@ const configMaps = (observation: Observation) =>
     .map(({ manifest }) => manifest)
     .filter(({ kind, metadata }) => kind === 'ConfigMap' && /^(organization|members)-ca$/.test(metadata.name));
 
-describe('an issuer of cert-manager', () => {
-  it('issues for its organization; no authority of our own is made or missed', () => {
+describe('a cert-manager issuer', () => {
+  it("supplies the organization's CA, so the operator creates none and reports none lost", () => {
     const observation = managed({});
     expect(told(observation)).toBeUndefined();
     expect(decide(observation).steps.map(({ kind }) => kind)).not.toContain('authority');
@@ -64,7 +64,7 @@ describe('an issuer of cert-manager', () => {
     });
   });
 
-  it('can be given up: then our own authorities are made, and none is missed', () => {
+  it('can be removed, after which the operator creates CAs and reports none lost', () => {
     const before = managed({});
     const status = statusOf(before, decide(before));
     expect(status.certificates).toContainEqual(expect.objectContaining({ name: 'demo-alpha/organization-ca' }));
@@ -75,7 +75,7 @@ describe('an issuer of cert-manager', () => {
     expect(after.steps.filter(({ kind }) => kind === 'authority')).toHaveLength(4);
   });
 
-  it('that has said nothing yet is waited for, also where an authority was known before', () => {
+  it('is waited for until it provides a CA, even if a CA was known before', () => {
     const status = { organizations: [{ name: 'bravo', caNotAfter: '2036-01-01T00:00:00Z' }] };
     const observation = managed({}, (name) => (name === 'bravo' ? { bundle: undefined, problem: 'no issuer' } : {}));
     const known = { ...observation, consortium: { ...observation.consortium, status } as Observation['consortium'] };
@@ -89,7 +89,7 @@ describe('an issuer of cert-manager', () => {
 
   describe.each([
     ['a ClusterIssuer', () => managed({ issuerRef: { name: 'all', kind: 'ClusterIssuer' } }), 'ClusterIssuer all'],
-    ['two issuers with one authority', () => managed({}, () => ({ bundle: pemOf('alpha') })), 'alpha and bravo'],
+    ['two issuers that share a CA', () => managed({}, () => ({ bundle: pemOf('alpha') })), 'alpha and bravo'],
   ])('%s', (_, make, words) => {
     const production = () => {
       const observation = make();
@@ -97,14 +97,14 @@ describe('an issuer of cert-manager', () => {
       return { ...observation, consortium: { ...observation.consortium, spec } };
     };
 
-    it('is refused outside Development, and nothing trusts it', () => {
+    it('is refused outside Development, and its CA is not published', () => {
       expect(told(production())).toMatchObject({ kind: 'stalled', reason: 'AuthorityShared' });
       expect(told(production())?.message).toContain(words);
       expect(told(production())?.message).toContain('kind: Issuer');
       expect(configMaps(production())).toEqual([]);
     });
 
-    it('is used in Development, and said', () => {
+    it('is accepted in Development and reported as AuthorityShared', () => {
       expect(told(make())).toBeUndefined();
       const condition = statusOf(make(), decide(make())).conditions?.find(({ type }) => type === 'CertificatesValid');
       expect(condition).toMatchObject({ status: 'True', reason: 'AuthorityShared' });
@@ -113,7 +113,7 @@ describe('an issuer of cert-manager', () => {
   });
 });
 
-describe('an authority that is replaced', () => {
+describe('a CA rotation', () => {
   const remote = { name: 'echo', hosted: false, remote: { enodes: [], tesseraUrls: ['https://echo.example/'] } };
   const spread = (annotations?: Record<string, string>) => {
     const base = observe(consortium({ organizations: [...organizations.map((name) => ({ name })), remote] }));
@@ -131,14 +131,14 @@ describe('an authority that is replaced', () => {
     statusOf(observation, decide(observation)).conditions?.find(({ type }) => type === 'CertificatesValid')?.message ??
     '';
 
-  it('waits for members elsewhere until a person says that they trust it, and gives the words to say so', () => {
+  it('waits until an annotation confirms that remote organizations trust the new CA', () => {
     expect(message(spread())).toMatch(/\becho\b.*kubectl annotate consortium demo/);
     const word = /(quorum-operator\.io\/authority-accepted)=([0-9a-f]{16})/.exec(message(spread()))!;
     expect(message(spread({ [word[1]!]: `0000000000000000, ${word[2]}` }))).toContain('issuing');
     expect(message(spread({ [word[1]!]: '0000000000000000' }))).toMatch(/\becho\b/);
   });
 
-  it('is in the bundles of all members beside its successor', () => {
+  it("puts the old and the new CA in every organization's bundle", () => {
     const bundles = configMaps(spread()).filter(({ metadata }) => metadata.name === 'members-ca');
     expect(bundles).toHaveLength(organizations.length);
     for (const { data } of bundles) {
@@ -148,7 +148,7 @@ describe('an authority that is replaced', () => {
   });
 });
 
-it('a CA that is not yet valid is reported', async () => {
+it('reports a CA that is not yet valid', async () => {
   const early = await createAuthority({ commonName: 'early', now: new Date(now.getTime() + 86_400_000), days: 365 });
   const observation = managed({}, (name) => (name === 'alpha' ? { bundle: early.certificatePem } : {}));
   expect(statusOf(observation, decide(observation)).conditions).toContainEqual(

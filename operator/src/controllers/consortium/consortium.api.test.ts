@@ -34,7 +34,7 @@ const organizations = ['alpha', 'bravo', 'charlie', 'delta'];
 let client: KubeClient;
 const running: TestOperator[] = [];
 
-/** One process of the operator, as far as Consortiums go. */
+/** Starts an operator that runs only the Consortium controller. */
 async function startOperator(): Promise<TestOperator> {
   const environment = { OPERATOR_NAMESPACE: operatorNamespace, SIDECAR_IMAGE: 'sidecar' };
   const operator = await startControllers(apiServer().kubeconfig, environment, (deps) => [consortiumController(deps)]);
@@ -76,7 +76,7 @@ async function reason(name: string, type: string): Promise<string | undefined> {
   return (await condition(name, type))?.reason;
 }
 
-/** Waits until a Consortium waits for nothing but its nodes. */
+/** Waits until only the nodes keep the Consortium from being Ready. */
 async function prepared(name: string): Promise<void> {
   await vi.waitFor(async () => expect(await reason(name, 'Ready')).toBe('ValidatorsNotReady'), {
     timeout: 30_000,
@@ -93,7 +93,7 @@ function child(
   return client.get(type, { namespace: `${name}-${organization}`, name: object });
 }
 
-/** Writes that concern a Consortium or its namespaces; events are told apart since they are notes, not state. */
+/** Lists audit-log writes to a Consortium or its namespaces. Events are excluded because they are not state. */
 async function writesOf(name: string): Promise<string[]> {
   const entries = await readAuditLog(apiServer().auditLog);
   return writes(entries)
@@ -106,7 +106,7 @@ async function writesOf(name: string): Promise<string[]> {
     .map(({ verb, resource, namespace, name: object }) => `${verb} ${resource} ${namespace}/${object}`);
 }
 
-/** Waits until nothing was written for two seconds: reconciles caused by one's own writes have ended. */
+/** Waits for two seconds without writes, so that reconciles triggered by the operator's own writes have finished. */
 async function quiet(name: string): Promise<string[]> {
   for (let last = -1; ; ) {
     const made = await writesOf(name);
@@ -116,7 +116,7 @@ async function quiet(name: string): Promise<string[]> {
   }
 }
 
-/** Makes the QuorumNodes that a network waits for, as their own controller would leave them. */
+/** Creates the validators' QuorumNodes and marks them Ready, as their controller would. */
 async function nodesReady(name: string): Promise<void> {
   for (const organization of organizations) {
     const [namespace, node] = [`${name}-${organization}`, `${organization}-validator`];
@@ -156,7 +156,7 @@ afterAll(async () => {
 describe('a Consortium', () => {
   const name = `net-${unique}`;
 
-  it('becomes namespaces, rights, policies, keys, one genesis and the member directory', async () => {
+  it('creates namespaces, RBAC, policies, keys, one genesis and the member directory', async () => {
     await create(consortium(name));
     await prepared(name);
     const digests = new Set<string>();
@@ -219,7 +219,7 @@ describe('a Consortium', () => {
     for (const node of nodes) expect(genesis.extraData).toContain(node.address.slice(2));
   });
 
-  it('says which node it waits for, and is Ready when all validators are', async () => {
+  it('names the missing node, and becomes Ready when all validators are ready', async () => {
     expect((await condition(name, 'Ready'))?.message).toContain(`QuorumNode ${name}-alpha/alpha-validator: not found`);
     await nodesReady(name);
     await vi.waitFor(async () => expect((await condition(name, 'Ready'))?.status).toBe('True'), {
@@ -234,7 +234,7 @@ describe('a Consortium', () => {
     expect(types).toEqual(['CertificatesValid=True', 'GenesisReady=True', 'NamespacesReady=True', 'Ready=True']);
   });
 
-  it('reconciled again writes nothing', async () => {
+  it('writes nothing on a repeated reconcile', async () => {
     const before = await quiet(name);
     const { deps } = running[0]!;
     for (let i = 0; i < 3; i += 1) await reconcileConsortium(deps, await get(name));
@@ -242,7 +242,7 @@ describe('a Consortium', () => {
     expect((await writesOf(name)).slice(before.length)).toEqual([]);
   });
 
-  it('is left alone by a second operator that starts', async () => {
+  it('is not modified when a second operator starts', async () => {
     const before = await quiet(name);
     const second = await startOperator();
     await vi.waitFor(() => expect(second.deps.informers.isFollowing(`${name}-delta`)).toBe(true), {
@@ -255,7 +255,7 @@ describe('a Consortium', () => {
     expect((await quiet(name)).slice(before.length)).toEqual([]);
   });
 
-  it('puts back policies that were edited or deleted', async () => {
+  it('restores NetworkPolicies that were edited or deleted', async () => {
     const key = { namespace: `${name}-alpha`, name: 'default-deny' };
     await client.patch(NETWORKPOLICIES, key, { spec: { policyTypes: ['Ingress'] } });
     await vi.waitFor(
@@ -274,7 +274,7 @@ describe('a Consortium', () => {
     );
   });
 
-  it('puts back the Pod Security label of a namespace', async () => {
+  it('restores the Pod Security label of a namespace', async () => {
     const key = { name: `${name}-bravo` };
     await client.patch(NAMESPACES, key, {
       metadata: { labels: { 'pod-security.kubernetes.io/enforce': 'privileged' } },
@@ -306,7 +306,7 @@ describe('a Consortium', () => {
     }
   });
 
-  it('is Stalled with KeyLost when a node key is gone, makes no new one, and recovers with the old one', async () => {
+  it('stalls with KeyLost when a node key is deleted, creates no new key, and recovers once it is restored', async () => {
     const key = { namespace: `${name}-delta`, name: 'delta-validator-nodekey' };
     const { metadata, ...secret } = (await client.get(SECRETS, key))!;
     const members = (await child(CONFIGMAPS, name, 'alpha', `${name}-members`))!.data;
@@ -335,7 +335,7 @@ describe('a Consortium', () => {
     expect(await condition(name, 'Stalled')).toBeUndefined();
   });
 
-  it('is Stalled when a certificate authority is gone', async () => {
+  it('stalls with KeyLost when a CA Secret is deleted', async () => {
     const key = { namespace: `${name}-alpha`, name: 'organization-ca' };
     const { metadata, ...secret } = (await client.get(SECRETS, key))!;
     await client.delete(SECRETS, key);
@@ -354,7 +354,7 @@ describe('a Consortium', () => {
     });
   });
 
-  it('told what it made in events, without a key in them', async () => {
+  it('emits events for the objects it creates, without key material', async () => {
     await running[0]!.deps.events.flush();
     const { items } = await client.list(EVENTS, { namespace: 'default' });
     const ours = items.filter((event) => event.regarding?.name === name);
@@ -365,7 +365,7 @@ describe('a Consortium', () => {
     expect(JSON.stringify(ours)).not.toContain(secretText(secret, 'nodekey'));
   });
 
-  it('deleted leaves keys, genesis and policies; applied again takes the same network up', async () => {
+  it('keeps keys, genesis and policies when deleted, and resumes the same network when reapplied', async () => {
     const keys = await Promise.all(
       organizations.map((organization) => child(SECRETS, name, organization, `${organization}-validator-nodekey`)),
     );
@@ -386,7 +386,7 @@ describe('a Consortium', () => {
     expect(again.map((secret) => secret?.metadata.uid)).toEqual(keys.map((secret) => secret?.metadata.uid));
   });
 
-  it('applied again with other settings is Stalled, naming both', async () => {
+  it('stalls when reapplied with a different chain ID, and names both IDs', async () => {
     await client.delete(CONSORTIUMS, { name });
     await create(consortium(name, { chainId: 83211 }));
     await vi.waitFor(async () => expect(await reason(name, 'Stalled')).toBe('ChainIdMismatch'), {
@@ -398,7 +398,7 @@ describe('a Consortium', () => {
 });
 
 describe('namespaces', () => {
-  it('of others are not taken over: Stalled names the labels to add, and with them it goes on', async () => {
+  it('that already exist are adopted only after the user adds the labels named in Stalled', async () => {
     const name = `strange-${unique}`;
     await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: `${name}-bravo` } });
     await create(consortium(name));
@@ -428,7 +428,7 @@ describe('namespaces', () => {
     expect(adopted.map((event) => event.note)).toEqual([expect.stringMatching(`${name}-bravo.* bravo`)]);
   });
 
-  it('belong to the older of two Consortiums; the other goes on when it is gone', async () => {
+  it('claimed by two Consortiums belong to the older one until it is deleted', async () => {
     const [older, younger] = [`older-${unique}`, `younger-${unique}`];
     await create(consortium(older));
     await prepared(older);
@@ -451,7 +451,7 @@ describe('namespaces', () => {
 });
 
 describe('an imported genesis', () => {
-  it('is used verbatim, wants the keys it names, and shows verdicts', async () => {
+  it('is stored verbatim, requires the keys of its validators, and reports verdicts', async () => {
     const name = `import-${unique}`;
     const keys = organizations.map((organization) => [organization, generateNodeKey()] as const);
     const config = { chainId: 83210, berlinBlock: 0, qbft: { blockperiodseconds: 1 } };

@@ -49,17 +49,23 @@ type ConsortiumDeps = ControllerDeps & { readonly rejections: Rejections };
 /** Ready of a Consortium reports a rejected write with this reason. Condition Applied supplies the message. */
 const FAILED: Verdict = { kind: 'failing', reason: reasons.ReconcileFailed, message: '' };
 
-/** Keys, then genesis, then what is left: more rounds mean that somebody undoes what is done, and the next reconcile goes on. */
+/**
+ * Limit on gather-and-create rounds per reconcile: keys, genesis, then the rest. More rounds would mean that objects
+ * are being deleted concurrently, which is left to the next reconcile.
+ */
 const MAX_ROUNDS = 4;
 
-/** What ends these may come without our label (a Secret from a backup, a ConfigMap of somebody else's), so no watch tells of it. */
+/**
+ * Reasons that are polled. The object that resolves them, such as a Secret restored from a backup, may lack the
+ * operator's label and so trigger no watch.
+ */
 const UNWATCHED: ReadonlySet<Reason> = new Set([
   reasons.KeyLost,
   reasons.KeyMismatch,
   reasons.KeyInvalid,
   reasons.KeyRequired,
   reasons.AuthorityInvalid,
-  // Certificates and issuers are not watched: where cert-manager is absent, watching them fails for ever.
+  // Certificates and Issuers are not watched, because the watch would fail forever without cert-manager.
   reasons.IssuerNotReady,
   reasons.AuthorityShared,
   reasons.GenesisConflict,
@@ -67,7 +73,7 @@ const UNWATCHED: ReadonlySet<Reason> = new Set([
 ]);
 const RECHECK_SECONDS = 30;
 
-/** Votes that do not go on by themselves. */
+/** Voting states that need user action. */
 const NEEDS_SOMEBODY: ReadonlySet<Reason> = new Set([
   reasons.RemovalNeedsConfirmation,
   reasons.JoiningNeedsConfirmation,
@@ -75,22 +81,25 @@ const NEEDS_SOMEBODY: ReadonlySet<Reason> = new Set([
   reasons.VotersUnreachable,
 ]);
 
-/** Time alone brings a transition nearer. */
+/** Requeue delay while a transition is pending. No watch event signals that its block is approaching. */
 const TRANSITION_LOOK_MS = 15_000;
 
-/** Each new node changes the directory that all others read: of many at once, several are taken in together. */
+/**
+ * Pause between reconciles. Each new node changes the directory that all nodes read, so the pause batches those
+ * updates.
+ */
 const REST_MS = 250;
 
 /**
- * Prepares each organization's namespace, keys, authorities, genesis and the member directory.
- * @param votes about validators elsewhere, which another controller takes
+ * Creates the controller that prepares each organization's namespace, keys, CAs, genesis and member directory.
+ * @param votes state of the votes on remote validators, which a separate controller conducts
  */
 export function consortiumController(deps: ControllerDeps, votes = new VotesElsewhere(deps)): Controller {
   const { informers } = deps;
   const consortiums = informers.of<Consortium & KubeObject>(CONSORTIUMS);
   const members = (object: KubeObject): Key[] =>
     object.spec?.consortiumRef?.name ? [{ name: object.spec.consortiumRef.name }] : [];
-  // A Consortium that lost a namespace to another one looks again when any Consortium changes or goes.
+  // Any Consortium change requeues the Consortiums that lost a namespace conflict.
   const rivals = (): Key[] =>
     consortiums.list().flatMap((consortium) => {
       const condition = getCondition(consortium.status?.conditions as Condition[] | undefined, 'NamespacesReady');
@@ -129,7 +138,9 @@ export function consortiumController(deps: ControllerDeps, votes = new VotesElse
   return controller;
 }
 
-/** Children of the Consortium itself, and the keys and Services of nodes it rests on; certificates of nodes are not its business. */
+/**
+ * Maps a Consortium's children, node key Secrets and peer Services to the Consortium. Node certificates are ignored.
+ */
 function ownedKeys(object: KubeObject): Key[] {
   const { labels: held = {}, name } = object.metadata;
   const consortium = held[labels.consortium];
@@ -138,7 +149,10 @@ function ownedKeys(object: KubeObject): Key[] {
   return consortium !== undefined && relevant ? [{ name: consortium }] : [];
 }
 
-/** One reconcile: claim namespaces, make what is made once, apply the rest, tell the status. */
+/**
+ * Reconciles one Consortium: claims namespaces, creates keys and the genesis, applies the children and writes the
+ * status.
+ */
 export async function reconcileConsortium(
   deps: ControllerDeps,
   consortium: Consortium & KubeObject,
@@ -153,7 +167,7 @@ async function reconcile(
   consortium: Consortium & KubeObject,
   votes: VotesElsewhere | undefined,
 ): Promise<Outcome> {
-  // Nothing of a deleted Consortium is taken away: keys, data and the policies that guard them outlive it.
+  // Deleting a Consortium removes nothing. Keys, data and the policies that protect them outlive it.
   if (consortium.metadata.deletionTimestamp !== undefined)
     return untilEnd(deps, await endEmergencies(deps, consortium));
   if (consortium.spec.suspend === true) {
@@ -165,7 +179,7 @@ async function reconcile(
   try {
     return await bringAbout(deps, consortium, votes?.standing(consortium.metadata.name));
   } catch (error) {
-    // What fails must not keep an emergency open; the error that counts is the first.
+    // A failed reconcile must not leave break-glass access open. Only the original error is rethrown.
     await endEmergencies(deps, consortium).catch(() => {});
     const status = rejectionOf(error) ? undefined : statusOfFailure(consortium, error, deps.now());
     if (status) await deps.status.write(CONSORTIUMS, consortium, status);
@@ -173,13 +187,18 @@ async function reconcile(
   }
 }
 
-/** An emergency ends also where nothing else is looked at: the API server has no clock, so nobody but the operator ends it. */
+/**
+ * Requeues for the next break-glass expiry. Only the operator enforces it, so this applies to suspended and deleted
+ * Consortiums too.
+ */
 function untilEnd({ now }: ControllerDeps, open: readonly Emergency[]): Outcome {
   const ending = breakGlassDue(open);
   return ending ? { kind: 'requeue', afterSeconds: secondsUntil(ending, now()) } : { kind: 'done' };
 }
 
-/** One that was deleted, for events: its namespaces and the policies that guard them are still there. */
+/**
+ * Placeholder for a deleted Consortium, used as the subject of events. Its namespaces and their policies still exist.
+ */
 function goneConsortium({ name }: Key): Consortium & KubeObject {
   return { apiVersion: apiVersionOf(CONSORTIUMS), kind: CONSORTIUMS.kind, metadata: { name } } as Consortium &
     KubeObject;
@@ -214,8 +233,8 @@ async function write<T>({ rejections }: ConsortiumDeps, step: () => Promise<T>):
 }
 
 /**
- * Namespaces and rights first: nothing in a namespace can be read before. Organizations do not wait for each other.
- * @returns the claims; those whose namespace cannot be read after a rejection are blocked
+ * Applies namespaces and RoleBindings, in parallel per organization. Nothing in a namespace is readable before this.
+ * @returns the claims, marked as blocked where a rejected write left the namespace unreadable
  */
 async function lay(
   deps: ConsortiumDeps,
@@ -240,7 +259,7 @@ async function lay(
 async function layOne(deps: ControllerDeps, consortium: Consortium & KubeObject, claim: Claim): Promise<void> {
   const before = deps.informers.of(NAMESPACES).get({ name: claim.namespace });
   const [changed] = await applyAll(deps, foundation(consortium, claim, { ...deps.config }));
-  // A label that was edited is put back without a word; only the first time is an event.
+  // Emit an event only for the first claim, not when an edited label is restored.
   if (changed && before?.metadata.labels?.[labels.managedBy] !== MANAGED_BY) {
     const [reason, verb] =
       claim.state === 'create' ? [reasons.NamespaceCreated, 'Created'] : [reasons.NamespaceAdopted, 'Adopted'];
@@ -268,7 +287,7 @@ async function settle(
   }
 }
 
-/** Applies in order; tells of each whether it was changed. */
+/** Applies the manifests in order and returns whether each one changed. */
 async function applyAll(deps: ControllerDeps, desired: readonly Child[]): Promise<boolean[]> {
   const changes: boolean[] = [];
   for (const { type, manifest } of desired) {
@@ -306,7 +325,7 @@ async function report(
   if (decision.findings.some((finding) => UNWATCHED.has(finding.reason)))
     return { kind: 'requeue', afterSeconds: RECHECK_SECONDS };
   const ending = breakGlassDue(emergencies);
-  // The user's ConfigMap has none of our labels, so no watch reports a change.
+  // The user's ConfigMap lacks the operator's labels, so no watch reports a change.
   const polled = consortium.spec.genesis.import?.configMapRef !== undefined;
   if (verdict.kind === 'stalled' && ending === undefined && !polled) return verdict;
   const attestations = attestationsDue(consortium, observation.now);
@@ -331,22 +350,25 @@ function warnOfSourceChange(deps: ControllerDeps, observation: Observation, deci
     deps.events.event(consortium, { type: 'Warning', reason: reasons.GenesisSourceChanged, message });
 }
 
-/** An event when it changes who is ready for a transition, loudly when somebody is not and it is near or past. */
+/**
+ * Emits an event when condition TransitionReady changes. It is a warning if a node is not ready and the block is near
+ * or past.
+ */
 function tellOfTransitions(deps: ControllerDeps, observation: Observation, { forks }: Decision): void {
   const { consortium } = observation;
   const condition = forks && transitionReady(observation, forks);
   const before = getCondition(consortium.status?.conditions as Condition[] | undefined, TRANSITION_READY);
   if (!condition || (before?.reason === condition.reason && before.message === condition.message)) return;
   const { reason, message } = condition as { reason: Reason; message: string };
-  // A stalled Consortium has its event from that.
+  // The Stalled event already covers a refused transition.
   if (reason === reasons.TransitionRefused) return;
-  // Each node that becomes ready on the way changes the message; told is where it begins and where it ends.
+  // The message changes with each node that becomes ready. Report only the start and the end.
   if (reason === reasons.TransitionUnconfirmed && before?.reason === reason) return;
   const quiet = condition.status === 'True' || reason === reasons.TransitionUnconfirmed;
   deps.events.event(consortium, { type: quiet ? 'Normal' : 'Warning', reason, message, action: 'Observe' });
 }
 
-/** An event when a vote about a validator elsewhere begins, or something keeps it from its end. */
+/** Emits an event when a vote on a remote validator starts or is blocked. */
 function tellOfVotes(deps: ControllerDeps, observation: Observation): void {
   const { consortium } = observation;
   const condition = validatorsAgreed(observation);
@@ -357,7 +379,7 @@ function tellOfVotes(deps: ControllerDeps, observation: Observation): void {
   deps.events.event(consortium, { type, reason, message, action: 'Vote' });
 }
 
-/** An event when an attestation begins to end, and when it has ended: once, since the condition is written by then. */
+/** Emits a warning when an attestation is about to expire or has expired. The stored condition prevents repeats. */
 function warnOfAttestations(deps: ControllerDeps, consortium: Consortium, now: Date): void {
   const condition = attestationsCurrent(consortium, now);
   const before = getCondition(consortium.status?.conditions as Condition[] | undefined, ATTESTATIONS);

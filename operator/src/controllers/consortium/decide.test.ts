@@ -38,14 +38,14 @@ const recordedValidators = organizations.map((organization) => ({
 }));
 const absent = { kind: 'absent' } as const;
 
-/** The reason that is told, and what would be made. */
+/** Returns the reported reason and the kinds of the planned steps. */
 function outcome(observation: Observation): [string | undefined, string[]] {
   const { findings, steps } = decide(observation);
   return [headline(findings)?.reason, steps.map((step) => step.kind)];
 }
 
 describe('a new network', () => {
-  it('first gets authorities, keys and Services, and then a genesis', () => {
+  it('gets CAs, keys and Services before its genesis', () => {
     const empty = observe();
     const nothing: Observation = {
       ...empty,
@@ -60,7 +60,7 @@ describe('a new network', () => {
     expect(outcome(storeGenesis(empty))).toEqual([undefined, []]);
   });
 
-  it('has a genesis that depends on nothing but spec, keys and the time of creation', () => {
+  it('derives its genesis only from the spec, the keys and the creation time', () => {
     expect(knownGenesis(observe())).toEqual(genesis);
     expect(genesis.validators).toEqual(
       organizations.map((organization) => fixedIdentity(`${organization}-validator`).address).sort(),
@@ -68,14 +68,14 @@ describe('a new network', () => {
     expect(knownGenesis(observe(consortium({ chainId: 5 }))).sha256).not.toBe(genesis.sha256);
   });
 
-  it('gets no key while it asks for discovery, which cannot be had', () => {
+  it('gets no keys when it enables the unsupported discovery', () => {
     const base = observe(consortium({ discovery: 'Enabled' }));
     const keyless = { ...base, nodes: base.nodes.map((node) => ({ ...node, key: absent })) };
     expect(outcome(keyless)).toEqual(['DiscoveryUnsupported', []]);
     expect(headline(decide(keyless).findings)?.message).toContain('spec.discovery');
   });
 
-  it('gets no key and no genesis while a namespace is not ours', () => {
+  it('gets no keys or genesis while a namespace is not owned', () => {
     const blocked = observe();
     const finding = { kind: 'stalled', about: 'namespaces', reason: 'NamespaceNotOurs', message: '' } as const;
     const observation: Observation = {
@@ -87,7 +87,7 @@ describe('a new network', () => {
     expect(outcome(observation)).toEqual(['NamespaceNotOurs', []]);
   });
 
-  it('waits with its genesis for a namespace that is being deleted', () => {
+  it('gets no genesis while a namespace is terminating', () => {
     const base = observe();
     const finding = { kind: 'waiting', about: 'namespaces', reason: 'NamespaceTerminating', message: '' } as const;
     const observation: Observation = {
@@ -99,7 +99,7 @@ describe('a new network', () => {
     expect(outcome(observation)).toEqual(['NamespaceTerminating', []]);
   });
 
-  it('of Raft is not made', () => {
+  it('is refused with Raft', () => {
     const raft = consortium({
       consensus: { algorithm: 'Raft' },
       organizations: [{ name: 'alpha' }],
@@ -114,10 +114,10 @@ describe('a new network', () => {
   });
 });
 
-describe('a key that is gone', () => {
+describe('a missing node key', () => {
   const gone = (observation: Observation) => withNode(observation, 'bravo-validator', { key: absent });
 
-  it('is lost when the status knows its address, and the message names Secret, address and way back', () => {
+  it('is KeyLost when the status records its address, and the message names Secret, address and runbook', () => {
     const observation = gone(
       storeGenesis(observe(consortium({}, { genesis: recordedGenesis, validators: recordedValidators })), genesis.text),
     );
@@ -128,15 +128,15 @@ describe('a key that is gone', () => {
     expect(message).toContain('docs/runbooks/KeyLost.md');
   });
 
-  it('is lost without any status, when a stored genesis names a validator whose key nobody holds', () => {
+  it('is KeyLost without a status when the stored genesis lists a validator that has no key', () => {
     expect(outcome(gone(storeGenesis(observe())))).toEqual(['KeyLost', []]);
   });
 
-  it('is lost when a volume of its node exists', () => {
+  it('is KeyLost when the node has a volume', () => {
     expect(outcome(withNode(gone(observe()), 'bravo-validator', { volume: true }))).toEqual(['KeyLost', []]);
   });
 
-  it('is made when there never was one: a validator declared later', () => {
+  it('is created for a validator that was declared later', () => {
     const later = consortium(
       {
         validators: [...organizations, 'alpha'].map((organization, index) => ({
@@ -150,8 +150,8 @@ describe('a key that is gone', () => {
     expect(outcome(observation)).toEqual([undefined, ['nodeKey']]);
   });
 
-  describe('by what the genesis says of its validators', () => {
-    /** bravo-validator was voted out and taken from the spec, and its QuorumNode deleted; alpha-second comes and has no QuorumNode yet. */
+  describe('with the record of genesis validators', () => {
+    /** bravo-validator was voted out and deleted. alpha-second is newly declared and has no QuorumNode yet. */
     const replaced = (status?: Parameters<typeof consortium>[1]) => {
       const seats = organizations.map((organization) => [organization, `${organization}-validator`] as const);
       const validators = [
@@ -170,28 +170,28 @@ describe('a key that is gone', () => {
       validators: recordedValidators.filter(({ node }) => node !== 'bravo-validator'),
     };
 
-    it('is made for one declared later, whatever became of those who sat there: known status or none', () => {
+    it('is created for a new validator after a genesis validator was removed, with or without a status', () => {
       expect(outcome(withSeats(replaced(here)))).toEqual([undefined, ['nodeKey']]);
       expect(outcome(withSeats(replaced()))).toEqual([undefined, ['nodeKey']]);
     });
 
-    it('is lost for one who sat there, though nothing else knows of it', () => {
+    it('is KeyLost for a genesis validator even without other evidence', () => {
       const message = headline(decide(gone(withSeats(storeGenesis(observe())))).findings)?.message;
       expect(message).toMatch(new RegExp(`genesis.*${recordedValidators[1]!.address}`));
-      // Declared again after it was taken out, with its key gone: the status has forgotten it, the genesis has not.
+      // The validator was removed and declared again. The status no longer lists it, but the genesis does.
       const status = { ...here, genesis: recordedGenesis };
       const again = gone(withSeats(storeGenesis(observe(consortium({}, status)), genesis.text)));
       expect(outcome(again)).toEqual(['KeyLost', []]);
     });
 
-    it('of a genesis stored without its validators: the status tells, and without it keys that stayed are no loss', () => {
+    it('falls back to the status, then to the remaining key Secrets, when the record is absent', () => {
       expect(outcome(replaced(here))).toEqual([undefined, ['nodeKey']]);
       const kept = withOrganization(replaced(), 'bravo', { keyAddresses: [recordedValidators[1]!.address] });
       expect(outcome(kept)).toEqual([undefined, ['nodeKey']]);
       expect(outcome(replaced())).toEqual(['KeyLost', []]);
     });
 
-    it('is stored with the genesis, in every copy, also of one that is made again', () => {
+    it('stores the record with the genesis, and recovers it from any copy or by recomputing', () => {
       const seats = JSON.parse(genesisData(genesis)['validators.json']!);
       expect(seats).toEqual(
         Object.fromEntries(
@@ -207,24 +207,24 @@ describe('a key that is gone', () => {
       expect(knownGenesis(observe(consortium({}, status))).seats).toEqual(genesis.seats);
     });
 
-    it.each(['', '[1]', '{"a/b":1}', '{"a/b":"0xZZ"}', '{'])('%j tells nothing', (text) => {
+    it.each(['', '[1]', '{"a/b":1}', '{"a/b":"0xZZ"}', '{'])('treats the malformed record %j as absent', (text) => {
       expect(parseSeats(text)).toBeUndefined();
     });
   });
 
-  it('and stopped everything: no other key, authority or genesis is made meanwhile', () => {
+  it('blocks the creation of any other key, CA or genesis', () => {
     const base = gone(observe(consortium({}, { genesis: recordedGenesis, validators: recordedValidators })));
     expect(outcome(withOrganization(base, 'delta', { authority: absent }))).toEqual(['KeyLost', []]);
   });
 });
 
-describe('what is there but wrong', () => {
+describe('a wrong or invalid Secret', () => {
   const running = storeGenesis(
     observe(consortium({}, { genesis: recordedGenesis, validators: recordedValidators })),
     genesis.text,
   );
 
-  it('a key of another address', () => {
+  it('stalls with KeyMismatch when a node key has a different address', () => {
     const observation = withNode(running, 'bravo-validator', {
       key: { kind: 'present', value: fixedIdentity('other') },
     });
@@ -234,13 +234,13 @@ describe('what is there but wrong', () => {
     expect(message).toContain(recordedValidators[1]!.address);
   });
 
-  it('a Secret without a key', () => {
+  it('stalls with KeyInvalid when the Secret has no node key', () => {
     expect(
       outcome(withNode(running, 'bravo-validator', { key: { kind: 'invalid', message: 'key nodekey is missing' } })),
     ).toEqual(['KeyInvalid', []]);
   });
 
-  it('an authority that was there and is gone, and one that is none', () => {
+  it('stalls when a recorded CA is missing or a CA is invalid, and creates a CA that never existed', () => {
     const known = {
       ...running,
       consortium: consortium(
@@ -257,7 +257,7 @@ describe('what is there but wrong', () => {
   });
 });
 
-describe('the genesis of a network that runs', () => {
+describe('the genesis of a running network', () => {
   const status = { genesis: recordedGenesis, validators: recordedValidators };
 
   it('is copied to a namespace that lost it', () => {
@@ -269,18 +269,18 @@ describe('the genesis of a network that runs', () => {
     expect(resolved).toMatchObject({ text: genesis.text });
   });
 
-  it('is computed again when all copies are lost, if it comes out the same', () => {
+  it('is recomputed when all copies are lost and the checksum matches', () => {
     expect(outcome(observe(consortium({}, status)))).toEqual([undefined, Array(4).fill('genesis')]);
   });
 
-  it('is KeyLost when it does not come out the same', () => {
+  it('is KeyLost when the recomputed checksum differs', () => {
     const changed = { ...status, genesis: { ...recordedGenesis, sha256: 'ab'.repeat(32) } };
     const observation = observe(consortium({}, changed));
     expect(outcome(observation)).toEqual(['KeyLost', []]);
     expect(headline(decide(observation).findings)!.message).toContain('ab'.repeat(32));
   });
 
-  it('stays when the declared set of validators changes', () => {
+  it('is unchanged when the declared validators change', () => {
     const fewer = consortium(
       { validators: recordedValidators.slice(1).map(({ organization, node }) => ({ organization, node })) },
       status,
@@ -290,7 +290,7 @@ describe('the genesis of a network that runs', () => {
     expect(knownGenesis(observation).sha256).toBe(genesis.sha256);
   });
 
-  it('that was exchanged in one namespace is a conflict that names both', () => {
+  it('is a GenesisConflict that names both checksums when one namespace has a different copy', () => {
     const foreign = knownGenesis(observe(consortium({ chainId: 5 })));
     const observation = withOrganization(storeGenesis(observe(consortium({}, status))), 'charlie', {
       genesis: foreign.text,
@@ -301,19 +301,19 @@ describe('the genesis of a network that runs', () => {
     expect(message).toContain(genesis.sha256);
   });
 
-  it('that is empty or no JSON in one namespace is a conflict, too', () => {
+  it('is a GenesisConflict when one namespace has an empty copy', () => {
     expect(
       outcome(withOrganization(storeGenesis(observe(consortium({}, status))), 'charlie', { genesis: '' }))[0],
     ).toBe('GenesisConflict');
   });
 
-  it('is taken up by a Consortium that was deleted and applied again, later', () => {
+  it('is adopted by a Consortium that was deleted and reapplied', () => {
     const again = consortium();
     again.metadata.creationTimestamp = '2027-01-01T00:00:00Z';
     expect(knownGenesis(storeGenesis(observe(again), genesis.text)).sha256).toBe(genesis.sha256);
   });
 
-  it('is not taken up with another chain id or other settings', () => {
+  it('is not adopted by a Consortium with a different chain ID or settings', () => {
     expect(outcome(storeGenesis(observe(consortium({ chainId: 5 })), genesis.text))[0]).toBe('ChainIdMismatch');
     const patient = consortium({ consensus: { requestTimeoutSeconds: 5 } });
     expect(outcome(storeGenesis(observe(patient), genesis.text))[0]).toBe('GenesisConflict');
@@ -327,25 +327,25 @@ describe('an imported genesis', () => {
   const importing = (imported: Observation['imported'], change: object = {}) =>
     observe(consortium({ ...spec, ...change }), { imported });
 
-  it('is used as it is, with verdicts', () => {
+  it('is used verbatim and has verdicts', () => {
     const observation = importing({ kind: 'text', text });
     expect(outcome(observation)).toEqual([undefined, Array(4).fill('genesis')]);
     expect(knownGenesis(observation)).toMatchObject({ text, validators: [...addresses].sort() });
     expect(knownGenesis(observation).verdicts.some(({ verdict }) => verdict === 'Risky')).toBe(true);
   });
 
-  it('counts against spec.consensus, which is refused where somebody wrote something else, and not for its defaults', () => {
+  it('conflicts with explicit values of spec.consensus, but not with its defaults', () => {
     const other = importing({ kind: 'text', text }, { consensus: { blockPeriodSeconds: 3, epochLength: 30_000 } });
     expect(outcome(other)).toEqual(['ConsensusMismatch', []]);
     const message = decide(other).findings[0]?.message;
     expect(message).toMatch(/spec\.consensus\.blockPeriodSeconds\D+3\D+5\b/);
     expect(message).not.toContain('epochLength');
     expect(outcome(importing({ kind: 'text', text }, { consensus: { blockPeriodSeconds: 5 } }))[0]).toBeUndefined();
-    // One that runs already goes on.
+    // A network that is already running is not stalled.
     expect(outcome(storeGenesis(other, text))[0]).toBeUndefined();
   });
 
-  it('needs the keys of its validators: none is made', () => {
+  it('stalls with KeyRequired instead of creating validator keys', () => {
     expect(outcome(withNode(importing({ kind: 'text', text }), 'alpha-validator', { key: absent }))).toEqual([
       'KeyRequired',
       [],
@@ -361,15 +361,15 @@ describe('an imported genesis', () => {
   });
 
   it.each<[string, Observation, string]>([
-    ['has another chain id', importing({ kind: 'text', text }, { chainId: 7 }), 'ChainIdMismatch'],
+    ['has a different chain ID', importing({ kind: 'text', text }, { chainId: 7 }), 'ChainIdMismatch'],
     [
-      'has another algorithm',
+      'has a different algorithm',
       importing({ kind: 'text', text }, { consensus: { algorithm: 'IBFT' } }),
       'ConsensusMismatch',
     ],
-    ['is no genesis', importing({ kind: 'text', text: '{' }), 'GenesisInvalid'],
-    ['is not there', importing({ kind: 'missing', message: 'ConfigMap a/b does not exist' }), 'GenesisSourceNotFound'],
-  ])('that %s makes nothing', (_, observation, reason) => {
+    ['is malformed', importing({ kind: 'text', text: '{' }), 'GenesisInvalid'],
+    ['is missing', importing({ kind: 'missing', message: 'ConfigMap a/b does not exist' }), 'GenesisSourceNotFound'],
+  ])('creates nothing when it %s', (_, observation, reason) => {
     expect(outcome(observation)).toEqual([reason, []]);
   });
 
@@ -377,7 +377,7 @@ describe('an imported genesis', () => {
     genesis: { sha256: knownGenesis(importing({ kind: 'text', text })).sha256, configHash: '', chainId: 83210 },
   };
 
-  it('in use: a key is made for a new validator, once its QuorumNode says that it is not taken over', () => {
+  it('creates a key for a later validator only once its QuorumNode exists without spec.adopt', () => {
     const without = withNode(storeGenesis(observe(consortium(spec, status)), text), 'alpha-validator', { key: absent });
     const as = (adopt?: object) => {
       const node = quorumNode(false);
@@ -388,7 +388,7 @@ describe('an imported genesis', () => {
     expect(outcome(withNode(without, 'alpha-validator', { quorumNode: undefined }))).toEqual([undefined, []]);
   });
 
-  it('stays in use when its source is gone', () => {
+  it('stays in use when its source is deleted', () => {
     const observation = storeGenesis(
       observe(consortium(spec, status), { imported: { kind: 'missing', message: 'gone' } }),
       text,

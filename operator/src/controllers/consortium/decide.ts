@@ -6,7 +6,7 @@ import { hostedValidators, identityOf, type Observation, type ObservedNode } fro
 import { seatName } from './seats.ts';
 import { type ForkPlan, planForks } from './transitions/plan.ts';
 
-/** Something precious to be made once, now. */
+/** One step that creates an object which is never overwritten, or discards an unused genesis. */
 export type Step =
   | { readonly kind: 'authority'; readonly organization: string; readonly namespace: string }
   | { readonly kind: 'nodeKey'; readonly node: ObservedNode }
@@ -16,16 +16,19 @@ export type Step =
   | { readonly kind: 'discardGenesis'; readonly namespace: string };
 
 export interface Decision {
-  /** What stands in the way, in the order in which a person would want to know. */
+  /** Problems found, most important first. */
   readonly findings: readonly Finding[];
   readonly genesis: GenesisResolution;
-  /** The chain configuration that nodes are given; undefined while the genesis is not known. */
+  /** Chain configuration for the nodes. Undefined while the genesis is unknown. */
   readonly forks?: ForkPlan | undefined;
-  /** What to make before anything else is decided. Empty while something is stalled: a key made in a wrong state is made for ever. */
+  /**
+   * Objects to create before deciding again. Empty while any finding is stalled, because a key created by mistake is
+   * permanent.
+   */
   readonly steps: readonly Step[];
 }
 
-/** Looks at one thing; no finding when it is as it should be. */
+/** One check. Returns no findings if it passes. */
 export type Policy = (observation: Observation, genesis: GenesisResolution) => readonly Finding[];
 
 export const namespacesOurs: Policy = ({ claims, segments = [] }) =>
@@ -76,8 +79,8 @@ export const issuersReady: Policy = ({ organizations }) =>
   );
 
 /**
- * Transaction manager and database let in whom the organization's authority vouches for, so an authority must be one organization's alone. A
- * ClusterIssuer serves whoever may create a Certificate anywhere in the cluster.
+ * Requires a separate CA per organization, because Tessera and the database accept any certificate from the
+ * organization's CA. A ClusterIssuer serves anyone who can create a Certificate in the cluster.
  */
 export const authoritiesOwn: Policy = (observation) => {
   const shared = sharedAuthority(observation);
@@ -92,7 +95,7 @@ export const authoritiesOwn: Policy = (observation) => {
       ];
 };
 
-/** Why organizations do not have an authority each; undefined when they do. */
+/** Explains why organizations share a CA. Returns undefined if each has its own. */
 export function sharedAuthority({ consortium, organizations }: Observation): string | undefined {
   const { spec } = consortium;
   if (spec.issuerRef?.kind === 'ClusterIssuer')
@@ -109,7 +112,7 @@ export function sharedAuthority({ consortium, organizations }: Observation): str
   return undefined;
 }
 
-/** One authority for several organizations is for try-outs only. */
+/** Whether the organizations' CAs may be published. A shared CA is allowed only in Development. */
 export function mayBeTrusted(observation: Observation): boolean {
   return observation.consortium.spec.environment === 'Development' || sharedAuthority(observation) === undefined;
 }
@@ -128,8 +131,8 @@ export const keysValid: Policy = (observation) =>
   );
 
 /**
- * A key that existed is never replaced: the chain knows its address. It existed when the status recorded its address, when a volume of the node is
- * there, or when the validator sat in the genesis. A validator that was declared later is none of these, and gets a key.
+ * Reports a missing key that existed before. It is never replaced, because the chain knows its address. A key existed
+ * if the status records its address, the node has a volume, or the genesis lists the validator.
  */
 export const keysNotLost: Policy = (observation, genesis) =>
   hostedValidators(observation).flatMap((node) => {
@@ -146,7 +149,7 @@ export const keysNotLost: Policy = (observation, genesis) =>
     ];
   });
 
-/** The validators of a network that is taken over have keys already, so none is made for them before the genesis is in use here. */
+/** Requires the existing validator keys of an imported network. None is created before the genesis is recorded. */
 export const keysBrought: Policy = ({ consortium, nodes }) => {
   if (!consortium.spec.genesis.import || consortium.status?.genesis) return [];
   return nodes
@@ -203,7 +206,7 @@ const policies: readonly Policy[] = [
   addressesKnown,
 ];
 
-/** What is wrong and what to make next. */
+/** Runs all policies and plans the next steps. */
 export function decide(observation: Observation): Decision {
   const genesis = resolveGenesis(observation);
   const findings = policies.flatMap((policy) => policy(observation, genesis));
@@ -212,12 +215,18 @@ export function decide(observation: Observation): Decision {
   return { findings, genesis, forks, steps };
 }
 
-/** A node that is taken over has its key elsewhere. In a network that was imported only the QuorumNode tells it from a new one, so its word is waited for. */
+/**
+ * Whether a node needs a new key. An adopted node already has one. In an imported network only `spec.adopt`
+ * distinguishes the two, so the QuorumNode must exist first.
+ */
 function isNew({ quorumNode }: ObservedNode, { spec }: Consortium): boolean {
   return quorumNode ? !quorumNode.spec.adopt : !spec.genesis.import;
 }
 
-/** Keys first, genesis when every key is known. A step appears only while what it makes is absent, so the chain of steps ends. */
+/**
+ * Plans keys first, and the genesis once every key is known. A step is planned only while its object is absent, so
+ * repeated rounds terminate.
+ */
 function nextSteps(observation: Observation, genesis: GenesisResolution): Step[] {
   const { organizations } = observation;
   const keys: Step[] = [
@@ -231,7 +240,7 @@ function nextSteps(observation: Observation, genesis: GenesisResolution): Step[]
       .filter(({ clusterIP }) => clusterIP === undefined)
       .map((node) => ({ kind: 'peerService' as const, node })),
   ];
-  // A claim that waits (a namespace that is being deleted) may hide keys that would be missed in the genesis.
+  // A blocked claim, such as a terminating namespace, may hide keys that belong in the genesis.
   if (keys.length > 0 || genesis.kind !== 'known' || observation.claims.length !== organizations.length) return keys;
   const outdated = organizations.filter((one) => genesis.provisional && (one.genesis ?? genesis.text) !== genesis.text);
   if (outdated.length > 0) return outdated.map(({ namespace }) => ({ kind: 'discardGenesis', namespace }));
@@ -255,7 +264,7 @@ function proofOfKey(observation: Observation, genesis: GenesisResolution, node: 
     const seat = genesis.seats[seatName({ organization: node.organization, node: node.name })];
     return seat && `the genesis lists the validator as ${seat}`;
   }
-  // Nobody wrote down who sat in the genesis. Once the status has recorded it, it has recorded every validator of that time, too.
+  // The genesis was stored without its validator names. A status that records the genesis also records its validators.
   if (observation.consortium.status?.genesis) return undefined;
   const unheld = unheldValidators(observation, genesis);
   return unheld.length > 0
@@ -263,7 +272,7 @@ function proofOfKey(observation: Observation, genesis: GenesisResolution, node: 
     : undefined;
 }
 
-/** Validators of the genesis whose key is neither here nor declared elsewhere. */
+/** Lists genesis validators that have no key in this cluster and are not declared by address. */
 function unheldValidators(observation: Observation, genesis: KnownGenesis): string[] {
   const held = new Set([
     ...observation.nodes.flatMap((node) => identityOf(node)?.address ?? []),

@@ -19,8 +19,8 @@ type EmergencyDeps = Pick<ControllerDeps, 'client' | 'informers' | 'events' | 'n
 const DEBUGGED = ' Debug containers: ';
 
 /**
- * Ends emergencies whose time is over, and tells of those that hold: when one is declared, when it leaves a trace, when it ends.
- * @returns those that hold
+ * Ends expired emergencies, and emits events for new emergencies and debug containers.
+ * @returns the open emergencies
  */
 export async function watchEmergencies(deps: EmergencyDeps, consortium: Consortium & KubeObject): Promise<Emergency[]> {
   const open = await endEmergencies(deps, consortium);
@@ -29,8 +29,8 @@ export async function watchEmergencies(deps: EmergencyDeps, consortium: Consorti
 }
 
 /**
- * Ends emergencies whose time is over.
- * @returns those that hold
+ * Removes the annotations of expired and refused emergencies.
+ * @returns the open emergencies
  */
 export async function endEmergencies(deps: EmergencyDeps, consortium: Consortium & KubeObject): Promise<Emergency[]> {
   const namespaces = namespacesOf(consortium, deps.informers.of(NAMESPACES).list());
@@ -43,12 +43,15 @@ export async function endEmergencies(deps: EmergencyDeps, consortium: Consortium
   return open;
 }
 
-/** The emergencies that hold, without ending any. */
+/** Lists the open emergencies without writing anything. */
 export function openEmergencies(deps: EmergencyDeps, consortium: Consortium & KubeObject): Emergency[] {
   return emergencies(namespacesOf(consortium, deps.informers.of(NAMESPACES).list()), deps.now()).open;
 }
 
-/** The condition of before says what was told already, also by an operator that ran before this one. */
+/**
+ * Emits events only for entries missing from the stored BreakGlass condition, so an operator restart does not repeat
+ * them.
+ */
 function tell(
   { informers, events }: Pick<ControllerDeps, 'informers' | 'events'>,
   consortium: Consortium,
@@ -69,7 +72,7 @@ function tell(
   }
 }
 
-/** Condition BreakGlass with the traces that there are. */
+/** Builds the BreakGlass condition, including any debug containers. */
 export function emergencyCondition({ informers }: Pick<ControllerDeps, 'informers'>, open: readonly Emergency[]) {
   const condition = breakGlassOpen(open);
   if (condition === undefined) return undefined;

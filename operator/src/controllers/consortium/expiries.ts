@@ -2,14 +2,17 @@ import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { CertificateStatus } from '../../domain/pki/status.ts';
 
-/** When a certificate expires, by where it is. Authorities of members elsewhere: no namespace, `<consortium>/<organization>`. */
+/**
+ * Expiry of one certificate. A remote organization's CA has an empty namespace and the name
+ * `<consortium>/<organization>`.
+ */
 export interface Expiry {
   readonly namespace: string;
   readonly name: string;
   readonly notAfter: string;
 }
 
-/** All that a Consortium's status tells. */
+/** Lists the certificate expiries in a Consortium's status. */
 export function expiries({ metadata, spec, status }: Consortium): Expiry[] {
   const own = (status?.certificates ?? []).map(({ name: path, notAfter }) => {
     const [namespace = '', name = ''] = path.split('/');
@@ -24,7 +27,10 @@ export function expiries({ metadata, spec, status }: Consortium): Expiry[] {
   return [...own, ...authorities];
 }
 
-/** All that the status of a QuorumNode, TesseraNode or HsmSigner tells: also of Secrets that users bring, which are in no cache. */
+/**
+ * Lists the expiries in the status of a QuorumNode, TesseraNode or HsmSigner. They include user-provided Secrets, which
+ * are not cached.
+ */
 export function expiriesOfOwner({ metadata, status }: KubeObject): Expiry[] {
   const certificates = (status?.certificates ?? []) as CertificateStatus[];
   return certificates.map(({ name, notAfter }) => ({ namespace: metadata.namespace ?? '', name, notAfter }));

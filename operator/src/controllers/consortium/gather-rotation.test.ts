@@ -40,9 +40,9 @@ const both = bundle([current!.certificatePem, next!.certificatePem]);
 const trusted = (pem: string) => certificatesOf(pem).map(shortFingerprint).join('-');
 
 /**
- * Everything trusts the next authority, but for what the test says of the namespace of transaction managers.
- * @param says.volume the pods are those of nodes, with this volume
- * @param says.backup certificate and pod are those of a backup, and so far is the pod
+ * Lists the objects that do not trust the next CA. Only those in the Tessera namespace vary, as set by `options`.
+ * @param options.volume makes the pods node pods with this volume
+ * @param options.backup makes the certificate and pod belong to a backup, with the pod in this phase
  */
 function untrusting(says: {
   configMaps: string;
@@ -100,15 +100,15 @@ function untrusting(says: {
   return gatherRotation({ informers } as never, secret, says.foreign ? ['demo-alpha'] : namespaces, claims)!.untrusting;
 }
 
-describe('an authority that is replaced', () => {
+describe('a CA rotation', () => {
   const old = current!.certificatePem;
 
-  it('is read as one with a next', () => expect(authorityState(secret)?.next).toBeDefined());
+  it('reads the next CA from the Secret', () => expect(authorityState(secret)?.next).toBeDefined());
 
-  it('goes on when everybody trusts the next one', () =>
+  it('proceeds when every object trusts the next CA', () =>
     expect(untrusting({ configMaps: both, leaf: both, pod: both })).toEqual([]));
 
-  it('waits for the namespace of transaction managers: its bundles, its certificates, its pods', () => {
+  it('waits for the bundles, certificates and pods in the Tessera namespace', () => {
     expect(untrusting({ configMaps: old, leaf: both, pod: both })).toEqual([
       'ConfigMap demo-alpha-tessera/organization-ca',
       'ConfigMap demo-alpha-tessera/members-ca',
@@ -124,13 +124,13 @@ describe('an authority that is replaced', () => {
     expect(tessera(unrelated.certificatePem)).toEqual([]);
   });
 
-  it('waits for a node with a transaction manager, and for no other node', () => {
+  it('waits only for nodes that use Tessera', () => {
     const node = (volume: string) => untrusting({ configMaps: both, leaf: both, pod: old, volume });
     expect(node('ptm-tls')).toEqual(['Pod demo-alpha-tessera/box-0']);
     expect(node('tls')).toEqual([]);
   });
 
-  it('waits for the certificate of a backup while that is made, and not for one that is over', () => {
+  it('waits for the certificate of a running backup, but not of a finished one', () => {
     const backup = (phase: 'Running' | 'Succeeded') =>
       untrusting({ configMaps: both, leaf: old, pod: both, backup: phase });
     expect(backup('Running')).toEqual(['Secret demo-alpha-tessera/box-tls']);

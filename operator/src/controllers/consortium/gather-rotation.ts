@@ -14,10 +14,11 @@ import type { ObservedRotation } from './observation.ts';
 type GatherDeps = Pick<ControllerDeps, 'informers'>;
 
 /**
- * Who does not trust the next authority yet, or still shows a certificate of the previous one; from the caches, and only while one is replaced.
- * @param secret Secret `organization-ca`, which must be usable
- * @param namespaces of the organization: its own, and that of its transaction managers
- * @param all every namespace of the Consortium here: other organizations' managers trust this authority, too
+ * Finds, from the caches, the objects that do not trust the next CA yet or still use a certificate of the previous CA.
+ * Both lists are empty outside a rotation.
+ * @param secret Secret `organization-ca`, which must be valid
+ * @param namespaces the organization's namespace and its Tessera namespace
+ * @param all every hosted namespace of the Consortium, because other organizations' Tesseras also trust this CA
  */
 export function gatherRotation(
   deps: GatherDeps,
@@ -67,7 +68,10 @@ function untrusting(
   ];
 }
 
-/** Tessera reads its peers' authorities at its start, geth that of its own transaction manager's organization. */
+/**
+ * Whether a pod loads this CA only at startup. Tessera does so for its peers' CAs, and geth for the CA of its own
+ * Tessera.
+ */
 function readsAtStart(pod: KubeObject, own: boolean): boolean {
   const component = pod.metadata.labels?.[labels.component];
   if (component === 'tessera') return true;

@@ -30,8 +30,8 @@ import { parseSeats, SEATS_KEY } from './seats.ts';
 export type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
 
 /**
- * Reads one object, from the cache first. One that the cache does not have is asked for at the API server: a key that only the cache has not seen
- * yet must not look lost, nor be made twice.
+ * Reads an object from the cache, falling back to the API server. A lagging cache must not make a key look lost or
+ * cause a second one to be created.
  */
 export async function read<T extends KubeObject>(
   deps: Pick<GatherDeps, 'client' | 'informers'>,
@@ -41,7 +41,7 @@ export async function read<T extends KubeObject>(
   return deps.informers.of<T>(type).get(key) ?? (await deps.client.get<T>(type, key));
 }
 
-/** Reads what decides which namespaces this Consortium may work in. */
+/** Determines which namespaces the Consortium may use. */
 export async function gatherClaims(deps: GatherDeps, consortium: Consortium): Promise<Claim[]> {
   const namespaces = new Map<string, KubeObject>();
   for (const { namespace: name } of namespacesOf(consortium)) {
@@ -51,7 +51,7 @@ export async function gatherClaims(deps: GatherDeps, consortium: Consortium): Pr
   return decideClaims(consortium, deps.informers.of<Consortium>(CONSORTIUMS).list(), namespaces);
 }
 
-/** Reads everything else; the namespaces of `claims` that are ours must be in the caches. */
+/** Reads all inputs of a reconcile. The unblocked namespaces of `claims` must already be cached. */
 export async function gather(
   deps: GatherDeps,
   consortium: Consortium,
@@ -105,7 +105,7 @@ async function gatherOrganization(
     namespace,
     segment,
     ...authority,
-    // A ConfigMap without the key is a damaged genesis, not an absent one.
+    // A ConfigMap without the key counts as a damaged genesis, not as a missing one.
     genesis: genesis && (storedGenesis(genesis) ?? ''),
     storedForks: storedForks(deps, namespace, consortium.metadata.name),
     genesisSeats: parseSeats(genesis?.data?.[SEATS_KEY]),
@@ -116,7 +116,10 @@ async function gatherOrganization(
   };
 }
 
-/** Of all configurations that nodes were ever given; their names begin with that of the genesis. */
+/**
+ * Lists the transitions of every stored chain configuration. Their ConfigMap names start with the genesis ConfigMap's
+ * name.
+ */
 function storedForks(deps: GatherDeps, namespace: string, consortium: string): string[] {
   return deps.informers
     .of<KubeObject>(CONFIGMAPS)
@@ -126,8 +129,8 @@ function storedForks(deps: GatherDeps, namespace: string, consortium: string): s
 }
 
 /**
- * Of the organization's own Secret, or of cert-manager where the Consortium names an issuer.
- * @param namespaces the organization's own first, then that of its transaction managers
+ * Reads the organization's CA from its Secret, or from cert-manager if the Consortium names an issuer.
+ * @param namespaces the organization's namespace, then its Tessera namespace
  */
 async function gatherAuthority(
   deps: GatherDeps,
@@ -152,7 +155,7 @@ async function gatherAuthority(
     : { authority: { kind: 'invalid', message: 'tls.crt or tls.key is missing' } };
 }
 
-/** Keys that stayed when their nodes were deleted, too. */
+/** Lists the addresses of all node key Secrets in a namespace, including those of deleted nodes. */
 function keyAddresses(deps: GatherDeps, namespace: string): string[] {
   return deps.informers
     .of(SECRETS)
@@ -187,7 +190,7 @@ async function gatherNode(
   rest: Pick<ObservedNode, 'declared' | 'quorumNode'>,
 ): Promise<ObservedNode> {
   const { namespace } = claim;
-  // A member that never had a key is being made by its own controller, which the caches tell: no need to ask for each.
+  // The QuorumNode controller creates a new member's key, and the watch reports it. Skip the API request for those.
   const existed = rest.declared || rest.quorumNode?.status?.address !== undefined;
   const find = async (type: ResourceType, key: Key) =>
     existed ? read(deps, type, key) : deps.informers.of<KubeObject>(type).get(key);

@@ -33,7 +33,7 @@ function importing(
 
 const withStatus = (status: object): Partial<ObservedNode> => ({ quorumNode: { ...quorumNode(false), status } });
 
-describe('the consensus of an import', () => {
+describe('the consensus algorithm of an imported genesis', () => {
   it.each([
     ['QBFT', { istanbul: { testQBFTBlock: 0 } }, undefined],
     ['IBFT', { istanbul: { testQBFTBlock: 0 } }, undefined],
@@ -43,7 +43,7 @@ describe('the consensus of an import', () => {
     ['QBFT', { istanbul: {} }, 'ConsensusMismatch'],
     ['QBFT', {}, 'ConsensusUnsupported'],
     ['QBFT', { clique: { period: 5 } }, 'ConsensusUnsupported'],
-  ])('declared as %s, with %j: %s', (algorithm, config, reason) => {
+  ])('declared as %s with config %j gives reason %s', (algorithm, config, reason) => {
     expect(decide(importing(genesis(config), { spec: { consensus: { algorithm } } })).findings[0]?.reason).toBe(reason);
   });
 
@@ -61,12 +61,12 @@ describe('a source that differs from the stored genesis', () => {
 
   it.each([
     ['no node has started', changed()],
-    ['a node asked for an earlier text', node(withStatus({ requestedGenesis: sha256Hex('earlier') }))],
-  ])('replaces it when %s', (_, observation) => {
+    ['a node requested an earlier genesis', node(withStatus({ requestedGenesis: sha256Hex('earlier') }))],
+  ])('replaces the stored genesis when %s', (_, observation) => {
     expect(decide(observation).steps.map(({ kind }) => kind)).toEqual(Array(4).fill('discardGenesis'));
   });
 
-  it('is not stopped halfway by a request for the text that it replaces', () => {
+  it('finishes the replacement even if a node requests the old genesis meanwhile', () => {
     const half = importing(second, { stored: second, record: {} });
     const observation = withNode(half, 'alpha-validator', withStatus({ requestedGenesis: sha256Hex(first) }));
     const record = genesisRecord(observation, decide(observation));
@@ -74,11 +74,11 @@ describe('a source that differs from the stored genesis', () => {
   });
 
   it.each([
-    ['the status says that it is in use', changed({ inUse: true })],
+    ['the status marks the genesis as in use', changed({ inUse: true })],
     ['a node has reported block 0', changed({ hash: '0x01' })],
     ['a node has a StatefulSet', node({ statefulSet: true })],
-    ['a node has asked to start', node(withStatus({ requestedGenesis: sha256Hex(first) }))],
-    ['the stored one was restored from a backup', importing(second, { stored: first })],
+    ['a node has requested the stored genesis', node(withStatus({ requestedGenesis: sha256Hex(first) }))],
+    ['the stored genesis was restored from a backup', importing(second, { stored: first })],
   ])('is only reported when %s', (_, observation) => {
     const decision = decide(observation);
     expect([decision.steps, decision.findings]).toEqual([[], []]);
@@ -86,20 +86,20 @@ describe('a source that differs from the stored genesis', () => {
     expect(genesisSourceMatches(observation, decision)?.reason).toBe('GenesisSourceChanged');
   });
 
-  it('is not waited for when transitions were restored beside it: nodes have run on it', () => {
+  it('counts the genesis as in use when stored transitions were restored with it', () => {
     const restored = importing(first, { stored: first });
     const observation = withOrganization(restored, 'alpha', { storedForks: ['{"block":500}'] });
     expect(genesisRecord(restored, decide(restored))?.inUse).toBeUndefined();
     expect(genesisRecord(observation, decide(observation))?.inUse).toBe(true);
   });
 
-  it('is no change when only its byte order mark differs', () => {
+  it('is not reported when only a byte order mark differs', () => {
     const observation = importing(`\uFEFF${first}`, { stored: first, record: { inUse: true } });
     expect(genesisSourceMatches(observation, decide(observation))).toBeUndefined();
   });
 });
 
-it('privacy enhancements of a created genesis are recorded, and absent by default', () => {
+it('records privacy enhancements of a created genesis, which are off by default', () => {
   const recordOf = (create: object) => {
     const observation = observe(consortium({ genesis: { create } }));
     const decision = decide(observation);

@@ -10,13 +10,13 @@ import { isProvisional } from '../../domain/consensus/genesis-use.ts';
 import { type Finding, reasons, stalled, waiting } from '../../domain/reasons/consortium.ts';
 import type { Observation } from './observation.ts';
 
-/** Reads a genesis together with the flags that nodes are started with. */
+/** Parses a genesis, taking into account the geth flags that nodes start with. */
 export function parseWithFlags(text: string, { geth = {} }: ConsortiumSpec): ImportedGenesis | InvalidGenesis {
   const { blockPeriodSeconds, requestTimeoutSeconds, gasLimit } = geth;
   return parseImportedGenesis(text, { blockPeriodSeconds, requestTimeoutSeconds, gasLimit });
 }
 
-/** The genesis that `spec.genesis.import` names, or why it cannot be used. */
+/** Parses the genesis that `spec.genesis.import` names. Returns a finding if it cannot be used. */
 export function readImport({ consortium: { spec }, imported }: Observation): ImportedGenesis | Finding {
   const source = imported ?? { kind: 'missing', message: 'spec.genesis.import has not been read.' };
   if (source.kind === 'missing') return waiting('genesis', reasons.GenesisSourceNotFound, source.message);
@@ -33,7 +33,10 @@ export function readImport({ consortium: { spec }, imported }: Observation): Imp
   return mismatch === undefined ? parsed : stalled('genesis', reasons.ConsensusMismatch, mismatch);
 }
 
-/** A default may not have been written by anyone, so it contradicts nothing. A network that switches to QBFT may be declared as either. */
+/**
+ * Describes conflicts between `spec.consensus` and the imported genesis. Default values never conflict, because the
+ * user may not have set them. A network that switches to QBFT may be declared as IBFT or QBFT.
+ */
 function consensusMismatch(
   { algorithm, ...settings }: ConsortiumSpec['consensus'],
   { consensus, effective }: ImportedGenesis,
@@ -59,8 +62,8 @@ function consensusMismatch(
 /**
  * Whether a node has started on the imported genesis or is about to.
  *
- * The first node asks through `status.requestedGenesis` and waits for `status.genesis.inUse`, so a correction and a first start never overlap. A
- * request for a genesis that has been replaced since does not count.
+ * The first node sets `status.requestedGenesis` and waits for `status.genesis.inUse`, so a correction and a first start
+ * never overlap. A request for a genesis that has since been replaced does not count.
  * @param stored SHA-256 of each stored copy
  */
 export function isInUse({ consortium, nodes, organizations }: Observation, stored: readonly string[]): boolean {
@@ -77,7 +80,7 @@ export function isInUse({ consortium, nodes, organizations }: Observation, store
   );
 }
 
-/** Why the source no longer is the genesis in use; undefined when it still is, or has been deleted. */
+/** Describes how the import source differs from the genesis in use. Returns undefined if it matches or was deleted. */
 export function sourceChange({ consortium, imported }: Observation, sha256: string): string | undefined {
   if (!imported || imported.kind === 'missing') return undefined;
   const parsed = imported.kind === 'text' ? parseWithFlags(imported.text, consortium.spec) : imported;

@@ -8,35 +8,36 @@ import { isInUse, parseWithFlags, readImport } from './genesis-import.ts';
 import { hostedValidators, identityOf, type Observation } from './observation.ts';
 import { type GenesisSeats, renderSeats, SEATS_KEY, seatName } from './seats.ts';
 
-/** The one genesis of a network, wherever it came from. */
+/** The resolved genesis of a network, created or imported. */
 export interface KnownGenesis {
   readonly kind: 'known';
-  /** Bytes of genesis.json. */
+  /** Exact contents of genesis.json. */
   readonly text: string;
   readonly sha256: string;
   readonly configHash: string;
   readonly chainId: number;
-  /** Lower case, sorted. */
+  /** Addresses, lowercase and sorted. */
   readonly validators: readonly string[];
-  /** Of an imported genesis; empty for one made here. */
+  /** Empty unless the genesis was imported. */
   readonly verdicts: readonly GenesisVerdict[];
-  /** Of an imported genesis; in one made here they are those of the spec. */
+  /** Consensus settings of an imported genesis. A created genesis uses those of the spec. */
   readonly consensus?: readonly SettingsFrom[] | undefined;
   readonly privacyEnhancements?: boolean | undefined;
   readonly initializesOnce?: boolean | undefined;
-  /** Imported, and no node has started on it: it replaces stored copies that differ. */
+  /** True for an import that no node has started on. It replaces stored copies that differ. */
   readonly provisional?: boolean | undefined;
-  /** Who sits in it; unknown of an imported one, and of one that was stored without. */
+  /** Validators of block 0 by name. Undefined for an imported genesis, or one stored without `validators.json`. */
   readonly seats?: GenesisSeats | undefined;
 }
 
 export type GenesisResolution = KnownGenesis | { readonly kind: 'pending'; readonly finding: Finding };
 
 /**
- * The genesis of this network.
+ * Resolves the network's genesis.
  *
- * Only a text with the checksum in the status is used, whether stored or computed again. Without a recorded checksum, a stored copy is used if it
- * matches the spec: the Consortium was restored or applied again. The exception is an import that no node has started on, which follows its source.
+ * If the status records a checksum, only a stored or recomputed genesis with that checksum is used. Otherwise a stored
+ * copy is used if it matches the spec, as after a restore or a reapply. The exception is an import that no node has
+ * started on, which follows its source.
  */
 export function resolveGenesis(observation: Observation): GenesisResolution {
   const { spec, status } = observation.consortium;
@@ -47,7 +48,7 @@ export function resolveGenesis(observation: Observation): GenesisResolution {
   const sourceIsGone = (observation.imported?.kind ?? 'missing') === 'missing';
   const resolved = status?.genesis && !sourceIsGone ? candidate : fixedGenesis(observation, stored, candidate);
   if (resolved.kind === 'pending') return resolved;
-  // A restored copy that differs from the source is what nodes ran on before. The source must not replace it.
+  // Nodes have already run on a restored copy that differs from the source, so the source must not replace it.
   const restored = !status?.genesis && (candidate.kind === 'pending' || candidate.sha256 !== resolved.sha256);
   return { ...resolved, provisional: !restored };
 }
@@ -79,7 +80,9 @@ function fixedGenesis(
   return resolved.kind === 'known' ? { ...resolved, seats: seatsOf(observation, resolved, candidate) } : resolved;
 }
 
-/** As stored beside any copy; else of the same genesis computed again, which only the same validators give. */
+/**
+ * Returns the genesis validators stored with any copy, or else those of a recomputed genesis with the same checksum.
+ */
 function seatsOf(
   { organizations }: Observation,
   { sha256 }: KnownGenesis,
@@ -172,14 +175,14 @@ function known(observation: Observation, genesis: ImportedGenesis): KnownGenesis
     : { ...known, verdicts: [] };
 }
 
-/** A transition that has passed is the remedy for what the genesis began with. */
+/** Evaluates an imported genesis with the passed transitions applied, because a transition can fix a risky setting. */
 function verdictsNow({ consortium }: Observation, genesis: ImportedGenesis): readonly GenesisVerdict[] {
   const passed = (consortium.status?.transitions ?? []).filter((transition) => transition.passed);
   const now = passed.length > 0 ? parseWithFlags(withForks(genesis.json, passed).text, consortium.spec) : genesis;
   return now.kind === 'genesis' ? now.verdicts : genesis.verdicts;
 }
 
-/** What the spec says, computed from nothing but spec, keys and the time of creation. */
+/** Derives the genesis from the spec, the keys and the creation time, ignoring stored copies. */
 function candidateGenesis(observation: Observation): GenesisResolution {
   return observation.consortium.spec.genesis.import ? importedGenesis(observation) : createdGenesis(observation);
 }
@@ -264,7 +267,7 @@ function pending(finding: Finding): GenesisResolution {
   return { kind: 'pending', finding };
 }
 
-/** `data` of the genesis ConfigMap. */
+/** Builds the `data` of the genesis ConfigMap. */
 export function genesisData(genesis: KnownGenesis): Record<string, string> {
   const seats = renderSeats(genesis.seats);
   return {

@@ -9,7 +9,6 @@ export function failed(type: string, { reason, message }: Finding): DomainCondit
   return { type, status: 'False', reason, message };
 }
 
-/** Condition GenesisReady. */
 export function genesisReady(observation: Observation, decision: Decision): DomainCondition {
   const type = 'GenesisReady';
   const { genesis } = decision;
@@ -36,7 +35,7 @@ export function genesisReady(observation: Observation, decision: Decision): Doma
 
 export const GENESIS_SOURCE = 'GenesisSourceMatches';
 
-/** Condition GenesisSourceMatches, present only while the source differs from the genesis in use. */
+/** Builds condition GenesisSourceMatches, which is present only while the source differs from the genesis in use. */
 export function genesisSourceMatches(observation: Observation, { genesis }: Decision): DomainCondition | undefined {
   const message = genesis.kind === 'known' ? sourceChange(observation, genesis.sha256) : undefined;
   return message === undefined
@@ -44,16 +43,17 @@ export function genesisSourceMatches(observation: Observation, { genesis }: Deci
     : { type: GENESIS_SOURCE, status: 'False', reason: reasons.GenesisSourceChanged, message };
 }
 
-/** Each namespace of ours has its copy; a namespace that is blocked cannot have one. */
+/** Whether every unblocked namespace has a copy of the genesis. */
 export function isStored({ organizations }: Observation): boolean {
   return organizations.every(({ genesis }) => genesis !== undefined);
 }
 
-/** `status.genesis`. */
+/** Builds `status.genesis`. */
 export function genesisRecord(observation: Observation, { genesis }: Decision): ConsortiumStatus['genesis'] {
   const { consortium, organizations } = observation;
   const previous = consortium.status?.genesis;
-  // First together with the address of every validator: a key that is away by then would pass for one that never was.
+  // Record the genesis only together with every validator's address. Otherwise a lost key would look like one that
+  // never existed.
   if (!previous && hostedValidators(observation).some((node) => !identityOf(node))) return undefined;
   if (genesis.kind !== 'known' || !organizations.some((organization) => organization.genesis === genesis.text))
     return previous;
@@ -70,7 +70,7 @@ export function genesisRecord(observation: Observation, { genesis }: Decision): 
   };
 }
 
-/** Hash of block 0: what was recorded once, else what all nodes that have reported one agree on. */
+/** Returns the recorded hash of block 0, or else the hash on which all reporting nodes agree. */
 function genesisHash({ consortium, nodes }: Observation): { hash?: string } {
   const recorded = consortium.status?.genesis?.hash;
   const [reported, ...others] = new Set(nodes.flatMap(({ quorumNode }) => quorumNode?.status?.genesisHash ?? []));
@@ -78,7 +78,7 @@ function genesisHash({ consortium, nodes }: Observation): { hash?: string } {
   return hash === undefined ? {} : { hash };
 }
 
-/** Nodes that run on another block 0 than the network, or than each other. */
+/** Describes nodes whose block 0 differs from the network's or from each other's. */
 function foreignBlocks(observation: Observation): string | undefined {
   const { hash } = genesisHash(observation);
   const reported = observation.nodes.flatMap(({ namespace, name, quorumNode }) => {
@@ -91,7 +91,10 @@ function foreignBlocks(observation: Observation): string | undefined {
 
 const SEVERITY = { Fatal: 0, Risky: 1, Safe: 2 } as const;
 
-/** Worst first and within the bounds of the schema: keys of an imported genesis are of any number and length. */
+/**
+ * Sorts verdicts by severity and truncates them to the schema's limits. An imported genesis can have any number of
+ * keys, of any length.
+ */
 function verdictRecords(verdicts: readonly GenesisVerdict[]): GenesisVerdict[] {
   return [...verdicts]
     .sort((a, b) => SEVERITY[a.verdict] - SEVERITY[b.verdict])

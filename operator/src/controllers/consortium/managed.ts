@@ -13,12 +13,18 @@ import { secretText } from '../../domain/pki/secrets.ts';
 import { organizationLabels } from '../../domain/workload/organization-labels.ts';
 import type { ManagedAuthority } from './observation.ts';
 
-/** Renewed after some 14 hours, so that another authority behind the issuer is known and trusted long before most leaves change to it. */
+/**
+ * Lifetime of the probe certificate. It is renewed after about 14 hours, so a new CA behind the issuer is trusted well
+ * before most certificates switch to it.
+ */
 const PROBE_HOURS = 24;
 
 type ManagedDeps = Pick<ControllerDeps, 'client' | 'applier' | 'informers' | 'now'>;
 
-/** Asks each namespace's issuer for a certificate of no use but that its `ca.crt` tells what the organization is to trust. */
+/**
+ * Requests a probe certificate from each namespace's issuer. Its only purpose is `ca.crt`, which reveals the CA to
+ * trust.
+ */
 export async function applyProbes(deps: ManagedDeps, consortium: Consortium, claims: readonly Claim[]): Promise<void> {
   const { issuerRef: issuer } = consortium.spec;
   if (!issuer) return;
@@ -37,15 +43,16 @@ export async function applyProbes(deps: ManagedDeps, consortium: Consortium, cla
       const live = await deps.client.get(CERTIFICATES, { namespace, name: PROBE });
       await deps.applier.apply(CERTIFICATES, desired, live ?? null);
     } catch (error) {
-      // Told by gatherManaged, which meets the same.
+      // `gatherManaged` gets the same error and reports it.
       if (!unavailable(error)) throw error;
     }
   }
 }
 
 /**
- * What cert-manager says that an organization is to trust: of the probe, and of every certificate that is still in use.
- * @param namespaces the organization's own, where the probe is, and that of its transaction managers
+ * Collects the CAs that an organization must trust under cert-manager: the probe's, and those of certificates still in
+ * use.
+ * @param namespaces the organization's namespace, which holds the probe, then its Tessera namespace
  */
 export async function gatherManaged(
   deps: Pick<ManagedDeps, 'client' | 'informers' | 'now'>,

@@ -9,7 +9,7 @@ const { address, publicKey } = fixedIdentity('echo');
 const enode = `enode://${publicKey}@198.51.100.1:30303`;
 const here = ['alpha', 'bravo', 'charlie', 'delta'].map((name) => ({ organization: name, node: `${name}-validator` }));
 
-/** The directory while echo runs a validator elsewhere, or did. */
+/** Builds the directory of a network in which remote organization echo has or had a validator. */
 function directory(
   echo: { declared?: boolean; enodes?: string[]; member?: boolean; tesseraUrl?: string },
   stored?: MemberDirectory,
@@ -30,24 +30,24 @@ const entry = (of: MemberDirectory) => allNodes(of).find((node) => node.publicKe
 const declared = directory({ declared: true });
 const without = here.map(({ node }) => fixedIdentity(node).address);
 
-describe('a validator that is declared no longer', () => {
-  it('keeps its entry while it has a seat, or nobody knows, and loses it then', () => {
+describe('a validator removed from the spec', () => {
+  it('keeps its entry until the chain confirms that it left the validator set', () => {
     expect(entry(directory({}, declared))).toMatchObject({ enode, validator: false, leaving: true });
     const still = directory({}, declared, [...without, address]);
     expect(entry(still)).toMatchObject({ leaving: true });
     expect(entry(directory({}, still, without))).toBeUndefined();
   });
 
-  it('that stays a member is an ordinary one once it is out', () => {
+  it('becomes an ordinary member once voted out, if it is still listed in remote.enodes', () => {
     expect(entry(directory({ enodes: [enode] }, declared))?.leaving).toBe(true);
     expect(entry(directory({ enodes: [enode] }, declared, without))).toEqual(entry(directory({ enodes: [enode] })));
   });
 
-  it('is a validator as before when it is declared again', () => {
+  it('is a validator again when it is redeclared', () => {
     expect(directory({ declared: true }, directory({}, declared))).toEqual(declared);
   });
 
-  it('can be reached although its organization is gone, which brings nothing else along', () => {
+  it("stays reachable after its organization is removed, without that organization's Tesseras", () => {
     const gone = directory({ member: false }, declared);
     expect(gone.organizations.find(({ name }) => name === 'echo')).toMatchObject({ nodes: [{ enode }], tesseras: [] });
     const { remote } = accessOf(observeNode({ directory: gone }));
@@ -63,12 +63,12 @@ it.each([
   ['https://tm.echo.example:9000/', 'https://tm.echo.example:9000/'],
   ['https://[2001:db8::4]', 'https://[2001:db8::4]:443/'],
   ['https://gateway.echo.example/tessera', 'https://gateway.echo.example:443/tessera'],
-])('a transaction manager elsewhere that is declared as %s is %s, as Tessera writes it', (tesseraUrl, url) => {
+])('normalizes the remote Tessera URL %s to %s, as Tessera does', (tesseraUrl, url) => {
   const { organizations } = directory({ tesseraUrl });
   expect(organizations.find(({ name }) => name === 'echo')?.tesseras).toMatchObject([{ url }]);
 });
 
-it('one that is no URL, stored before the schema refused it, stops no other', () => {
+it('skips invalid Tessera URLs that predate schema validation and keeps the valid ones', () => {
   const good = 'https://tm.echo.example:9000/';
   const remote = { cidrs: [], enodes: [], tesseraUrls: [good] };
   const of = consortium({

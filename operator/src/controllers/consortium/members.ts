@@ -13,9 +13,9 @@ import { hostedValidators, identityOf, type Observation, type ObservedNode } fro
 type Organization = Consortium['spec']['organizations'][number];
 
 /**
- * The member directory.
- * @returns undefined while key or address of a declared validator here is unknown: geth reads its list of peers once, at its start, so no node may
- * start with half of it, and a directory never loses a validator because a Secret is away.
+ * Builds the member directory.
+ * @returns undefined while the key or address of a hosted validator is unknown. geth reads its peer list only at
+ * startup, so it must not get a partial list, and a missing Secret must not remove a validator.
  */
 export function memberDirectory(observation: Observation): MemberDirectory | undefined {
   const { spec, metadata } = observation.consortium;
@@ -32,8 +32,8 @@ export function memberDirectory(observation: Observation): MemberDirectory | und
 }
 
 /**
- * Whoever was declared a validator and is no longer keeps its entry until the chain does not count it any more: a validator that its peers refuse while it has a
- * seat is one that is down. Its organization stays for it, should that be gone as well.
+ * Keeps a validator that was removed from the spec in the directory until it leaves the validator set. If peers refused
+ * it earlier, it would count as down. Its organization is kept too, even if that was also removed.
  */
 function withLeaving(
   organizations: readonly MemberOrganization[],
@@ -92,7 +92,7 @@ function hostedNode(node: ObservedNode): MemberNode | undefined {
   };
 }
 
-/** A validator's enode is taken once, also when `remote.enodes` repeats it. */
+/** Builds a remote organization's entry. A validator's enode is listed once, even if `remote.enodes` repeats it. */
 function remote(observation: Observation, organization: Organization): MemberOrganization {
   const { enodes = [], tesseraUrls = [], cidrs = [] } = organization.remote ?? {};
   const validators = observation.consortium.spec.validators.filter(
@@ -112,7 +112,7 @@ function remote(observation: Observation, organization: Organization): MemberOrg
     hosted: false,
     jurisdictions: organization.jurisdictions ?? [],
     nodes: [...nodes.values()],
-    // One that is no URL is older than the rule of the schema against it, and no reason to stop all others.
+    // Skip invalid URLs stored before the schema rejected them, so that they do not block the others.
     tesseras: tesseraUrls
       .map(managerUrl)
       .filter((url) => URL.canParse(url))
@@ -122,8 +122,8 @@ function remote(observation: Observation, organization: Organization): MemberOrg
 }
 
 /**
- * A URL as Tessera writes its own, always with a port. It takes another manager's keys only from a URL that is in its list of peers, compared letter by letter but
- * for the slash of an empty path.
+ * Normalizes a URL as Tessera does, always with a port. Tessera accepts a peer's keys only from a URL in its peer list,
+ * compared exactly except for the slash of an empty path.
  */
 function managerUrl(url: string): string {
   const [, authority = '', path] = /^https:\/\/([^/]+)(.*)$/.exec(url) ?? [];

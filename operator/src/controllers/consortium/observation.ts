@@ -11,22 +11,22 @@ import type { ClusterDns } from '../../domain/workload/dns.ts';
 import type { GenesisSeats } from './seats.ts';
 import type { Standing } from './validators/controller.ts';
 
-/** A Secret that holds something precious, as far as a decision needs to know it: never the key itself. */
+/** State of a Secret that holds a key. `value` is public data, never the private key. */
 export type Held<T> =
   | { readonly kind: 'absent' }
   | { readonly kind: 'present'; readonly value: T }
   | { readonly kind: 'invalid'; readonly message: string };
 
-/** A node in a namespace of ours: one declared as validator, or one that has a QuorumNode. */
+/** A node in a hosted namespace that is declared as a validator or has a QuorumNode. */
 export interface ObservedNode {
   readonly organization: string;
   readonly namespace: string;
   readonly name: string;
-  /** It stands in `spec.validators`. */
+  /** Whether `spec.validators` lists the node. */
   readonly declared: boolean;
   /** Secret `<node>-nodekey`. */
   readonly key: Held<NodeIdentity>;
-  /** A volume of the node exists, so it ran before. Looked up only while the key of a declared validator is absent. */
+  /** Whether the node has a volume and so has run before. Checked only while a declared validator's key is absent. */
   readonly volume: boolean;
   /** The node has a StatefulSet, so it may have started. */
   readonly statefulSet?: boolean | undefined;
@@ -35,33 +35,33 @@ export interface ObservedNode {
   readonly quorumNode?: QuorumNode | undefined;
 }
 
-/** An organization hosted here whose namespace is ours. */
+/** A hosted organization whose namespace the Consortium owns. */
 export interface ObservedOrganization {
   readonly name: string;
   readonly namespace: string;
-  /** Namespace of its transaction managers, where they have one of their own and it is ours. */
+  /** The separate Tessera namespace, if there is one and the Consortium owns it. */
   readonly segment?: string | undefined;
-  /** Certificate of the authority that issues here, PEM: of Secret `organization-ca`, or of the cert-manager issuer. */
+  /** PEM certificate of the issuing CA, from Secret `organization-ca` or from the cert-manager issuer. */
   readonly authority: Held<string>;
-  /** How far the change of the authority in Secret `organization-ca` is. Absent where cert-manager issues. */
+  /** Rotation state of Secret `organization-ca`. Absent with cert-manager. */
   readonly rotation?: ObservedRotation | undefined;
-  /** Where cert-manager issues: by whom, what it says that the organization trusts, and why that is not known yet. */
+  /** Present only when cert-manager issues the certificates. */
   readonly managed?: ManagedAuthority | undefined;
   /** `genesis.json` of ConfigMap `<consortium>-genesis`. */
   readonly genesis?: string | undefined;
-  /** Transitions in all configurations that are stored here, as `forkKey` writes them. */
+  /** Transitions of all chain configurations stored in the namespace, as `forkKey` values. */
   readonly storedForks?: readonly string[] | undefined;
-  /** `validators.json` beside it. */
+  /** `validators.json` of the genesis ConfigMap. */
   readonly genesisSeats?: GenesisSeats | undefined;
-  /** Addresses of all node keys in the namespace that the caches hold, also of nodes that were deleted. */
+  /** Addresses of all cached node key Secrets in the namespace, including those of deleted nodes. */
   readonly keyAddresses?: readonly string[] | undefined;
   readonly tesseraNodes: readonly TesseraNode[];
 }
 
-/** An authority and who of those that live by it is behind. */
+/** A CA's rotation state and the objects that have not caught up with it. */
 export interface ObservedRotation {
   readonly state: AuthorityState;
-  /** See RotationView. */
+  /** See `RotationView` for this field and the next. */
   readonly untrusting: readonly string[];
   readonly holding: readonly string[];
 }
@@ -70,17 +70,17 @@ export interface ManagedAuthority {
   readonly issuer: IssuerRef;
   /** PEM bundle; undefined until cert-manager has issued a first certificate. */
   readonly bundle?: string | undefined;
-  /** What stands in the way. */
+  /** Reason why the bundle is unavailable. */
   readonly problem?: string | undefined;
 }
 
-/** Where an imported genesis was looked for. */
+/** Result of reading the source of an imported genesis. */
 export type ImportSource =
   | { readonly kind: 'text'; readonly text: string }
   | { readonly kind: 'missing'; readonly message: string }
   | { readonly kind: 'invalid'; readonly message: string };
 
-/** What gather read: everything that a decision about a Consortium rests on, at one moment. */
+/** Snapshot of all inputs to the decisions about a Consortium. */
 export interface Observation {
   readonly consortium: Consortium;
   readonly now: Date;
@@ -94,23 +94,23 @@ export interface Observation {
   /** See OperatorConfig.trustSpreadSeconds. */
   readonly trustSpreadSeconds: number;
   readonly operatorAuthority: OperatorAuthority;
-  /** All organizations hosted here, also those that are blocked. */
+  /** Namespace claims of all hosted organizations, including blocked ones. */
   readonly claims: readonly Claim[];
-  /** Of those, the namespaces of transaction managers, also blocked ones. */
+  /** Claims on separate Tessera namespaces, including blocked ones. */
   readonly segments?: readonly Claim[] | undefined;
-  /** Those that are not blocked. */
+  /** Hosted organizations whose claim is not blocked. */
   readonly organizations: readonly ObservedOrganization[];
   /** Nodes in the namespaces of `organizations`: validators in the order of the spec, then others by name. */
   readonly nodes: readonly ObservedNode[];
-  /** Of `genesis.import`. */
+  /** Source named by `spec.genesis.import`. */
   readonly imported?: ImportSource | undefined;
-  /** The member directory as it was stored last. */
+  /** The member directory as last stored. */
   readonly stored?: MemberDirectory | undefined;
-  /** What the chain says of its validators; undefined until it was asked. */
+  /** The chain's validator set and vote state. Undefined until it has been queried. */
   readonly votes?: Standing | undefined;
 }
 
-/** The declared validators that run here and whose namespace is ours. */
+/** Lists the declared validators in unblocked hosted namespaces. */
 export function hostedValidators(observation: Observation): ObservedNode[] {
   return observation.nodes.filter((node) => node.declared);
 }

@@ -11,12 +11,12 @@ import { decideRotations, type OrganizationRotation } from './rotations.ts';
 
 type RotateDeps = Pick<ControllerDeps, 'client' | 'informers' | 'events' | 'now'>;
 
-/** While somebody is waited for whose changes are watched, a look now and then does. */
+/** Requeue delay while a rotation waits for other objects. Those are watched, so this is only a fallback. */
 const LOOK_AGAIN_MS = 30_000;
 
 /**
- * Takes the next step of each authority that is being replaced. A step changes the authority's Secret, which leads to the next reconcile.
- * @returns when to look again
+ * Advances each CA rotation by one step. A step updates the CA's Secret, which triggers the next reconcile.
+ * @returns when to reconcile again
  */
 export async function rotateAuthorities(
   deps: RotateDeps,
@@ -41,7 +41,7 @@ async function take(
   if (decision.kind === 'rest' || decision.kind === 'wait') return;
   const state = observation.organizations.find(({ name }) => name === organization)?.rotation?.state;
   const secret = await read(deps, SECRETS, { namespace, name: objectNames.organizationCa });
-  // What was decided rests on this version of the Secret and on no other.
+  // The decision is valid only for the observed version of the Secret.
   if (!secret || secret.metadata.resourceVersion !== state?.version) return;
   const taken = await takeRotationStep(deps, secret, decision, `${consortium.metadata.name}/${organization}`);
   const note = taken && notes[decision.kind];

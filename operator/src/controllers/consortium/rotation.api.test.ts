@@ -33,13 +33,15 @@ const minute = 60_000;
 let client: KubeClient;
 let deps: ControllerDeps;
 const stop = new AbortController();
-/** The only clock of everything here. */
+/** Fake clock shared by all operator instances in this file. */
 let time = new Date('2026-03-01T12:00:00Z');
 const pass = (ms: number) => {
   time = new Date(time.getTime() + ms);
 };
 
-/** A process of the operator that does only what it is told, so each step can be looked at, and lost. */
+/**
+ * Starts operator dependencies without controllers, so that the tests drive each reconcile and can simulate a restart.
+ */
 async function startProcess(): Promise<ControllerDeps> {
   const log = pino({ level: 'silent' });
   const own: ControllerDeps = {
@@ -63,7 +65,7 @@ const authority = async () => (await get(SECRETS, { namespace, name: 'organizati
 const bundleOf = async (where: string, configMap: string) =>
   certificatesOf((await get(CONFIGMAPS, { namespace: where, name: configMap }))!.data['ca.crt']);
 
-/** What the controllers of nodes do for each of their certificates. */
+/** Ensures a leaf certificate, as a node's controller would. */
 const leaf = () =>
   ensureCertificate(deps, {
     namespace,
@@ -74,7 +76,7 @@ const leaf = () =>
     usages: ['server', 'client'],
   });
 
-/** One look at the Consortium by caches that have seen everything. */
+/** Reconciles once with up-to-date caches and returns the reason and message of CertificatesValid. */
 async function look(): Promise<string> {
   await seen();
   await reconcileConsortium(deps, (await get(CONSORTIUMS, { name })) as Consortium & KubeObject);
@@ -100,7 +102,7 @@ async function seen(): Promise<void> {
   }
 }
 
-/** Tessera's pod as its StatefulSet would make it now. */
+/** Recreates the Tessera pod with the current certificate annotations, as its StatefulSet would. */
 async function pod(): Promise<void> {
   const members = (await bundleOf(namespace, 'members-ca')).join('');
   const annotations = {
@@ -149,17 +151,17 @@ afterAll(async () => {
   await client.close();
 });
 
-describe('the authority of an organization', () => {
+describe("an organization's CA", () => {
   let old: string;
   let next: string;
 
-  it('stays while nobody asks and it is young', async () => {
+  it('is not rotated while it is recent and no rotation is requested', async () => {
     expect(await look()).toMatch(/^CertificatesValid: /);
     old = secretText(await authority(), 'tls.crt')!;
     expect(Object.keys((await authority()).data).sort()).toEqual(['tls.crt', 'tls.key']);
   });
 
-  it('gets a successor at the word of a person, which issues nothing yet and is made known everywhere', async () => {
+  it('gets a successor on request, which is added to every bundle before it issues', async () => {
     const annotations = { 'quorum-operator.io/rotate': 'one' };
     await client.patch(SECRETS, { namespace, name: 'organization-ca' }, { metadata: { annotations } });
     await look();
@@ -178,10 +180,10 @@ describe('the authority of an organization', () => {
     expect(message).toContain(`Pod ${namespace}/box-0`);
   });
 
-  it('waits for each certificate and for each process that reads authorities at its start', async () => {
+  it('keeps issuing until every certificate Secret and Tessera pod trusts the successor', async () => {
     const before = await leaf();
     const secret = (await get(SECRETS, { namespace, name: 'box-tls' }))!;
-    // What is trusted follows; the certificate stays, so nobody has to restart for it.
+    // Only the trusted bundle changes. The certificate stays, so it causes no restart.
     expect(certificatesOf(secretText(secret, 'ca.crt')!)).toEqual([old, next]);
     expect(before.renewed).toBe(false);
     expect(issuedBy(secretText(secret, 'tls.crt')!, old)).toBe(true);
@@ -195,7 +197,7 @@ describe('the authority of an organization', () => {
     expect(await look()).toContain('issuing at');
   });
 
-  it('hands over when the time is up, also in another process that knows nothing of before', async () => {
+  it('switches to the successor after the waiting period, even across an operator restart', async () => {
     deps = await startProcess();
     await deps.informers.addNamespace(namespace);
     await deps.informers.addNamespace(`${name}-bravo`);
@@ -209,12 +211,13 @@ describe('the authority of an organization', () => {
     expect(Object.keys(secret.data).sort()).toEqual(['previous.crt', 'tls.crt', 'tls.key']);
     const order = await bundleOf(namespace, 'members-ca');
     expect(await look()).toMatch(new RegExp(`old CA.* Secret ${namespace}/box-tls`));
-    // The own bundle begins with what issues, which tells the controllers; the members' keeps its order, which restarts nobody.
+    // The organization's bundle starts with the issuing CA, which signals the switch to other controllers. `members-ca`
+    // keeps its order, to avoid restarts.
     expect(await bundleOf(namespace, 'organization-ca')).toEqual([next, old]);
     expect(await bundleOf(namespace, 'members-ca')).toEqual(order);
   });
 
-  it('trusts the old one until no certificate of it is in use, and some time longer', async () => {
+  it('stays trusted until none of its certificates is in use and the waiting period has passed', async () => {
     expect((await leaf()).renewed).toBe(true);
     const secret = (await get(SECRETS, { namespace, name: 'box-tls' }))!;
     expect(issuedBy(secretText(secret, 'tls.crt')!, next)).toBe(true);
@@ -233,7 +236,7 @@ describe('the authority of an organization', () => {
     expect(secretText(await get(SECRETS, { namespace, name: 'box-tls' }), 'ca.crt')).toBe(next);
   });
 
-  it('does not begin again for the same word, and begins by itself at 60 % of its life', async () => {
+  it('does not rotate twice for one request, and rotates automatically at 60 % of its lifetime', async () => {
     await look();
     expect(secretText(await authority(), 'next.crt')).toBeUndefined();
     const { notBefore, notAfter } = inspect(next);
@@ -243,10 +246,10 @@ describe('the authority of an organization', () => {
   });
 });
 
-describe('the authority of the operator', () => {
-  it('goes the same way', async () => {
+describe("the operator's CA", () => {
+  it('rotates through the same phases', async () => {
     const key = { namespace: operatorNamespace, name: 'quorum-operator-ca' };
-    // Its turn came with the same clock, which the test before turned to six years on.
+    // The previous test advanced the clock by six years, so this CA is also due.
     await look();
     expect(secretText(await get(SECRETS, key), 'next.crt')).toBeDefined();
     const blind = await startProcess();
@@ -271,8 +274,8 @@ describe('the authority of the operator', () => {
   });
 });
 
-describe('expiry', () => {
-  it('is in the status', async () => {
+describe('certificate expiry', () => {
+  it("is in the status for the operator's certificates and each organization's CA", async () => {
     await look();
     const { status } = (await get(CONSORTIUMS, { name })) as Consortium & KubeObject;
     expect(status?.certificates?.map((certificate) => certificate.name)).toEqual([
@@ -284,7 +287,7 @@ describe('expiry', () => {
   });
 });
 
-it('CAs and certificates issued under a fast clock become valid when it is set back, with the same CA keys', async () => {
+it('reissues CAs and certificates after a fast clock is set back, keeping the CA keys', async () => {
   const key = secretText(await authority(), 'tls.key');
   time = new Date('2026-01-01T12:00:00Z');
   await look();
@@ -303,6 +306,6 @@ it('CAs and certificates issued under a fast clock become valid when it is set b
   expect(all.filter((pem) => inspect(pem).notBefore > time)).toEqual([]);
   expect(issuedBy(secretText(box, 'tls.crt')!, issuing!)).toBe(true);
   expect(secretText(await authority(), 'tls.key')).toBe(key);
-  // The rotation that the tests above began goes on.
+  // The rotation started by the earlier tests continues.
   expect(await look()).toMatch(/^AuthorityRotating: .*trusted by/);
 });

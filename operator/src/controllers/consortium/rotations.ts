@@ -3,7 +3,10 @@ import { decideRotation, type RotationDecision } from '../../domain/pki/rotation
 import { named, rotationSentence } from '../../domain/pki/rotation-message.ts';
 import type { Observation } from './observation.ts';
 
-/** On the Consortium: the authorities that all members elsewhere trust by now, by the first 16 digits of their SHA-256, with commas between. */
+/**
+ * Consortium annotation that lists the CAs which all remote organizations trust: the first 16 hex digits of each
+ * SHA-256 fingerprint, comma-separated.
+ */
 export const ACCEPTED_ANNOTATION = 'quorum-operator.io/authority-accepted';
 
 export interface OrganizationRotation {
@@ -12,7 +15,7 @@ export interface OrganizationRotation {
   readonly decision: RotationDecision;
 }
 
-/** The next step of each organization hosted here that has an authority of its own. */
+/** Decides the next rotation step for each hosted organization with an operator-managed CA. */
 export function decideRotations(observation: Observation): OrganizationRotation[] {
   const { consortium, now, trustSpreadSeconds, organizations } = observation;
   const elsewhere = consortium.spec.organizations.filter(({ hosted }) => !hosted).map(({ name }) => name);
@@ -26,7 +29,7 @@ export function decideRotations(observation: Observation): OrganizationRotation[
   });
 }
 
-/** What people are told of the rotations under way, one sentence an organization; undefined when there is none. */
+/** Describes the CA rotations in progress, per organization. Returns undefined if there are none. */
 export function rotationMessage(observation: Observation): string | undefined {
   const sentences = decideRotations(observation).flatMap((rotation) => sentence(observation, rotation) ?? []);
   return sentences.length > 0 ? sentences.join('; ') : undefined;

@@ -1,9 +1,9 @@
-/** Key of ConfigMap `<consortium>-genesis` that tells who was declared when the genesis was made. */
+/** Key of ConfigMap `<consortium>-genesis` that records the validators declared when the genesis was created. */
 export const SEATS_KEY = 'validators.json';
 
 /**
- * The validators of block 0 by `organization/node`, with their addresses. The genesis alone names addresses, which cannot tell a validator whose
- * key is lost from one that was declared later and has none yet.
+ * Addresses of the validators of block 0, by `organization/node`. The genesis has only addresses, which cannot
+ * distinguish a validator with a lost key from one declared later.
  */
 export type GenesisSeats = Readonly<Record<string, string>>;
 
@@ -11,13 +11,16 @@ export function seatName({ organization, node }: { readonly organization: string
   return `${organization}/${node}`;
 }
 
-/** Text of the key; undefined when nothing is known of the seats. */
+/** Serializes `validators.json`, sorted by name. */
 export function renderSeats(seats: GenesisSeats | undefined): string | undefined {
   if (!seats) return undefined;
   return JSON.stringify(Object.fromEntries(Object.entries(seats).sort(([a], [b]) => (a < b ? -1 : 1))));
 }
 
-/** Reads the key. A text that is none tells nothing: the genesis of an older version, or one that was restored without. */
+/**
+ * Parses `validators.json`. Returns undefined if it is malformed or absent, as for a genesis stored by an older version
+ * or restored without it.
+ */
 export function parseSeats(text: unknown): GenesisSeats | undefined {
   if (typeof text !== 'string') return undefined;
   try {

@@ -27,7 +27,7 @@ beforeAll(async () => {
   shortPem = (await createAuthority({ commonName: 'demo', now, days: 30 })).certificatePem;
 });
 
-/** A network that is complete, with its genesis stored. */
+/** Observes a healthy network with its genesis stored. */
 function complete(of = consortium()): Observation {
   const base = observe(of);
   const genesis = resolveGenesis(base);
@@ -62,14 +62,14 @@ describe('the hash of block 0', () => {
     return Object.entries(hashes).reduce((all, [name, hash]) => withNode(all, name, withHash(hash)), observation);
   };
 
-  it('is unknown before a node reports it, then what all agree on, and stays while nobody answers', () => {
+  it('is recorded once the reporting nodes agree, and kept while no node reports', () => {
     expect(status(reporting({})).genesis).not.toHaveProperty('hash');
     expect(status(reporting({ 'alpha-validator': own, 'bravo-validator': own })).genesis?.hash).toBe(own);
     expect(status(reporting({}, own)).genesis?.hash).toBe(own);
     expect(consortiumStatus.safeParse(status(reporting({ 'alpha-validator': own }))).success).toBe(true);
   });
 
-  it('that differs at a node is told by name, and never recorded over the one of before', () => {
+  it('names a node with a different hash and does not overwrite the recorded one', () => {
     const changed = reporting({ 'alpha-validator': own, 'bravo-validator': other }, own);
     expect(status(changed).genesis?.hash).toBe(own);
     expect(condition(changed, 'GenesisReady')).toMatchObject({ status: 'False', reason: 'GenesisConflict' });
@@ -82,14 +82,14 @@ describe('the hash of block 0', () => {
     expect(condition(undecided, 'GenesisReady')?.message).toMatch(new RegExp(`alpha-validator.*${own}`));
   });
 
-  it('is recorded with the genesis only once every validator here has its key', () => {
+  it('is recorded with the genesis only once every hosted validator has its key', () => {
     const first = withNode(complete(), 'bravo-validator', { key: { kind: 'absent' } });
     expect(status(first).genesis).toBeUndefined();
   });
 });
 
 describe('status', () => {
-  it('of a complete network is Ready, with a line that says what there is', () => {
+  it('is Ready with a summary for a healthy network', () => {
     const { conditions, ...rest } = status(complete());
     expect(conditions?.map(({ type, status: value, reason }) => [type, value, reason])).toEqual([
       ['NamespacesReady', 'True', 'NamespacesPrepared'],
@@ -116,7 +116,7 @@ describe('status', () => {
     });
   });
 
-  it('computed again from itself does not change', () => {
+  it('is unchanged when recomputed later', () => {
     const first = status(complete());
     const again = complete(consortium({}, first));
     expect(status({ ...again, now: new Date(now.getTime() + 3_600_000) })).toEqual(first);
@@ -142,7 +142,7 @@ describe('status', () => {
       'genesis',
     ],
     [
-      'an address',
+      'a Service without an address',
       (o) => withNode(o, 'bravo-validator', { clusterIP: undefined }),
       'AddressPending',
       'Service demo-bravo/bravo-validator-p2p',
@@ -167,7 +167,7 @@ describe('status', () => {
     expect(message).toMatch(/ \(and 3 more\)$/);
   });
 
-  it('keeps addresses, expiry and genesis that it recorded while the thing itself is away', () => {
+  it('keeps the recorded addresses, CA expiry and genesis while their objects are missing', () => {
     const recorded = status(complete());
     const base = complete(consortium({}, recorded));
     const lost = withOrganization(withNode(base, 'alpha-validator', { key: { kind: 'absent' } }), 'alpha', {
@@ -185,7 +185,7 @@ describe('status', () => {
     expect(condition(bare, 'CertificatesValid')).toMatchObject({ status: 'False', reason: 'KeyLost' });
   });
 
-  it('does not record the address of a key that was swapped', () => {
+  it('does not record the address of a swapped key', () => {
     const recorded = status(complete());
     const swapped = withNode(complete(consortium({}, recorded)), 'alpha-validator', {
       key: { kind: 'present', value: fixedIdentity('other') },
@@ -193,7 +193,7 @@ describe('status', () => {
     expect(status(swapped).validators?.[0]?.address).toBe(fixedIdentity('alpha-validator').address);
   });
 
-  it('does not record a genesis that is stored nowhere', () => {
+  it('does not record a genesis that is not stored', () => {
     const base = complete();
     const bare = {
       ...base,
@@ -202,7 +202,7 @@ describe('status', () => {
     expect(status(bare).genesis).toBeUndefined();
   });
 
-  it('warns of authorities that expire, and fails when one has expired', () => {
+  it('warns about an expiring CA, and fails when a CA has expired', () => {
     const expiring = withOrganization(complete(), 'alpha', { authority: { kind: 'present', value: shortPem } });
     expect(condition(expiring, 'CertificatesValid')).toMatchObject({ status: 'True', reason: 'CertificateExpiring' });
     expect(condition(expiring, 'Ready')).toMatchObject({ status: 'True' });
@@ -211,7 +211,7 @@ describe('status', () => {
     expect(condition(expired, 'Ready')?.message).toMatch(/organization alpha.*2026-03-31/);
   });
 
-  it('counts validators elsewhere apart', () => {
+  it('counts remote validators separately', () => {
     const identity = fixedIdentity('remote');
     const spec = {
       organizations: [{ name: 'alpha' }, { name: 'echo', hosted: false, remote: {} }],
@@ -235,7 +235,7 @@ describe('status', () => {
       };
     };
 
-    it('are in the status, worst first', () => {
+    it('are sorted by severity', () => {
       const verdicts = status(importing({ qbft: { blockperiodseconds: 1 } })).genesis?.verdicts ?? [];
       const words = verdicts.map(({ verdict }) => verdict);
       expect(words).toEqual([...words].sort((a, b) => 'FRS'.indexOf(a[0]!) - 'FRS'.indexOf(b[0]!)));
@@ -245,14 +245,14 @@ describe('status', () => {
       expect(verdicts).toContainEqual(expect.objectContaining({ setting: 'config.chainId', verdict: 'Safe' }));
     });
 
-    it('stay within what the API server takes, whatever the genesis holds', () => {
+    it("stay within the schema's limits for an oversized genesis", () => {
       const odd = Object.fromEntries(Array.from({ length: 100 }, (_, index) => [`${'k'.repeat(400)}${index}`, 1]));
       const { genesis } = status(importing({ qbft: {}, ...odd }));
       expect(genesis?.verdicts).toHaveLength(64);
       expect(consortiumStatus.shape.genesis.safeParse(genesis).error).toBeUndefined();
     });
 
-    it('come with the settings by which the operator reckons, and go once a transition has mended them', () => {
+    it('come with the effective consensus settings, and turn Safe once a transition fixes the setting', () => {
       const cap = 'config.qbft.maxRequestTimeoutSeconds';
       const observation = importing({ qbft: {} });
       const { genesis } = status(observation);
@@ -269,12 +269,12 @@ describe('status', () => {
       expect([verdictWith(false), verdictWith(true)]).toEqual(['Risky', 'Safe']);
     });
 
-    it('are not told of a genesis that was made here', () => {
+    it('are absent for a created genesis', () => {
       expect(status(complete()).genesis).not.toHaveProperty('verdicts');
     });
   });
 
-  it('of a suspended Consortium says so, and forgets nothing', () => {
+  it('reports Suspended and keeps its records', () => {
     const recorded = status(complete());
     const suspended = statusOfSuspended(consortium({ suspend: true }, recorded), now);
     const conditions = suspended.conditions as Condition[];
@@ -283,7 +283,7 @@ describe('status', () => {
     expect(suspended).toMatchObject({ genesis: recorded.genesis, validators: recorded.validators });
   });
 
-  describe('after a reconcile that failed', () => {
+  describe('after a failed reconcile', () => {
     const refused = (code: number, reason: string) =>
       new KubeApiError({ code, reason, message: 'told by the server', request: 'PATCH /api/v1/x' });
     const failure = (error: unknown) => {
@@ -292,14 +292,14 @@ describe('status', () => {
     };
 
     it.each<[string, unknown, string | RegExp]>([
-      ['a right that is missing', refused(403, 'Forbidden'), 'told by the server'],
+      ['a missing permission', refused(403, 'Forbidden'), 'told by the server'],
       ['a damaged Secret', new Error('Secret operator/quorum-operator-ca has no tls.crt'), 'quorum-operator-ca'],
       [
-        'an object that is invalid, without quoting it',
+        'an invalid object without quoting the server',
         refused(422, 'Invalid'),
         /^(?!.*told by the server).*PATCH \/api\/v1\/x: .*invalid/,
       ],
-    ])('tells of %s and forgets nothing', (_, error, message) => {
+    ])('reports %s and keeps its records', (_, error, message) => {
       const { recorded, next } = failure(error);
       const ready = ((next?.conditions ?? []) as Condition[]).find(({ type }) => type === 'Ready');
       expect(ready).toMatchObject({ status: 'False', reason: 'ReconcileFailed' });
@@ -314,7 +314,7 @@ describe('status', () => {
     it.each<[string, unknown]>([
       ['a conflict', refused(409, 'Conflict')],
       ['too many requests', refused(429, 'TooManyRequests')],
-      ['no connection', new KubeConnectionError('GET /', new Error('refused'))],
-    ])('does not tell of %s, which passes', (_, error) => expect(failure(error).next).toBeUndefined());
+      ['a connection failure', new KubeConnectionError('GET /', new Error('refused'))],
+    ])('does not report a transient error: %s', (_, error) => expect(failure(error).next).toBeUndefined());
   });
 });

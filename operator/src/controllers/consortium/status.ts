@@ -29,7 +29,7 @@ import { hostedValidators, identityOf, type Observation, type ObservedNode } fro
 import { rotationMessage } from './rotations.ts';
 import { TRANSITION_READY, transitionReady, transitionStatus } from './transitions/status.ts';
 
-/** Conditions that are there only while there is something to tell. */
+/** Conditions that are removed when they no longer apply. */
 const PASSING: ReadonlySet<string> = new Set([
   ATTESTATIONS,
   TRANSITION_READY,
@@ -38,13 +38,14 @@ const PASSING: ReadonlySet<string> = new Set([
   GENESIS_SOURCE,
 ]);
 
-/** How many missing validators a message names. */
+/** Maximum number of unready validators named in a message. */
 const NAMED = 4;
 
 /**
- * The whole status of a Consortium.
+ * Builds the status of a Consortium.
  *
- * What it recorded of keys, authorities and genesis stays recorded while the thing itself is away: these records are how a loss is told from a beginning.
+ * Records of keys, CAs and the genesis are kept while their objects are missing. They distinguish a lost object from
+ * one that was never created.
  */
 export function statusOf(
   observation: Observation,
@@ -84,14 +85,14 @@ export function statusOf(
   };
 }
 
-/** Condition ValidatorsAgreed; what was told stays until the validators were asked again. */
+/** Returns condition ValidatorsAgreed. The stored condition is kept until the validators have been queried again. */
 export function validatorsAgreed({ consortium, votes }: Observation): DomainCondition | undefined {
   return votes
     ? votes.condition
     : getCondition(consortium.status?.conditions as Condition[] | undefined, VALIDATORS_AGREED);
 }
 
-/** Once the genesis is stored; what was recorded stays while it is away. */
+/** Records transitions once the genesis is stored. Keeps the previous records while it is missing. */
 function transitionRecord(
   observation: Observation,
   { forks }: Decision,
@@ -102,8 +103,8 @@ function transitionRecord(
 }
 
 /**
- * The status after a reconcile that failed in a way that people have to know of: all that was recorded, and Ready=False with the error.
- * @returns undefined for what passes by itself: a conflict, an overloaded or unreachable API server.
+ * Builds the status after a failed reconcile: the previous records, and Ready=False with the error.
+ * @returns undefined for transient errors: a conflict, or an overloaded or unreachable API server
  */
 export function statusOfFailure(consortium: Consortium, error: unknown, now: Date): ConsortiumStatus | undefined {
   const message = failureMessage(error);
@@ -111,7 +112,10 @@ export function statusOfFailure(consortium: Consortium, error: unknown, now: Dat
   return withReadiness(consortium, { kind: 'failing', reason: reasons.ReconcileFailed, message }, now);
 }
 
-/** The status of a Consortium that nobody looks at: all that was recorded, Ready=False with the word of why, and emergencies, which end all the same. */
+/**
+ * Builds the status of a suspended Consortium: the previous records and Ready=False. BreakGlass is still updated,
+ * because emergencies expire during suspension.
+ */
 export function statusOfSuspended(consortium: Consortium, now: Date, emergency?: DomainCondition): ConsortiumStatus {
   const recorded = consortium.status?.conditions as readonly Condition[] | undefined;
   const conditions = emergency
@@ -133,7 +137,9 @@ function withReadiness(consortium: Consortium, verdict: Verdict, now: Date): Con
   return { ...consortium.status, ...readyFrom(previous, verdict, generation, now) };
 }
 
-/** Of an object that the API server calls invalid only the request is told: its words can quote what was sent. */
+/**
+ * Returns the message for the status. An Invalid response can quote the submitted object, so only the request is named.
+ */
 function failureMessage(error: unknown): string | undefined {
   if (error instanceof KubeConnectionError) return undefined;
   if (!(error instanceof KubeApiError)) return error instanceof Error ? error.message : String(error);
@@ -143,14 +149,14 @@ function failureMessage(error: unknown): string | undefined {
     : undefined;
 }
 
-/** Whether the network is as declared, and if not, the one thing to tell. */
+/** Computes the Ready verdict from the most important problem, if any. */
 export function verdictOf(observation: Observation, decision: Decision): Verdict {
   const finding = headline(decision.findings);
   if (finding) {
     const kind = finding.kind === 'stalled' ? 'stalled' : 'progressing';
     return { kind, reason: finding.reason, message: finding.message };
   }
-  // A member elsewhere whose authority has ended is no fault of the network here: condition CertificatesValid tells of it.
+  // A remote organization's expired CA does not affect Ready. Condition CertificatesValid reports it.
   const { expired } = expiringAuthorities(observation, 'here');
   if (expired.length > 0)
     return { kind: 'failing', reason: reasons.CertificateExpired, message: expiredMessage(expired) };
@@ -246,7 +252,7 @@ function validatorRecords(observation: Observation): ConsortiumStatus['validator
     const observed = hostedValidators(observation).find(
       (candidate) => candidate.organization === organization && candidate.name === node,
     );
-    // A recorded address wins over a key that was swapped, or the swap would be accepted by the next reconcile.
+    // Prefer the recorded address, or the next reconcile would accept a swapped key.
     const recorded = status?.validators?.find(
       (validator) => validator.organization === organization && validator.node === node,
     )?.address;
@@ -264,7 +270,8 @@ function organizationRecords(observation: Observation): ConsortiumStatus['organi
     const { authority, managed } = organizations.find((organization) => organization.name === name) ?? {};
     const elsewhere = remoteAuthorities(observation).find(({ organization }) => organization === name);
     const recorded = consortium.status?.organizations?.find((organization) => organization.name === name)?.caNotAfter;
-    // By this record an authority of our own is missed. One behind an issuer is not, so that spec.issuerRef can be taken away again.
+    // `caNotAfter` is how a lost CA is detected. Omit it under cert-manager, so that `spec.issuerRef` can be removed
+    // later.
     const here = authority?.kind !== 'present' ? recorded : managed ? undefined : expiry(authority.value);
     const caNotAfter = elsewhere ? elsewhere.notAfter && seconds(elsewhere.notAfter) : here;
     return {
@@ -275,7 +282,7 @@ function organizationRecords(observation: Observation): ConsortiumStatus['organi
   });
 }
 
-/** The operator's own and each organization's authority; the certificates of nodes are told by these. */
+/** Lists the expiry of the operator's certificates and each organization's CA. Nodes report their own certificates. */
 function certificateRecords(observation: Observation): ConsortiumStatus['certificates'] {
   const { operator, operatorAuthority, organizations } = observation;
   const { client, caNotAfter } = operatorAuthority;

@@ -1,7 +1,10 @@
 import { bundle, stableTrustBundle, trustBundle } from '../../domain/pki/authority.ts';
 import type { Observation, ObservedOrganization } from './observation.ts';
 
-/** What an organization's own processes trust, the authority that issues first. Undefined while it has none. */
+/**
+ * Returns the PEM bundle that an organization's own pods trust, with the issuing CA first. Undefined while it has no
+ * CA.
+ */
 export function organizationBundle({ authority, rotation, managed }: ObservedOrganization): string | undefined {
   if (authority.kind !== 'present') return undefined;
   if (managed) return managed.bundle;
@@ -9,8 +12,8 @@ export function organizationBundle({ authority, rotation, managed }: ObservedOrg
 }
 
 /**
- * Authorities of all members by name of organization; undefined while one hosted here is unknown, so that a bundle never shrinks by accident.
- * Its order does not change in the moment in which a new authority begins to issue: managers that read it at their start would restart for nothing.
+ * Returns each organization's CA bundle by name. Undefined while a hosted CA is unknown, so that the bundle never
+ * shrinks by accident. The order stays the same when a new CA starts issuing, to avoid restarting Tessera.
  */
 export function memberBundles({ consortium, organizations, claims }: Observation): Map<string, string> | undefined {
   if (claims.length !== organizations.length || organizations.some(({ authority }) => authority.kind !== 'present'))

@@ -10,7 +10,7 @@ import type { ControllerDeps } from '../../domain/deps.ts';
 import { Controller, type Outcome } from '../../runtime/controller.ts';
 import { dataClaims, keySecrets, type NamespaceContents } from './inventory.ts';
 
-/** Not the applier's field manager: its next apply of a Namespace would remove the marks. */
+/** Separate from the applier's field manager, whose next apply of a Namespace would otherwise remove the marks. */
 const MARKS_FIELD_MANAGER = `${FIELD_MANAGER}-marks`;
 
 /** Seconds until an object is read again. Objects without the operator's label are not cached, so no watch reports them. */
@@ -23,9 +23,12 @@ interface Target {
   readonly key: Key;
 }
 
-/** Adds the no-prune marks of Argo CD and Flux to organizations' Namespaces and to the keys and claims in them. It never removes one. */
+/**
+ * Creates the controller that adds the no-prune marks of Argo CD and Flux to organizations' Namespaces, key Secrets and
+ * PVCs. It never removes a mark.
+ */
 export function protectionController(deps: MarkDeps): Controller {
-  /** When each object may be read again, in ms, by namespace. */
+  /** Earliest time of each object's next read, in epoch milliseconds, by namespace. */
   const schedules = new Map<string, Map<string, number>>();
   const watched = [QUORUMNODES, HSMSIGNERS, TESSERANODES, QUORUMBACKUPS, SECRETS, PERSISTENTVOLUMECLAIMS, JOBS];
   return new Controller({
@@ -75,7 +78,10 @@ function targetsIn({ informers }: MarkDeps, namespace: string, consortium: strin
   ];
 }
 
-/** A refused write is logged and retried later, so that it does not hold back the other objects. */
+/**
+ * Marks an object if its next read is due. A rejected write is logged and retried later, so it does not delay other
+ * objects.
+ */
 async function markWhenDue(deps: MarkDeps, target: Target, schedule: Map<string, number>, log: Logger): Promise<void> {
   const { type, key } = target;
   const cached = deps.informers.of(type).get(key);
@@ -93,7 +99,7 @@ async function markWhenDue(deps: MarkDeps, target: Target, schedule: Map<string,
 
 /** @returns seconds until the object is read again */
 async function mark({ client }: MarkDeps, { type, key }: Target, log: Logger): Promise<number> {
-  // Not from the cache, which drops managedFields.
+  // Bypass the cache, which drops managedFields.
   const live = await client.get(type, key);
   if (!live) return RECHECK.soon;
   const { annotations, leftToSource } = missingMarks(live);

@@ -11,7 +11,7 @@ import { databasePasswordName } from '../../domain/tessera/secrets.ts';
 import { podName } from '../../domain/workload/pod.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 
-/** The cached contents of one namespace. Secrets, claims and Jobs are those with the operator's label. */
+/** Cached contents of one namespace. It includes only the Secrets, PVCs and Jobs that have the operator's label. */
 export interface NamespaceContents {
   readonly namespace: string;
   readonly consortium: Consortium | undefined;
@@ -24,7 +24,7 @@ export interface NamespaceContents {
   readonly jobs: readonly KubeObject[];
 }
 
-/** Names of the Secrets with keys: those that a resource uses, and those retained from a deleted one. Some may not exist. */
+/** Lists the names of key Secrets that a resource uses or a deleted one left behind. Some may not exist. */
 export function keySecrets(contents: NamespaceContents): string[] {
   const { nodes, signers, tesseras, secrets, jobs } = contents;
   const held = signers.filter((signer) => !isTokenSettled(signer, jobs)).flatMap(signerSecrets);
@@ -37,7 +37,7 @@ export function keySecrets(contents: NamespaceContents): string[] {
   ]).filter((name) => !held.includes(name));
 }
 
-/** Names of the claims with chain data, databases or backups. Some may not exist. */
+/** Lists the names of PVCs with chain data, databases or backups. Some may not exist. */
 export function dataClaims({ nodes, signers, tesseras, backups, claims }: NamespaceContents): string[] {
   const dataClaim = (statefulSet: string): string => `data-${podName(statefulSet)}`;
   return unique([
@@ -54,8 +54,8 @@ export function dataClaims({ nodes, signers, tesseras, backups, claims }: Namesp
 }
 
 /**
- * A write to a signer's Secrets changes their resourceVersion. Until the token Job has succeeded, that would fail the Job's own
- * write, or count as a corrected PIN and spend another login attempt at the HSM.
+ * Whether a signer's Secrets may be annotated, which changes their resourceVersion. Before the token Job has succeeded,
+ * that would fail the Job's own write, or count as a corrected PIN and spend another HSM login attempt.
  */
 function isTokenSettled({ metadata, status }: HsmSigner, jobs: readonly KubeObject[]): boolean {
   const present = getCondition(status?.conditions as Condition[] | undefined, 'TokenPresent')?.status === 'True';

@@ -1,16 +1,16 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 
-/** Whether the data may be started on. */
+/** Result of validating adopted chain data. */
 export type AdoptionVerdict =
   | { readonly kind: 'fits'; readonly genesisHash: string; readonly head: number; readonly message: string }
-  /** A person has to change something; nothing was written. */
+  /** Needs user action. The data was not modified. */
   | { readonly kind: 'refused'; readonly message: string }
-  /** Ends by itself when the other process does. */
+  /** Another process has the data open. Resolves when that process exits. */
   | { readonly kind: 'used'; readonly message: string };
 
-/** What is known of the data that a node is to take over. */
+/** Validation state of the data in `spec.adopt`. */
 export type Adoption =
-  /** It was proved to be that of the network, in the past or just now. */
+  /** The data belongs to this network, as validated now or recorded in the status. */
   | { readonly kind: 'fits'; readonly record: NonNullable<NonNullable<QuorumNode['status']>['adoption']> }
   | { readonly kind: 'checking'; readonly message: string }
   | Exclude<AdoptionVerdict, { kind: 'fits' }>;

@@ -6,7 +6,10 @@ import { GENERATION_ANNOTATION, IMAGES_ANNOTATION } from './build/stateful-set.t
 import { applyWorkload } from './children.ts';
 import type { NodeObservation } from './observation.ts';
 
-/** What is written when the StatefulSet was made from `madeFrom`, the cache shows generation 1 of the node, and the API server has `live`. */
+/**
+ * Returns the manifests written when the StatefulSet has generation `madeFrom`, the cached node has generation 1, and
+ * the API server returns `live`.
+ */
 async function written(
   madeFrom: number,
   live: { uid?: string; generation: number },
@@ -31,16 +34,16 @@ async function written(
 
 describe('a StatefulSet', () => {
   it.each([
-    ['of the spec that the cache shows is written', 1, { generation: 1 }, true],
-    ['of a later one, which another operator has seen, is left alone', 2, { generation: 2 }, false],
-    ['that only claims to be of a later one is written', 99, { generation: 2 }, true],
-    ['of a node of the same name that is gone is written', 2, { uid: 'another', generation: 5 }, true],
+    ['built from the cached generation is applied', 1, { generation: 1 }, true],
+    ['built by another operator from a newer generation is not overwritten', 2, { generation: 2 }, false],
+    ['annotated with a generation that does not exist is applied', 99, { generation: 2 }, true],
+    ['built for another node with the same name is applied', 2, { uid: 'another', generation: 5 }, true],
   ] as const)('%s', async (_, madeFrom, live, isWritten) => {
     const kinds = (await written(madeFrom, live)).map(({ kind }) => kind);
     expect(kinds.includes('StatefulSet')).toBe(isWritten);
   });
 
-  it('keeps the template of before while another node fails with the newest, and is stopped for a copy all the same', async () => {
+  it('keeps its previous template while another node fails on the new one, but still stops for a copy', async () => {
     const template = { spec: { containers: [{ name: 'geth', image: 'quorum:before' }] } };
     const images = 'quorum:before sidecar:before';
     const kept = observe({ kept: { template, images, failed: 'member m' }, stopped: true });

@@ -41,13 +41,13 @@ import { certificateSecretOf, managersInUse, managersMade } from './transaction-
 
 type ChildDeps = Pick<ControllerDeps, 'client' | 'applier' | 'informers' | 'events' | 'now' | 'config'>;
 
-/** Applies a manifest against what the cache holds; null tells the applier that there is nothing yet. */
+/** Applies a manifest against the cached object. `null` means that the object does not exist yet. */
 function apply(deps: ChildDeps, type: ResourceType, manifest: KubeObject) {
   const { name, namespace } = manifest.metadata;
   return deps.applier.apply(type, manifest, deps.informers.of(type).get({ name, namespace: namespace! }) ?? null);
 }
 
-/** What a node has from its first moment, whatever it still waits for: address, key, policies. */
+/** Applies the Services, NetworkPolicy and PodDisruptionBudget, which a node gets even while it cannot start. */
 export async function applyGround(deps: ChildDeps, observation: NodeObservation): Promise<void> {
   const frame = frameOf(observation);
   const { name, namespace, consortium, organization } = frame;
@@ -60,7 +60,7 @@ export async function applyGround(deps: ChildDeps, observation: NodeObservation)
   ]);
 }
 
-/** The way in for peers outside the cluster; closed when it is not asked for any more. */
+/** Applies the Service for external peers, or deletes it when the node is no longer exposed that way. */
 async function applyExternalService(deps: ChildDeps, observation: NodeObservation): Promise<void> {
   const frame = frameOf(observation);
   const type = observation.node.spec.exposure?.type;
@@ -86,12 +86,12 @@ async function applyExternalService(deps: ChildDeps, observation: NodeObservatio
 }
 
 /**
- * The key of a node that is not a declared validator: made once, in the moment nobody knows the node yet.
- * @returns the identity when a key was made.
+ * Creates the key of a node that is not a declared validator, unless the status already records an address.
+ * @returns the identity, if a key was created
  */
 export async function createNodeKey(deps: ChildDeps, observation: NodeObservation): Promise<NodeIdentity | undefined> {
   const { identity, node } = observation;
-  // The key of a node that is taken over exists already: another one would be another node.
+  // An adopted node must keep its existing key, which is its identity.
   if (identity || observation.keyProblem || node.status?.address || node.spec.adopt || isDeclaredValidator(observation))
     return undefined;
   const key = generateNodeKey();
@@ -105,8 +105,8 @@ export async function createNodeKey(deps: ChildDeps, observation: NodeObservatio
 }
 
 /**
- * Certificates of the door and of the way to the transaction manager, renewed as they age.
- * @param keepsTemplate its next pod has the transaction manager of before
+ * Issues or renews the gateway's certificate and the client certificates for Tessera.
+ * @param keepsTemplate whether the next pod still uses the previous Tessera
  */
 export async function ensureCertificates(
   deps: ChildDeps,
@@ -138,7 +138,7 @@ export async function ensureCertificates(
           authority,
           secretName: certificateSecretOf(manager, observation),
           usages: ['client'],
-          // geth reads it at its start only, so a new one is a restart.
+          // Long-lived, because geth reads it only at startup and each renewal restarts the node.
           days: 365,
         })
       : [];
@@ -147,8 +147,9 @@ export async function ensureCertificates(
 }
 
 /**
- * The transaction manager lets in whom this authority vouches for; the node trusts the organization's, which vouches for the manager.
- * @returns undefined where a manager of before was deleted with it: what the pod has stays as it is
+ * Returns the CA whose client certificates a Tessera accepts. The node trusts the organization's CA, which issues
+ * Tessera's server certificate.
+ * @returns undefined if a previous Tessera was deleted along with this CA, in which case the pod keeps its certificate
  */
 async function nodesAuthority(
   deps: ChildDeps,
@@ -164,7 +165,9 @@ async function nodesAuthority(
   );
 }
 
-/** Takes away the certificates for transaction managers that no pod of the node has any more: each opens what its manager keeps. */
+/**
+ * Deletes Tessera client certificates that no pod of the node uses any longer, because each grants access to payloads.
+ */
 export async function removeOldCertificates(
   deps: Pick<ChildDeps, 'client' | 'informers'>,
   observation: NodeObservation,
@@ -180,7 +183,7 @@ export async function removeOldCertificates(
     await deps.client.delete(SECRETS, { namespace: namespace!, name: metadata.name }, { uid: metadata.uid! });
 }
 
-/** The entries of ConfigMap `<node>-peers` that follow the node's Tessera. */
+/** Builds the entries of ConfigMap `<node>-peers` that depend on the node's Tessera. */
 export function tesseraFiles({
   senders = {},
   heldFor,
@@ -191,7 +194,10 @@ export function tesseraFiles({
   };
 }
 
-/** The lists of peers. @returns true when a running pod should be told to look at them. */
+/**
+ * Applies ConfigMap `<node>-peers`.
+ * @returns whether a running pod should reload it
+ */
 export async function applyPeers(deps: ChildDeps, observation: NodeObservation): Promise<boolean> {
   const { directory, identity, pod } = observation;
   if (!directory || !identity) return false;
@@ -204,20 +210,20 @@ export async function applyPeers(deps: ChildDeps, observation: NodeObservation):
   );
   const { name, namespace } = lists.metadata;
   const live = deps.informers.of(CONFIGMAPS).get({ name, namespace: namespace! });
-  // A new node waits until the directory lists it; lists from before that would only be written again.
+  // Skip a new node until the directory lists it, since the lists would only be rewritten.
   if (!live && !allNodes(directory).some(({ publicKey }) => publicKey === identity.publicKey)) return false;
   const { changed } = await deps.applier.apply(CONFIGMAPS, lists, live ?? null);
   return changed && pod !== undefined;
 }
 
-/** The door's configuration and the pod's template. */
+/** Applies the gateway's configuration Secret and the StatefulSet. */
 export async function applyWorkload(deps: ChildDeps, observation: NodeObservation): Promise<KubeObject> {
   const frame = frameOf(observation);
   const { statefulSet } = observation;
   if (statefulSet && (await isOfLaterSpec(deps, statefulSet, frame.owner))) return statefulSet;
   const config = doorConfigSecret(frame, doorPlanOf(observation));
   const { name, namespace } = config.metadata;
-  // Immutable and named after its content: what exists under the name is what is wanted.
+  // The Secret is immutable and named by its content, so an existing one is already correct.
   await deps.applier.createOnly(
     SECRETS,
     config,
@@ -244,8 +250,8 @@ function withKept({ metadata, spec, ...rest }: KubeObject, { template, images }:
 }
 
 /**
- * Another operator has seen a later spec than this one's cache shows: the template of before would be a restart more. The annotation alone
- * proves nothing, since anybody may have written it.
+ * Whether another operator instance built the StatefulSet from a newer spec than this cache has. Reverting it would
+ * cause an extra restart. Anyone can write the annotation, so the API server must confirm the generation.
  */
 async function isOfLaterSpec(deps: ChildDeps, { metadata }: KubeObject, node: KubeObject): Promise<boolean> {
   const madeFrom = Number(metadata.annotations?.[GENERATION_ANNOTATION]);
@@ -261,7 +267,7 @@ async function createDatabaseClaim(deps: ChildDeps, frame: NodeFrame): Promise<v
   await deps.applier.createOnly(PERSISTENTVOLUMECLAIMS, claim, live ?? null);
 }
 
-/** The claim template of an existing StatefulSet, which the API server does not let anybody change. */
+/** Reads the claim template of an existing StatefulSet, which is immutable. */
 function claimTemplate(statefulSet: KubeObject | undefined): { size: string; storageClassName?: string } | undefined {
   const claim = statefulSet?.spec?.volumeClaimTemplates?.[0]?.spec;
   const size: unknown = claim?.resources?.requests?.storage;

@@ -28,14 +28,14 @@ import type { RemovalLock } from '../../domain/voting/removal-lock.ts';
 import { Controller, type Watch } from '../../runtime/controller.ts';
 import { QuorumNodeReconciler } from './reconciler.ts';
 
-/** A node waits for answers of its door now and then, so several are worked on at once. */
+/** Reconciles run in parallel because each may wait for its node's gateway. */
 const CONCURRENCY = 16;
 
 /**
- * The controller of QuorumNodes.
- * @param lock of restarts, where others take it as well
- * @param removals the same of validators that are voted out
- * @param paired stops of nodes and of their transaction managers
+ * Creates the QuorumNode controller.
+ * @param lock restart lock, shared with other controllers
+ * @param removals shared lock for voting validators out
+ * @param paired coordinates stops of a node and its Tessera
  */
 export function quorumNodeController(
   deps: ControllerDeps,
@@ -82,7 +82,7 @@ function watches(deps: ControllerDeps): Watch[] {
       keys: (consortium: KubeObject) => nodesOf(nodes, consortium.metadata.name).map(keyOf),
     },
     {
-      // A machine that is closed to new pods is about to be drained.
+      // A cordoned Kubernetes node is about to be drained.
       informer: deps.informers.of(NODES),
       keys: onCordonedMachine(deps.informers, instanceKeys),
     },
@@ -92,7 +92,7 @@ function watches(deps: ControllerDeps): Watch[] {
         inNamespace(metadata.namespace, (node) => node.spec.signerRef?.name === metadata.name),
     },
     {
-      // A copy of chain data that is asked for, or made.
+      // A backup that requests or finishes a copy of the chain data.
       informer: deps.informers.of(QUORUMBACKUPS),
       keys: ({ metadata, spec }: KubeObject) =>
         inNamespace(metadata.namespace, (node) => node.metadata.name === spec?.chainData?.nodeRef?.name),
@@ -108,14 +108,14 @@ function watches(deps: ControllerDeps): Watch[] {
   ];
 }
 
-/** The node that an object belongs to by its labels; keys and peer Services have no owner to go by. */
+/** Maps an object to its node by labels, because key Secrets and peer Services have no owner reference. */
 function instanceKeys({ metadata }: KubeObject): Key[] {
   const instance = metadata.labels?.[labels.instance];
   if (metadata.labels?.[labels.component] !== 'node' || !instance) return [];
   return [{ namespace: metadata.namespace!, name: instance }];
 }
 
-/** ConfigMaps of the Consortium that every node of the namespace reads. */
+/** Whether every node in the namespace reads this Consortium ConfigMap. */
 function isShared({ metadata }: KubeObject): boolean {
   const consortium = metadata.labels?.[labels.consortium] ?? '';
   const { organizationCa, operatorCa, genesis, members } = objectNames;

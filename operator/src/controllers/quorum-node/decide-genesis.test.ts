@@ -16,20 +16,20 @@ function imported(record: object = {}) {
 it.each([
   ['is not in use', {}, false],
   ['is in use', { inUse: true }, true],
-  ['was in use before that was recorded', { hash: '0x01' }, true],
+  ['has a block 0 hash but no inUse', { hash: '0x01' }, true],
   ['has been replaced', { inUse: true, sha256: 'other' }, false],
-])('an import that %s is confirmed: %j, %s', (_, record, confirmed) => {
+])('an import that %s (%j) is confirmed: %s', (_, record, confirmed) => {
   expect(confirms(imported(record), genesis.sha256)).toBe(confirmed);
 });
 
-it('a first start asks for the genesis and waits; a node that has started does not wait', () => {
+it('a node requests the genesis and waits for confirmation only before its first start', () => {
   const first = observe({ consortium: imported(), genesisUnconfirmed: true });
   expect(decide(first)).toMatchObject([{ reason: 'GenesisNotReady', blocks: 'start' }]);
   expect(requestedGenesis(first)).toBe(genesis.sha256);
   expect(decide({ ...first, statefulSet: statefulSet('one') })).toEqual([]);
 });
 
-it('a node without Tessera neither starts on a genesis that requires it nor asks for it', () => {
+it('a node without Tessera neither starts on nor requests a genesis that requires Tessera', () => {
   const requiring = withConfig({ qbft: { policy: 0 }, privacyEnhancementsBlock: 0 });
   const observation = observe({ consortium: imported(), genesis: requiring, genesisUnconfirmed: true });
   expect(decide(observation)[0]).toMatchObject({ kind: 'stalled', reason: 'TesseraMismatch' });

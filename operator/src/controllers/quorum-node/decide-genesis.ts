@@ -1,4 +1,4 @@
-/** Whether a node may start on its genesis and its adopted data. */
+/** Policies that decide whether a node may start on its genesis and adopted data. */
 
 import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { isProvisional } from '../../domain/consensus/genesis-use.ts';
@@ -15,7 +15,7 @@ export const genesisExists: Policy = ({ consortium, genesis }) =>
         `The genesis of Consortium ${consortium.metadata.name} is not available yet. See the Consortium's conditions.`,
       );
 
-/** A start on a genesis that geth cannot run would only end the chance to correct it. */
+/** Blocks the first start on a genesis that geth cannot run, because starting would make the genesis final. */
 export const genesisRunsHere: Policy = ({ node, consortium, genesis, statefulSet }) => {
   if (!consortium || statefulSet) return undefined;
   const fatal = consortium.status?.genesis?.verdicts?.filter(({ verdict }) => verdict === 'Fatal') ?? [];
@@ -32,7 +32,9 @@ export const genesisRunsHere: Policy = ({ node, consortium, genesis, statefulSet
   );
 };
 
-/** Data that is not proved to be that of this network is never started on: `geth init` would write other settings over it without a word. */
+/**
+ * Blocks the first start until adopted data is validated, because `geth init` would silently overwrite its settings.
+ */
 export const dataFits: Policy = (observation) => {
   const { node, genesis, adoption } = observation;
   if (!node.spec.adopt || !genesis || wasStarted(observation) || adoption?.kind === 'fits') return undefined;
@@ -41,7 +43,7 @@ export const dataFits: Policy = (observation) => {
   return waiting(reasons.DataUnderProof, adoption?.message ?? 'The chain data is being validated.', 'start');
 };
 
-/** A first start waits until the Consortium no longer replaces its imported genesis. See `requestedGenesis`. */
+/** Blocks the first start until the Consortium confirms that its imported genesis is final. See `requestedGenesis`. */
 export const genesisFinal: Policy = ({ consortium, genesisUnconfirmed, statefulSet }) => {
   if (!consortium || !genesisUnconfirmed || statefulSet) return undefined;
   const ready = getCondition(consortium.status?.conditions as Condition[] | undefined, 'GenesisReady');

@@ -25,26 +25,26 @@ const member = (spec: object) => quorumNode({ role: 'Member', ...spec });
 const knownNode = { ...quorumNode(), status: { address: identities.alpha.address } };
 const withoutToken = { ...hsmSigner(), status: {} };
 
-/** name, what differs from a node for which nothing is missing, kind, reason, words that the message holds */
+/** Title, change to a healthy observation, expected kind, expected reason, and expected parts of the message. */
 type Case = [string, Partial<NodeObservation>, 'waiting' | 'stalled', string, string[]];
 
 const cases: Case[] = [
   [
-    'no Consortium',
+    'a missing Consortium',
     { consortium: undefined },
     'waiting',
     'ConsortiumNotFound',
     ['Consortium demo', 'spec.consortiumRef.name'],
   ],
   [
-    'unknown organization',
+    'an unknown organization',
     { node: quorumNode({ organization: 'zulu' }) },
     'stalled',
     'OrganizationUnknown',
     ['zulu', 'alpha, bravo, charlie, delta'],
   ],
   [
-    'an organization that runs elsewhere',
+    'an organization that is not hosted',
     {
       consortium: demoConsortium({
         validators: [{ organization: 'bravo', node: 'b' }],
@@ -56,21 +56,21 @@ const cases: Case[] = [
     ['alpha'],
   ],
   [
-    'wrong namespace',
+    'a wrong namespace',
     { node: quorumNode({}, { namespace: 'elsewhere' }) },
     'stalled',
     'NamespaceMismatch',
     ['elsewhere', 'demo-alpha'],
   ],
   [
-    'another environment',
+    "an environment that differs from the Consortium's",
     { node: quorumNode({ environment: 'Production', image: `q@sha256:${'1'.repeat(64)}` }) },
     'stalled',
     'EnvironmentMismatch',
     ['Production', 'Development'],
   ],
   [
-    'a declared validator that is a member, and forgets blocks',
+    'a declared validator with role Member and gcMode Full',
     {
       node: quorumNode({
         role: 'Member',
@@ -85,61 +85,67 @@ const cases: Case[] = [
     ['Consortium demo', 'role Validator'],
   ],
   [
-    'a declared validator that is a member, and traces',
+    'a declared validator with role Member and tracing',
     { node: quorumNode({ role: 'Member', rpc: { tracing: { enabled: true } } }) },
     'stalled',
     'RoleMismatch',
     ['Consortium demo', 'spec.rpc.tracing'],
   ],
   [
-    'no image',
+    'a missing image',
     { operator: { namespace: 'o', sidecarImage: 's' } },
     'stalled',
     'ImageMissing',
     ['DEFAULT_QUORUM_IMAGE'],
   ],
-  ['no CA', { authorities: {} }, 'waiting', 'OrganizationNotPrepared', ['organization-ca']],
+  ['a missing organization CA', { authorities: {} }, 'waiting', 'OrganizationNotPrepared', ['organization-ca']],
   [
-    'no CA of the operator',
+    'a missing operator CA',
     { authorities: { organization: 'PEM' } },
     'waiting',
     'OrganizationNotPrepared',
     ['operator-ca'],
   ],
-  ['no key yet', { identity: undefined }, 'waiting', 'NodeKeyNotReady', ['alpha-validator-nodekey', 'Consortium']],
   [
-    'key gone',
+    'a key that is not created yet',
+    { identity: undefined },
+    'waiting',
+    'NodeKeyNotReady',
+    ['alpha-validator-nodekey', 'Consortium'],
+  ],
+  [
+    'a lost key',
     { node: knownNode, identity: undefined },
     'stalled',
     'KeyLost',
     ['alpha-validator-nodekey', identities.alpha.address],
   ],
-  ['another key', { node: knownNode, identity: identities.bravo }, 'stalled', 'KeyLost', [identities.bravo.address]],
-  ['no genesis', { genesis: undefined }, 'waiting', 'GenesisNotReady', ['Consortium demo']],
-  ['no directory', { directory: undefined }, 'waiting', 'DirectoryNotReady', ['alpha-validator']],
+  ['a swapped key', { node: knownNode, identity: identities.bravo }, 'stalled', 'KeyLost', [identities.bravo.address]],
+  ['a missing genesis', { genesis: undefined }, 'waiting', 'GenesisNotReady', ['Consortium demo']],
+  ['a missing directory', { directory: undefined }, 'waiting', 'DirectoryNotReady', ['alpha-validator']],
   [
-    'not in the directory',
+    'a directory that does not list the node',
     { identity: { ...identities.alpha, publicKey: 'f'.repeat(128) } },
     'waiting',
     'DirectoryNotReady',
     ['alpha-validator'],
   ],
   [
-    'no signer',
+    'a missing signer',
     { node: quorumNode({ signerRef: { name: 'pen' } }) },
     'waiting',
     'SignerNotFound',
     ['HsmSigner pen', 'spec.signerRef.name'],
   ],
   [
-    'signer without token',
+    'a signer without a token',
     { node: quorumNode({ signerRef: { name: 'pen' } }), signer: withoutToken },
     'waiting',
     'SignerNotReady',
     ['HsmSigner pen'],
   ],
   [
-    'signer of another organization',
+    'a signer of another organization',
     { node: quorumNode({ signerRef: { name: 'pen' } }), signer: hsmSigner({ organization: 'bravo' }) },
     'stalled',
     'SignerMismatch',
@@ -179,16 +185,22 @@ const cases: Case[] = [
       [address, 'spec.exposure.address'],
     ],
   ),
-  ['no Tessera', { node: member({ tesseraRef: { name: 'box' } }) }, 'waiting', 'TesseraNotFound', ['TesseraNode box']],
   [
-    'Tessera in the namespace of another organization',
+    'a missing Tessera',
+    { node: member({ tesseraRef: { name: 'box' } }) },
+    'waiting',
+    'TesseraNotFound',
+    ['TesseraNode box'],
+  ],
+  [
+    "a Tessera in another organization's namespace",
     { node: member({ tesseraRef: { name: 'box', namespace: 'demo-bravo' } }), tessera: tesseraNode(true) },
     'stalled',
     'TesseraMismatch',
     ['demo-bravo', 'no separate'],
   ],
   [
-    'Tessera in the namespace of its transaction managers, but not there',
+    'a Tessera missing from the separate Tessera namespace',
     {
       node: member({ tesseraRef: { name: 'box', namespace: 'demo-alpha-tessera' } }),
       consortium: demoConsortium({
@@ -200,21 +212,21 @@ const cases: Case[] = [
     ['TesseraNode box', 'namespace demo-alpha-tessera'],
   ],
   [
-    'Tessera not Ready',
+    'a Tessera that is not Ready',
     { node: member({ tesseraRef: { name: 'box' } }), tessera: tesseraNode(false) },
     'waiting',
     'TesseraNotReady',
     ['TesseraNode box'],
   ],
   [
-    'no keys of an issuer',
+    'an issuer without a JWK Set',
     { issuers: issuer(missing) },
     'waiting',
     'JwksNotFound',
     ['users-jwks', 'spec.rpc.issuers[0]'],
   ],
   [
-    'bad keys',
+    'an invalid JWK Set',
     { issuers: issuer(readJwks('[]', 'ConfigMap x, key y')) },
     'stalled',
     'JwksInvalid',
@@ -222,20 +234,20 @@ const cases: Case[] = [
   ],
 ];
 
-describe('what stands in the way of a node', () => {
-  it('is nothing when everything is there', () => expect(decide(observe())).toEqual([]));
+describe('the checks of a node', () => {
+  it('find nothing when all dependencies exist', () => expect(decide(observe())).toEqual([]));
 
-  it('is nothing when it is known how peers outside reach the node', () => {
+  it('find nothing when the external address is known or not needed', () => {
     for (const exposure of [{ type: 'None' }, { type: 'Address', address: 'node.example.com' }])
       expect(decide(observe({ node: quorumNode({ exposure }) }))).toEqual([]);
   });
 
-  it('keeps an exposed node from its first start alone', () => {
+  it('block only the pod template while the external address is pending', () => {
     const [finding] = decide(observe({ node: quorumNode({ exposure: { type: 'LoadBalancer' } }) }));
     expect(finding).toMatchObject({ reason: 'ExposurePending', blocks: 'template' });
   });
 
-  it.each(cases)('%s', (_, change, kind, reason, words) => {
+  it.each(cases)('report %s', (_, change, kind, reason, words) => {
     const finding = headline(decide(observe(change)));
     expect(finding).toMatchObject({ kind, reason });
     for (const word of words) expect(finding!.message).toContain(word);
@@ -248,18 +260,18 @@ describe('what stands in the way of a node', () => {
       return { ...statefulSet('one'), spec: { template: { spec: { containers: [{ name: 'geth', args }] } } } };
     };
 
-    it('has its template changed while its Tessera is away', () => {
+    it('can get a new template while its Tessera is not Ready', () => {
       expect(decide(observe({ node, tessera: tesseraNode(false), statefulSet: running('box') }))).toEqual([]);
     });
 
-    it('keeps it until the Tessera that it is to have instead is Ready', () => {
+    it('keeps its template until its new Tessera is Ready', () => {
       const findings = (ready: boolean) =>
         decide(observe({ node, tessera: tesseraNode(ready), statefulSet: running('old-box') }));
       expect(findings(false)).toMatchObject([{ reason: 'TesseraNotReady', blocks: 'template' }]);
       expect(findings(true)).toEqual([]);
     });
 
-    it('does so too where its own door opens the keys, unless that door is yet to come', () => {
+    it('waits for a new Tessera whose keys it unseals only if its gateway already has the signer', () => {
       const signs = member({ tesseraRef: { name: 'box' }, signerRef: { name: 'alpha-signer' } });
       const tessera = tesseraNode(false);
       tessera.spec.keys = [{ name: 'sealed', hsmSealed: { signerRef: { name: 'alpha-signer' } } }];
@@ -279,7 +291,7 @@ describe('what stands in the way of a node', () => {
     });
   });
 
-  it('tells a fault that needs a person before one that passes', () => {
+  it('report a stalled finding before a waiting one', () => {
     const findings = decide(observe({ genesis: undefined, issuers: issuer(readJwks('no', 'x')) }));
     expect(findings.map((finding) => finding.reason)).toEqual(['GenesisNotReady', 'JwksInvalid']);
     expect(headline(findings)?.reason).toBe('JwksInvalid');
@@ -287,17 +299,17 @@ describe('what stands in the way of a node', () => {
 });
 
 describe('a JWK Set', () => {
-  it('is taken when its keys are public and asymmetric', () => {
+  it('is accepted when its keys are public and asymmetric', () => {
     expect(readJwks(JSON.stringify(jwks), 'x')).toEqual({ kind: 'ok', jwks });
   });
 
   it.each([
-    ['no JSON', '{'],
-    ['no list', '{"keys":{}}'],
-    ['no key', '{"keys":[]}'],
+    ['invalid JSON', '{'],
+    ['keys that are not an array', '{"keys":{}}'],
+    ['no keys', '{"keys":[]}'],
     ['a symmetric key', '{"keys":[{"kty":"oct","k":"c2VjcmV0"}]}'],
     ['a private key', '{"keys":[{"kty":"EC","x":"AA","y":"AA","d":"c2VjcmV0"}]}'],
-  ])('is refused with %s, and the problem quotes nothing of it', (_, text) => {
+  ])('is refused with %s, without quoting its contents', (_, text) => {
     const reading = readJwks(text, 'x');
     expect(reading.kind).toBe('invalid');
     expect(JSON.stringify(reading)).not.toContain('c2VjcmV0');

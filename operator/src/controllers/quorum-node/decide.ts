@@ -17,13 +17,16 @@ import { managerIn } from './transaction-manager.ts';
 export type { Finding, Policy };
 export { dataFits, genesisExists };
 
-/** Consortium, organization, namespace and environment fit together. */
+/** Checks that the Consortium, organization, namespace and environment agree. */
 export const membershipHolds: Policy = ({ node, consortium }) => {
   const finding = membershipFinding(node, consortium);
   return finding && { ...finding, blocks: 'children' };
 };
 
-/** The schema refuses `gcMode: Full` by the role alone, and the Consortium gives seats by name. */
+/**
+ * Refuses `gcMode: Full` on a declared validator. The schema checks only the role, but the Consortium declares
+ * validators by name.
+ */
 export const archivesAsValidator: Policy = (observation) => {
   const { role, environment, gcMode } = observation.node.spec;
   if (role === 'Validator' || environment === 'Development' || gcMode !== 'Full') return undefined;
@@ -35,7 +38,7 @@ export const archivesAsValidator: Policy = (observation) => {
   );
 };
 
-/** Likewise for `rpc.tracing`. */
+/** Refuses `rpc.tracing` on a declared validator, whatever its role. */
 const tracesAsMemberOnly: Policy = (observation) =>
   observation.node.spec.rpc.tracing?.enabled && isDeclaredValidator(observation)
     ? stalled(
@@ -57,8 +60,8 @@ export const imageKnown: Policy = (observation) =>
       );
 
 /**
- * A node that is to be reached from outside starts once, with its address: starting without it would mean a restart soon after, and
- * a restart is what a small network can least afford. A node that runs goes on as it is.
+ * Holds an exposed node until its external address is known. Starting without it would soon need a restart, which a
+ * small network can hardly afford. A running node keeps its pod.
  */
 export const reachableFromOutside: Policy = (observation) => {
   const endpoint = externalEndpoint(observation);
@@ -81,7 +84,10 @@ export const keyValid: Policy = ({ node, keyProblem }) =>
     ? undefined
     : stalled(reasons.KeyInvalid, `Secret ${node.metadata.name}-nodekey: ${keyProblem}.`, 'template');
 
-/** Where the organization is not prepared, nothing could be read, so nothing is lost. */
+/**
+ * Reports a missing or swapped key. Skipped until the namespace is prepared, because the key cannot be read before
+ * that.
+ */
 export const keyNotLost: Policy = ({ node, consortium, authorities, identity }) => {
   const known = node.status?.address;
   if (!consortium || !authorities.organization || !known || identity?.address === known) return undefined;
@@ -135,7 +141,7 @@ export const signerUsable: Policy = ({ node, consortium, signer, signerKeeper })
       'template',
     );
   }
-  // it signs in pods of its own: nothing of it is needed here
+  // The signer runs in its own pods, so the node does not depend on it.
   if (signer.spec.placement === 'Deployment') return undefined;
   if (signer.spec.database.embedded && signerKeeper !== undefined && signerKeeper !== node.metadata.name) {
     return stalled(
@@ -175,7 +181,8 @@ export const tesseraUsable: Policy = ({ node, consortium, tessera, signer, state
       'template',
     );
   }
-  // A manager whose keys the node's own door opens is Ready only after the door is there; geth is started again until then.
+  // If this node's gateway unseals Tessera's keys, Tessera cannot be Ready before the gateway runs. geth restarts until
+  // then.
   const signerName = node.spec.signerRef?.name;
   const opened = tessera.spec.keys.some(({ hsmSealed }) => hsmSealed && hsmSealed.signerRef.name === signerName);
   const template = statefulSet?.spec?.template;
@@ -185,7 +192,7 @@ export const tesseraUsable: Policy = ({ node, consortium, tessera, signer, state
   if (opened && !opens) return undefined;
   if (servesReads(tessera)) return undefined;
   if (statefulSet) {
-    // One that is away for a while must not change the template of a node that has it.
+    // A temporary outage of the Tessera that the node already uses must not block template changes.
     if (isSame(managerIn(template, { node, consortium }), managerOf(node))) return undefined;
     return waiting(
       reasons.TesseraNotReady,
@@ -204,7 +211,7 @@ export const issuersKnown: Policy = ({ consortium, issuers }) => {
   return finding && { ...finding, blocks: 'template' };
 };
 
-/** In the order in which a person would want to know. */
+/** Ordered by how relevant a finding is to the user. */
 const policies: readonly Policy[] = [
   membershipHolds,
   archivesAsValidator,
@@ -225,14 +232,15 @@ const policies: readonly Policy[] = [
   genesisFinal,
 ];
 
-/** Everything that stands in the way, in order. */
+/** Runs all policies and returns their findings in order. */
 export function decide(observation: NodeObservation): Finding[] {
   return policies.flatMap((policy) => policy(observation) ?? []);
 }
 
 /**
- * `status.requestedGenesis`: asks the Consortium to confirm its imported genesis once nothing else keeps the node from starting. Tessera is not
- * waited for, because the signer that unseals its keys may itself wait for the confirmation.
+ * Computes `status.requestedGenesis`, which requests confirmation of an imported genesis once nothing else blocks the
+ * start. It does not wait for Tessera, because the signer that unseals Tessera's keys may itself wait for the
+ * confirmation.
  */
 export function requestedGenesis(observation: NodeObservation): string | undefined {
   const { node, consortium, genesis } = observation;
@@ -246,7 +254,7 @@ export function requestedGenesis(observation: NodeObservation): string | undefin
   return asks ? genesis?.sha256 : node.status?.requestedGenesis;
 }
 
-/** What to tell first: a fault that needs a person before one that passes. */
+/** Picks the finding to report: the first stalled one, or else the first. */
 export function headline(findings: readonly Finding[]): Finding | undefined {
   return findings.find((finding) => finding.kind === 'stalled') ?? findings[0];
 }

@@ -32,14 +32,14 @@ const nodeKey = () => client.get(SECRETS, { namespace, name: `${NAME}-nodekey` }
 const annotate = (word: string) =>
   client.patch(QUORUMNODES, key, { metadata: { annotations: { 'quorum-operator.io/confirm-removal': word } } });
 
-/** The node as it stands once it is guarded and known by its address. */
+/** Waits until the node has its finalizer and address. */
 const guarded = () =>
   eventually(async () => {
     const node = await live();
     return node?.metadata.finalizers?.includes(VOTE_OUT_FINALIZER) && node.status?.address ? node : undefined;
   }, 'the QuorumNode has its finalizer and address');
 
-/** Without kubelets nothing runs, so that it ran is said here. */
+/** Patches the status as if the node had run, because this cluster has no kubelets. */
 async function sayThatItRan(): Promise<void> {
   const status = { validator: true, lastBlock: { number: 7, time: '2026-01-01T00:00:00Z' } };
   await client.patch(QUORUMNODES, key, { status }, { subresource: 'status' });
@@ -68,7 +68,7 @@ afterAll(async () => {
 });
 
 describe('a deleted QuorumNode', () => {
-  it('of a member has no finalizer', async () => {
+  it('has no finalizer if it is a member', async () => {
     await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', 'alpha-member', { role: 'Member' }));
     await eventually(
       async () => (await client.get(QUORUMNODES, { namespace, name: 'alpha-member' }))?.status?.address,
@@ -78,7 +78,7 @@ describe('a deleted QuorumNode', () => {
     expect(member?.metadata.finalizers ?? []).toEqual([]);
   });
 
-  it('that never ran goes at once, and its key remains', async () => {
+  it('is removed immediately if it never ran, and its key remains', async () => {
     await client.create(QUORUMNODES, validator());
     await guarded();
     const before = await nodeKey();
@@ -87,7 +87,7 @@ describe('a deleted QuorumNode', () => {
     expect((await nodeKey())?.metadata.uid).toBe(before!.metadata.uid);
   });
 
-  it('that ran waits while nobody can vote, survives a restart of the operator, and goes by force with a warning', async () => {
+  it('waits for voters across an operator restart, and can be forced with a warning', async () => {
     await client.create(QUORUMNODES, validator());
     const { address } = (await guarded()).status;
     await sayThatItRan();
@@ -111,7 +111,7 @@ describe('a deleted QuorumNode', () => {
     expect((await events('RemovedWithoutVote')).map(({ type }) => type)).toEqual(['Warning']);
   });
 
-  it('keeps the key of a declared validator, whatever the policy, and goes when its Consortium goes', async () => {
+  it("keeps a declared validator's key despite deletionPolicy Delete, until the Consortium is deleted", async () => {
     await client.create(QUORUMNODES, validator({ deletionPolicy: 'Delete' }));
     await guarded();
     await client.delete(QUORUMNODES, key);

@@ -24,7 +24,10 @@ const backup = {
   status: { copy: { node: key.name } },
 };
 
-/** What is written besides the status while a deleted validator waits for votes. The one node that may answer catches up, and knows the first set alone. */
+/**
+ * Returns the patches made while a deleted validator waits for votes. The only node that can respond is still syncing
+ * and returns an old validator set.
+ */
 async function written(there: Map<ResourceType, unknown>, purpose: string, secondsAgo = 60): Promise<unknown[]> {
   const found: unknown[] = [];
   const lease = {
@@ -64,7 +67,7 @@ async function written(there: Map<ResourceType, unknown>, purpose: string, secon
 const stopped = { ...statefulSet('one'), spec: { replicas: 0 } };
 const free = { kind: LEASES.kind, holderIdentity: '' };
 
-it('a deleted validator that was stopped for a copy is started again once that is made', async () => {
+it('restarts a deleted validator that was stopped for a copy once the copy is done', async () => {
   expect(await written(new Map([[STATEFULSETS, stopped]]), 'Copy')).toEqual([{ kind: 'StatefulSet', replicas: 1 }]);
   const copying = new Map<ResourceType, unknown>([
     [STATEFULSETS, stopped],
@@ -73,7 +76,7 @@ it('a deleted validator that was stopped for a copy is started again once that i
   expect(await written(copying, 'Copy')).toEqual([]);
 });
 
-it('a deleted validator is not let go by the word of a node that still catches up', async () => {
+it('does not release a deleted validator based on the validator set of a syncing node', async () => {
   const answers = new Map<ResourceType, unknown>([
     [PODS, pod()],
     [CONFIGMAPS, { data: { 'ca.crt': 'PEM' } }],
@@ -82,15 +85,27 @@ it('a deleted validator is not let go by the word of a node that still catches u
 });
 
 it.each<[string, KubeObject | undefined, string, number, unknown[]]>([
-  ['once its next pod is Ready', { ...pod(), metadata: { ...pod().metadata, uid: 'next' } }, 'Restart', 1, [free]],
-  ['when it was not stopped', pod(), 'Restart', 21, [free]],
-  ['not while it may just have been stopped', pod(), 'Restart', 5, []],
-  ['not while its pod stops', pod({ deleting: true }), 'Restart', 3600, []],
-  ['not while it starts', pod({ ready: false }), 'Restart', 599, []],
-  ['when it does not start', pod({ ready: false }), 'Restart', 601, [free]],
-  ['when there is no pod any more', undefined, 'Restart', 601, [free]],
-  ['after its budget is closed', pod(), 'Drain', 21, [{ kind: 'PodDisruptionBudget', maxUnavailable: 0 }, free]],
-])('a deleted validator gives the roll-out lock back: %s', async (_, its, purpose, secondsAgo, expected) => {
+  [
+    'releases it once the next pod is Ready',
+    { ...pod(), metadata: { ...pod().metadata, uid: 'next' } },
+    'Restart',
+    1,
+    [free],
+  ],
+  ['releases it if the pod was never stopped', pod(), 'Restart', 21, [free]],
+  ['keeps it if the pod may just have been stopped', pod(), 'Restart', 5, []],
+  ['keeps it while the pod terminates', pod({ deleting: true }), 'Restart', 3600, []],
+  ['keeps it while the pod starts', pod({ ready: false }), 'Restart', 599, []],
+  ['releases it if the pod is not Ready in time', pod({ ready: false }), 'Restart', 601, [free]],
+  ['releases it if no pod appears in time', undefined, 'Restart', 601, [free]],
+  [
+    'releases it after closing the disruption budget',
+    pod(),
+    'Drain',
+    21,
+    [{ kind: 'PodDisruptionBudget', maxUnavailable: 0 }, free],
+  ],
+])('a deleted validator that holds the rollout lock %s', async (_, its, purpose, secondsAgo, expected) => {
   const there = new Map<ResourceType, unknown>([
     [PODS, its],
     [PODDISRUPTIONBUDGETS, {}],

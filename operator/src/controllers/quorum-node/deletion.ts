@@ -20,33 +20,36 @@ import type { Outcome } from '../../runtime/controller.ts';
 import { isDeclaredValidator } from './observation.ts';
 import { confirmationOf, type Removal, removal, removalUnasked } from './removal.ts';
 
-/** Seconds until a removal is looked at again: votes travel in blocks; people take longer. */
+/** Requeue delays during a removal, in seconds. Votes land with each block, while user action takes longer. */
 const LOOK_AGAIN = { wait: 3, stalled: 15 } as const;
 
-/** The way out of a validator's QuorumNode: voted out first, then peers, then the resource. Keys and volumes stay unless asked otherwise. */
+/**
+ * Finalizes a validator's QuorumNode: votes it out, disconnects its peers, then removes the finalizer. Keys and volumes
+ * are kept unless `deletionPolicy` is Delete.
+ */
 export class Deletion {
   readonly #deps: ControllerDeps;
   readonly #lock: RemovalLock;
 
-  /** @param lock of removals, where others take it as well */
+  /** @param lock removal lock, shared with the validators controller */
   constructor(deps: ControllerDeps, lock = new RemovalLock()) {
     this.#deps = deps;
     this.#lock = lock;
   }
 
-  /** Puts the finalizer on a node that is or may become a validator. */
+  /** Adds the finalizer to a node that is or may become a validator. */
   async guard(node: QuorumNode): Promise<void> {
     const { finalizers = [] } = node.metadata;
     if (finalizers.includes(VOTE_OUT_FINALIZER) || !mayValidate(node, this.#consortium(node))) return;
     await this.#setFinalizers(node, [...finalizers, VOTE_OUT_FINALIZER]);
   }
 
-  /** Forgets a node that is gone. */
+  /** Releases the removal lock of a node that no longer exists. */
   forget(id: string): void {
     this.#lock.release(id);
   }
 
-  /** One step of the removal of a node that is being deleted. */
+  /** Takes one removal step for a node that is being deleted. */
   async reconcile(node: QuorumNode, log: Logger): Promise<Outcome> {
     if (!node.metadata.finalizers?.includes(VOTE_OUT_FINALIZER)) return { kind: 'done' };
     const id = keyString(keyOf(node));
@@ -67,7 +70,7 @@ export class Deletion {
       namespace: node.metadata.namespace!,
       organizations: this.#organizations(node),
     });
-    // Whoever votes, or cleans up, keeps its turn; whoever waits for a person gives it to others.
+    // Keep the lock while voting or clearing proposals. Release it while waiting for the user.
     if (ballot?.kind !== 'vote' && ballot?.kind !== 'settle') this.#lock.release(id);
     if (decision.kind === 'release') return this.#release(node, decision, log);
     await this.#tell(node, decision, ballot);
@@ -82,7 +85,10 @@ export class Deletion {
     return takeVote(this.#deps.doors, { subject, goal: 'out', confirmed, voters, block }, log);
   }
 
-  /** Peers, keys where that was asked for, and last the finalizer, so that an interruption repeats the rest. */
+  /**
+   * Disconnects peers and deletes the key if requested. The finalizer goes last, so that an interrupted cleanup is
+   * repeated.
+   */
   async #release(node: QuorumNode, decision: Extract<Removal, { kind: 'release' }>, log: Logger): Promise<Outcome> {
     if (decision.reason !== reasons.RemovalWithoutVote) await this.#removePeer(node, log);
     if (decision.reason === reasons.RemovedWithoutVote) await this.#withdraw(node, log);
@@ -97,7 +103,7 @@ export class Deletion {
     return { kind: 'done' };
   }
 
-  /** Tells the other nodes to hang up; those that are away learn it from their list of peers. */
+  /** Disconnects the node from the other nodes. Unreachable ones catch up from their peer list. */
   async #removePeer(node: QuorumNode, log: Logger): Promise<void> {
     const enode = node.status?.enode;
     if (!enode) return;
@@ -113,7 +119,7 @@ export class Deletion {
     );
   }
 
-  /** Of a vote that was given up no proposal stays behind. */
+  /** Discards the proposals of an abandoned vote. */
   async #withdraw(node: QuorumNode, log: Logger): Promise<void> {
     const subject = node.status?.address;
     if (!subject) return;
@@ -121,7 +127,10 @@ export class Deletion {
     await takeVote(this.#deps.doors, { subject, goal: 'withdrawn', confirmed: false, voters }, log);
   }
 
-  /** `deletionPolicy: Delete` destroys the key, unless the Consortium still declares the validator that it belongs to. */
+  /**
+   * Deletes the key and peer Service under `deletionPolicy: Delete`, unless the Consortium still declares the
+   * validator.
+   */
   async #destroyKey(node: QuorumNode, log: Logger): Promise<void> {
     if (node.spec.deletionPolicy !== 'Delete') return;
     const consortium = this.#consortium(node);
@@ -134,7 +143,7 @@ export class Deletion {
       await this.#deps.client.delete(SECRETS, { namespace: namespace!, name: objectNames.nodeKey(name) });
       await this.#deps.client.delete(SERVICES, { namespace: namespace!, name: objectNames.peerService(name) });
     } catch (error) {
-      // Without rights in the namespace there is nothing left to destroy for us.
+      // Without permissions in the namespace, the operator has nothing left to delete.
       if (!(error instanceof KubeApiError && error.isForbidden)) throw error;
     }
   }
@@ -176,7 +185,7 @@ export class Deletion {
     try {
       await this.#deps.client.patch(QUORUMNODES, keyOf(node), { metadata: { resourceVersion, finalizers } });
     } catch (error) {
-      // Gone is what was wanted; a conflict means that the cache is behind, and its next event leads here again.
+      // NotFound means that the node is gone. After a conflict, the cache update triggers another reconcile.
       if (!(error instanceof KubeApiError && (error.isNotFound || error.isConflict))) throw error;
     }
   }
@@ -195,7 +204,7 @@ export class Deletion {
   }
 }
 
-/** Organization of each validator that the member directory knows, by lower-case address. */
+/** Maps the lowercase address of each node in the member directory to its organization. */
 export function organizationsByAddress(deps: Pick<ControllerDeps, 'informers'>, node: QuorumNode): Map<string, string> {
   const key = { namespace: node.metadata.namespace!, name: objectNames.members(node.spec.consortiumRef.name) };
   const text: unknown = deps.informers.of(CONFIGMAPS).get(key)?.data?.[MEMBERS_KEY];

@@ -55,8 +55,8 @@ afterAll(async () => {
   await client?.close();
 });
 
-describe('a node that peers outside the cluster reach', () => {
-  it('by a load balancer waits for its address, and says so', async () => {
+describe('a node exposed outside the cluster', () => {
+  it('reports ExposurePending until its load balancer has an address', async () => {
     const annotations = { 'example.com/scheme': 'internal', 'example.com/old': 'yes' };
     const exposure = { type: 'LoadBalancer', loadBalancerClass: 'example.com/a', annotations };
     await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', name, { role: 'Validator', exposure }));
@@ -74,14 +74,14 @@ describe('a node that peers outside the cluster reach', () => {
     });
   });
 
-  it('starts when the balancer has one', async () => {
+  it('starts once the load balancer has an address', async () => {
     const loadBalancer = { ingress: [{ ip: '203.0.113.9' }] };
     await client.patch(SERVICES, { namespace, name: service }, { status: { loadBalancer } }, { subresource: 'status' });
     await enode(/@203\.0\.113\.9:30303\?discport=0$/);
     await eventually(async () => (await flags())?.includes('--nat extip:203.0.113.9'), 'geth is told the address');
   });
 
-  it('takes connections of remote ranges, and makes them to the ports of their enodes', async () => {
+  it('allows ingress from remote ranges and egress to the ports of remote enodes', async () => {
     const { ingress, egress } = (await get(NETWORKPOLICIES, name))!.spec;
     const ipBlock = { cidr: '198.51.100.0/24' };
     const rule = ingress.find(({ ports }: { ports: { port: number }[] }) => ports[0]!.port === 30303);
@@ -92,7 +92,7 @@ describe('a node that peers outside the cluster reach', () => {
     ]);
   });
 
-  it("follows its annotations and keeps a cloud controller's", async () => {
+  it('updates its Service annotations and keeps those of a cloud controller', async () => {
     const metadata = { annotations: { 'cloud.example/id': '7' } };
     await client.patch(SERVICES, { namespace, name: service }, { metadata }, { fieldManager: 'cloud' });
     await expose({ annotations: { 'example.com/old': null } });
@@ -125,7 +125,7 @@ describe('a node that peers outside the cluster reach', () => {
     await eventually(async () => (await flags())?.includes('--nat none'), 'geth is told no address');
   });
 
-  it('by a node port has it in its enode', async () => {
+  it('publishes the node port in its enode with type NodePort', async () => {
     await expose({ type: 'NodePort', address: '203.0.113.7', loadBalancerClass: null, annotations: null });
     await enode(/@203\.0\.113\.7:3[0-9]{4}\?discport=0$/);
     const { spec } = (await get(SERVICES, service))!;
@@ -134,7 +134,7 @@ describe('a node that peers outside the cluster reach', () => {
     await eventually(async () => (await flags())?.includes('--nat extip:203.0.113.7'), 'geth is told the address');
   });
 
-  it('is closed again when that is not asked for any more', async () => {
+  it('loses its external Service, enode and ingress rule when exposure is removed', async () => {
     await expose(null);
     await eventually(async () => !(await get(SERVICES, service)), 'the Service is gone');
     await eventually(async () => !(await get(QUORUMNODES, name))?.status?.externalEnode, 'the enode is gone');

@@ -10,25 +10,25 @@ const exposed = (exposure: object, service?: ReturnType<typeof externalService>)
 const balancer = { type: 'LoadBalancer' };
 const nodePort = { type: 'NodePort', address: '203.0.113.7' };
 
-describe('where peers outside the cluster reach a node', () => {
+describe("a node's external endpoint", () => {
   it.each([
-    ['a given address', exposed({ type: 'Address', address: '203.0.113.7' }), '203.0.113.7', 30303],
-    ['a given name with a port', exposed({ type: 'Address', address: 'n.example:7' }), 'n.example', 7],
-    ['a given IPv6 address', exposed({ type: 'Address', address: '[2001:db8::7]' }), '2001:db8::7', 30303],
+    ['resolves from an IPv4 address', exposed({ type: 'Address', address: '203.0.113.7' }), '203.0.113.7', 30303],
+    ['resolves from a host name with a port', exposed({ type: 'Address', address: 'n.example:7' }), 'n.example', 7],
+    ['resolves from an IPv6 address', exposed({ type: 'Address', address: '[2001:db8::7]' }), '2001:db8::7', 30303],
     [
-      'a balancer',
+      "resolves from a load balancer's IP address",
       exposed(balancer, externalService('LoadBalancer', { ingress: [{ ip: '192.0.2.1' }] })),
       '192.0.2.1',
       30303,
     ],
     [
-      'a balancer known by name',
+      "resolves from a load balancer's host name",
       exposed(balancer, externalService('LoadBalancer', { ingress: [{ hostname: 'lb.example' }] })),
       'lb.example',
       30303,
     ],
     [
-      'a balancer of several addresses',
+      'prefers the IP address of a load balancer that also has a host name',
       exposed(
         balancer,
         externalService('LoadBalancer', { ingress: [{ hostname: 'lb.example' }, { ip: '192.0.2.1' }] }),
@@ -36,14 +36,19 @@ describe('where peers outside the cluster reach a node', () => {
       '192.0.2.1',
       30303,
     ],
-    ['a node port', exposed(nodePort, externalService('NodePort', { nodePort: 31303 })), '203.0.113.7', 31303],
     [
-      'a node port behind another port',
+      'resolves from the allocated node port',
+      exposed(nodePort, externalService('NodePort', { nodePort: 31303 })),
+      '203.0.113.7',
+      31303,
+    ],
+    [
+      'prefers an explicit port to the allocated node port',
       exposed({ type: 'NodePort', address: '203.0.113.7:40000' }, externalService('NodePort', { nodePort: 31303 })),
       '203.0.113.7',
       40000,
     ],
-  ])('is %s', (_, observation, host, port) => {
+  ])('%s', (_, observation, host, port) => {
     expect(externalEndpoint(observation)).toEqual({ kind: 'known', host, port });
     expect(status(observation, { kind: 'ready', message: '' }, NOW).externalEnode).toBe(
       enodeUrl(identities.alpha.publicKey, host, port),
@@ -51,24 +56,21 @@ describe('where peers outside the cluster reach a node', () => {
   });
 
   it.each([
-    ['a balancer without an address', exposed(balancer, externalService('LoadBalancer'))],
-    [
-      'a Service that still has the type of before',
-      exposed(balancer, externalService('NodePort', { nodePort: 31303 })),
-    ],
+    ['a load balancer that has no address', exposed(balancer, externalService('LoadBalancer'))],
+    ['a Service that still has the previous type', exposed(balancer, externalService('NodePort', { nodePort: 31303 }))],
     ['a Service that does not exist', exposed(nodePort)],
-  ])('is not known with %s', (_, observation) => {
+  ])('is pending with %s', (_, observation) => {
     expect(externalEndpoint(observation).kind).toBe('pending');
     expect(status(observation, { kind: 'ready', message: '' }, NOW).externalEnode).toBeUndefined();
   });
 
-  it('is nowhere unless asked for, and an enode of before goes', () => {
+  it('is absent without exposure, and clears a previous external enode', () => {
     const before = { ...quorumNode(), status: { externalEnode: 'enode://old' } };
     expect(externalEndpoint(observe()).kind).toBe('none');
     expect(status(observe({ node: before }), { kind: 'ready', message: '' }, NOW).externalEnode).toBeUndefined();
   });
 
-  it('is told to geth where it is an IP address', () => {
+  it('is passed to geth only if it is an IP address', () => {
     const told = (address: string) => podPlanOf(exposed({ type: 'Address', address }), 'door').externalAddress;
     expect(told('203.0.113.7:31303')).toBe('203.0.113.7');
     expect(told('node.example.com')).toBeUndefined();

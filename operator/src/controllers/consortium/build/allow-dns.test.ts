@@ -13,7 +13,7 @@ test.each([
   ['a cache on the Service address', ['10.96.0.10', '10.96.0.10'], ['10.96.0.10/32']],
   ['IPv6', ['fd00:10::a'], ['fd00:10::a/128']],
   ['loopback, scoped and malformed addresses', ['127.0.0.53', '::1', 'fe80::1%eth0', 'dns.example'], []],
-])('allows the usual cache address and the name servers of the pods: %s', (_, nameservers, cidrs) => {
+])("allows the default DNS cache address and the pods' name servers: %s", (_, nameservers, cidrs) => {
   const [rule] = egress({ nameservers });
   expect(rule.to.flatMap((peer: { ipBlock?: { cidr: string } }) => peer.ipBlock?.cidr ?? [])).toEqual([
     '169.254.20.10/32',

@@ -5,14 +5,20 @@ import { manifest } from '../../../domain/workload/manifest.ts';
 import { peersOfHost, podsIn } from '../../../domain/workload/network-policy.ts';
 import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
 
-/** The usual address of NodeLocal DNSCache. Some node pools may use it while the operator's does not. */
+/**
+ * Default address of NodeLocal DNSCache. Always allowed, because other node pools may use it even if the operator's
+ * pool does not.
+ */
 const NODE_LOCAL_CACHE = '169.254.20.10';
 
 const udpAndTcp = (port: number) => ['UDP', 'TCP'].map((protocol) => ({ port, protocol }));
 
-/** Lets every pod of the namespace query the cluster's DNS. Without owner, see default-deny. The chart has the same pod rules for the operator. */
+/**
+ * Builds the NetworkPolicy that lets every pod of the namespace query cluster DNS. It has no owner (see `defaultDeny`).
+ * The chart has the same pod rules for the operator.
+ */
 export function allowDns(place: Place, { nameservers = [], rules = [] }: ClusterDns = {}): KubeObject {
-  // A cache on the host network is no pod, and its address is not translated, so only an ipBlock matches it.
+  // A DNS cache on the host network is not a pod and its address is not translated, so only an ipBlock matches it.
   const addresses = [...new Set([NODE_LOCAL_CACHE, ...nameservers])]
     .filter(isRoutable)
     .flatMap((address) => peersOfHost(address));

@@ -5,8 +5,8 @@ import { podsIn } from '../../../domain/workload/network-policy.ts';
 import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
 
 /**
- * Lets the pods of one namespace, where Prometheus is, reach the ops port of every ledger pod of the organization. What they may ask there is
- * said by their certificate. Without owner, see default-deny.
+ * Builds the NetworkPolicy that lets the monitoring namespace reach the ops port of node, Tessera and signer pods. The
+ * client certificate determines what a caller may request there. It has no owner (see `defaultDeny`).
  */
 export function allowMonitoring(place: Place, monitoringNamespace: string): KubeObject {
   const components = ['node', 'tessera', 'signer'];

@@ -6,7 +6,10 @@ import { secretData } from '../../../domain/pki/secrets.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
 
-/** Secret `organization-ca`: the organization's authority. Created once, never applied over, without owner; its key never leaves the namespace. */
+/**
+ * Builds Secret `organization-ca`, which holds the organization's CA. It is created once, never overwritten and has no
+ * owner. The key never leaves the namespace.
+ */
 export function authoritySecret(place: Place, authority: Authority): KubeObject {
   return manifest(
     {

@@ -7,10 +7,10 @@ import { trustedIn } from '../../../domain/pki/request.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
 
-/** ConfigMaps with key `ca.crt`: the organization's own authority, the bundle of all members' ones, and the operator's. */
+/** ConfigMaps with key `ca.crt`: the organization's CA, the bundle of all organizations' CAs, and the operator's CA. */
 export const caConfigMaps = [objectNames.organizationCa, objectNames.membersCa, objectNames.operatorCa] as const;
 
-/** A ConfigMap of trusted authorities; certificates only, which are public. */
+/** Builds a ConfigMap of trusted CA certificates. It holds no keys. */
 export function caConfigMap(
   place: Place,
   name: (typeof caConfigMaps)[number],
@@ -30,7 +30,10 @@ export function caConfigMap(
   );
 }
 
-/** ConfigMap `members-ca`. @param members each organization's CAs, PEM */
+/**
+ * Builds ConfigMap `members-ca`.
+ * @param members each organization's CA certificates, PEM
+ */
 export function membersCaConfigMap(place: Place, members: ReadonlyMap<string, string>): KubeObject {
   const configMap = caConfigMap(place, objectNames.membersCa, bundle([...members.values()]));
   const owners = Object.fromEntries([...members].map(([name, pem]) => [name, trustedIn(pem)]));

@@ -41,7 +41,7 @@ const segmented = consortium({
 const place = { consortium: 'demo', organization: 'alpha', namespace: 'demo-alpha' };
 
 describe('manifests (golden files; update with vitest -u and read the difference)', () => {
-  it('namespace and rights', async () => {
+  it('builds the Namespace and its RoleBinding', async () => {
     const [claim] = decideClaims(consortium(), [], new Map());
     const list = foundation(consortium(), claim!, {
       namespace: 'quorum-operator',
@@ -51,12 +51,12 @@ describe('manifests (golden files; update with vitest -u and read the difference
     await expect(yaml(list)).toMatchFileSnapshot('../../../../test/golden/consortium/foundation.yaml');
   });
 
-  it('children of one organization', async () => {
+  it('builds the children of one organization', async () => {
     const alpha = of(observe()).filter(({ manifest }) => manifest.metadata.namespace === 'demo-alpha');
     await expect(yaml(alpha)).toMatchFileSnapshot('../../../../test/golden/consortium/children.yaml');
   });
 
-  it('the namespace of transaction managers: certificates, directory and bounds, and nothing of the chain', async () => {
+  it('gives a separate Tessera namespace CAs, the directory and limits, but no chain resources', async () => {
     const segment = of(observe(segmented)).filter(
       ({ manifest }) => manifest.metadata.namespace === 'demo-alpha-tessera',
     );
@@ -64,7 +64,7 @@ describe('manifests (golden files; update with vitest -u and read the difference
     expect(segment.filter(({ manifest }) => ['Secret', 'Service'].includes(manifest.kind))).toEqual([]);
   });
 
-  it('what is created once', async () => {
+  it('builds the objects that are created once', async () => {
     const key = { nodekey: '0'.repeat(63).concat('1'), ...fixedIdentity('golden') };
     const list = [
       nodeKeySecret({ ...place, node: 'alpha-validator' }, key),
@@ -78,26 +78,26 @@ describe('manifests (golden files; update with vitest -u and read the difference
 });
 
 describe('children', () => {
-  it('of an organization do not depend on a namespace of its transaction managers', () => {
+  it("stay the same in an organization's namespace when Tessera gets a separate namespace", () => {
     const own = (observation: Observation) =>
       yaml(of(observation).filter(({ manifest }) => manifest.metadata.namespace !== 'demo-alpha-tessera'));
     expect(own(observe(segmented))).toBe(own(observe()));
   });
 
-  it('have no owner, so that no deletion of a Consortium opens or empties a namespace', () => {
+  it('have no owner, so deleting a Consortium does not garbage-collect them', () => {
     for (const { manifest } of of(observe()))
       expect(manifest.metadata.ownerReferences, manifest.metadata.name).toBeUndefined();
   });
 
-  it('are the same bytes for the same observation', () => {
+  it('are identical for the same observation', () => {
     expect(yaml(of(observe()))).toBe(yaml(of(observe())));
   });
 
-  it('never hold a secret', () => {
+  it('include no Secret', () => {
     expect(of(observe()).map(({ manifest }) => manifest.kind)).not.toContain('Secret');
   });
 
-  it('leave bundle and directory as they are while a member is unknown', () => {
+  it('omit the CA bundle or the directory while a CA, node key or address is unknown', () => {
     const names = (observation: Observation) => of(observation).map(({ manifest }) => manifest.metadata.name);
     expect(names(observe())).toContain('members-ca');
     expect(names(withOrganization(observe(), 'delta', { authority: { kind: 'absent' } }))).not.toContain('members-ca');
@@ -106,19 +106,19 @@ describe('children', () => {
     expect(names(withNode(observe(), 'delta-validator', { clusterIP: undefined }))).not.toContain('demo-members');
   });
 
-  it('put nothing into a namespace that is blocked', () => {
+  it('skip a blocked namespace', () => {
     const base = observe();
     const blocked: Observation = { ...base, organizations: base.organizations.slice(1), nodes: base.nodes.slice(1) };
     expect(of(blocked).some(({ manifest }) => manifest.metadata.namespace === 'demo-alpha')).toBe(false);
   });
 });
 
-describe('the bundle of authorities', () => {
-  it('has each certificate once', () => {
+describe('the CA bundle', () => {
+  it('contains each certificate once', () => {
     expect(bundle([fakePem('a'), fakePem('b') + fakePem('a'), ''])).toBe(fakePem('a') + fakePem('b'));
   });
 
-  it('holds those of members elsewhere, in the order of names', () => {
+  it('includes the CAs of remote organizations, sorted by organization name', () => {
     const spec = {
       organizations: [{ name: 'zulu' }, { name: 'alpha', hosted: false, remote: { caBundle: fakePem('elsewhere') } }],
       validators: [{ organization: 'zulu', node: 'zulu-validator' }],
@@ -129,7 +129,7 @@ describe('the bundle of authorities', () => {
 });
 
 describe('the member directory', () => {
-  it('has members that are no validators once their key and address are known', () => {
+  it('lists a non-validator once its key and address are known', () => {
     const base = observe();
     const member = {
       organization: 'alpha',
@@ -157,7 +157,7 @@ describe('the member directory', () => {
     });
   });
 
-  it('has transaction managers with their URL, and keys once known', () => {
+  it('lists each Tessera with its URL, and its keys once known', () => {
     const tessera = (publicKeys?: string[], type = 'None', outside?: string) =>
       ({
         metadata: { name: 'alpha-tessera', namespace: 'demo-alpha' },
@@ -169,14 +169,14 @@ describe('the member directory', () => {
       members(withOrganization(observe(), 'alpha', { tesseraNodes: [node] })).organizations[0]!.tesseras;
     expect(at(tessera())).toEqual([{ name: 'alpha-tessera', namespace: 'demo-alpha', url }]);
     expect(at(tessera(['b', 'a']))).toMatchObject([{ url, keys: ['a', 'b'] }]);
-    // Whoever is to be reached from outside has one URL for all, as soon as it is known.
+    // An exposed Tessera is listed only under its external URL, once that is known.
     expect(at(tessera([], 'LoadBalancer'))).toEqual([]);
     expect(at(tessera([], 'LoadBalancer', 'https://203.0.113.9:9000/'))).toMatchObject([
       { url: 'https://203.0.113.9:9000/' },
     ]);
   });
 
-  it('has what remote organizations gave, each node once', () => {
+  it('lists the nodes and Tesseras of remote organizations, each node once', () => {
     const [validator, other] = [fixedIdentity('v'), fixedIdentity('o')];
     const enodes = [
       `enode://${validator.publicKey}@198.51.100.1:30303`,

@@ -31,13 +31,16 @@ import { quota } from './quota.ts';
 import { roleBinding } from './role-binding.ts';
 import { sccBinding } from './scc-binding.ts';
 
-/** A manifest together with the resource it is applied to. */
+/** A manifest and its resource type. */
 export interface Child {
   readonly type: ResourceType;
   readonly manifest: KubeObject;
 }
 
-/** What must be there before anything can be read in a namespace: the namespace and the operator's rights in it. */
+/**
+ * Builds the Namespace and the operator's RoleBindings. The operator cannot read anything in the namespace until they
+ * exist.
+ */
 export function foundation(
   { metadata, spec }: Pick<Consortium, 'metadata' | 'spec'>,
   claim: Claim,
@@ -52,9 +55,9 @@ export function foundation(
 }
 
 /**
- * Everything that is applied (and put back when somebody edits it) in the namespaces of ours. Keys, authorities and genesis are not here: they are
- * created once, see `decide`.
- * @param directory undefined while a validator's key or address is unknown; the stored directory stays as it is then.
+ * Builds the objects that are applied to the hosted namespaces on every reconcile. Keys, CAs and the genesis are
+ * created once instead (see `decide`).
+ * @param directory undefined while a validator's key or address is unknown, which leaves the stored directory unchanged
  */
 export function children(
   observation: Observation,
@@ -69,7 +72,7 @@ export function children(
       ...(forks && forks.accepted.length > 0
         ? [{ type: CONFIGMAPS, manifest: configurationConfigMap(place, forks.configuration) }]
         : []),
-      // No chain is there, and no authority's key: certificates alone.
+      // A separate Tessera namespace gets CA certificates, but no chain configuration and no CA key.
       ...(segment === undefined
         ? []
         : everywhere(observation, directory, organization, { ...place, namespace: segment })),
@@ -77,7 +80,7 @@ export function children(
   });
 }
 
-/** What each namespace of an organization has, also that of its transaction managers, in which no node is. */
+/** Builds the objects common to an organization's namespace and its separate Tessera namespace. */
 function everywhere(
   observation: Observation,
   directory: MemberDirectory | undefined,
@@ -112,7 +115,7 @@ function trust(observation: Observation, organization: Observation['organization
     type: CONFIGMAPS,
     manifest: caConfigMap(place, name, pem, issuer),
   });
-  // Nothing is to rest on an authority of which it is not certain that it is one organization's alone.
+  // Publish no CA until it is certain that no two organizations share one.
   const own = mayBeTrusted(observation) ? organizationBundle(organization) : undefined;
   const members = mayBeTrusted(observation) ? memberBundles(observation) : undefined;
   return [

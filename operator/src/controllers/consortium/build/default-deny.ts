@@ -3,10 +3,10 @@ import { manifest } from '../../../domain/workload/manifest.ts';
 import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
 
 /**
- * Denies every pod of the namespace all connections that no other policy allows, both ways.
+ * Builds the NetworkPolicy that denies all ingress and egress that no other policy allows.
  *
- * No owner: were it garbage-collected with the Consortium, nodes that go on running would be open to the whole cluster. So policies, quota
- * and limits stay until the namespace goes; whoever wants them gone without it deletes them by hand.
+ * It has no owner: if it were garbage-collected with the Consortium, running nodes would be open to the whole cluster.
+ * Policies, quota and limits therefore remain until the namespace is deleted or the user removes them.
  */
 export function defaultDeny(place: Place): KubeObject {
   return manifest(

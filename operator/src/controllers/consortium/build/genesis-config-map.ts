@@ -4,7 +4,10 @@ import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
 
-/** ConfigMap `<consortium>-genesis`: created once, immutable, without owner, because all blocks build on it. */
+/**
+ * Builds ConfigMap `<consortium>-genesis`. Every block depends on it, so it is created once, immutable and has no
+ * owner.
+ */
 export function genesisConfigMap(place: Place, data: Record<string, string>): KubeObject {
   return manifest(
     {

@@ -3,8 +3,8 @@ import { manifest } from '../../../domain/workload/manifest.ts';
 import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
 
 /**
- * What a container gets that asks for nothing: a share of CPU and a bound on memory, so that a stranger's pod cannot starve the nodes. No default limit
- * on CPU: it would throttle containers that ask for CPU and set no limit on purpose.
+ * Builds the default container requests and memory limit, so that an unrelated pod cannot starve the nodes. There is no
+ * default CPU limit: it would throttle containers that deliberately set only a request.
  */
 export function limitRange(place: Place): KubeObject {
   return manifest(

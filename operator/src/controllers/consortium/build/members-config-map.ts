@@ -4,7 +4,7 @@ import { MEMBERS_KEY, type MemberDirectory, renderDirectory } from '../../../dom
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
 
-/** ConfigMap `<consortium>-members`: who belongs to the network, for the other controllers and for people. */
+/** Builds ConfigMap `<consortium>-members`, the member directory that other controllers and users read. */
 export function membersConfigMap(place: Place, directory: MemberDirectory): KubeObject {
   return manifest(
     {

@@ -5,8 +5,9 @@ import type { Place } from '../../../domain/workload/organization-labels.ts';
 const POD_SECURITY = ['enforce', 'audit', 'warn'] as const;
 
 /**
- * The labels of an organization's namespace: whose it is, for what it is, and Pod Security `restricted`. Of an adopted namespace only these labels become ours. It has
- * no owner: keys and data live in it, and no deletion of a Consortium may reach them.
+ * Builds an organization's Namespace with its ownership, environment and Pod Security `restricted` labels. In an
+ * adopted namespace the operator manages only these labels. It has no owner, so deleting a Consortium never deletes
+ * keys or data.
  */
 export function namespace({ consortium, organization, namespace: name }: Place, environment: string): KubeObject {
   return {

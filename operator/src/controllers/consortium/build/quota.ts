@@ -3,8 +3,8 @@ import { manifest } from '../../../domain/workload/manifest.ts';
 import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
 
 /**
- * Bounds what one organization can take from the cluster by mistake or malice: room for dozens of nodes, none for thousands. It counts objects
- * and leaves CPU and memory to the platform team, who know their machines (a second ResourceQuota adds to this one).
+ * Builds the ResourceQuota that limits an organization's object counts, with room for dozens of nodes. CPU and memory
+ * are left to the platform team, who can add a second ResourceQuota.
  */
 export function quota(place: Place): KubeObject {
   return manifest(

@@ -3,7 +3,10 @@ import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
 
-/** Gives the operator its rights in one organization's namespace, and in no other: Secrets are never readable cluster-wide. */
+/**
+ * Builds the RoleBinding that grants the operator its permissions in one namespace. Secrets are never readable
+ * cluster-wide.
+ */
 export function roleBinding(place: Place, operator: { namespace: string; serviceAccount: string }): KubeObject {
   return manifest(
     {

@@ -5,12 +5,15 @@ import type { ChainConfiguration } from '../../../domain/consensus/forks.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
 
-/** Name by content, so that each restart of a node takes the configuration that its pod's template names, and no other. */
+/** Names a chain configuration by its content, so that a restarted pod gets exactly the one in its template. */
 export function configurationName(consortium: string, { sha256 }: Pick<ChainConfiguration, 'sha256'>): string {
   return `${objectNames.genesis(consortium)}-${sha256.slice(0, 12)}`;
 }
 
-/** ConfigMap `<consortium>-genesis-<digest>`: the genesis with transitions. Immutable, and kept: it proves what nodes were given. */
+/**
+ * Builds ConfigMap `<consortium>-genesis-<digest>`, the genesis with transitions. It is immutable and kept as a record
+ * of the configuration that nodes received.
+ */
 export function configurationConfigMap(place: Place, configuration: ChainConfiguration): KubeObject {
   return manifest(
     {

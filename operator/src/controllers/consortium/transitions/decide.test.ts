@@ -9,7 +9,7 @@ const fork = (block: number, blockPeriodSeconds = 3): Fork => ({
   maxRequestTimeoutSeconds: 30,
 });
 
-/** Four validators and a member at two seconds a block: 130 blocks for a roll-out. */
+/** Defaults to four validators and one member with 2 s blocks, for which a rollout takes 130 blocks. */
 const decide = (change: Partial<ForkInput>) =>
   decideForks({
     declared: [],
@@ -23,17 +23,17 @@ const decide = (change: Partial<ForkInput>) =>
   });
 
 describe('a new transition', () => {
-  it('is taken when every node can be restarted before it', () => {
+  it('is accepted when every node can restart before its block', () => {
     expect(decide({ declared: [fork(1131)] })).toEqual({ accepted: [fork(1131)], margin: 130 });
   });
 
-  it.each([1, 999, 1000, 1001, 1130])('is refused at block %i, with the first that is possible', (block) => {
+  it.each([1, 999, 1000, 1001, 1130])('is refused at block %i, naming the earliest possible block', (block) => {
     const { accepted, refusal } = decide({ declared: [fork(block)] });
     expect(accepted).toEqual([]);
     expect(refusal).toMatch(/earliest.* 1131\b/);
   });
 
-  it('waits for the head of a chain that was taken over, and needs none in a network that has no block', () => {
+  it('needs a known chain height on an existing chain, but not on a new one', () => {
     const unknown = { declared: [fork(5)], head: undefined };
     expect(decide({ ...unknown, old: true })).toMatchObject({
       accepted: [],
@@ -42,22 +42,22 @@ describe('a new transition', () => {
     expect(decide(unknown).accepted).toEqual([fork(5)]);
   });
 
-  it('comes after those of the genesis', () => {
+  it('must come after the transitions in the genesis', () => {
     const { accepted, refusal } = decide({ declared: [fork(2000)], ofGenesis: [10, 3000] });
     expect(accepted).toEqual([]);
     expect(refusal).toMatch(/genesis.* 3000\b/);
   });
 });
 
-describe('one that nodes were given', () => {
-  it('may be moved, changed or replaced while it is far', () => {
+describe('an accepted transition', () => {
+  it('can be moved or changed while its block is far ahead', () => {
     const recorded = [fork(2000)];
     expect(decide({ declared: [fork(2500)], recorded })).toMatchObject({ accepted: [fork(2500)] });
     expect(decide({ declared: [fork(2000, 5)], recorded })).toMatchObject({ accepted: [fork(2000, 5)] });
     expect(decide({ declared: [fork(2500)], recorded }).refusal).toBeUndefined();
   });
 
-  it.each([900, 1000, 1050])('stays as it is at block %i, passed or near', (block) => {
+  it.each([900, 1000, 1050])('cannot be changed at block %i, which is past or near', (block) => {
     const recorded = [fork(block)];
     for (const declared of [[], [fork(block, 5)], [fork(3000)]]) {
       const { accepted, refusal } = decide({ declared, recorded });
@@ -67,13 +67,13 @@ describe('one that nodes were given', () => {
     expect(decide({ declared: [fork(block)], recorded }).refusal).toBeUndefined();
   });
 
-  it('stays when it is the last, because geth does not start without any', () => {
+  it('cannot be removed if it is the last, because geth would not start', () => {
     const { accepted, refusal } = decide({ recorded: [fork(2000)] });
     expect(accepted).toEqual([fork(2000)]);
     expect(refusal).toMatch(/only remaining/);
   });
 
-  it('is known by what is stored when the status is lost, and only as it was', () => {
+  it('is recovered from stored configurations when the status is lost, if it is unchanged', () => {
     const stored = new Set([forkKey(fork(500))]);
     const lost = { stored, old: true };
     expect(decide({ ...lost, declared: [fork(500)] })).toEqual({ accepted: [fork(500)], margin: 130 });
@@ -85,7 +85,7 @@ describe('the genesis with transitions', () => {
   const genesis =
     '{"alloc":{"0x01":{"balance":123456789012345678901234567890}},"Config":{"chainId":5,"transitions":[{"block":7}]},"gasLimit":"0x1"}';
 
-  it('adds them after its own, and keeps every other digit', () => {
+  it("appends them to the genesis's own transitions and preserves large integers", () => {
     const { text, sha256, configHash } = withForks(genesis, [fork(30), fork(20, 1)]);
     expect(text).toContain('"balance":123456789012345678901234567890');
     expect((JSON.parse(text) as { Config: { transitions: object[] } }).Config.transitions).toEqual([
@@ -97,12 +97,12 @@ describe('the genesis with transitions', () => {
     expect(configHash).not.toBe(withForks(genesis, []).configHash);
   });
 
-  it('is the very same text without any', () => {
+  it('is the unchanged genesis when there are none', () => {
     expect(withForks(genesis, []).text).toBe(genesis);
   });
 });
 
-it('a genesis that geth initializes only once takes no transition', () => {
+it('refuses transitions for a genesis that geth initializes only once', () => {
   const { accepted, refusal } = decide({ declared: [fork(5000)], initializesOnce: true });
   expect(accepted).toEqual([]);
   expect(refusal).toContain('2FPlus1Enabled');

@@ -1,39 +1,40 @@
 import { type Fork, forkKey, forkOf } from '../../../domain/consensus/forks.ts';
 import { type Network, rollOutBlocks } from '../../../domain/rollout/pace.ts';
 
-/** All that the decision about transitions rests on. */
 export interface ForkInput {
   /** `spec.transitions`. */
   readonly declared: readonly Fork[];
   /** `status.transitions`. */
   readonly recorded: readonly Fork[];
-  /** `forkKey` of those in configurations that are stored in namespaces: what a Consortium rests on that lost its status. */
+  /** `forkKey` of each transition in the stored chain configurations. Used when the status is lost. */
   readonly stored: ReadonlySet<string>;
-  /** Blocks of transitions that the genesis itself has. */
+  /** Block numbers of the transitions in the genesis itself. */
   readonly ofGenesis: readonly number[];
   /** `geth init` refuses every change of this genesis on existing data. */
   readonly initializesOnce?: boolean | undefined;
-  /** Head of the chain, where it should be by now; undefined while no node has reported a block. */
+  /** Estimated current block number. Undefined until a node has reported a block. */
   readonly head?: number | undefined;
-  /** The chain may have blocks although nobody here has reported one: it was taken over, or its resources were restored. */
+  /** Whether the chain may have blocks that no hosted node has reported, because it was imported or restored. */
   readonly old: boolean;
-  /** Who has to restart, and how fast the chain is. */
+  /** Node counts and block timing, used to estimate the length of a rollout. */
   readonly network: Network;
 }
 
 export interface ForkDecision {
-  /** What nodes are given, by block. */
+  /** Transitions to configure on the nodes, sorted by block. */
   readonly accepted: readonly Fork[];
-  /** Blocks that one roll-out over all nodes takes; a transition closer than that comes too late. */
+  /** Length of one rollout over all nodes, in blocks. A transition closer than this is refused. */
   readonly margin: number;
-  /** Why the spec is not followed. */
+  /** Reason why the spec is not fully applied. */
   readonly refusal?: string | undefined;
 }
 
 /**
- * Which transitions nodes are given. geth itself guards little here: given a transition of the past it takes it if it had none before, and then
- * checks old blocks by new rules; some settings of a passed one can be changed without a word. So: only for a block far enough ahead for every node to be
- * restarted before, nothing that is near or past is changed or taken back, and never none where there was one, with which geth does not start any more.
+ * Decides which transitions the nodes get. geth checks little: a node without transitions accepts a past one and then
+ * validates old blocks by the new rules, and some settings of a passed one can be changed silently. So:
+ * - a new transition must leave enough time to restart every node;
+ * - a near or past transition cannot be changed or removed;
+ * - the last transition cannot be removed, because geth would not start.
  */
 export function decideForks(input: ForkInput): ForkDecision {
   const { declared, ofGenesis, network, head } = input;
@@ -80,7 +81,7 @@ export function decideForks(input: ForkInput): ForkDecision {
   return { accepted: last, margin, ...(refusals.length > 0 ? { refusal: refusals.join(' ') } : {}) };
 }
 
-/** Without a record: what is declared and was given to nodes before. */
+/** Recovers the accepted transitions without a status: those that are both declared and stored. */
 function lawOf({ declared, stored }: ForkInput): readonly Fork[] {
   return declared.filter((fork) => stored.has(forkKey(fork)));
 }

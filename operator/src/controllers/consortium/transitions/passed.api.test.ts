@@ -49,7 +49,7 @@ afterAll(async () => {
 it.each([
   ['removed', [coming]],
   ['changed', [{ ...passed, blockPeriodSeconds: 6 }, coming]],
-  ['given one setting more', [{ ...passed, epochLength: 100 }, coming]],
+  ['extended by a setting', [{ ...passed, epochLength: 100 }, coming]],
   ['moved', [{ ...passed, block: 101 }, coming]],
 ])('a transition that has passed cannot be %s', async (_, transitions) => {
   const reply = await api.apply(declared(transitions));
@@ -57,7 +57,7 @@ it.each([
   expect(JSON.parse(reply.text).message).toMatch(/passed.*status\.transitions/);
 });
 
-it('one to come can be, and so can the word of others', async () => {
+it('a future transition can be removed, moved or changed', async () => {
   for (const transitions of [
     [passed],
     [passed, { ...coming, block: 6000 }],
@@ -68,7 +68,7 @@ it('one to come can be, and so can the word of others', async () => {
   }
 });
 
-it('a status that says otherwise than the spec can still be written', async () => {
+it('a status that disagrees with the spec can still be written', async () => {
   expect(await writeStatus([{ ...passed, blockPeriodSeconds: 9, passed: true }])).toBe(200);
   expect(await writeStatus([{ ...passed, passed: true }])).toBe(200);
 });

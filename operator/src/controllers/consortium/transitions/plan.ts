@@ -6,18 +6,18 @@ import type { Observation } from '../observation.ts';
 import { configurationName } from './config-map.ts';
 import { decideForks, type ForkDecision } from './decide.ts';
 
-/** What nodes are given by way of transitions, and what the chain says about them. */
+/** The accepted transitions, the resulting chain configuration and the chain height. */
 export interface ForkPlan extends ForkDecision {
   readonly configuration: ChainConfiguration;
-  /** ConfigMap that holds it. */
+  /** Name of the ConfigMap that holds `configuration`. */
   readonly configMap: string;
-  /** Last block that a node reported; undefined while none did. */
+  /** Highest block number reported by a node, if any. */
   readonly reported?: number | undefined;
-  /** Where the head should be by now. */
+  /** Estimated current block number. */
   readonly head?: number | undefined;
 }
 
-/** The chain configuration of a network whose genesis is known. */
+/** Plans the chain configuration from the genesis and the declared transitions. */
 export function planForks(observation: Observation, genesis: KnownGenesis): ForkPlan {
   const { consortium, nodes } = observation;
   const { reported, head } = headOf(observation, genesis);
@@ -42,7 +42,7 @@ export function planForks(observation: Observation, genesis: KnownGenesis): Fork
   return { ...decision, configuration, configMap, reported, head };
 }
 
-/** The newest block that a node reported, and how far the chain has come since if it made a block each period. */
+/** Returns the highest reported block, and the current head estimated at one block per period since each report. */
 function headOf({ consortium, nodes, now }: Observation, genesis: KnownGenesis): { reported?: number; head?: number } {
   const seen = nodes.flatMap(({ quorumNode }) => quorumNode?.status?.lastBlock ?? []);
   if (seen.length === 0) return {};
@@ -55,8 +55,8 @@ function headOf({ consortium, nodes, now }: Observation, genesis: KnownGenesis):
 }
 
 /**
- * Block 0 has the time at which this Consortium was created, so there was no chain before it, and no node has run on it since. One that was restored is
- * younger than its chain; where all nodes were created again, the recorded hash of block 0 tells that there is one.
+ * Whether the chain has no blocks yet: block 0 has this Consortium's creation time and no node has reported its hash. A
+ * restored Consortium is younger than its chain, and the recorded hash survives recreating all nodes.
  */
 function isNew({ consortium }: Observation, genesis: KnownGenesis): boolean {
   if (consortium.spec.genesis.import || consortium.status?.genesis?.hash !== undefined) return false;

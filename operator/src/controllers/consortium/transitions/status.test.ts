@@ -22,7 +22,7 @@ beforeAll(async () => {
   target = given.chainConfiguration!.configHash;
 });
 
-/** A network at a block, with its nodes reporting some configuration. */
+/** Observes a network at block `head`, in which each node reports the given configuration hash. */
 function network(
   head: number,
   configHash: (index: number) => string | undefined,
@@ -60,7 +60,7 @@ function told(observation: Observation) {
 }
 
 describe('TransitionReady', () => {
-  it('names everybody who does not report the new configuration', () => {
+  it('names the nodes that do not report the new configuration', () => {
     const { value, reason, message, status } = told(network(10, (index) => (index < 2 ? target : 'old')));
     expect([value, reason]).toEqual(['False', 'TransitionUnconfirmed']);
     expect(message).toMatch(/demo-charlie\/charlie-validator, demo-delta\/delta-validator\.$/);
@@ -71,16 +71,16 @@ describe('TransitionReady', () => {
     expect(status.transitions).toEqual([{ ...transition, passed: false }]);
   });
 
-  it('holds when all do', () => {
+  it('is True when every node reports the new configuration', () => {
     expect(told(network(10, () => target))).toMatchObject({ value: 'True', reason: 'TransitionConfirmed' });
   });
 
-  it('gets loud when less time is left than a roll-out takes', () => {
+  it('is TransitionImminent when less time is left than a rollout takes', () => {
     const near = network(1990, (index) => (index ? target : 'old'), { status: given });
     expect(told(near)).toMatchObject({ value: 'False', reason: 'TransitionImminent' });
   });
 
-  it('and when the block came', () => {
+  it('is TransitionMissed when the block passes while a node lacks the transition', () => {
     const past = network(2001, (index) => (index ? target : 'old'), { status: given });
     const { reason, message, status } = told(past);
     expect(reason).toBe('TransitionMissed');
@@ -89,14 +89,14 @@ describe('TransitionReady', () => {
     expect(getCondition(status.conditions as Condition[], 'Ready')).toMatchObject({ status: 'False', reason });
   });
 
-  it('refuses one of the past, and gives nodes the genesis as it is', () => {
+  it('refuses a transition that is too soon and leaves the nodes on the genesis', () => {
     const { value, reason, status } = told(network(1990, () => 'old'));
     expect([value, reason]).toEqual(['False', 'TransitionRefused']);
     expect(status.chainConfiguration?.configMap).toBe('demo-genesis');
     expect(getCondition(status.conditions as Condition[], 'Stalled')).toMatchObject({ status: 'True', reason });
   });
 
-  it('stays refused while no node tells how far the chain is: all were created again', () => {
+  it('stays refused while recreated nodes have not reported the chain height', () => {
     const { status } = told(network(1990, () => 'old'));
     const again = (hash?: string) => {
       const genesis = { ...status.genesis!, ...(hash ? { hash } : {}) };
@@ -111,7 +111,7 @@ describe('TransitionReady', () => {
     expect(again().reason).toBe('TransitionUnconfirmed');
   });
 
-  it('waits for the word of organizations elsewhere', () => {
+  it('waits for remote organizations to appear in confirmedBy', () => {
     const elsewhere = {
       name: 'echo',
       hosted: false,
@@ -124,7 +124,7 @@ describe('TransitionReady', () => {
     expect(told(network(10, () => target, { spec: withWord(['echo']) })).value).toBe('True');
   });
 
-  it('is refused earlier where validators elsewhere take turns with those here', () => {
+  it('needs a longer lead time when restarts take turns with remote validators', () => {
     const { organizations, validators } = consortium().spec;
     const enode = `enode://${'ab'.repeat(64)}@10.0.0.1:30303`;
     const elsewhere = {
@@ -140,15 +140,15 @@ describe('TransitionReady', () => {
   });
 });
 
-describe('the settings in force', () => {
+describe('the effective block timing', () => {
   const of = consortium({}, { transitions: [{ ...transition, passed: false }] } as ConsortiumStatus);
 
-  it('change at the block, and not before', () => {
+  it('changes for the transition block and not earlier', () => {
     expect(timingInForce(of, 1998).blockPeriodSeconds).toBe(2);
     expect(timingInForce(of, 1999).blockPeriodSeconds).toBe(5);
   });
 
-  it('are the slowest where the block is not known', () => {
+  it('uses the slowest values when the block number is unknown', () => {
     expect(timingInForce(of)).toMatchObject({ blockPeriodSeconds: 5, requestTimeoutSeconds: 10 });
   });
 });

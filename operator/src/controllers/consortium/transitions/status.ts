@@ -4,28 +4,32 @@ import type { NewCondition } from '../../../runtime/conditions.ts';
 import type { Observation } from '../observation.ts';
 import type { ForkPlan } from './plan.ts';
 
-/** Condition of a Consortium; absent without transitions. */
+/** Consortium condition, absent without transitions. */
 export const TRANSITION_READY = 'TransitionReady';
 
-/** How many a message names. */
+/** Maximum number of nodes named in a message. */
 const NAMED = 8;
 
 type Told = Omit<NewCondition, 'observedGeneration'>;
 
-/** Who does not run with the configuration that nodes are given: nodes here by what they report, organizations elsewhere by their word. */
+/**
+ * Lists the hosted nodes that do not report the current chain configuration, and the remote organizations that have not
+ * confirmed it.
+ */
 export function missingNodes({ consortium, nodes }: Observation, plan: ForkPlan): string[] {
   if (plan.accepted.length === 0) return [];
   const coming = upcoming(plan).length > 0;
   const here = nodes.flatMap(({ namespace, name, quorumNode }) => {
     const reported = quorumNode?.status?.configHash;
-    // One that has reported nothing starts with what there is now; before a transition even that has to be seen.
+    // A node that has not reported yet will start with the current configuration. Before a transition it still counts
+    // as missing until it does report.
     const lacks = reported === undefined ? coming : reported !== plan.configuration.configHash;
     return quorumNode && lacks ? [`${namespace}/${name}`] : [];
   });
   return [...here, ...(coming ? silentOrganizations(consortium, plan) : [])];
 }
 
-/** Organizations elsewhere that run nodes and have not given their word for each transition to come. */
+/** Lists remote organizations that run nodes and are not in `confirmedBy` of every upcoming transition. */
 function silentOrganizations({ spec }: Consortium, plan: ForkPlan): string[] {
   const blocks = upcoming(plan).map(({ block }) => block);
   return spec.organizations
@@ -42,7 +46,7 @@ function upcoming({ accepted, reported = 0 }: ForkPlan): ForkPlan['accepted'] {
   return accepted.filter(({ block }) => block > reported);
 }
 
-/** Condition TransitionReady; undefined without transitions. */
+/** Builds condition TransitionReady. Returns undefined without transitions. */
 export function transitionReady(observation: Observation, plan: ForkPlan): Told | undefined {
   const told = (status: Told['status'], reason: Told['reason'], message: string): Told => ({
     type: TRANSITION_READY,
@@ -79,7 +83,7 @@ export function transitionReady(observation: Observation, plan: ForkPlan): Told 
       );
 }
 
-/** What the status records of it. */
+/** Builds `status.transitions` and `status.chainConfiguration`. */
 export function transitionStatus(
   observation: Observation,
   plan: ForkPlan,
@@ -98,7 +102,7 @@ export function transitionStatus(
   };
 }
 
-/** A transition has not come yet, so time alone changes what is to be said. */
+/** Whether a transition is still ahead, in which case the status changes with time and must be polled. */
 export function awaitsTransition(plan: ForkPlan): boolean {
   return upcoming(plan).length > 0;
 }

@@ -24,28 +24,31 @@ import { type Answer, agreement, findingOf } from '../../../domain/voting/words.
 import { doorTarget } from '../../../domain/workload/door-target.ts';
 import { Controller, type Outcome } from '../../../runtime/controller.ts';
 
-/** Seconds until the set is looked at again: votes travel in blocks; people, and other clusters, take longer. */
+/** Requeue delays by state, in seconds. Votes land with each block, while users and other clusters take longer. */
 const LOOK_AGAIN = { voting: 3, waiting: 15, agreed: 30 } as const;
 
-/** A door that does not answer takes seconds. */
+/** An unresponsive gateway blocks a reconcile for seconds. */
 const CONCURRENCY = 4;
 
-/** What the nodes here said last. */
+/** Validator set and vote state, as last reported by the hosted nodes. */
 export interface Standing {
-  /** Whom the chain counts, lower-case addresses; undefined while none has answered. */
+  /** Lowercase addresses of the validator set. Undefined until a node has responded. */
   readonly set?: readonly string[] | undefined;
   readonly condition?: ReturnType<typeof agreement>;
 }
 
 interface Known {
   readonly standing: Standing;
-  /** What was voted about at the last look. */
+  /** Votes in progress at the last reconcile. */
   readonly voting: readonly Question[];
-  /** Those that were voted out and may still be connected. */
+  /** Validators that were voted out and may still be connected. */
   readonly out: readonly MemberNode[];
 }
 
-/** Votes with the validators here about those that have no QuorumNode here, as the Consortium declares them. */
+/**
+ * Creates the controller that votes in or out the validators that have no QuorumNode in this cluster, following the
+ * Consortium's spec.
+ */
 export function validatorsController(deps: ControllerDeps, votes: VotesElsewhere): Controller {
   const consortiums = deps.informers.of<Consortium & KubeObject>(CONSORTIUMS);
   const nodes = deps.informers.of<KubeObject>(QUORUMNODES);
@@ -57,7 +60,7 @@ export function validatorsController(deps: ControllerDeps, votes: VotesElsewhere
     log: deps.log,
     now: deps.now,
     metrics: deps.client.metrics,
-    // What is left of a QuorumNode that goes is a matter for this controller.
+    // Once a deleted QuorumNode is gone, this controller takes over any remaining vote.
     watches: [{ informer: nodes, keys: goingFrom }],
     reconcile: async (key, { log }) => {
       const consortium = consortiums.get(key);
@@ -70,25 +73,28 @@ function goingFrom({ metadata, spec }: KubeObject): Key[] {
   return metadata.deletionTimestamp === undefined ? [] : [{ name: spec.consortiumRef.name }];
 }
 
-/** Remembers between two looks only what it tells; what is voted about is read from nodes, declaration and member directory each time. */
+/**
+ * Conducts the votes on remote validators. It keeps only what it reports, and derives the pending votes from the nodes,
+ * the spec and the member directory on every reconcile.
+ */
 export class VotesElsewhere {
   readonly #deps: Pick<ControllerDeps, 'informers' | 'doors' | 'events'>;
   readonly #lock: RemovalLock;
   readonly #known = new Map<string, Known>();
   #tell: (key: Key) => void = () => undefined;
 
-  /** @param lock the one that deleted QuorumNodes take */
+  /** @param lock removal lock shared with the deletion of QuorumNodes */
   constructor(deps: Pick<ControllerDeps, 'informers' | 'doors' | 'events'>, lock = new RemovalLock()) {
     this.#deps = deps;
     this.#lock = lock;
   }
 
-  /** @returns undefined until the first look */
+  /** @returns undefined until the first reconcile */
   standing(consortium: string): Standing | undefined {
     return this.#known.get(consortium)?.standing;
   }
 
-  /** @param listener is told the Consortium of each standing that is new */
+  /** @param listener called with a Consortium's key whenever its vote state changes */
   onNews(listener: (key: Key) => void): void {
     this.#tell = listener;
   }
@@ -99,11 +105,11 @@ export class VotesElsewhere {
     return { kind: 'done' };
   }
 
-  /** One look at the set, and the next step towards the declared one. */
+  /** Reads the validator set and takes one step towards the declared set. */
   async look(consortium: Consortium & KubeObject, log: Logger): Promise<Outcome> {
     const { metadata, spec, status } = consortium;
     if (metadata.deletionTimestamp || spec.suspend) return this.forget(metadata.name);
-    // What is declared before the genesis is in use says nothing of this chain.
+    // Until the genesis is recorded, the declared validators may not belong to this chain.
     if (!status?.genesis) return { kind: 'done' };
     const voters = witnesses(this.#deps.informers, this.#nodes(metadata.name));
     const answers = await poll(this.#deps.doors, voters, log);
@@ -122,7 +128,7 @@ export class VotesElsewhere {
     return this.#conclude(consortium, directory, set, results, log);
   }
 
-  /** One removal after the other, also with those of QuorumNodes here. */
+  /** Casts the pending votes. Removals run one at a time, under the lock shared with QuorumNode deletions. */
   async #vote(
     consortium: string,
     asked: readonly Question[],
@@ -153,7 +159,7 @@ export class VotesElsewhere {
     const { name } = consortium.metadata;
     const before = this.#known.get(name);
     const organizations = new Map(allNodes(directory).map(({ address, organization }) => [address, organization]));
-    // Before the first validator has started there is nothing to tell of those elsewhere.
+    // Until a hosted node reports the validator set, report only removals.
     const told = set ? results : results.filter(({ question }) => question.goal === 'out');
     const findings = told.flatMap(({ question, answer }) => findingOf(question, answer, name, organizations) ?? []);
     const voting = results.flatMap(({ question, answer }) => (answer.kind === 'vote' ? question : []));
@@ -185,10 +191,10 @@ export class VotesElsewhere {
   }
 
   /**
-   * geth reads the list of peers at a handshake alone, so who was voted out stays connected until a node is told to hang up: once the directory lacks it, or it
-   * would come back.
-   * @param before who was out at the last look
-   * @returns who is out and still in the directory
+   * Disconnects validators that were voted out, because geth checks its peer list only at the handshake. Waits until
+   * the directory no longer lists them, or they would reconnect.
+   * @param before validators that were voted out as of the last reconcile
+   * @returns validators that are voted out but still in the directory
    */
   async #hangUp(
     consortium: string,
@@ -211,7 +217,9 @@ export class VotesElsewhere {
     return members.filter(({ leaving, address }) => leaving && !set.includes(address));
   }
 
-  /** With whom the nodes here are connected; asked only while somebody declared elsewhere has no seat. */
+  /**
+   * Returns the addresses of the hosted nodes' peers. Queried only while a declared remote validator is not in the set.
+   */
   async #connected(
     { spec }: Consortium,
     set: readonly string[] | undefined,
@@ -246,7 +254,7 @@ export class VotesElsewhere {
   }
 }
 
-/** `admin_peers` names peers by the hash of their key, whose last 20 bytes are the address. */
+/** `admin_peers` identifies a peer by the hash of its public key, whose last 20 bytes are the address. */
 function addressOfNodeId(id: string): string {
   return `0x${id.slice(-40).toLowerCase()}`;
 }

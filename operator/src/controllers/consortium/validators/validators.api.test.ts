@@ -33,7 +33,7 @@ const elsewhere = {
   enode: `enode://${remote.publicKey}@192.0.2.9:30303`,
 };
 
-/** A chain of two validators, of which one is here; it does what the one here proposes. */
+/** Fake chain of one hosted and one remote validator, which records the hosted validator's proposals. */
 const chain: { set: string[]; proposals: Record<string, boolean> } = { set: [], proposals: {} };
 
 class TestDoors extends DoorClient {
@@ -80,7 +80,7 @@ beforeAll(async () => {
     () => client.get<KubeObject>(STATEFULSETS, { namespace, name: NODE }),
     'the StatefulSet is there',
   );
-  // Without the controller that makes one, a namespace has none, and its pods are refused.
+  // No controller creates the default ServiceAccount here, and pods are rejected without it.
   const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } };
   await client.create(SERVICEACCOUNTS, account);
   await client.create(PODS, podOf(statefulSet));
@@ -93,7 +93,7 @@ afterAll(async () => {
   await client?.close();
 });
 
-it('a validator elsewhere that is declared no longer stays a peer, waits for a word, is voted out, and goes then', async () => {
+it('a remote validator removed from the spec stays a peer until it is confirmed and voted out', async () => {
   await client.patch(CONSORTIUMS, { name }, { spec: { validators: [here] } });
   const needed = await eventually(condition, 'the Consortium tells of the vote', 40_000);
   expect(needed).toMatchObject({ status: 'False', reason: 'RemovalNeedsConfirmation' });

@@ -70,14 +70,14 @@ afterAll(async () => {
   await client.close();
 });
 
-describe('a node that takes data over', () => {
+describe('a node that adopts chain data', () => {
   const adopt = { claimName: 'old-data', path: 'quorum/data' };
 
-  it('waits for its key, of which none is made', async () => {
+  it('waits for its existing key instead of getting a new one', async () => {
     await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', 'taken', { role: 'Member', adopt }));
     expect((await reason('taken', 'KeyRequired')).message).toMatch(/Secret taken-nodekey.*spec\.adopt/);
     expect(await client.get(SECRETS, { namespace, name: 'taken-nodekey' })).toBeUndefined();
-    // As docs/import.md says it, with `kubectl create secret`: without any label.
+    // Without labels, as `kubectl create secret` in docs/import.md creates it.
     await client.create(SECRETS, {
       apiVersion: 'v1',
       kind: 'Secret',
@@ -86,7 +86,7 @@ describe('a node that takes data over', () => {
     });
   });
 
-  it('is not started before a Job has looked at the data, which it cannot write to', async () => {
+  it('does not start until a Job has validated the data through a read-only mount', async () => {
     await reason('taken', 'DataUnderProof');
     expect(await statefulSet('taken')).toBeUndefined();
     const [job] = await jobs('taken');
@@ -96,7 +96,7 @@ describe('a node that takes data over', () => {
     expect(volumes).toContainEqual({ name: 'data', persistentVolumeClaim: { claimName: 'old-data' } });
   });
 
-  it('is Stalled with what differs, and nothing is made', async () => {
+  it('stalls without a StatefulSet when block 0 differs, and names the hash found', async () => {
     await report('taken', [`declared=${hash}`, `found=${'cd'.repeat(32)}`, 'state=other', 'config=']);
     expect((await reason('taken', 'DataRefused')).message).toContain(`0x${'cd'.repeat(32)}`);
     expect(await condition('taken', 'DataAdopted')).toMatchObject({ status: 'False', reason: 'DataRefused' });
@@ -104,7 +104,7 @@ describe('a node that takes data over', () => {
     expect(await statefulSet('taken')).toBeUndefined();
   });
 
-  it('is looked at again once the Job is gone, and starts on the volume as it is when the data fits', async () => {
+  it('is validated again after the Job is deleted, and starts on the existing volume if the data matches', async () => {
     const [job] = await jobs('taken');
     await client.delete(PODS, { namespace, name: `${job!.metadata.name}-1` }, { gracePeriodSeconds: 0 });
     await client.delete(JOBS, { namespace, name: job!.metadata.name }, { propagationPolicy: 'Background' });
@@ -119,7 +119,7 @@ describe('a node that takes data over', () => {
     expect(volumes).toContainEqual({ name: 'data', persistentVolumeClaim: { claimName: 'old-data' } });
     const geth = (containers as { name: string; volumeMounts: object[] }[]).find(({ name }) => name === 'geth');
     expect(geth?.volumeMounts).toContainEqual({ name: 'data', mountPath: '/data', subPath: 'quorum/data' });
-    // Told after the StatefulSet is made.
+    // The status is written after the StatefulSet is created.
     await eventually(async () => (await node('taken'))?.status?.adoption, 'the proof is told');
     expect((await node('taken'))?.status).toMatchObject({
       address: key.address,
@@ -129,7 +129,7 @@ describe('a node that takes data over', () => {
 });
 
 describe('a transition', () => {
-  it('reaches the template of the node as a configuration of its own, and is told as missing until the node reports it', async () => {
+  it('gets its own ConfigMap in the pod template, and is unconfirmed until the node reports it', async () => {
     const transition = {
       block: 900_000,
       blockPeriodSeconds: 5,

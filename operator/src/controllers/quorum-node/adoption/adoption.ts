@@ -15,8 +15,9 @@ import { type AdoptionPlan, adoptionJob, adoptionJobName } from './job.ts';
 type AdoptionDeps = Pick<ControllerDeps, 'client' | 'informers' | 'now'>;
 
 /**
- * Proves, before the first start, that the data of `spec.adopt` is that of the network, by a Job that mounts it read-only.
- * @returns undefined without `spec.adopt`, and while the genesis is not known.
+ * Validates before the first start that the data in `spec.adopt` belongs to this network, using a Job that mounts it
+ * read-only.
+ * @returns undefined without `spec.adopt`, or while the genesis is unknown
  */
 export async function lookAtData(deps: AdoptionDeps, observation: NodeObservation): Promise<Adoption | undefined> {
   const { node, genesis } = observation;
@@ -24,10 +25,10 @@ export async function lookAtData(deps: AdoptionDeps, observation: NodeObservatio
   const { adopt } = node.spec;
   if (!adopt) return undefined;
   const { adoption: record, startedAt } = node.status ?? {};
-  // Until the node starts, the genesis may be corrected, and the proof holds only for the text that it was made for.
+  // The genesis can be corrected until the node starts, and a validation holds only for the genesis it used.
   if (record && (startedAt || wasStarted(observation) || record.genesisSha256 === genesis?.sha256))
     return { kind: 'fits', record };
-  // Its own pod uses the data now.
+  // Once the node has started, its own pod has the data open.
   if (!genesis?.configMap || !image || wasStarted(observation)) return undefined;
   const frame = frameOf(observation);
   const { claimName, path } = adopt;
@@ -77,7 +78,7 @@ async function createJob(deps: AdoptionDeps, observation: NodeObservation, plan:
   }
 }
 
-/** Words of the newest pod of the Job that has ended. */
+/** Returns the termination message of a finished pod of the Job, preferring one that parses as a report. */
 function reportOf(deps: AdoptionDeps, namespace: string, job: string): string | undefined {
   const ended = deps.informers
     .of<KubeObject>(PODS)

@@ -56,7 +56,7 @@ const until = (read: () => Promise<KubeObject | undefined>, type: string, reason
 const node = () => child(QUORUMNODES, 'taken');
 
 let edits = 0;
-/** The annotation spares the test the 30 seconds until the source is read again. */
+/** Replaces the genesis source, and annotates the Consortium to skip the 30 s polling interval. */
 async function setSource(file: Buffer): Promise<void> {
   const binaryData = { 'genesis.json': file.toString('base64') };
   await client.patch(CONFIGMAPS, { namespace, name: 'source' }, { binaryData });
@@ -97,7 +97,7 @@ afterAll(async () => {
   await client.close();
 });
 
-it('chain ID and algorithm of an import are corrected in place, and a UTF-16 source is read', async () => {
+it("accepts corrections of an import's chain ID and algorithm, and reads a UTF-16 source", async () => {
   const text = genesis({ alloc: undefined });
   await setSource(Buffer.from(`\uFEFF${text}`, 'utf16le'));
   await until(consortium, 'GenesisReady', 'ChainIdMismatch');
@@ -108,7 +108,7 @@ it('chain ID and algorithm of an import are corrected in place, and a UTF-16 sou
   expect((await consortium()).status.genesis.consensus).toMatchObject([{ blockPeriodSeconds: 1 }]);
 });
 
-it('a key that is none is named with its cause, and no node starts on a Fatal verdict', async () => {
+it('reports why a node key is invalid, and starts no node on a Fatal verdict', async () => {
   const secret = { namespace, name: 'taken-nodekey' };
   await client.create(SECRETS, {
     apiVersion: 'v1',
@@ -129,7 +129,7 @@ it('a key that is none is named with its cause, and no node starts on a Fatal ve
   expect((await consortium()).status.genesis.inUse).toBeUndefined();
 }, 120_000);
 
-it('a correction replaces the stored genesis, and the data is checked against it again', async () => {
+it('replaces the stored genesis on a correction and validates the data again', async () => {
   const text = genesis({ config: { ...config, txnSizeLimit: 128 } });
   await setSource(Buffer.from(text));
   await recorded(text);
@@ -139,7 +139,7 @@ it('a correction replaces the stored genesis, and the data is checked against it
   expect(await until(node, 'Ready', 'DataRefused')).toContain('txnSizeLimit');
 });
 
-it('the refused node starts once the genesis is right, here a compressed one', async () => {
+it('starts the refused node once a correct, compressed genesis is supplied', async () => {
   await setSource(gzipSync(large));
   await recorded(large);
   await reportData();
@@ -152,7 +152,7 @@ it('the refused node starts once the genesis is right, here a compressed one', a
   expect(peers?.data['static-nodes.json']).toContain(`${remote.publicKey}@192.0.2.10:30303?discport=0&raftport=50400`);
 });
 
-it('after that a changed source is reported and not applied, and the spec is immutable', async () => {
+it('reports but ignores a source change after the first start, and rejects changes to the spec', async () => {
   await setSource(Buffer.from(genesis()));
   expect(await until(consortium, 'GenesisSourceMatches', 'GenesisSourceChanged')).toContain(sha256Hex(genesis()));
   await recorded(large);

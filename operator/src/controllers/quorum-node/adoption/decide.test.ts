@@ -25,8 +25,8 @@ const read = (settings: object, fields: Record<string, string> = {}) =>
     ...fields,
   });
 
-describe('the report on data', () => {
-  it('fits with the same block 0 and the same settings, as geth writes them out', () => {
+describe('a chain data report', () => {
+  it('is accepted with the same block 0 and settings, despite the zero values that geth adds', () => {
     const zero = `0x${'00'.repeat(20)}`;
     const written = {
       ...config,
@@ -35,7 +35,7 @@ describe('the report on data', () => {
     expect(judge(read(written), genesis)).toMatchObject({ kind: 'fits', genesisHash: `0x${ours}`, head: 42 });
   });
 
-  it('tells of permissions by contract', () => {
+  it('mentions contract-based permissioning', () => {
     const { message } = judge(read(config, { permissions: 'contract' }), genesis);
     expect(message).toMatch(/permission-config\.json/);
   });
@@ -77,13 +77,13 @@ describe('the report on data', () => {
       { constantinopleBlock: 0, petersburgBlock: 0 },
       { constantinopleBlock: 0 },
     ],
-    ['no trace of ignored keys', { londonBlock: 0, qbft: { ...config.qbft, epoch: 5 } }, {}],
+    ['none of the keys that geth ignores', { londonBlock: 0, qbft: { ...config.qbft, epoch: 5 } }, {}],
     [
       'privacyEnhancementsBlock in place of the equivalent transition',
       { transitions: [{ block: 0, privacyEnhancementsEnabled: true }] },
       { transitions: undefined, privacyEnhancementsBlock: 0 },
     ],
-  ])('fits when the data has %s', (_, declared, stored) => {
+  ])('is accepted when the data has %s', (_, declared, stored) => {
     const text = JSON.stringify({ config: { ...config, ...declared } });
     expect(judge(read({ ...config, ...stored }), text).kind).toBe('fits');
   });
@@ -92,8 +92,8 @@ describe('the report on data', () => {
     ['the key Config', JSON.stringify({ Config: config }), 'fits'],
     ['a byte order mark', `\uFEFF${genesis}`, 'fits'],
     ['no config', '{}', 'refused'],
-    ['no JSON', '{', 'refused'],
-  ])('is judged against a genesis with %s', (_, text, kind) => {
+    ['invalid JSON', '{', 'refused'],
+  ])('is evaluated against a genesis with %s', (_, text, kind) => {
     expect(judge(read(config), text).kind).toBe(kind);
   });
 
@@ -107,15 +107,20 @@ describe('the report on data', () => {
   it.each<[string, object, Record<string, string>, string]>([
     ['whole', config, {}, 'block 42'],
     [
-      'without the declared transitions',
+      'with matching transitions omitted',
       { ...config, transitions: undefined },
       { transitions: 'declared' },
       'block 42',
     ],
-    ['without other transitions', { ...config, transitions: undefined }, { transitions: 'other' }, 'admin_nodeInfo'],
+    [
+      'with differing transitions omitted',
+      { ...config, transitions: undefined },
+      { transitions: 'other' },
+      'admin_nodeInfo',
+    ],
     ['with another difference', { qbft: config.qbft, chainId: 8 }, { transitions: 'declared' }, 'found 8'],
-    ['and damaged', config, { 'config.gz': 'H4sI' }, 'corrupt'],
-  ])('can have the configuration compressed: %s', (_, stored, fields, message) => {
+    ['corrupt', config, { 'config.gz': 'H4sI' }, 'corrupt'],
+  ])('can carry a compressed configuration: %s', (_, stored, fields, message) => {
     const packed = gzipSync(JSON.stringify(stored)).toString('base64');
     expect(judge(read({}, { config: '', 'config.gz': packed, ...fields }), genesis).message).toContain(message);
   });
@@ -128,13 +133,13 @@ describe('the report on data', () => {
     ['other', {}, 'refused', 'spec.genesis.import'],
     ['raft', {}, 'refused', 'raft-wal'],
     ['used', {}, 'used', 'geth process'],
-  ])('of state %s', (state, fields, kind, words) => {
+  ])('with state %s gets the matching verdict and message', (state, fields, kind, words) => {
     const verdict = judge(report({ state, ...fields } as Record<string, string>), genesis);
     expect(verdict.kind).toBe(kind);
     expect(verdict.message).toContain(words);
   });
 
-  it('is refused when it was cut off, and is none when the container had not come that far', () => {
+  it('is refused when truncated, and is not parsed without a valid state', () => {
     expect(judge(report({ state: 'read', declared: ours, config: '{"chainId":7,' }), genesis).kind).toBe('refused');
     expect(parseReport('')).toBeUndefined();
     expect(parseReport('declared=ab')).toBeUndefined();
@@ -142,7 +147,7 @@ describe('the report on data', () => {
   });
 });
 
-it("knows a node's own StatefulSet from that of a deleted one of its name, which says nothing of the data", () => {
+it('does not count the StatefulSet of a deleted node with the same name as a start', () => {
   const node = quorumNode({});
   const of = (uid?: string): KubeObject => {
     const made = statefulSet('one');

@@ -15,24 +15,24 @@ import type { AdoptionVerdict } from '../adoption-verdict.ts';
 import type { NodeObservation } from '../observation.ts';
 
 /**
- * A node that has a StatefulSet was started by a proof of before. That of a deleted node of the same name, which is about to go or still in the cache, says nothing of
- * the data that this one is to take over.
+ * Whether the node has its own StatefulSet, which implies an earlier validation. A leftover StatefulSet of a deleted
+ * node with the same name does not count.
  */
 export function wasStarted({ node, statefulSet }: Pick<NodeObservation, 'node' | 'statefulSet'>): boolean {
   const owner = statefulSet?.metadata.ownerReferences?.find(({ kind }) => kind === node.kind);
   return statefulSet !== undefined && (owner === undefined || owner.uid === node.metadata.uid);
 }
 
-/** Keep a refusal readable. */
+/** Limits that keep a refusal message readable. */
 const MAX_DIFFERENCES = 5;
 const MAX_VALUE_LENGTH = 120;
 
 const CORRECTABLE = "The Consortium's spec.genesis.import can be corrected until a node has started on it.";
 
 /**
- * Compares the data with the declared genesis: block 0 by its hash, the settings one by one, since no hash covers them and `geth init` writes
- * most others over them without a word.
- * @param genesis text of the genesis.json that the node is given
+ * Compares adopted data with the declared genesis. Block 0 is compared by hash. Settings are compared one by one,
+ * because no hash covers them and `geth init` silently overwrites most of them.
+ * @param genesis contents of the node's genesis.json
  */
 export function judge(report: DataReport, genesis: string): AdoptionVerdict {
   const refused = (message: string): AdoptionVerdict => ({

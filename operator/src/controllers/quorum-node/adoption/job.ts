@@ -10,35 +10,35 @@ import { podDefaults } from '../../../domain/workload/security.ts';
 
 export interface AdoptionPlan {
   readonly image: string;
-  /** ConfigMap of the genesis that the node will be given. */
+  /** Name of the ConfigMap with the node's genesis. */
   readonly genesisConfigMap: string;
   readonly genesisSha256: string;
-  /** UID of that ConfigMap. It changes when an imported genesis is corrected. */
+  /** UID of the genesis ConfigMap. It changes when an imported genesis is corrected. */
   readonly genesisUid?: string | undefined;
-  /** The ConfigMap holds the genesis compressed. */
+  /** Whether the ConfigMap holds the genesis gzipped. */
   readonly compressed?: boolean | undefined;
   readonly claimName: string;
-  /** Folder in the volume; empty: its root. */
+  /** Directory within the volume, or empty for its root. */
   readonly path: string;
 }
 
-/** The data that is looked at, as label values allow it: one Job for one genesis and one folder. */
+/** Marks an adoption Job and its pods. */
 const ADOPTION_LABEL = 'quorum-operator.io/adoption';
 
-/** A report that refuses is looked at again after this many seconds: the Job is gone by then, and made anew. */
+/** TTL of a finished Job, in seconds. Refused data is then validated again by a new Job. */
 const KEPT_SECONDS = 60;
 
-/** Name of the Job: another genesis, claim or folder is another Job. */
+/** Derives the Job's name from the genesis, PVC and path, so that changing any of them starts a new Job. */
 export function adoptionJobName({ name }: Pick<NodeFrame, 'name'>, plan: AdoptionPlan): string {
   return `${name}-adopt-${shortHash(`${plan.genesisSha256} ${plan.claimName} ${plan.path}${plan.genesisUid ?? ''}`)}`;
 }
 
-/** Labels without those by which Services and policies find the node's pods. */
+/** Overrides the component label, so that the node's Services and NetworkPolicies do not select the Job's pods. */
 function jobLabels(frame: NodeFrame): Record<string, string> {
   return { ...frameLabels(frame), 'quorum-operator.io/component': 'adoption', [ADOPTION_LABEL]: 'true' };
 }
 
-/** Job `<node>-adopt-<hash>`: looks at the data with the volume mounted read-only, so it cannot write even by mistake. */
+/** Builds Job `<node>-adopt-<hash>`, which inspects the data through a read-only mount. */
 export function adoptionJob(frame: NodeFrame, plan: AdoptionPlan): KubeObject {
   const labels = jobLabels(frame);
   const { data, genesis, scratch, report } = adoptionPaths;

@@ -3,7 +3,7 @@ import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { claimLabels, type NodeFrame } from '../../../domain/workload/node-frame.ts';
 
-/** Volume of a signer's embedded database. Users, nonces and audit are on it, so it is owned by nobody. */
+/** Builds the PVC of a signer's embedded database. It holds users, nonces and the audit log, so it has no owner. */
 export function databaseClaim(frame: NodeFrame, name: string): KubeObject {
   return manifest(
     {

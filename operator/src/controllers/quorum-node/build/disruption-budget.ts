@@ -3,8 +3,9 @@ import { manifest } from '../../../domain/workload/manifest.ts';
 import { frameLabels, frameSelector, type NodeFrame } from '../../../domain/workload/node-frame.ts';
 
 /**
- * Nobody evicts a node, until the roll-out lock opens its budget at a moment that is safe for the whole network: a drain waits for that.
- * @param open while the node holds the lock for that
+ * Builds the PodDisruptionBudget that blocks a node's eviction. A drain waits until the rollout lock opens the budget,
+ * when that is safe for the network.
+ * @param open whether the node holds the lock for an eviction
  */
 export function disruptionBudget(frame: NodeFrame, open = false): KubeObject {
   return manifest(

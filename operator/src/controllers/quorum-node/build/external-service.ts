@@ -5,11 +5,11 @@ import { manifest } from '../../../domain/workload/manifest.ts';
 import { frameLabels, frameSelector, type NodeFrame } from '../../../domain/workload/node-frame.ts';
 
 /**
- * Service `<node>-p2p-external`: the way in for peers outside the cluster.
+ * Builds Service `<node>-p2p-external` for peers outside the cluster.
  *
- * Policy `Local` keeps the peer's own address, by which the NetworkPolicy lets in the ranges of remote members and nobody else;
- * any other policy would show every peer as one of the cluster's machines. Addresses that are not ready are published: a node
- * has to find its peers before it can be called ready.
+ * `externalTrafficPolicy: Local` preserves the peer's source address, which the NetworkPolicy matches against remote
+ * members' ranges. Otherwise every peer would appear as a Kubernetes node. Unready addresses are published, because a
+ * node needs peers to become ready.
  */
 export function externalPeerService(
   frame: NodeFrame,
@@ -31,7 +31,7 @@ export function externalPeerService(
       spec: {
         type,
         externalTrafficPolicy: 'Local',
-        // A second wall, outside the cluster, where the balancer has one. An empty list would mean everybody.
+        // Also filter at the load balancer, if it supports that. An empty list would allow every source.
         ...(type === 'LoadBalancer' && remoteCidrs.length > 0 ? { loadBalancerSourceRanges: [...remoteCidrs] } : {}),
         publishNotReadyAddresses: true,
         selector: frameSelector(frame),

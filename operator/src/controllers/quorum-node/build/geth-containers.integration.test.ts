@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { genesisInit, HOLD_FILE } from './geth-containers.ts';
 
-describe('the start of a volume', () => {
+describe('the genesis-init container', () => {
   let folder: string;
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'genesis-init-'));
@@ -14,7 +14,7 @@ describe('the start of a volume', () => {
   });
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-  /** Runs the container's command with a geth that writes down what it is asked for. */
+  /** Runs the container's command with a stand-in geth that records its subcommands. */
   function start(ends: { readonly init?: number; readonly console?: number } = {}): {
     readonly status: number | null;
     readonly asked: readonly string[];
@@ -36,24 +36,24 @@ exit ${ends.init ?? 0}
     return { status, asked: readFileSync(join(folder, 'asked'), 'utf8').split('\n').filter(Boolean) };
   }
 
-  it('has one first run, before geth is started', () => {
+  it("runs geth's first run once on a new volume", () => {
     expect(start()).toEqual({ status: 0, asked: ['init', 'console', 'init'] });
     expect(start()).toEqual({ status: 0, asked: ['init'] });
   });
 
-  it('has none where there are blocks', () => {
+  it('skips the first run when the volume has chain data', () => {
     mkdirSync(join(folder, 'data/geth/chaindata'), { recursive: true });
     expect(start()).toEqual({ status: 0, asked: ['init'] });
   });
 
-  it('fails with geth init, and has its first run once that succeeds', () => {
+  it('fails when geth init fails, and does the first run on the retry', () => {
     expect(start({ init: 1 })).toEqual({ status: 1, asked: ['init'] });
     expect(start().asked).toEqual(['init', 'console', 'init']);
   });
 
   it.each([
-    ['starts geth when the hold ends', 'release', 0],
-    ['exits on SIGTERM while it is held', 'terminate', 1],
+    ['starts geth when the Tessera hold is released', 'release', 0],
+    ['exits on SIGTERM during the Tessera hold', 'terminate', 1],
   ])('%s', async (_, event, code) => {
     const hold = join(folder, HOLD_FILE);
     writeFileSync(hold, '');
@@ -77,7 +77,7 @@ exit ${ends.init ?? 0}
     expect(existsSync(join(folder, 'ran'))).toBe(event === 'release');
   });
 
-  it('does not depend on the first run', () => {
+  it('succeeds even if the first run fails', () => {
     expect(start({ console: 1 })).toEqual({ status: 0, asked: ['init', 'console', 'init'] });
     expect(existsSync(join(folder, 'data/geth/first-run-due'))).toBe(false);
   });

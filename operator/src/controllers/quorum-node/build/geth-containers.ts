@@ -12,7 +12,7 @@ export interface GethPlan extends GethFlagOptions {
   readonly image: string;
   readonly environment: Environment;
   readonly resources?: ResourceRequirements | undefined;
-  /** Folder of the volume that is geth's data directory; its root when absent. */
+  /** Subdirectory of the volume that is geth's data directory. Defaults to the volume's root. */
   readonly dataFolder?: string | undefined;
   readonly compressedGenesis?: boolean | undefined;
   /** `geth init` would fail on existing data, so it runs only on an empty volume. */
@@ -26,14 +26,14 @@ const data = ({ dataFolder }: Pick<GethPlan, 'dataFolder'>): VolumeMount & { rea
 });
 const tmp: VolumeMount = { name: 'geth-tmp', mountPath: '/tmp' };
 
-/** No transaction manager: without the word `ignore` geth would look for one where the environment says. */
+/** Disables Tessera. Without the value `ignore`, geth would try to connect to whatever `PRIVATE_CONFIG` names. */
 const NO_TRANSACTION_MANAGER = [{ name: 'PRIVATE_CONFIG', value: 'ignore' }];
 
 /**
- * What a volume without blocks gets after `geth init`: a first run of a second or two, without peers. In its first run GoQuorum 24.4.1 sorts the validators in
- * another order than in all later ones (docs/consensus-safety.md, "Who proposes"); after this one a new node expects the same proposers as those that were
- * restarted. It is left out on data with blocks, which has had its first run. A failure is no reason to keep the node from starting: geth refuses to run without a
- * transaction manager where the genesis has privacy enhancements.
+ * Flags for a brief first run without peers, done after `geth init` on a volume without blocks. GoQuorum 24.4.1 sorts
+ * the validators differently in its first run than in later ones (docs/consensus-safety.md, "Who proposes"), so this
+ * makes a new node expect the same proposers as restarted nodes. A failure is ignored: geth refuses to run without
+ * Tessera if the genesis has privacy enhancements.
  */
 export function firstRunFlags(datadir: string, chainId: number): string[] {
   return [
@@ -45,7 +45,10 @@ export function firstRunFlags(datadir: string, chainId: number): string[] {
   ];
 }
 
-/** Is there from before the first `geth init` until the first run has ended, so that an interrupted one is made again. */
+/**
+ * Marker file that exists from before the first `geth init` until the first run ends, so an interrupted run is
+ * repeated.
+ */
 const FIRST_RUN_DUE = `${gethPaths.data}/geth/first-run-due`;
 
 function firstRun(chainId: number): string[] {
@@ -58,15 +61,16 @@ function firstRun(chainId: number): string[] {
 
 /** Key of ConfigMap `<node>-peers`. While it exists, a new pod does not start geth, but its gateway runs and can decrypt Tessera's keys. */
 export const HOLD_FILE = 'tessera-hold';
-/** Not `gethPaths.peers`, where the first run would find peers. */
+/** A separate mount from `gethPaths.peers`, where the first run would find peers. */
 const HOLD_FOLDER = '/config/hold';
 
-/** The shell is PID 1, which ignores a signal that it has no handler for. */
+/** Waits until the hold file is removed. The trap is needed because PID 1 ignores signals that have no handler. */
 export const WAIT_FOR_TESSERA = `trap 'exit 1' TERM && while [ -e ${HOLD_FOLDER}/${HOLD_FILE} ]; do sleep 1; done`;
 
 /**
- * `geth init` as a hard precondition: a start without it writes the main net's genesis and poisons the volume for good.
- * With the same genesis it changes nothing. The peer lists become links into a mounted ConfigMap, so they can change.
+ * Builds the init container that runs `geth init`. Without it, geth would write the mainnet genesis and ruin the
+ * volume. Repeating it with the same genesis changes nothing. It also links the peer lists to a mounted ConfigMap, so
+ * that they can be updated.
  */
 export function genesisInit(
   plan: Pick<
@@ -113,12 +117,12 @@ export function genesisInit(
   };
 }
 
-/** Where the data of the other node is mounted, read-only. */
+/** Read-only mount path of the adopted data. */
 const ADOPTED = '/adopt';
 
 /**
- * Copies chain data that was proved to be that of this network, once: a copy that was interrupted is made anew, and one that is complete gets its
- * name in one step.
+ * Builds the init container that copies validated chain data once. It copies to a temporary directory and renames that,
+ * so an interrupted copy starts over.
  */
 export function dataCopy(plan: Pick<GethPlan, 'image' | 'environment'>, path: string): Record<string, unknown> {
   const [target, partial] = [`${gethPaths.data}/geth/chaindata`, `${gethPaths.data}/geth/chaindata.partial`];
@@ -146,8 +150,9 @@ export function dataCopy(plan: Pick<GethPlan, 'image' | 'environment'>, path: st
 }
 
 /**
- * geth itself. Its liveness asks the door whether the RPC port accepts connections, and never looks at the age of the last
- * block: a halt of the network would restart every node of it. Whether the node serves is the door's readiness.
+ * Builds the geth container. Its liveness probe checks, through the gateway, only that the RPC port accepts
+ * connections. Checking the block age would restart every node when the network halts. Readiness is the gateway's
+ * probe.
  */
 export function gethContainer(plan: GethPlan): Record<string, unknown> {
   const member = plan.transactionManagerUrl !== undefined;
@@ -163,7 +168,8 @@ export function gethContainer(plan: GethPlan): Record<string, unknown> {
     securityContext: containerSecurityContext(uids.geth),
     resources: containerResources('geth', plan.environment, plan.resources),
     ports: [{ name: 'p2p', containerPort: ports.peer, protocol: 'TCP' }],
-    // The gateway moves its clients away while geth still serves and seals. It gets SIGTERM only after geth has exited.
+    // The hook lets the gateway drain its clients while geth still serves and seals. The gateway gets SIGTERM only
+    // after geth has exited.
     lifecycle: { preStop: { httpGet: { path: '/prestop', port: ports.probes } } },
     livenessProbe: {
       httpGet: { path: '/livez/geth', port: ports.probes },

@@ -1,15 +1,15 @@
 import type { GethSettings } from '@quorum-operator/common/api/geth.ts';
 import { ports } from '@quorum-operator/common/base/names.ts';
 
-/** Where geth finds its files; the StatefulSet mounts them there. */
+/** Mount paths in the geth container. */
 export const gethPaths = {
   data: '/data',
   genesis: '/config/genesis',
   peers: '/config/peers',
   nodekey: '/secrets/nodekey',
-  /** In memory: the node key without the byte order mark or white space that it has in its Secret. */
+  /** In-memory copy of the node key, without the byte order mark or whitespace that its Secret may have. */
   cleanNodekey: '/secrets/nodekey-clean',
-  /** Empty and read-only: no account can ever be in it. */
+  /** Empty and read-only, so geth can never hold an account. */
   keystore: '/keystore',
   ptmTls: '/secrets/ptm-tls',
 } as const;
@@ -19,41 +19,47 @@ export interface GethFlagOptions {
   /** Defaults to `chainId`. */
   readonly networkId?: number | undefined;
   readonly settings?: GethSettings | undefined;
-  /** Read the node key from `gethPaths.cleanNodekey`. */
+  /** Whether to read the node key from `gethPaths.cleanNodekey`. */
   readonly cleanNodeKey?: boolean | undefined;
   /** Block gas limit of the genesis, decimal string. */
   readonly gasLimit: string;
-  /** 0 silent … 5 detail. */
+  /** From 0 (silent) to 5 (most detailed). */
   readonly verbosity: number;
-  /** IP by which peers outside the cluster reach the node. */
+  /** IP address at which peers outside the cluster reach the node. */
   readonly externalAddress?: string | undefined;
-  /** Q2T address of the transaction manager: https, host and port. */
+  /** Tessera's Q2T URL, as `https://host:port`. */
   readonly transactionManagerUrl?: string | undefined;
   readonly extraArgs?: readonly string[] | undefined;
-  /** Default Archive. */
+  /** Defaults to Archive. */
   readonly gcMode?: 'Archive' | 'Full' | undefined;
-  /** Adds `debug` to the HTTP API. geth cannot enable one method; the gateway calls debug_traceTransaction and no other. */
+  /**
+   * Adds `debug` to the HTTP API. geth cannot enable a single method, but the gateway calls only
+   * debug_traceTransaction.
+   */
   readonly tracing?: boolean | undefined;
   /** Serves GraphQL on the loopback HTTP port. A signing gateway reads whole blocks of receipts from it (ADR 0039). */
   readonly graphql?: boolean | undefined;
 }
 
-/** Namespaces on loopback, where only the door reaches them. Never `personal` or `miner`, and `debug` only for tracing. */
+/**
+ * RPC namespaces served on loopback, to the gateway only. Never add `personal` or `miner`. `debug` is added only for
+ * tracing.
+ */
 const HTTP_API = 'eth,net,web3,txpool,istanbul,admin';
 const WS_API = 'eth,net,web3';
 
-/** Free space, MB, below which geth stops by itself while it still can write what it holds in memory. */
+/** Free disk space in MB below which geth shuts down, while it can still flush its in-memory state. */
 const MIN_FREE_DISK_MB = 512;
 
 /**
- * Arguments of geth: the set that was measured with GoQuorum 24.4.1, where an unknown flag ends the process.
+ * Builds geth's arguments. They were tested with GoQuorum 24.4.1, which exits on an unknown flag.
  *
- * - `miner.recommit` beyond the longest round: at the default of 3 s every new proposal restarts the round timer, and one
- *   dead validator under light load halts the chain.
- * - `gcmode archive`: otherwise a kill of all validators at once rewrites finalised blocks.
- * - `mine` on every node: harmless on a non-validator, and a validator that is voted in must not wait for a restart.
- * - `networkid`: without it geth believes it is on the main net and takes 4 GiB of cache.
- * - `--nodekey FILE`: without it geth silently makes a new identity on an empty volume.
+ * - `miner.recommit` exceeds the longest round. At the default of 3 s every new proposal restarts the round timer,
+ *   and one dead validator under light load halts the chain.
+ * - `gcmode archive`: otherwise, killing all validators at once rewrites finalized blocks.
+ * - `mine` on every node: harmless on a non-validator, and a node that is voted in needs no restart.
+ * - `networkid`: without it, geth assumes mainnet and allocates a 4 GiB cache.
+ * - `--nodekey FILE`: without it, geth silently generates a new identity on an empty volume.
  */
 export function gethFlags(options: GethFlagOptions): string[] {
   const httpApi = options.tracing ? `${HTTP_API},debug` : HTTP_API;
@@ -90,7 +96,10 @@ export function gethFlags(options: GethFlagOptions): string[] {
   ];
 }
 
-/** Target and ceiling default to the limit of the genesis, which keeps it constant. A default never crosses the declared bound. */
+/**
+ * The gas target and ceiling default to the genesis gas limit, which keeps the limit constant. A default is clamped so
+ * that it does not cross the other, declared value.
+ */
 function gasFlags({ gasLimit: ofGenesis, settings = {} }: GethFlagOptions): string[] {
   const { gasTarget, gasLimit, minGasPrice = '0' } = settings;
   return [
@@ -114,8 +123,8 @@ function optionalFlags(settings: GethSettings = {}): string[] {
 }
 
 /**
- * A manager that does not answer in time ends geth (exit code 1 at its start, 112 later), and geth's own 5 s and 1 s are
- * short on a busy machine. One that refuses connections is noticed at once all the same.
+ * geth exits if Tessera times out (code 1 at startup, 112 later), and its default timeouts of 5 s and 1 s are too short
+ * on a busy host. A refused connection is still detected immediately.
  */
 function transactionManagerFlags(url: string | undefined): string[] {
   if (!url) return [];

@@ -17,7 +17,6 @@ import {
 import { frameLabels, frameSelector, type NodeFrame } from '../../../domain/workload/node-frame.ts';
 
 export interface NodeAccess {
-  /** Where the operator runs. */
   readonly operatorNamespace: string;
   /** `spec.rpc.clients`. */
   readonly rpcClients: readonly {
@@ -26,22 +25,22 @@ export interface NodeAccess {
   }[];
   /** The consortium's members outside this cluster. */
   readonly remote: RemotePeers;
-  /** The node is to be reached from outside the cluster. */
+  /** Whether the node accepts peers from outside the cluster. */
   readonly exposed: boolean;
-  /** TesseraNodes that it uses: two while it changes from one to the other. */
+  /** TesseraNodes that the node uses. There are two while it switches between them. */
   readonly managers: readonly { readonly name: string; readonly namespace: string }[];
-  /** Namespace of the organization's transaction managers, where they have one of their own. */
+  /** The organization's separate Tessera namespace, if any. */
   readonly tesseraNamespace?: string | undefined;
-  /** Where the signer's database is. */
+  /** Egress destination of the signer's database. */
   readonly database?: { readonly peers: readonly PolicyPeer[]; readonly port: number } | undefined;
-  /** Where the signer's HSM is. */
+  /** Egress rules for the signer's HSM. */
   readonly hsm: readonly PolicyRule[];
 }
 
 /**
- * NetworkPolicy `<node>`. Beside it the namespace denies everything, both ways, and allows DNS. The kubelet's probes are
- * host traffic, which no policy stops. Nothing reaches the internet, the API server or another organization's doors; the world
- * outside the cluster is the address ranges and the enodes of remote members.
+ * Builds NetworkPolicy `<node>`, on top of the namespace's default-deny and DNS policies. Kubelet probes are host
+ * traffic and need no rule. It allows no access to the internet, the API server or other organizations' gateways.
+ * Outside the cluster, peer traffic is limited to remote members' address ranges and enodes.
  */
 export function nodeNetworkPolicy(frame: NodeFrame, access: NodeAccess): KubeObject {
   const own = (component: string) =>
@@ -70,7 +69,7 @@ export function nodeNetworkPolicy(frame: NodeFrame, access: NodeAccess): KubeObj
         frameSelector(frame),
         [
           { port: ports.door, peers: [...clients, ownNodes, own('signer')] },
-          // a door that signs opens the keys of its organization's transaction managers, and hands its database to backups
+          // A signing gateway unseals keys for its organization's Tessera and serves its database to backups.
           {
             port: ports.ops,
             peers: [operatorPods(access.operatorNamespace), ...(frame.signer ? [...managers, own('backup')] : [])],

@@ -5,8 +5,8 @@ import { frameLabels, frameSelector, type NodeFrame } from '../../../domain/work
 import { scrapeAnnotations } from '../../../domain/workload/scrape.ts';
 
 /**
- * Service `<node>`: the door for applications and the ops port for monitoring. A pod that is not ready is reached, too: while geth is
- * down its door stands, and asks the organization's other nodes.
+ * Builds Service `<node>`, with the gateway port for applications and the ops port for monitoring. It includes unready
+ * pods: while geth is down, the gateway forwards to the organization's other nodes.
  */
 export function doorService(frame: NodeFrame): KubeObject {
   return manifest(

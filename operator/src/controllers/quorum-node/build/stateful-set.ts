@@ -32,14 +32,14 @@ export interface PodPlan
   /** Block gas limit of the genesis, decimal string. */
   readonly gasLimit: string;
   readonly genesisSha256: string;
-  /** ConfigMap of the genesis; that of the Consortium unless transitions changed it. */
+  /** Name of the chain configuration's ConfigMap. Defaults to the Consortium's genesis ConfigMap. */
   readonly genesisConfigMap?: string | undefined;
   readonly verbosity: number;
   readonly externalAddress?: string | undefined;
   readonly transactionManagerUrl?: string | undefined;
-  /** Secret with the certificate that it is shown. */
+  /** Secret with the client certificate that the node presents to Tessera. */
   readonly transactionManagerSecret?: string | undefined;
-  /** What geth reads at its start of certificates: its own, and whom it trusts. */
+  /** Fingerprints of the client certificate and trusted CAs, which geth reads only at startup. */
   readonly transactionManagerTls?: { readonly fingerprint: string; readonly trusts: string } | undefined;
   readonly extraArgs?: readonly string[] | undefined;
   readonly gcMode?: 'Archive' | 'Full' | undefined;
@@ -47,35 +47,37 @@ export interface PodPlan
   readonly doorConfigSecret: string;
   readonly signer?: SignerVolumes | undefined;
   readonly storage: { readonly size: string; readonly storageClassName?: string | undefined };
-  /** Data of a node that ran elsewhere: the volume is used as it is, or copied at the first start. */
+  /** Existing chain data, used in place or copied at the first start. */
   readonly adopt?: { readonly claimName: string; readonly path: string; readonly mode: 'InPlace' | 'Copy' } | undefined;
   readonly deletionPolicy: 'Retain' | 'Delete';
-  /** No pod for a while: the volume is read. */
+  /** Scales the StatefulSet to zero while a backup reads the volume. */
   readonly stopped?: boolean | undefined;
-  /** Regions whose machines may run the pod; empty: any. */
+  /** Regions in which the pod may run. Empty allows any region. */
   readonly regions: readonly string[];
 }
 
-/** Time for a clean stop. A kill loses private state and, in a whole network, finalised blocks. */
+/** Time allowed for a clean shutdown. A kill loses private state, and finalized blocks if it hits the whole network. */
 const GRACE_SECONDS = 180;
 
-/** Volume of the pod by which the genesis is read that it was started with. */
+/** Name of the pod volume from which the operator reads which genesis a pod started with. */
 export const GENESIS_VOLUME = 'genesis';
 
-/** On the StatefulSet: generation of the QuorumNode that it was made from. */
+/** StatefulSet annotation: the QuorumNode generation that it was built from. */
 export const GENERATION_ANNOTATION = 'quorum-operator.io/node-generation';
 
-/** On the StatefulSet: the images that its template was made for, as they were asked for; admission may write others into it. */
+/**
+ * StatefulSet annotation: the images that the operator requested. Admission webhooks may rewrite those in the template.
+ */
 export const IMAGES_ANNOTATION = 'quorum-operator.io/images';
 
-/** Both images of a node in one word by which nodes are compared. */
+/** Joins a node's two images into one string for comparing nodes. */
 export const imagesWord = ({ geth, sidecar }: PodPlan['images']) => `${geth} ${sidecar}`;
 
 const GENESIS_ANNOTATION = 'quorum-operator.io/genesis-sha256';
 
 /**
- * StatefulSet `<node>`: one pod, replaced only when the roll-out lock says so (`OnDelete`), its volume kept.
- * The claim template cannot change once it exists; a larger volume is asked for at the claim.
+ * Builds StatefulSet `<node>`. It uses `OnDelete`, so its single pod is replaced only under the rollout lock. The claim
+ * template is immutable, so a volume is resized on its PVC instead.
  */
 export function nodeStatefulSet(frame: NodeFrame, plan: PodPlan): KubeObject {
   return manifest(
@@ -110,7 +112,7 @@ export function nodeStatefulSet(frame: NodeFrame, plan: PodPlan): KubeObject {
   );
 }
 
-/** A changed annotation is a restart: of geth's genesis, and of the certificates that it reads at its start. */
+/** Pod annotations that force a restart when the genesis or the certificates that geth reads at startup change. */
 function annotations({ genesisSha256, transactionManagerTls }: PodPlan): Record<string, string> {
   return {
     [GENESIS_ANNOTATION]: genesisSha256,
@@ -134,7 +136,7 @@ function podSpec(frame: NodeFrame, plan: PodPlan): Record<string, unknown> {
     ...podDefaults(uids.geth),
     terminationGracePeriodSeconds: GRACE_SECONDS,
     ...podAffinity({ ...frame, regions: plan.regions }),
-    // The door comes up while the genesis is written; it waits for geth by itself.
+    // The gateway starts before `geth init` runs, and waits for geth on its own.
     initContainers: [
       ...(plan.signer ? moduleContainers(frame.environment, plan.signer.module) : []),
       door(frame, plan),
@@ -170,7 +172,7 @@ function door(frame: NodeFrame, plan: PodPlan): Record<string, unknown> {
   });
 }
 
-/** All volumes; which container sees which is said by its mounts: the node key only geth, PIN and token only the door. */
+/** Lists the pod's volumes. The node key is mounted only in geth, and the PIN and token only in the gateway. */
 function volumes(frame: NodeFrame, plan: PodPlan): Record<string, unknown>[] {
   return [
     configMap(GENESIS_VOLUME, plan.genesisConfigMap ?? objectNames.genesis(frame.consortium)),
@@ -191,14 +193,14 @@ function volumes(frame: NodeFrame, plan: PodPlan): Record<string, unknown>[] {
   ];
 }
 
-/** The volume of the other node: the node's own from now on, or the one that is read. */
+/** Builds the adopted volume: the node's data volume with InPlace, or the read-only source with Copy. */
 function adoptedVolume({ claimName, mode }: NonNullable<PodPlan['adopt']>): Record<string, unknown> {
   return mode === 'InPlace'
     ? { name: 'data', persistentVolumeClaim: { claimName } }
     : { name: 'adopt', persistentVolumeClaim: { claimName, readOnly: true } };
 }
 
-/** Its labels never change, unlike those of the pod: nobody can change a claim template. */
+/** Builds the claim template. It is immutable, so it uses only labels that never change. */
 function dataClaim(frame: NodeFrame, plan: PodPlan): Record<string, unknown> {
   return {
     metadata: { name: 'data', labels: claimLabels(frame) },
