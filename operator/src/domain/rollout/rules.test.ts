@@ -532,7 +532,7 @@ describe('the successor of a stopped pod', () => {
     ['is underway while not Ready', { ready: false }, 'underway'],
     ['is underway without a recent block', { fresh: false }, 'underway'],
     ['is underway until its head is verified', { headVerified: false }, 'underway', 'verified'],
-    ['crashes', { ready: false, trouble: 'container geth: CrashLoopBackOff' }, 'failed', 'CrashLoopBackOff'],
+    ['fails on a crash', { ready: false, trouble: 'container geth: CrashLoopBackOff' }, 'failed', 'CrashLoopBackOff'],
     ['fails when it is not Ready by the deadline', { ready: false, seconds: 601 }, 'failed', 'progressDeadlineSeconds'],
     ['is underway while it lacks Tessera', { ready: false, lacksManager: true }, 'underway', 'Tessera'],
     [
