@@ -7,14 +7,14 @@ const inPod = 'search ledger.svc.corp.example svc.corp.example corp.example ec2.
 test.each([
   ['the search path of a pod', '', inPod, 'corp.example'],
   ['a search path with trailing dots', '', 'search\tledger.svc.k8s. svc.k8s. k8s.\n', 'k8s'],
-  ['the value, which wins over the search path', 'other.example.', inPod, 'other.example'],
-  ["nothing, on a host with an entry like a cluster's", '', 'search svc.office.example\n', 'cluster.local'],
-  ['nothing, without a resolv.conf', '', '', 'cluster.local'],
+  ['CLUSTER_DOMAIN in preference to the search path', 'other.example.', inPod, 'other.example'],
+  ['the default when a host has its own svc. search entry', '', 'search svc.office.example\n', 'cluster.local'],
+  ['the default when there is no resolv.conf', '', '', 'cluster.local'],
 ])('the cluster domain is taken from %s', (_, CLUSTER_DOMAIN, resolvConf, expected) => {
   expect(readConfig({ ...required, CLUSTER_DOMAIN }, resolvConf).clusterDomain).toBe(expected);
 });
 
-test('pod defaults, DNS rules and OpenShift are read, and are optional', () => {
+test('reads the optional pod defaults, DNS rules and OpenShift flag', () => {
   const podDefaults = { labels: { team: 'ledger' }, tolerations: [{ key: 'ledger', operator: 'Exists' }] };
   const dnsRules = [{ to: [{ ipBlock: { cidr: '10.0.0.53/32' } }], ports: [{ port: 5353, protocol: 'UDP' }] }];
   const set = { POD_DEFAULTS: JSON.stringify(podDefaults), DNS_RULES: JSON.stringify(dnsRules), OPENSHIFT: 'true' };

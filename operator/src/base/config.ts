@@ -3,7 +3,7 @@ import { z } from 'zod';
 
 const image = z.string().min(1);
 
-/** `namespace/label=value,…` */
+/** Format: `namespace/label=value,…`. */
 const watchers = z
   .string()
   .regex(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?\/.+$/, 'must be <namespace>/<label selector>')
@@ -65,7 +65,7 @@ const environment = z.object({
   HEALTH_PORT: z.coerce.number().int().min(1).max(65535).default(9403),
 });
 
-/** Where pods are that a platform runs on every machine. */
+/** Selects the pods of an agent that the platform runs on every Kubernetes node. */
 export interface WatchersPlace {
   readonly namespace: string;
   readonly labelSelector: string;
@@ -83,15 +83,17 @@ export interface OperatorConfig {
     readonly softhsm?: string;
     readonly postgres?: string;
   };
-  /** Seconds that a changed bundle of certificate authorities is given to reach every process, before anything rests on it. */
+  /** Time for a changed CA bundle to reach every process before anything relies on it. */
   readonly trustSpreadSeconds: number;
   readonly leaderElection: boolean;
   readonly logLevel: string;
-  /** Where Prometheus is: its pods reach the ops ports of all ledger pods. Absent: nobody's do but the operator's own. */
+  /**
+   * Namespace of Prometheus, whose pods may reach the ops port of every ledger pod. If absent, only the operator may.
+   */
   readonly monitoringNamespace?: string;
-  /** Pods that watch machines, which the checklist looks for beside ledger pods. */
+  /** Intrusion detection sensors and log collectors that the checklist expects on the hosts of ledger pods. */
   readonly checklist: { readonly sensors?: WatchersPlace; readonly collectors?: WatchersPlace };
-  /** Settings of every pod and Job, below `spec.pod`. */
+  /** Defaults for every pod and Job. `spec.pod` overrides them. */
   readonly podDefaults: PodSettings;
   /** DNS domain of the cluster, without a trailing dot. */
   readonly clusterDomain: string;
@@ -108,8 +110,9 @@ export interface OperatorConfig {
 
 /**
  * Reads the operator's settings from environment variables.
- * @param resolvConf content of the pod's /etc/resolv.conf, which names the cluster domain unless CLUSTER_DOMAIN does
- * @throws Error that names each variable that is missing or malformed.
+ * @param resolvConf content of the pod's /etc/resolv.conf, which supplies the cluster domain unless CLUSTER_DOMAIN is
+ * set
+ * @throws Error that names each missing or malformed variable
  */
 export function readConfig(env: Record<string, string | undefined>, resolvConf = ''): OperatorConfig {
   const given = Object.fromEntries(Object.entries(env).filter(([, value]) => value !== ''));

@@ -1,6 +1,6 @@
 import { type Logger, pino } from 'pino';
 
-/** Fields that are never printed, wherever they stand: a log line outlives every secret. */
+/** Fields that are redacted from every log line, because logs outlive secrets. */
 const SECRET_FIELDS = [
   'data',
   'stringData',
@@ -13,7 +13,7 @@ const SECRET_FIELDS = [
   'authorization',
 ];
 
-/** JSON lines on stdout, with secrets cut out up to two levels deep. */
+/** Creates a logger that writes JSON lines to stdout and redacts secrets up to two levels deep. */
 export function createLogger(level: string): Logger {
   const paths = SECRET_FIELDS.flatMap((field) => [field, `*.${field}`, `*.*.${field}`]);
   return pino({

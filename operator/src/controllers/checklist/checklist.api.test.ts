@@ -33,7 +33,7 @@ beforeAll(async () => {
       organizations: [{ name: 'alpha' }, { name: 'bravo' }],
     },
   });
-  // Until its first round is over there is nothing to look at.
+  // The checklist has nothing to observe until the Consortium's first reconcile.
   await vi.waitFor(async () => expect((await live())?.status?.conditions?.length).toBeGreaterThan(0), {
     timeout: 60_000,
     interval: 200,
@@ -54,7 +54,10 @@ afterAll(async () => {
 const live = () => admin.get<Consortium & KubeObject>(CONSORTIUMS, { name });
 const report = () => admin.get<ChecklistReport & KubeObject>(CHECKLISTREPORTS, { name });
 
-/** A round over the Consortium as it is now, its status told by us: its own controller waits for nodes that never come. */
+/**
+ * Runs one checklist round. Fakes `observedGeneration`, because the Consortium controller waits for nodes that never
+ * start here.
+ */
 async function look(with_ = checklist): Promise<void> {
   const consortium = (await live())!;
   consortium.status = { ...consortium.status, observedGeneration: consortium.metadata.generation! };
@@ -63,7 +66,7 @@ async function look(with_ = checklist): Promise<void> {
 
 const verdictOf = async (id: string) => (await report())?.controls.find((one) => one.id === id)?.scopes[0]?.verdict;
 
-it('reports every control, owned by its Consortium, and nothing that it did not see as a Pass', async () => {
+it('writes a report of all controls, owned by the Consortium, and fails those without evidence', async () => {
   await look();
   const found = (await report())!;
   expect(found.controls).toHaveLength(55);
@@ -80,12 +83,12 @@ it('reports every control, owned by its Consortium, and nothing that it did not 
   });
 });
 
-it('says nothing while the caches of a new leader fill, for a minute at most', async () => {
+it("leaves the report alone while a new leader's caches fill, but not indefinitely", async () => {
   await look();
   const time = (await report())!.metadata.resourceVersion;
   const { deps } = operator;
   let now = deps.now();
-  // An observer without cache or report of its own sees nothing, which would turn every verdict.
+  // With empty caches, a new leader would observe nothing and change every verdict.
   const informers = new Proxy(deps.informers, {
     get: (target, field) => {
       if (field === 'isFollowing') return () => false;
@@ -101,7 +104,7 @@ it('says nothing while the caches of a new leader fill, for a minute at most', a
   expect((await report())!.metadata.resourceVersion).not.toBe(time);
 });
 
-it('writes nothing while nothing turns, and neither does the operator that comes after it', async () => {
+it('writes nothing while no verdict changes, even after an operator restart', async () => {
   const restarted = new Checklist({ ...operator.deps, client: quiet(operator.deps.client) });
   const written = async () => {
     const before = await countWrites(operator.deps.client);
@@ -110,11 +113,11 @@ it('writes nothing while nothing turns, and neither does the operator that comes
     await look(restarted);
     return (await countWrites(operator.deps.client)) - before;
   };
-  // the other controllers have their last words on a busy machine
+  // On a busy host, the other controllers may still be writing.
   await expect.poll(written, { timeout: 30_000, interval: 500 }).toBe(0);
 });
 
-it('a verdict that turns is in the report, an event, the status and the metrics, and turns back', async () => {
+it('shows a changed verdict in the report, events and metrics, and reverts it', async () => {
   const document = {
     url: 'https://docs.example/x',
     sha256: 'a'.repeat(64),
@@ -148,7 +151,7 @@ it('a verdict that turns is in the report, an event, the status and the metrics,
   ]);
 });
 
-it('a report that somebody changed or deleted is written again', async () => {
+it('rewrites a report that was changed or deleted', async () => {
   await admin.patch(CHECKLISTREPORTS, { name }, { controls: [] });
   await look();
   expect((await report())!.controls).toHaveLength(55);
@@ -157,7 +160,7 @@ it('a report that somebody changed or deleted is written again', async () => {
   expect((await report())!.controls).toHaveLength(55);
 });
 
-/** The same client, whose registry takes the metric of a second checklist. */
+/** Wraps a client with a no-op registry, so that a second Checklist can register the same metric. */
 function quiet(client: KubeClient): KubeClient {
   const registry = { registerMetric: () => undefined };
   return new Proxy(client, {

@@ -3,57 +3,63 @@ import type { Reading } from '../../domain/backup/looks.ts';
 import type { Seen, SubjectOf } from './observations.ts';
 import type { Requirement } from './relaxed.ts';
 
-/** What a control says of one object. */
+/** The result of one control for one object. */
 export interface Verdict {
   readonly verdict: VerdictName;
-  /** A sentence of words that stay while nothing changes: numbers that move belong into the evidence. */
+  /** A sentence that stays the same while nothing changes. Changing numbers belong in `evidence`. */
   readonly reason: string;
   readonly evidence: string;
-  /** When the oldest observation that it rests on was made. */
+  /** Time of the oldest observation behind the verdict. */
   readonly observedAt?: Date | undefined;
-  /** What to do, for Fail. */
+  /** How to fix a Fail. */
   readonly remedy?: string;
-  /** Nobody has looked yet, after a start or at a new pod: a verdict of before stands as long as its observation counts. */
+  /**
+   * Nothing has been observed yet, as after an operator restart or for a new pod. The previous verdict stands until its
+   * observation expires.
+   */
   readonly pending?: true;
-  /** It fails for want of this alone. */
+  /** The missing requirement, if it is the only cause of the failure. */
   readonly lacks?: Requirement;
-  /** The network's environment lets that go. */
+  /** The consortium's environment does not require `lacks`. */
   readonly relaxed?: true;
 }
 
-/** One control of the checklist. `verify` is pure: what was observed goes in, a verdict comes out. */
+/** One control of the checklist. `verify` is a pure function from observations to a verdict. */
 export interface Control {
   readonly id: string;
-  /** What the security framework asks. */
+  /** The requirement of the security framework. */
   readonly sentence: string;
   readonly enforcedBy: string;
-  /** Age in seconds from which what was observed counts no more; 0 for controls that rest on declarations and dates alone. */
+  /** Age at which an observation expires. 0 for controls that depend only on declarations and dates. */
   readonly maxAgeSeconds: number;
-  /** It passes only while the cluster enforces network policies. */
+  /** The control passes only while the cluster enforces NetworkPolicies. */
   readonly restsOnPolicies?: true;
-  /** One function for each kind of object that the control is about; undefined where it is not about this one. */
+  /** One function per kind of object. A function returns undefined if the control does not apply to the object. */
   readonly verify: { readonly [Kind in ScopeKind]?: (subject: SubjectOf[Kind], seen: Seen) => Verdict | undefined };
 }
 
-/** Age limits. Cheap looks are made every 20 s, so one may fail and the verdict stands. */
+/**
+ * Maximum ages of observations, in seconds. Cheap observations repeat every 20 s, so one may fail without changing a
+ * verdict.
+ */
 export const AGE = {
-  /** Doors and the API server. */
+  /** Responses from gateways and the API server. */
   look: 60,
   /**
-   * Connections from a pod that is not listed: tried again after ten minutes, and at once when a policy changes. The rest is for the round
-   * through a large network, which takes a Job for every 133 nodes, one after the other.
+   * Ingress probes, repeated every ten minutes and whenever a policy changes. The margin covers a large network, which
+   * needs one Job per 133 nodes, run in sequence.
    */
   outsider: 1_500,
-  /** Destinations of backups: looked at every ten minutes, so one look may fail. */
+  /** Backup destinations, checked every ten minutes, so one check may fail. */
   store: 1_500,
-  /** A burst of requests. */
+  /** The gateway's rate limit test. */
   burst: 900,
 } as const;
 
 type Known<T> = { readonly known: true; readonly value: T; readonly at: Date };
 type NotKnown = { readonly known: false; readonly verdict: Verdict };
 
-/** The value of a reading, or the verdict for want of one. */
+/** Returns a reading's value, or a failing verdict if the reading is missing or failed. */
 export function read<T>(reading: Reading<T> | undefined, what: string, remedy: string): Known<T> | NotKnown {
   if (reading === undefined) return { known: false, verdict: pending(`${what} could not be observed yet`, remedy) };
   if ('error' in reading) {
@@ -71,7 +77,7 @@ export function fail(reason: string, remedy: string, evidence = '', ...at: reado
   return { verdict: 'Fail', reason, remedy, evidence, observedAt: oldest(at) };
 }
 
-/** Fails for want of what environment Development lets go. Comes after all else that can fail, which it would hide. */
+/** Fails for a requirement that Development relaxes. Check it last, because it would hide other failures. */
 export function lacking(
   lacks: Requirement,
   reason: string,
@@ -82,7 +88,7 @@ export function lacking(
   return { ...fail(reason, remedy, evidence, ...at), lacks };
 }
 
-/** Fails for want of a first look. */
+/** Fails because nothing has been observed yet. */
 export function pending(reason: string, remedy: string, evidence = '', ...at: readonly Date[]): Verdict {
   return { ...fail(reason, remedy, evidence, ...at), pending: true };
 }
@@ -100,8 +106,8 @@ function oldest(times: readonly Date[]): Date | undefined {
 }
 
 /**
- * A verdict as it may be told: what rests on an observation that is too old, or on none at all, is never a Pass. The same
- * goes for NotApplicable where it was concluded from something observed.
+ * Applies the control's age limit. A Pass whose observation is missing or too old becomes a Fail. So does a
+ * NotApplicable that was derived from an expired observation.
  */
 export function settled({ maxAgeSeconds }: Pick<Control, 'maxAgeSeconds'>, verdict: Verdict, now: Date): Verdict {
   if (maxAgeSeconds === 0 || verdict.verdict === 'Fail' || verdict.verdict === 'Attested') return verdict;
@@ -118,7 +124,7 @@ export function settled({ maxAgeSeconds }: Pick<Control, 'maxAgeSeconds'>, verdi
   };
 }
 
-/** The first failure of several checks, or the pass. Later checks are not made when one before failed. */
+/** Runs the checks in order and returns the first failure, or else `otherwise()`. */
 export function firstFailure(checks: readonly (() => Verdict | undefined)[], otherwise: () => Verdict): Verdict {
   for (const check of checks) {
     const found = check();
@@ -127,7 +133,7 @@ export function firstFailure(checks: readonly (() => Verdict | undefined)[], oth
   return otherwise();
 }
 
-/** A list for people, cut when long. */
+/** Joins items for a message and truncates a long list. */
 export function listed(items: readonly string[], most = 8): string {
   const shown = items.slice(0, most).join(', ');
   return items.length > most ? `${shown} and ${items.length - most} more` : shown;

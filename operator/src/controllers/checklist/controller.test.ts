@@ -22,7 +22,10 @@ const pod = (name: string, machine: number, isReady = true): KubeObject => ({
   status: ready(isReady),
 });
 
-/** A cluster with hundreds of nodes on machines of their own, on each of which a sensor watches, but for one that may be blind. */
+/**
+ * Fakes a cluster with hundreds of nodes on separate hosts. Each host has a ready sensor, except the one at index
+ * `blind`.
+ */
 function largeNetwork() {
   const nodes = Array.from({ length: SIZE }, (_, index) =>
     quorumNode({}, { name: `node-${index}`, creationTimestamp: '2026-05-01T00:00:00Z' }),
@@ -37,7 +40,7 @@ function largeNetwork() {
     now: START,
     stored: undefined as ChecklistReport | undefined,
     events,
-    /** Happens while everything is looked at, after the pods. */
+    /** Runs in the middle of a round, after the pods were observed. */
     meanwhile: undefined as (() => void) | undefined,
     pods: cached.get(PODS)!,
   };
@@ -87,7 +90,7 @@ function largeNetwork() {
   return { cluster, operator };
 }
 
-it('in a network of hundreds of nodes the one that turns has its event and its series, also for a new operator', async () => {
+it('reports an event and a metric for one changed node among hundreds, even after an operator restart', async () => {
   const { cluster, operator } = largeNetwork();
   const first = operator();
   await first.look();
@@ -107,30 +110,27 @@ it('in a network of hundreds of nodes the one that turns has its event and its s
 });
 
 it.each<[string, (pods: KubeObject[]) => void]>([
-  ['begins to end', ([first]) => Object.assign(first!.metadata, { deletionTimestamp: '2026-06-01T12:01:00Z' })],
-  ['is gone', (pods) => pods.shift()],
+  ['starts terminating', ([first]) => Object.assign(first!.metadata, { deletionTimestamp: '2026-06-01T12:01:00Z' })],
+  ['disappears', (pods) => pods.shift()],
   ['is replaced', ([first]) => Object.assign(first!.metadata, { uid: 'another' })],
-])(
-  'what fails while a pod %s turns nothing, though it was sound when the look began; what fails for longer does',
-  async (_, happens) => {
-    const { cluster, operator } = largeNetwork();
-    const { look } = operator();
-    await look();
-    const sound = structuredClone(cluster.pods);
-    cluster.meanwhile = () => {
-      cluster.meanwhile = undefined;
-      cluster.blind = 0;
-      happens(cluster.pods);
-    };
-    await look();
-    expect(cluster.events).toEqual([]);
-    cluster.pods.splice(0, SIZE, ...sound);
-    await look();
-    expect(cluster.events).toEqual(['ControlFailed node-0 host.hids']);
-  },
-);
+])('ignores a failure while a pod %s during the round, but reports one that persists', async (_, happens) => {
+  const { cluster, operator } = largeNetwork();
+  const { look } = operator();
+  await look();
+  const sound = structuredClone(cluster.pods);
+  cluster.meanwhile = () => {
+    cluster.meanwhile = undefined;
+    cluster.blind = 0;
+    happens(cluster.pods);
+  };
+  await look();
+  expect(cluster.events).toEqual([]);
+  cluster.pods.splice(0, SIZE, ...sound);
+  await look();
+  expect(cluster.events).toEqual(['ControlFailed node-0 host.hids']);
+});
 
-it('a QuorumBackup that changes has its consortium looked at, for whoever waits for what is at its destination', async () => {
+it('reconciles a consortium when one of its QuorumBackups changes', async () => {
   const looked: string[] = [];
   const handlers = new Map<ResourceType, (event: object) => void>();
   const informers = {

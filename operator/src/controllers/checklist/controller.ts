@@ -35,11 +35,11 @@ import { ChecklistRejections } from './rejections.ts';
 import { HEARTBEAT_SECONDS, reportOf, saysTheSame, statusOf, storable, turnsOf, whole, withPending } from './report.ts';
 import { withChecklist } from './status.ts';
 
-/** Seconds between two looks at a consortium. */
+/** Requeue delay of a consortium. */
 const EVERY_SECONDS = 20;
-/** The same while connections are tried from outside, whose findings somebody may wait for. */
+/** Requeue delay while an ingress probe is running, so that its result is reported promptly. */
 const SOON_SECONDS = 5;
-/** A change of a pod is looked at no sooner than this after the last look, ms. */
+/** Minimum time between rounds that are triggered by pod changes. */
 const REST_MS = 5_000;
 
 const TYPES: Readonly<Record<string, ResourceType>> = {
@@ -49,7 +49,7 @@ const TYPES: Readonly<Record<string, ResourceType>> = {
   HsmSigner: HSMSIGNERS,
 };
 
-/** Looks at every consortium again and again, and tells what it found: report, status, events, metrics. */
+/** Evaluates every consortium periodically, and publishes the results as a report, status, events and metrics. */
 export function checklistController(deps: ControllerDeps): Controller {
   const consortiums = deps.informers.of<Consortium & KubeObject>(CONSORTIUMS);
   const checklist = new Checklist(deps, {
@@ -62,7 +62,7 @@ export function checklistController(deps: ControllerDeps): Controller {
     primary: consortiums,
     watches: [
       { informer: deps.informers.of(PODS), keys: consortiumOfPod },
-      // one has ended, or somebody asks what is at its destination
+      // A backup has finished, or a user has requested a check of its destination.
       {
         informer: deps.informers.of<KubeObject>(QUORUMBACKUPS),
         keys: ({ spec }) => [{ name: spec.consortiumRef.name }],
@@ -86,13 +86,13 @@ function consortiumOfPod({ metadata }: KubeObject): Key[] {
 }
 
 interface ChecklistOptions {
-  /** Called when a forbidden connection opens or closes, which concerns every consortium. */
+  /** Called when a forbidden connection opens or closes, which affects every consortium. */
   readonly onEnforcementChange?: () => void;
   readonly observe?: typeof observe;
   readonly outsider?: Outsider;
 }
 
-/** The checklist of every consortium. */
+/** Runs the checklist for every consortium. */
 export class Checklist {
   readonly #deps: ControllerDeps;
   readonly #readings: Readings;
@@ -100,9 +100,9 @@ export class Checklist {
   readonly #outsider: Outsider;
   readonly #enforcement = new Enforcement();
   readonly #options: ChecklistOptions;
-  /** What was said last of each consortium, one row an object; what is stored may hold one for many. */
+  /** Latest report per consortium, with one row per object. The stored report may merge rows. */
   readonly #latest = new Map<string, ChecklistReportContent>();
-  /** When this process looked at a consortium first, milliseconds since 1970. */
+  /** Time at which this process first reconciled each consortium, in Unix milliseconds. */
   readonly #began = new Map<string, number>();
 
   constructor(deps: ControllerDeps, options: ChecklistOptions = {}) {
@@ -114,7 +114,7 @@ export class Checklist {
     checklistMetrics(deps.client.metrics.registry, this.#latest);
   }
 
-  /** The report goes with its Consortium, which owns it. */
+  /** Drops in-memory state. The report is garbage-collected with its Consortium. */
   forget(consortium: string): Outcome {
     this.#latest.delete(consortium);
     this.#began.delete(consortium);
@@ -125,7 +125,7 @@ export class Checklist {
   async look(consortium: Consortium & KubeObject): Promise<Outcome> {
     const { name, deletionTimestamp } = consortium.metadata;
     if (deletionTimestamp !== undefined || consortium.spec.suspend === true) return this.forget(name);
-    // Before its namespaces are there nothing can be seen, and nothing is told.
+    // Skip the report until the namespaces exist.
     if ((consortium.status?.observedGeneration ?? -1) < 0) return { kind: 'requeue', afterSeconds: EVERY_SECONDS };
     if (!this.#hasCaches(consortium)) return { kind: 'requeue', afterSeconds: 2 };
     const rejections = new ChecklistRejections();
@@ -141,8 +141,8 @@ export class Checklist {
   }
 
   /**
-   * A new leader's caches fill first: what is not in them yet is not missing, and the report of before stands meanwhile. A namespace that
-   * cannot be followed is told of after a minute.
+   * Whether the caches of the consortium's namespaces have synced. Until then a new leader keeps the previous report,
+   * because objects would appear missing. After a minute it reports anyway.
    */
   #hasCaches(consortium: Consortium): boolean {
     const { informers, now } = this.#deps;
@@ -181,7 +181,7 @@ export class Checklist {
     return began;
   }
 
-  /** Adds the latest probe results, and records what they say about the enforcement of network policies. */
+  /** Adds the latest probe results, and records what they show about the enforcement of NetworkPolicies. */
   #withProbes(first: Seen, egressAt: Date): Seen {
     const probed = <T extends NodeSeen | ManagerPodSeen>(seen: T): T =>
       seen.pod !== undefined && 'value' in seen.pod ? { ...seen, ...this.#reaches.of(seen.pod.value.uid) } : seen;
@@ -191,7 +191,9 @@ export class Checklist {
     return { ...seen, policyBreach: this.#enforcement.breach };
   }
 
-  /** What cannot be tried now is tried in the next round; the rest of the checklist does not wait for it. */
+  /**
+   * Advances the ingress probe. A failure is retried in the next round and does not block the rest of the checklist.
+   */
   async #askOutsider(seen: Seen, rejections: ChecklistRejections): Promise<void> {
     const of = [...seen.organizations, ...seen.tesseras].map(({ namespace }) => namespace);
     const namespaces = [...new Set(of)].filter((namespace) => namespace !== '');
@@ -210,7 +212,7 @@ export class Checklist {
     return { address, servername: `${name}.${namespace}.svc`, caBundle };
   }
 
-  /** Writes the report when it says something new or is too old, and tells what turned. */
+  /** Records events for changed verdicts, and writes the report if it changed or its heartbeat is due. */
   async #tell(
     consortium: Consortium & KubeObject,
     report: ChecklistReportContent,
@@ -238,13 +240,13 @@ export class Checklist {
     );
   }
 
-  /** The object that a row is about; for an organization and what is gone, the Consortium. */
+  /** Returns the object that a row refers to. Falls back to the Consortium for organizations and deleted objects. */
   #objectOf(consortium: Consortium & KubeObject, { kind, namespace, name }: ScopeVerdict): KubeObject {
     const type = kind === 'Consortium' ? undefined : TYPES[kind];
     return (type && this.#deps.informers.of<KubeObject>(type).get({ namespace, name })) ?? consortium;
   }
 
-  /** `status.checklist` and condition Secure of each object, where they changed. */
+  /** Updates `status.checklist` and condition Secure of each object where they changed. */
   async #tellObjects(
     consortium: Consortium & KubeObject,
     seen: Seen,
@@ -266,7 +268,7 @@ export class Checklist {
     rejections?: ChecklistRejections,
   ): Promise<void> {
     const { informers, status, events, now } = this.#deps;
-    // As it is by now, not as it was when the round began: its own controller has written since.
+    // Read the object again, because its own controller may have written it since the round began.
     const object = informers.of<KubeObject>(type).get(keyOf(of));
     const next = object && withChecklist(object, statusOf(rows), now());
     if (object === undefined || next === undefined) return;

@@ -1,9 +1,9 @@
 import type { ConsortiumSeen, DocumentSeen } from './observations.ts';
 
-/** Documents that a consortium has to have, by their names in `spec.documents`. */
+/** Required documents, by their names in `spec.documents`. */
 const DOCUMENTS = ['joining', 'governance', 'intellectualProperty', 'liability', 'memberships', 'activities'] as const;
 
-/** Each of them, whether it is there or not. */
+/** Returns a subject for each required document, whether or not it is declared. */
 export function documentsOf({ declared }: ConsortiumSeen): DocumentSeen[] {
   return DOCUMENTS.map((name) => ({
     kind: 'Document',

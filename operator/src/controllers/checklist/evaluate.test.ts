@@ -9,12 +9,12 @@ import type { Seen, TesseraSeen } from './observations.ts';
 const rowsOf = (seen: Seen, id: string): Row[] => evaluate(seen).filter(({ control }) => control.id === id);
 const fails = (seen: Seen, id: string) => rowsOf(seen, id).filter(({ verdict }) => verdict.verdict === 'Fail');
 
-it('in a world where all is well nothing fails', () => {
+it('no control fails in a healthy consortium', () => {
   const failing = evaluate(goodWorld()).filter(({ verdict }) => verdict.verdict === 'Fail');
   expect(failing.map(({ control, name, verdict }) => `${control.id} ${name}: ${verdict.reason}`)).toEqual([]);
 });
 
-it('no verdict rests on what the operator wrote into a status', () => {
+it('no verdict depends on a status that the operator wrote', () => {
   const world = goodWorld();
   const status = {
     get: () => {
@@ -26,7 +26,7 @@ it('no verdict rests on what the operator wrote into a status', () => {
   expect(evaluate(world)).toEqual(evaluate(goodWorld()));
 });
 
-it('what is attested, and what does not apply', () => {
+it('exactly the expected controls are Attested or NotApplicable', () => {
   const verdicts = (wanted: string) => [
     ...new Set(
       evaluate(goodWorld()).flatMap(({ control, verdict }) => (verdict.verdict === wanted ? [control.id] : [])),
@@ -43,7 +43,7 @@ it('what is attested, and what does not apply', () => {
   expect(verdicts('NotApplicable')).toEqual(['host.isolation', 'tessera.vault-isolated']);
 });
 
-it('every verdict says why, every failure what to do, and reasons hold no numbers that move', () => {
+it('every verdict has a reason and every failure has a remedy', () => {
   const nothing: Seen = { ...goodWorld(), nodes: [], tesseras: [], signers: [], cluster: {} };
   for (const { control, verdict } of [...evaluate(goodWorld()), ...evaluate(nothing)]) {
     expect(verdict.reason, control.id).not.toBe('');
@@ -52,28 +52,28 @@ it('every verdict says why, every failure what to do, and reasons hold no number
 });
 
 describe('a node that is far behind', () => {
-  /** The first one, whose head and words are of long ago. */
+  /** Puts the first node 50 blocks behind. */
   const behind = () => {
     const seen = goodWorld();
     breakWorld(seen, { path: 'nodes.0.status.blockNumber', value: '50' });
     return seen;
   };
 
-  it('does not say who could stop the chain', () => {
+  it('is not the source of the validator set', () => {
     const seen = behind();
     for (const index of [1, 2, 3])
       breakWorld(seen, { path: `nodes.${index}.status.validators`, value: '["0x1","0x2","0x3"]' });
     expect(fails(seen, 'consortium.bft')[0]?.verdict.reason).toContain('faulty');
   });
 
-  it('does not say who seals', () => {
+  it('is not the source of the sealing statistics', () => {
     const seen = behind();
     for (const index of [1, 2, 3]) breakWorld(seen, { path: `nodes.${index}.status.sealers`, value: '{}' });
     expect(fails(seen, 'consortium.sla')[0]?.verdict.reason).toContain('99 %');
   });
 });
 
-it('a volume that a cloud binds to a zone is where the machines of that zone are', () => {
+it('a zonal volume has the region of the Kubernetes nodes in its zone', () => {
   const verdicts = (zone: string, region?: string) => {
     const seen = goodWorld();
     const volume = { claim: 'data-alpha-validator-0', volume: 'v', regions: [], machines: [], zones: [zone] };
@@ -89,7 +89,7 @@ it('a volume that a cloud binds to a zone is where the machines of that zone are
 describe('the ledger observer', () => {
   const numbers = (seen: Seen) => (seen.nodes[0]!.metrics as unknown as { value: Map<string, number> }).value;
 
-  it('that believes no block of its node fails with that, and not for being new', () => {
+  it('fails, and is not pending, when it rejects every block of its node', () => {
     const seen = goodWorld();
     numbers(seen).delete('quorum_ledger_block');
     numbers(seen).set('quorum_ledger_refused_total{reason="hash"}', 7);
@@ -99,14 +99,14 @@ describe('the ledger observer', () => {
     expect(row?.verdict.evidence).toContain('reason="hash"');
   });
 
-  it('answers with no account where nobody has transacted since it began', () => {
+  it('passes the accounts query when there was no transaction since it started', () => {
     const seen = goodWorld();
     numbers(seen).set('quorum_ledger_transactions_total{kind="public"}', 0);
     numbers(seen).delete('quorum_ledger_account_transactions_total{account="0x1",kind="public"}');
     expect(fails(seen, 'logs.accounts')).toEqual([]);
   });
 
-  it('is found in the pods of a signer that has its own', () => {
+  it("is found in the signer's pods with placement Deployment", () => {
     const seen = goodWorld();
     const [signer] = seen.signers;
     const pod = { name: 'alpha-signer-7d9f', metrics: structuredClone(seen.nodes[0]!.metrics!) };
@@ -120,14 +120,14 @@ describe('the ledger observer', () => {
   });
 });
 
-/** Without a vault nothing is observed for these. */
+/** These controls observe nothing without a vault. */
 const NOT_OBSERVED = new Set(['tessera.vault-isolated', 'tessera.allowlist-mfa']);
 const OBSERVING = CONTROLS.filter(({ maxAgeSeconds }) => maxAgeSeconds > 0).map(({ id }) => id);
 
-it('controls with an age limit are found', () => expect(OBSERVING).toContain('host.hardened'));
+it('the list of controls with an age limit is not empty', () => expect(OBSERVING).toContain('host.hardened'));
 
-describe('stale', () => {
-  /** All that was seen, made older. */
+describe('stale observations', () => {
+  /** Returns the passing observations, made older by `seconds`. */
   function aged(seconds: number): Seen {
     const older = (value: unknown): unknown => {
       if (value instanceof Date || value instanceof Map || typeof value !== 'object' || value === null) return value;
@@ -148,12 +148,12 @@ describe('stale', () => {
     expect(rows.some(({ verdict }) => verdict.verdict === 'Fail') || NOT_OBSERVED.has(id)).toBe(true);
   });
 
-  it('but what is a minute old at most counts', () => {
+  it('observations up to one minute old still count', () => {
     expect(evaluate(aged(59)).filter(({ verdict }) => verdict.verdict === 'Fail')).toEqual([]);
   });
 });
 
-describe('not seen at all', () => {
+describe('missing observations', () => {
   const blind = (): Seen => {
     const bare = <T extends object>(object: T): T =>
       Object.fromEntries(Object.entries(object).filter(([, value]) => !(value?.at instanceof Date))) as T;
@@ -175,22 +175,22 @@ describe('not seen at all', () => {
   });
 });
 
-describe('fails by its own name', () => {
-  it.each(broken.map((one) => [one.id, one.words, one] as const))('%s: %s', (id, words, one) => {
+describe('injected faults', () => {
+  it.each(broken.map((one) => [one.id, one.words, one] as const))('%s fails with reason %s', (id, words, one) => {
     const world = structuredClone(goodWorld());
     breakWorld(world, one);
     const reasons = fails(world, id).map(({ verdict }) => verdict.reason);
     expect(reasons.join('; ')).toMatch(new RegExp(words));
   });
 
-  it('every control has a way to fail here or below', () => {
+  it('every control has an injected fault or a test of its own', () => {
     const tried = new Set(broken.map(({ id }) => id));
     const untried = CONTROLS.map(({ id }) => id).filter((id) => !tried.has(id));
     expect(untried).toEqual(['tessera.vault-isolated', 'tessera.single-tenancy']);
   });
 });
 
-it('vaults: isolated, open, and not tried', () => {
+it("tessera.vault-isolated passes only when every pod's probe of the vault was blocked", () => {
   const world = structuredClone(goodWorld());
   const [tessera] = world.tesseras;
   const vault = { hashicorp: { url: 'https://10.9.9.9:8200', secretEngine: 'e', secretName: 's' } };
@@ -210,13 +210,13 @@ it('vaults: isolated, open, and not tried', () => {
   expect(fails(world, 'tessera.vault-isolated')[0]?.verdict.reason).toContain('8200');
 });
 
-it('two organizations with one token, or one place in a vault', () => {
+it('tessera.single-tenancy fails when two organizations share a token or a vault path', () => {
   const world = structuredClone(goodWorld());
   const other = { ...world.signers[0]!, organization: 'bravo' };
   expect(
     fails({ ...world, signers: [...world.signers, other] }, 'tessera.single-tenancy')[0]?.verdict.reason,
   ).toContain('share token');
-  // one of its own for its accounts is not enough
+  // A separate account token is not enough while the service token is shared.
   const running = { ...world, signers: [...world.signers, structuredClone(other)] };
   breakWorld(running, { path: 'signers.1.doors.*.evidence.door.token.serial', value: '"own"' });
   expect(fails(running, 'tessera.single-tenancy')[0]?.verdict.reason).toContain('token 4567');
@@ -231,8 +231,8 @@ it('two organizations with one token, or one place in a vault', () => {
   expect(fails({ ...world, tesseras }, 'tessera.single-tenancy')[0]?.verdict.reason).toContain('share vault');
 });
 
-describe('what a transaction manager logs in to its vault with', () => {
-  /** Two organizations, each with a vault path of its own and these fingerprints. */
+describe("Tessera's vault credentials", () => {
+  /** Builds two organizations with separate vault paths and these credential fingerprints. */
   const shared = (...fingerprints: readonly string[]) => {
     const world = structuredClone(goodWorld());
     const tesseras = fingerprints.map((fingerprint, at): TesseraSeen => {
@@ -246,21 +246,21 @@ describe('what a transaction manager logs in to its vault with', () => {
     return { ...world, tesseras };
   };
 
-  it('is one organization’s alone, and is told of by its Secret', () => {
+  it('must not be shared, and are reported by Secret name and not by fingerprint', () => {
     expect(fails(shared('one', 'other'), 'tessera.single-tenancy')).toEqual([]);
     const [row] = fails(shared('one', 'one'), 'tessera.single-tenancy');
     expect(row?.verdict.reason).toMatch(/roleId.*demo-alpha\/login.*roleId.*demo-bravo\/login/);
     expect(JSON.stringify(evaluate(shared('one', 'other')))).not.toContain('"one"');
   });
 
-  it('has to be seen', () => {
+  it('fail the control when they were not observed', () => {
     const { tesseras, ...world } = shared('one', 'other');
     const unseen = tesseras.map(({ credentials: _, ...tessera }) => tessera);
     expect(fails({ ...world, tesseras: unseen }, 'tessera.single-tenancy')[0]?.verdict.reason).toContain('credentials');
   });
 });
 
-it('each document has its row, with the day on which its attestation ends', () => {
+it('each document has a row with the expiry date of its attestation', () => {
   const rows = rowsOf(goodWorld(), 'consortium.documents');
   expect(rows.map(({ kind, name }) => `${kind} ${name}`)).toContain('Document liability');
   expect(rows).toHaveLength(6);
@@ -288,19 +288,19 @@ describe("a signer's database", () => {
   };
   const ofSigner = (world: Seen) => rowsOf(world, 'consortium.geography').filter(({ kind }) => kind === 'HsmSigner');
 
-  it('is where the data of its organization may be', () => {
+  it("must be in the organization's jurisdiction", () => {
     expect(ofSigner(withDatabase('eu')).map(({ verdict }) => verdict.verdict)).toEqual(['Pass']);
     expect(ofSigner(withDatabase('us'))[0]?.verdict.reason).toMatch(/outside.*jurisdiction/);
   });
 
-  it('that is somebody else’s is where somebody says that it is', () => {
+  it('needs an attestation when it is external', () => {
     const world = structuredClone(goodWorld());
     Object.assign(world.signers[0]!.declared.spec, { database: { postgres: { host: 'db.example' } } });
     expect(ofSigner(world)[0]?.verdict.reason).toMatch(/no attestation.*db\.example.*user data/);
   });
 });
 
-it('members know each other where one of them runs elsewhere', () => {
+it('consortium.members-known does not apply to an organization in another cluster', () => {
   const world = goodWorld();
   const [first, ...others] = world.organizations;
   const remote = { ...first!, declared: { ...first!.declared, hosted: false } };
@@ -308,7 +308,7 @@ it('members know each other where one of them runs elsewhere', () => {
   expect(rows.map(({ verdict }) => verdict.verdict)).toEqual(['NotApplicable', 'Pass', 'Pass', 'Pass']);
 });
 
-it('nodes of one organization that are connected to each other alone know no other member', () => {
+it("consortium.members-known fails when an organization's nodes connect only to each other", () => {
   const world = structuredClone(goodWorld());
   const ids = world.nodes.slice(0, 2).map(({ status }) => status && 'value' in status && status.value.enodeId);
   breakWorld(world, { path: 'nodes.1.organization', value: JSON.stringify(world.nodes[0]!.organization) });
@@ -318,7 +318,7 @@ it('nodes of one organization that are connected to each other alone know no oth
   expect(fails(world, 'consortium.members-known')).toMatchObject([{ verdict: { reason } }]);
 });
 
-describe('a peer that is no node here', () => {
+describe('a peer that is not a node of this cluster', () => {
   const stranger = identityOfPublicKey('ab'.repeat(64));
   const reasons = (...changes: readonly [string, string][]) => {
     const world = structuredClone(goodWorld());
@@ -327,11 +327,11 @@ describe('a peer that is no node here', () => {
     return ['consortium.members-known', 'client.discovery'].map((id) => fails(world, id)[0]?.verdict);
   };
 
-  it('is a stranger', () => {
+  it('fails as a non-member', () => {
     expect(reasons()).toMatchObject(Array(2).fill({ reason: expect.stringMatching(/peer.*member/) }));
   });
 
-  it('is a member where it is declared of an organization elsewhere, or has a seat', () => {
+  it('is a member if it is a declared remote enode or a validator', () => {
     const remote = { enodes: [`enode://${stranger.publicKey}@198.51.100.1:30303`], tesseraUrls: [], cidrs: [] };
     expect(reasons(['consortium.declared.spec.organizations.3.remote', JSON.stringify(remote)])).toEqual([
       undefined,
@@ -340,16 +340,16 @@ describe('a peer that is no node here', () => {
     expect(reasons(['nodes.1.status.validators', `+ "${stranger.address}"`])).toEqual([undefined, undefined]);
   });
 
-  it('may be one that starts, and is not judged before that has told its key', () => {
+  it('is pending while a starting node has not reported its key', () => {
     expect(reasons(['nodes.3.status.enodeId', 'absent'])).toMatchObject(Array(2).fill({ pending: true }));
   });
 
-  it('may be one that is being taken away, and is judged when that has ended', () => {
+  it('is pending while the pod of a deleted node is still running', () => {
     expect(reasons(['leaving', '["delta-validator-0"]'])).toMatchObject(Array(2).fill({ pending: true }));
   });
 });
 
-it('a transaction manager in a namespace of its own is that of the node that names it', () => {
+it('matches a Tessera in a separate namespace to the node that refers to it', () => {
   const world = structuredClone(goodWorld());
   const namespace = 'demo-alpha-tessera';
   const tesseras = world.tesseras.map((tessera) => ({ ...tessera, namespace }));
@@ -359,7 +359,7 @@ it('a transaction manager in a namespace of its own is that of the node that nam
   expect(fails({ ...world, tesseras }, 'tessera.mtls')[0]?.verdict.reason).toMatch(/no node.*Q2T/);
 });
 
-it('a new key that not every pod has yet is not lost, one that was used is', () => {
+it('accepts a new key that is not served yet, but fails for an older key that is not served', () => {
   const reasons = (createdAt: string) => {
     const world = structuredClone(goodWorld());
     const next = { name: 'first-g2', publicKey: 'NEXT', createdAt };
@@ -370,7 +370,7 @@ it('a new key that not every pod has yet is not lost, one that was used is', () 
   expect(reasons('2020-01-01T00:00:00Z')).toEqual([expect.stringMatching(/serve.* first-g2/)]);
 });
 
-it('how old a key in a vault is people say, and a new one there is listed before those that are served', () => {
+it('vault keys need an attestation of their age, and their order in the spec decides which is newer', () => {
   const world = structuredClone(goodWorld());
   breakWorld(world, {
     path: 'tesseras.0.keys',
@@ -386,7 +386,7 @@ it('how old a key in a vault is people say, and a new one there is listed before
   expect(fails(world, 'tessera.key-rotation')[0]?.verdict.reason).toMatch(/serve.* first\b/);
 });
 
-it('a key that is too old is replaced where it is kept', () => {
+it("the remedy for an old key depends on the key's source", () => {
   const remedies = (change: object) => {
     const world = structuredClone(goodWorld());
     Object.assign(world.tesseras[0]!.declared.spec.keys[0]!, change);
@@ -401,7 +401,7 @@ it('a key that is too old is replaced where it is kept', () => {
   ]);
 });
 
-it('what somebody else keeps is where somebody says that it is', () => {
+it('accepts an attestation for an external database', () => {
   const world = structuredClone(goodWorld());
   breakWorld(world, { path: 'tesseras.0.declared.spec.database', value: '{"postgres":{"host":"db.example"}}' });
   const { attestations = [] } = world.consortium.declared.spec;
@@ -410,13 +410,13 @@ it('what somebody else keeps is where somebody says that it is', () => {
     expect(fails(world, id)).toEqual([]);
     const said = rowsOf(world, id).filter(({ verdict }) => verdict.verdict === 'Attested');
     expect(said).toHaveLength(1);
-    // with what could be seen
+    // The evidence includes the observed part as well.
     expect(said[0]!.verdict.evidence).toMatch(/machine-5.*Auditor on/);
   }
 });
 
-describe('a database in this cluster whose pods are known by their labels', () => {
-  /** A world in which it is that of the transaction manager and of the signer, and what is seen of it. */
+describe('an in-cluster database with declared pod labels', () => {
+  /** Builds observations in which Tessera and the signer both use this database. */
   const withPods = (database: TesseraSeen['database']) => {
     const world = structuredClone(goodWorld());
     const postgres = { host: 'db.demo-alpha.svc', podLabels: { app: 'postgres' } };
@@ -432,7 +432,7 @@ describe('a database in this cluster whose pods are known by their labels', () =
     );
   const { database } = goodWorld().tesseras[0]!;
 
-  it('is seen where it is, so that nobody has to attest it', () => {
+  it('is observed directly and needs no attestation', () => {
     const world = withPods(database);
     expect(reasons(world)).toEqual([]);
     breakWorld(world, { path: 'tesseras.0.database.0.pod.machine', value: '"machine-0"' });
@@ -443,7 +443,7 @@ describe('a database in this cluster whose pods are known by their labels', () =
     ]);
   });
 
-  it('fails where no pod carries them: they may be mistyped', () => {
+  it('fails when no pod has the labels', () => {
     const none = '.*database.postgres.podLabels';
     expect(reasons(withPods({ at: NOW, value: [] }))).toEqual([
       expect.stringMatching(`^TesseraNode: ${none}`),
@@ -452,7 +452,7 @@ describe('a database in this cluster whose pods are known by their labels', () =
     ]);
   });
 
-  it('is where somebody says that it is, in a namespace where the operator may not look', () => {
+  it('needs an attestation in a namespace that the operator cannot read', () => {
     expect(reasons(withPods(undefined))).toEqual([
       expect.stringMatching(/^TesseraNode: no attestation.*db\.demo-alpha\.svc.*payloads.* eu$/),
       expect.stringMatching(/^HsmSigner: no attestation.*db\.demo-alpha\.svc.*user data.* eu$/),
@@ -461,7 +461,7 @@ describe('a database in this cluster whose pods are known by their labels', () =
   });
 });
 
-it('how old the head of the chain may be follows from the times that geth runs with', () => {
+it("the maximum age of the chain head follows geth's running timeouts", () => {
   const world = structuredClone(goodWorld());
   const time = NOW.getTime() / 1000 - 24;
   breakWorld(world, { path: 'nodes.0.metrics quorum_node_block_timestamp_seconds', value: String(time) });
@@ -476,11 +476,11 @@ it('how old the head of the chain may be follows from the times that geth runs w
   expect(fails(world, 'client.metrics').map(({ name }) => name)).toEqual(['alpha-validator']);
 });
 
-it('of an image that runs nobody here knows the age, and that is said', () => {
+it('host.patched states that the image age was not checked', () => {
   expect(rowsOf(goodWorld(), 'host.patched')[0]?.verdict.evidence).toContain('image age');
 });
 
-it('a control that breaks is a failure, and the others are looked at', () => {
+it('a control that throws fails without affecting the others', () => {
   const breaks = () => {
     throw new Error('oops');
   };
@@ -489,14 +489,14 @@ it('a control that breaks is a failure, and the others are looked at', () => {
   expect(rows.length).toBeGreaterThan(1);
 });
 
-it('a transaction manager in a namespace of its own is not backed up by the backup of the organization’s', () => {
+it("a Tessera in a separate namespace is not covered by backups in the organization's namespace", () => {
   const world = goodWorld();
   expect(fails(world, 'tessera.key-backup')).toEqual([]);
   const tesseras = world.tesseras.map((tessera) => ({ ...tessera, backups: { at: NOW, value: [] } }));
   expect(fails({ ...world, tesseras }, 'tessera.key-backup')).toHaveLength(tesseras.length);
 });
 
-it('what was seen at the destination of a backup counts for 25 minutes, also where the rest of the row is asked every 20 s', () => {
+it('a check of a backup destination is valid for 25 minutes in every control that uses it', () => {
   const seenBefore = (minutes: number) => {
     const world = goodWorld();
     const at = new Date(NOW.getTime() - minutes * 60_000);

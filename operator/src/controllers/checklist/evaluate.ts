@@ -6,19 +6,22 @@ import { documentsOf } from './documents.ts';
 import type { Seen, Subject } from './observations.ts';
 import { isRestarting, withoutRestarting, withoutTransient } from './transient.ts';
 
-/** One control, seen at one object. */
+/** The verdict of one control for one object. */
 export interface Row {
   readonly control: Control;
   readonly kind: ScopeKind;
   readonly namespace: string;
   readonly name: string;
   readonly organization: string;
-  /** When the object was made, RFC 3339; absent for an organization and a document. */
+  /** Creation time of the object, RFC 3339. Absent for organizations and documents. */
   readonly createdAt?: string | undefined;
   readonly verdict: Verdict;
 }
 
-/** Every control at every object that it is about; one that is about nothing here is NotApplicable once. Pure. */
+/**
+ * Evaluates every control for every object that it applies to. A control without such an object gets one NotApplicable
+ * row.
+ */
 export function evaluate(found: Seen, controls: readonly Control[] = CONTROLS): Row[] {
   const seen = withoutStale(withoutTransient(found));
   const settledNodes = withoutRestarting(seen);
@@ -43,7 +46,7 @@ export function evaluate(found: Seen, controls: readonly Control[] = CONTROLS): 
   });
 }
 
-/** @param settledNodes the same without nodes that restart, where there are any */
+/** @param settledNodes the observations without restarting nodes, or undefined if none is restarting */
 function rowOf(control: Control, subject: Subject, seen: Seen, settledNodes: Seen | undefined): Row[] {
   const verify = control.verify[subject.kind] as Verify | undefined;
   const judged = (by: Seen) => {
@@ -70,20 +73,20 @@ function rowOf(control: Control, subject: Subject, seen: Seen, settledNodes: See
   ];
 }
 
-/** Marks a failure that the network's environment lets go. It stays one. */
+/** Marks a failure that the consortium's environment does not require to be fixed. The verdict stays Fail. */
 function relaxedBy({ consortium }: Seen, verdict: Verdict): Verdict {
   const lets = consortium.declared.spec.environment === 'Development' && verdict.lacks !== undefined;
   return lets ? { ...verdict, relaxed: true } : verdict;
 }
 
-/** Fails for what was seen, and not for want of it. */
+/** Whether a verdict is an observed failure, and not a pending one. */
 function hasFailed(verdict: Verdict | undefined): boolean {
   return verdict?.verdict === 'Fail' && !verdict.pending;
 }
 
 type Verify = (subject: Subject, seen: Seen) => Verdict | undefined;
 
-/** A fault of one control must not hide the others, and is no Pass. */
+/** Turns an exception into a Fail, so that a bug in one control does not hide the others. */
 function verified(verify: Verify, subject: Subject, seen: Seen): Verdict | undefined {
   try {
     return verify(subject, seen);
@@ -96,7 +99,7 @@ function verified(verify: Verify, subject: Subject, seen: Seen): Verdict | undef
   }
 }
 
-/** Everything that was seen too long ago is made into "not seen", before any control looks at it. */
+/** Replaces expired readings with errors before any control uses them. */
 export function withoutStale(seen: Seen): Seen {
   const fresh = <T extends object>(object: T): T =>
     Object.fromEntries(

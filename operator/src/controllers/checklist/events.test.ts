@@ -17,7 +17,7 @@ const failed: Turn = { id: 'host.dos', from: 'Pass', to: 'Fail', scope: scope('F
 const document = scope('Attested', { kind: 'Document', name: 'joining' });
 const attested: Turn = { id: 'consortium.documents', from: 'NotApplicable', to: 'Attested', scope: document };
 
-it('each turn has its event, with the control, both verdicts, why, and what to do', () => {
+it('each verdict change has an event with the control, both verdicts, the reason and the remedy', () => {
   expect(eventsOf([failed, attested])).toEqual([
     {
       scope: failed.scope,
@@ -41,7 +41,7 @@ it('each turn has its event, with the control, both verdicts, why, and what to d
   ]);
 });
 
-it('many at once are told by one event about the consortium, which hides no failure among good news', () => {
+it('many changes are merged into one Consortium event, separately for failures and passes', () => {
   const good = Array.from({ length: 40 }, () => ({ ...attested, from: 'Fail', to: 'Pass', scope: scope('Pass') }));
   const [first, second, ...others] = eventsOf([...good, failed, ...good]);
   expect(first).toMatchObject({ scope: failed.scope, note: { type: 'Warning' } });

@@ -5,18 +5,20 @@ import { listed } from './control.ts';
 import type { Turn } from './report.ts';
 
 /**
- * More turns than this in one look are told by one event: a network that comes up, an update of the operator or a machine that is gone turn
- * dozens, and the report says of each.
+ * Above this many verdict changes in one round, a single event summarizes them. A new network, an operator upgrade or a
+ * lost host changes dozens, and the report has the details.
  */
 const MOST = 10;
 
 export interface Told {
-  /** What the event is about; absent: the whole consortium. */
+  /** The event's object. Absent for the whole consortium. */
   readonly scope?: ScopeVerdict;
   readonly note: EventNote;
 }
 
-/** The events for all that turned in one look. Those that fail are counted apart, so that good news hide none of them. */
+/**
+ * Builds the events for one round's verdict changes. Failures are counted separately, so that passes do not hide them.
+ */
 export function eventsOf(turns: readonly Turn[]): Told[] {
   const failed = turns.filter(isFailure);
   const others = turns.filter((turn) => !isFailure(turn));
@@ -49,7 +51,7 @@ function noteOf(turn: Turn, message: string): EventNote {
     : { type: 'Normal', reason: checklistReasons.ControlPassed, message, action: 'Check' };
 }
 
-/** Organizations and documents have no events of their own: those of the Consortium name them. */
+/** Organizations and documents are not Kubernetes objects, so the Consortium's event names them. */
 function partOf({ kind, name }: ScopeVerdict): string {
   return kind === 'Organization' || kind === 'Document' ? ` for ${kind.toLowerCase()} ${name}` : '';
 }

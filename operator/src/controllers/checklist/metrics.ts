@@ -2,10 +2,10 @@ import type { ChecklistReportContent } from '@quorum-operator/common/api/checkli
 import { Gauge, type Registry } from 'prom-client';
 import { scopeName } from './report.ts';
 
-/** What was said last of each consortium, for the metrics page. */
+/** Latest report per consortium, for the metrics. */
 export type Latest = ReadonlyMap<string, ChecklistReportContent>;
 
-/** `quorum_control_verdict`: 1 for the verdict that each control has now at each object. */
+/** Registers `quorum_control_verdict`, which is 1 for the current verdict of each control and object. */
 export function checklistMetrics(registry: Registry, latest: Latest): void {
   const verdict: Gauge = new Gauge({
     name: 'quorum_control_verdict',

@@ -7,101 +7,103 @@ import type { Evidence } from '@quorum-operator/common/contracts/evidence.ts';
 import type { NodeStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { Reading } from '../../domain/backup/looks.ts';
 
-/** A resource as people wrote it, against which the rest is held. Its status is the operator's own word, on which no verdict rests. */
+/**
+ * A resource without its status. Observations are compared with the spec, and no verdict may depend on a status that
+ * the operator wrote.
+ */
 export type Declared<T> = Omit<T, 'status'>;
 
 /** One container of a running pod, as the kubelet reports it. */
 export interface ContainerSeen {
   readonly name: string;
-  /** As the pod asks for it. */
+  /** The image in the pod spec. */
   readonly image: string;
-  /** `sha256:…` of what really runs; absent while it does not. */
+  /** `sha256:…` of the running image. Absent while the container is not running. */
   readonly digest?: string;
   readonly running: boolean;
   /** RFC 3339. */
   readonly startedAt?: string;
 }
 
-/** A pod as the API server has it now, after whatever admission and the scheduler did to it. */
+/** A pod as the API server has it now, after admission and scheduling. */
 export interface PodSeen {
   readonly name: string;
   readonly uid: string;
   readonly ready: boolean;
   /** RFC 3339. */
   readonly createdAt?: string;
-  /** Since when it is Ready, RFC 3339; absent while it is not. */
+  /** Time at which the pod became Ready, RFC 3339. Absent while it is not Ready. */
   readonly readyAt?: string;
-  /** When it has to be gone, RFC 3339; absent unless somebody deleted it. */
+  /** The pod's `deletionTimestamp`, RFC 3339. */
   readonly endsAt?: string;
-  /** Name of the machine; absent while it has none. */
+  /** Name of the Kubernetes node. Absent while the pod is unscheduled. */
   readonly machine?: string;
   readonly address?: string;
   readonly qosClass?: string;
   readonly containers: readonly ContainerSeen[];
-  /** Ephemeral (debug) containers that somebody added. */
+  /** Names of ephemeral (debug) containers. */
   readonly ephemeral: readonly string[];
   /** Names of Secrets that are mounted or read as variables. */
   readonly secrets: readonly string[];
-  /** Those of which it mounts a private key in the clear, `privateKey`; a sealed one is a file of another name. */
+  /** Secrets whose plaintext `privateKey` is mounted. A sealed key has a different file name. */
   readonly plainKeys: readonly string[];
-  /** Claims of its volumes. */
+  /** Names of the pod's PVCs. */
   readonly claims: readonly string[];
   readonly serviceAccountToken: boolean;
-  /** Path to medium or kind of each mount of the main container: `Memory`, `emptyDir`, `secret`, `configMap`, `claim`. */
+  /** Mounts of the main container. `from` is `Memory`, `emptyDir`, `secret`, `configMap` or `claim`. */
   readonly mounts: readonly { readonly path: string; readonly from: string; readonly readOnly: boolean }[];
 }
 
-/** A machine of the cluster. */
 export interface MachineSeen {
   readonly name: string;
   readonly region?: string;
   readonly zone?: string;
 }
 
-/** Region of a volume that a pod uses; `anywhere` for a volume that is bound to a machine or to nothing. */
+/** Location of a pod's volume. `regions` is empty for a volume that is not bound to a region. */
 export interface VolumeSeen {
   readonly claim: string;
   readonly volume?: string;
   readonly regions: readonly string[];
-  /** Its data are on one machine, or reachable from all. */
+  /** Kubernetes nodes that the volume is bound to. Empty if it is not bound to a host. */
   readonly machines: readonly string[];
-  /** Zones that it is bound to: drivers of clouds name these, and no region. */
+  /** Zones that the volume is bound to. Cloud drivers set zones and no region. */
   readonly zones?: readonly string[];
 }
 
-/** What came of a connection: `open` when somebody accepted it, `closed` when it was refused at once, `filtered` when nothing came back. */
+/** Outcome of a connection: `open` if accepted, `closed` if refused, `filtered` if there was no response. */
 export type Reach = 'open' | 'closed' | 'filtered';
 
 export interface ReachSeen {
-  /** What was tried, for people: `8443 of alpha-member`. */
+  /** The target in words, such as `8443 of alpha-member`. */
   readonly what: string;
   readonly target: string;
   readonly port: number;
   readonly outcome: Reach;
-  /** It is one that a policy lists. Where that comes to nothing, too, refused ones prove nothing. */
+  /** A policy allows this connection. If it is dropped too, blocked connections prove nothing. */
   readonly listed?: true;
 }
 
-/** From where connections were tried. */
+/** Result of an ingress probe from an unlisted pod. */
 export interface OutsiderSeen {
-  /** Pod and namespace. */
+  /** Name and namespace of the probe pod. */
   readonly from: string;
-  /** A connection that must succeed, so that the others are known not to fail for want of a network. */
+  /** A connection that must succeed, to prove that the probe pod has a network. */
   readonly control: ReachSeen;
   readonly tries: readonly ReachSeen[];
 }
 
-/** A connection that succeeded although a network policy forbids it, in any consortium of the cluster. */
+/** A connection that succeeded although a NetworkPolicy forbids it, in any consortium of the cluster. */
 export interface PolicyBreach {
-  /** When the probe that first found it began. */
+  /** Start time of the probe that first found the connection. */
   readonly at: Date;
   readonly what: string;
 }
 
-/** Numbers of a metrics page by series, `name{labels}` as written, labels sorted as the door writes them. */
+/** Scraped metric values by series. A key is `name{labels}`, exactly as the gateway writes it. */
 export type MetricsSeen = ReadonlyMap<string, number>;
 
-/** A door: of a node, or of a signer with pods of its own. */
+/** A gateway, in a node's pod or in a signer's own pod. */
 export interface DoorSeen {
   readonly name: string;
   readonly evidence?: Reading<Evidence>;
@@ -116,9 +118,9 @@ export interface NodeSeen extends DoorSeen {
   readonly organization: string;
   readonly declared: Declared<QuorumNode>;
   readonly volumes?: Reading<readonly VolumeSeen[]>;
-  /** Connections from this pod to where it must not get, and some to where it may. */
+  /** Connections from this pod to forbidden destinations and to some allowed ones. */
   readonly egress?: Reading<readonly ReachSeen[]>;
-  /** Connections to this pod from one that is not listed. */
+  /** Connections to this pod from an unlisted pod. */
   readonly outsider?: Reading<OutsiderSeen>;
 }
 
@@ -128,31 +130,31 @@ export interface DatabasePodSeen {
   readonly volumes: readonly VolumeSeen[];
 }
 
-/** A part of what a transaction manager logs in to its vault with. */
+/** One of the credentials with which a Tessera logs in to its vault. */
 export interface CredentialSeen {
-  /** For people: `roleId of Secret demo-alpha/vault-login`. */
+  /** The credential in words, such as `roleId of Secret demo-alpha/vault-login`. */
   readonly what: string;
-  /** The same for the same value, and of no use to anybody. */
+  /** Equal for equal values. Does not reveal the value. */
   readonly fingerprint: string;
 }
 
-/** A key that a transaction manager is to have. */
+/** A key that a Tessera should serve. */
 export interface KeySeen {
   readonly name: string;
-  /** base64; absent where a Secret of it is gone, or holds none. */
+  /** Base64. Absent if the key's Secret is missing or contains no key. */
   readonly publicKey?: string;
-  /** When the API server took in its Secret, RFC 3339; absent where it is in a vault, whose age nobody here can see. */
+  /** Creation time of the key's Secret, RFC 3339. Absent for a vault key, whose age the operator cannot see. */
   readonly createdAt?: string;
 }
 
-/** What the companion says of its transaction manager. */
+/** Tessera's status, as reported by the Tessera sidecar. */
 export interface ManagerStatus {
   readonly reachable: boolean;
   readonly version?: string;
   readonly publicKeys?: readonly string[];
 }
 
-/** One of the pods that an object has. */
+/** One pod of a resource. */
 export interface ReplicaSeen {
   readonly name: string;
   readonly pod?: Reading<PodSeen>;
@@ -172,17 +174,17 @@ export interface TesseraSeen {
   readonly name: string;
   readonly organization: string;
   readonly declared: Declared<TesseraNode>;
-  /** Those that `spec.replicas` asks for, whether they are there or not, and whatever other runs as one of them. */
+  /** The pods that `spec.replicas` calls for, even if missing, and any other running pod of this Tessera. */
   readonly pods: readonly ManagerPodSeen[];
-  /** What keeps its payloads; absent where nobody here can see that. */
+  /** Pods of the payload database. Absent if the operator cannot observe them. */
   readonly database?: Reading<readonly DatabasePodSeen[]>;
-  /** Of the vaults that its keys are in; absent where there is none. */
+  /** Credentials for the vaults of its keys. Absent without a vault. */
   readonly credentials?: Reading<readonly CredentialSeen[]>;
-  /** Of each entry of `spec.keys`, in that order, the newest first. */
+  /** Keys in the order of `spec.keys`, with each entry's newest generation first. */
   readonly keys?: Reading<readonly KeySeen[]>;
-  /** Secrets and ConfigMaps with a private key in the clear that is declared to be elsewhere, or no more. */
+  /** Secrets and ConfigMaps that still contain a plaintext private key that was moved or is no longer declared. */
   readonly leftKeys?: Reading<readonly string[]>;
-  /** Backups in its namespace, where that is not the organization's. */
+  /** Backups in Tessera's namespace, if that differs from the organization's. */
   readonly backups?: Reading<readonly BackupSeen[]>;
 }
 
@@ -192,11 +194,11 @@ export interface SignerSeen {
   readonly name: string;
   readonly organization: string;
   readonly declared: Declared<HsmSigner>;
-  /** Doors that sign for it. */
+  /** Gateways that sign for this signer. */
   readonly doors: readonly DoorSeen[];
-  /** Doors that are not among them since their pods start or end now. */
+  /** Number of gateways omitted from the list because their pods are starting or stopping. */
   readonly restarting?: number;
-  /** Somebody else's, where it can be seen. */
+  /** Pods of an external database, if the operator can observe them. */
   readonly database?: Reading<readonly DatabasePodSeen[]>;
   /** The pod of the database that the operator runs, in Development. */
   readonly databasePod?: Reading<PodSeen>;
@@ -204,9 +206,9 @@ export interface SignerSeen {
 }
 
 export interface BackupSeen {
-  /** Of the QuorumBackup. */
+  /** Name of the QuorumBackup. */
   readonly name: string;
-  /** What is at its destination, as a pod saw it there. */
+  /** Contents of the destination, as reported by the destination check Job. */
   readonly store?: Reading<StoreFindings>;
 }
 
@@ -219,39 +221,39 @@ export interface OrganizationSeen {
   readonly backups?: Reading<readonly BackupSeen[]>;
 }
 
-/** How the API server answered an `exec` that it must refuse; nothing was carried out. */
+/** The API server's response to a test `exec` request that it must refuse. No command runs. */
 export interface RefusalSeen {
   readonly what: string;
   readonly refused: boolean;
   readonly answer: string;
 }
 
-/** Pods that watch a machine. */
+/** A sensor or collector pod on a Kubernetes node. */
 export interface SensorSeen {
   readonly name: string;
   readonly machine: string;
   readonly ready: boolean;
 }
 
-/** What concerns the cluster and not one object. */
+/** Cluster-wide observations. */
 export interface ClusterSeen {
   readonly machines?: Reading<readonly MachineSeen[]>;
   readonly remoteManagement?: Reading<readonly RefusalSeen[]>;
-  /** No value: the chart's values name none, here and below. */
+  /** The value is undefined if the Helm values configure none. The same holds for `collectors`. */
   readonly sensors?: Reading<readonly SensorSeen[] | undefined>;
   readonly collectors?: Reading<readonly SensorSeen[] | undefined>;
-  /** Names of alerts that the rules in the cluster hold; no value: there are no rules. */
+  /** Names of the installed alerts. The value is undefined if the PrometheusRule does not exist. */
   readonly alerts?: Reading<readonly string[] | undefined>;
 }
 
-/** A document that the consortium has to have. */
+/** A required governance document. */
 export interface DocumentSeen {
   readonly kind: 'Document';
   readonly namespace: '';
-  /** As in `spec.documents`. */
+  /** The key in `spec.documents`. */
   readonly name: string;
   readonly organization: '';
-  /** Absent while there is none. */
+  /** Undefined if the document is not declared. */
   readonly declared: NonNullable<Consortium['spec']['documents']>['joining'];
 }
 
@@ -262,15 +264,15 @@ export interface ConsortiumSeen {
   readonly declared: Declared<Consortium>;
 }
 
-/** Everything about one consortium at one moment. */
+/** All observations of one consortium at one time. */
 export interface Seen {
-  /** The newest one since the operator started. */
+  /** The newest breach since the operator started. */
   readonly policyBreach?: PolicyBreach | undefined;
   readonly now: Date;
   readonly consortium: ConsortiumSeen;
   readonly organizations: readonly OrganizationSeen[];
   readonly nodes: readonly NodeSeen[];
-  /** Pods of nodes that are being taken away, and are asked no more: their geth has its peers until it has ended. */
+  /** Pods of deleted nodes. They are no longer queried, but geth keeps its peers until it exits. */
   readonly leaving: readonly string[];
   readonly tesseras: readonly TesseraSeen[];
   readonly signers: readonly SignerSeen[];

@@ -3,7 +3,8 @@ import { attested, fail, lacking, type Verdict } from '../control.ts';
 import type { Seen } from '../observations.ts';
 
 /**
- * What somebody attests of a control: for the organization, or for the whole consortium. Missing or expired is Fail.
+ * Evaluates the attestation of a control for an organization or the whole consortium. A missing or expired attestation
+ * fails.
  * @param subject an organization, or '' for the consortium
  */
 export function attestation(seen: Seen, control: string, subject: string, asks: string): Verdict {
@@ -28,7 +29,7 @@ export function attestation(seen: Seen, control: string, subject: string, asks: 
   return attested(`attested until ${best.expires} ${asks}`, shown(best));
 }
 
-/** What could be seen is as it should be; the rest is what somebody says, or does not. */
+/** Combines the evidence of a passing observation with the verdict of the attestation that covers the rest. */
 export function seenAndAttested({ evidence, observedAt }: Verdict, said: Verdict): Verdict {
   return { ...said, evidence: [evidence, said.evidence].filter(Boolean).join('; '), observedAt };
 }

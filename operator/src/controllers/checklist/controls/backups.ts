@@ -2,13 +2,13 @@ import type { BackupContent } from '@quorum-operator/common/api/backup.ts';
 import { AGE, fail, lacking, listed, notApplicable, pass, read, settled, type Verdict } from '../control.ts';
 import type { BackupSeen, OrganizationSeen } from '../observations.ts';
 
-/** A backup counts for so long, days. */
+/** Maximum age of a backup. */
 const MOST_DAYS = 8;
 const DAY_MS = 86_400_000;
 
 /**
- * There is a backup at its destination that holds what is asked for, is young enough and was restored in a trial. The look at the destination has an
- * age limit of its own, whatever that of the control is.
+ * Checks that a destination has a recent backup with the wanted content that passed its restore test. The destination
+ * check has its own age limit, independent of the control's.
  */
 export function backedUp(organization: OrganizationSeen, wanted: BackupContent): Verdict {
   if (!organization.declared.hosted)
@@ -19,14 +19,14 @@ export function backedUp(organization: OrganizationSeen, wanted: BackupContent):
   if (seen.value.length === 0) return lacking('backups', 'the organization has no QuorumBackup', remedy, '', seen.at);
   const evidence = listed(seen.value.map(shown));
   const verdicts = seen.value.flatMap((backup) => verdictOf(backup, wanted) ?? []);
-  // one that is good is enough
+  // One good backup is enough.
   const told = verdicts.find(({ verdict }) => verdict === 'Pass') ?? verdicts[0];
   if (told === undefined)
     return fail(`no backup holds ${wanted}`, 'Start a new backup with kubectl quorum backup.', evidence, seen.at);
   return settled({ maxAgeSeconds: AGE.store }, { ...told, evidence }, seen.at);
 }
 
-/** Undefined where it is seen that nothing at the destination holds what is asked for. */
+/** Returns undefined if the destination was checked and has no backup with the wanted content. */
 function verdictOf({ name, store }: BackupSeen, wanted: BackupContent): Verdict | undefined {
   const remedy = `Check the status of QuorumBackup ${name} and the Jobs ${name}-look-* in its namespace.`;
   const seen = read(store, `the destination of QuorumBackup ${name}`, remedy);

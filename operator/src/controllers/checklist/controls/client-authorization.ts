@@ -3,7 +3,7 @@ import { AGE, type Control, fail, pass, pending, read, type Verdict } from '../c
 import type { DoorSeen, NodeSeen } from '../observations.ts';
 import { LOOK_AT_POD } from './processes.ts';
 
-/** Calls that must be refused. */
+/** Checks the results of the gateway's self-test calls, all of which must be refused. */
 export const clientAuthorization: Control = {
   id: 'client.authorization',
   sentence: 'Each ledger module is protected by enterprise authorization.',
@@ -41,7 +41,7 @@ function verify(node: NodeSeen): Verdict {
   );
 }
 
-/** What the door did with callers. */
+/** Reads the gateway's self-test evidence. */
 export function doorOf(node: DoorSeen) {
   const evidence = read(node.evidence, 'the access control of the gateway', LOOK_AT_POD);
   if (!evidence.known) return evidence;
@@ -55,25 +55,25 @@ export function doorOf(node: DoorSeen) {
   return { known: true as const, at: evidence.at, value: door };
 }
 
-/** Codes of JSON-RPC errors by which a door refuses. */
+/** JSON-RPC error codes with which the gateway refuses a call. */
 const ACCESS_DENIED = -32001;
 const METHOD_NOT_FOUND = -32601;
 
 /**
- * Answered, and refused neither by an HTTP status nor by one of these codes. Another error (of parameters, say) may be geth's, to whom the call
- * was let through.
+ * Whether a call got a response that is not a refusal by HTTP status or by one of `codes`. Any other error, such as
+ * invalid params, may come from geth, so the call got through.
  */
 function isLetThrough(call: CallEvidence, ...codes: readonly number[]): boolean {
   const { status, code } = call;
   return hasAnswer(call) && status !== 401 && status !== 403 && !(code !== undefined && codes.includes(code));
 }
 
-/** Where a connection was closed or nothing came back in time, nobody knows what the door does with such a call. */
+/** False if the connection was closed or timed out, which shows nothing about the gateway's decision. */
 export function hasAnswer({ status }: CallEvidence): boolean {
   return status > 0;
 }
 
-/** For calls that the door neither refused nor let through: it is starting, ending or too busy, and tried again with the next look. */
+/** Verdict for test calls without a response. The gateway is starting, stopping or busy, and the next round retries. */
 export function noAnswer(evidence: string, at: Date): Verdict {
   const remedy = 'Check the log of the gateway, and whether its container has enough CPU.';
   return pending('the gateway does not answer every test call', remedy, evidence, at);

@@ -3,7 +3,7 @@ import { AGE, type Control, fail, pass, type Verdict } from '../control.ts';
 import type { NodeSeen } from '../observations.ts';
 import { doorOf, hasAnswer, noAnswer, shownStatus } from './client-authorization.ts';
 
-/** Answers to a listed and to an unlisted web origin. */
+/** Checks the gateway's responses to a listed and an unlisted web origin. */
 export const clientCors: Control = {
   id: 'client.cors',
   sentence: 'Cross-origin access (CORS) is configured.',

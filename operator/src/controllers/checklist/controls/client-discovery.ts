@@ -3,7 +3,7 @@ import type { NodeSeen, Seen } from '../observations.ts';
 import { gethArguments, hasFlag, LOOK_AT_POD } from './processes.ts';
 import { strangersAt } from './world.ts';
 
-/** How the running geth finds peers, and whether they are members. */
+/** Checks the running geth's discovery flags, and that its peers are members. */
 export const clientDiscovery: Control = {
   id: 'client.discovery',
   sentence: 'Peer discovery is configured as the consortium requires.',

@@ -3,7 +3,7 @@ import { consensusSettings } from '../../../domain/consensus/import-settings.ts'
 import { AGE, type Control, fail, pass, read, type Verdict } from '../control.ts';
 import type { NodeSeen, Seen } from '../observations.ts';
 
-/** A scrape, made as Prometheus makes it. */
+/** Scrapes the gateway as Prometheus would, and checks that the latest block is recent. */
 export const clientMetrics: Control = {
   id: 'client.metrics',
   sentence: 'Metrics collection is enabled.',
@@ -33,7 +33,10 @@ function verify(node: NodeSeen, seen: Seen): Verdict {
   return pass('the metrics report a recent block', evidence, metrics.at);
 }
 
-/** Periods and time-outs that geth runs with; where it does not tell, those that are declared have to do. */
+/**
+ * Returns the block periods and timeouts that geth runs with. Undefined if geth does not report them, and callers then
+ * use the declared ones.
+ */
 export function settingsOf({ evidence }: NodeSeen, seen?: Seen) {
   const config = evidence !== undefined && 'value' in evidence ? evidence.value.door?.chainConfiguration : undefined;
   return (

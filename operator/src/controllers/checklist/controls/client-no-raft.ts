@@ -2,7 +2,7 @@ import { AGE, type Control, fail, pass, read, type Verdict } from '../control.ts
 import type { NodeSeen } from '../observations.ts';
 import { flagsLike, gethArguments, LOOK_AT_POD } from './processes.ts';
 
-/** The consensus that the node itself reports. */
+/** Checks the consensus that the running node reports. */
 export const clientNoRaft: Control = {
   id: 'client.no-raft',
   sentence: 'Raft is not used in a network with third parties.',

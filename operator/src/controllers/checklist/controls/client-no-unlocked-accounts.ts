@@ -3,7 +3,7 @@ import type { NodeSeen } from '../observations.ts';
 import { doorOf } from './client-authorization.ts';
 import { flagsLike, gethArguments } from './processes.ts';
 
-/** No accounts in geth, and nothing by which one could be opened. */
+/** Checks that geth has no accounts and no way to unlock one. */
 export const clientNoUnlockedAccounts: Control = {
   id: 'client.no-unlocked-accounts',
   sentence: 'The client has no unlocked accounts.',

@@ -1,7 +1,7 @@
 import { AGE, type Control } from '../control.ts';
 import { patched } from './patched.ts';
 
-/** As host.patched, of the client alone. */
+/** Like host.patched, for the GoQuorum client only. */
 export const clientPatched: Control = {
   id: 'client.patched',
   sentence: 'The GoQuorum client is patched.',

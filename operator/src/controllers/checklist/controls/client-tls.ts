@@ -3,7 +3,7 @@ import type { NodeSeen, Seen, SignerSeen } from '../observations.ts';
 import { listenersVerdict } from './listeners.ts';
 import { everyPod, LOOK_AT_POD } from './processes.ts';
 
-/** Handshakes with the door's ports. */
+/** Checks TLS handshakes with the gateway's ports. */
 export const clientTls: Control = {
   id: 'client.tls',
   sentence: 'JSON-RPC traffic is encrypted with TLS in both directions.',

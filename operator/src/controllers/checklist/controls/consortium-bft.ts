@@ -18,16 +18,18 @@ import { addressOf, atHead, readAll } from './world.ts';
 const REMEDY_SPREAD =
   'Run at least 4 validators, and spread them so that every organization, Kubernetes node and zone has fewer than a third. Kubernetes nodes without the label topology.kubernetes.io/zone count as one zone.';
 
-/** Machines of which nobody says where they are may all be in one place. */
+/** Kubernetes nodes without a zone label count as one zone. */
 const NO_ZONE = '(no zone label)';
 
-/** Validators of the chain that the Consortium does not declare may all be one's. */
+/** Validators that the Consortium does not declare count as one organization. */
 const NOBODY_KNOWS = '(not declared)';
 
-/** Blocks that nodes may be apart for their validators to be compared: one that still fetches the chain tells those of long ago. */
+/**
+ * Validator sets are compared only among nodes within this many blocks of the head. A syncing node reports an old set.
+ */
 const NEAR_BLOCKS = 10;
 
-/** Byzantine fault tolerance: what the nodes report, and who could stop the chain alone. */
+/** Checks that the nodes agree on the consensus, and that no single organization, host or zone can halt the chain. */
 export const consortiumBft: Control = {
   id: 'consortium.bft',
   sentence: 'The network uses Byzantine fault tolerant consensus when participants do not trust each other.',
@@ -89,7 +91,8 @@ function verify(seen: Seen): Verdict {
               at,
             )
           : undefined,
-      // After a vote nodes that were asked a moment apart differ, so this counts when it lasts. Below is what Development lets go, which must not hide it.
+      // Pending, because nodes queried a moment apart can differ after a vote. It comes before the checks that
+      // Development relaxes, which would hide it.
       () =>
         validatorSets(reached).size > 1
           ? pending(
@@ -121,8 +124,8 @@ function verify(seen: Seen): Verdict {
 type Reached = readonly { readonly of: NodeSeen; readonly value: NodeStatus }[];
 
 /**
- * Settings in which what geth says it runs with differs among nodes. Where an older sidecar does not ask geth, the digests that doors were
- * given have to do.
+ * Lists the consensus settings that differ between the running geths. Older sidecars do not query geth, so their
+ * configuration hashes are compared instead.
  */
 function differentSettings(reached: Reached): string[] {
   const told = reached.flatMap(({ of: { name, evidence } }) => {
@@ -139,7 +142,7 @@ function differentSettings(reached: Reached): string[] {
 }
 type Configuration = Parameters<typeof configurationDifferences>[0];
 
-/** Validators that nodes at the head of the chain report, with a node that does. */
+/** Maps each validator set that nodes near the head report to a description of one such node. */
 function validatorSets(reached: Reached): Map<string, string> {
   const head = Math.max(...reached.map(({ value }) => value.blockNumber ?? 0));
   const near = reached.filter(({ value }) => (value.blockNumber ?? Number.NEGATIVE_INFINITY) >= head - NEAR_BLOCKS);
@@ -151,7 +154,7 @@ function validatorSets(reached: Reached): Map<string, string> {
   );
 }
 
-/** Organizations, machines and zones that hold more validators than may fail. */
+/** Lists the organizations, Kubernetes nodes and zones that have more than `f` validators. */
 function concentrations(
   seen: Seen,
   machines: readonly MachineSeen[],

@@ -2,7 +2,7 @@ import { attestationEnds } from '../../../domain/directory/attestations.ts';
 import { attested, type Control, fail, lacking, type Verdict } from '../control.ts';
 import type { DocumentSeen, Seen } from '../observations.ts';
 
-/** Contracts and rules: people attest each of them, with a day on which that ends. */
+/** Checks that each governance document has an unexpired attestation. */
 export const consortiumDocuments: Control = {
   id: 'consortium.documents',
   sentence:

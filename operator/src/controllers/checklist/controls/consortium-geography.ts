@@ -6,7 +6,7 @@ import { databasePlace } from './database-place.ts';
 import { LOOK_AT_POD, verdictOfAll } from './processes.ts';
 import { organizationOf } from './world.ts';
 
-/** Where the machines and volumes are of every pod and of the databases that keep payloads and what users did, by the labels that the cloud gave them. */
+/** Checks the region labels of the hosts and volumes of every pod, and of the payload and signer databases. */
 export const consortiumGeography: Control = {
   id: 'consortium.geography',
   sentence: 'Payload data stays in its legal jurisdiction.',
@@ -52,7 +52,10 @@ function verify(subject: NodeSeen | TesseraSeen | SignerSeen, seen: Seen): Verdi
   return pods === undefined ? said : seenAndAttested(pods, said);
 }
 
-/** The signer's own pods, if it has any: else its doors are pods of nodes. Users, transactions with their private arguments and the audit log are in its database. */
+/**
+ * Checks a signer's own pods, if any: with placement Sidecar its gateways are in node pods. Its database stores users,
+ * transactions with their private arguments, and the audit log.
+ */
 function verifySigner(
   { declared, doors, databasePod, databaseVolumes }: SignerSeen,
   look: (pod: Placed) => Verdict,
@@ -65,13 +68,13 @@ function verifySigner(
   return pods.length === 0 ? undefined : verdictOfAll(pods, look);
 }
 
-/** A pod, and its volumes where it has any. */
+/** A pod and its volumes, if any. */
 interface Placed {
   readonly pod?: Reading<PodSeen> | undefined;
   readonly volumes?: Reading<readonly VolumeSeen[]> | undefined;
 }
 
-/** Whether a pod of ours and its volumes are where they may be. */
+/** Checks that a pod and its volumes are in the allowed regions. */
 function inside(
   { pod: podReading, volumes: volumesReading }: Placed,
   machines: { readonly value: readonly MachineSeen[]; readonly at: Date },
@@ -107,7 +110,7 @@ function verdictOn(places: readonly Place[], allowed: readonly string[], ...time
   return fail(reason, REMEDY, evidence, ...times);
 }
 
-/** Regions of a pod's machine and volumes. A pod that waits for a machine has its volumes all the same. */
+/** Returns the regions of a pod's Kubernetes node and volumes. An unscheduled pod can still have volumes. */
 function placesOf(
   { pod, volumes }: { readonly pod: PodSeen; readonly volumes: readonly VolumeSeen[] },
   machines: readonly MachineSeen[],
@@ -115,7 +118,7 @@ function placesOf(
   const region = (name: string) => machines.find((one) => one.name === name)?.region;
   const regionsOf = ({ regions, machines: on, zones = [] }: VolumeSeen) => {
     if (regions.length > 0) return regions;
-    // A volume on a machine's own disk is where the machine is, and one in a zone where the machines of that zone are.
+    // A local volume has the region of its host. A zonal volume has the regions of the zone's hosts.
     const found = on.length > 0 ? on.map(region) : zones.flatMap((zone) => inZone(zone, machines));
     return found.length > 0 ? found : [undefined];
   };
@@ -127,7 +130,7 @@ function placesOf(
   ];
 }
 
-/** Regions of the machines in a zone: more than one where regions have zones of the same name. */
+/** Returns the regions of a zone's hosts. There are several if regions reuse a zone name. */
 function inZone(zone: string, machines: readonly MachineSeen[]): (string | undefined)[] {
   const there = machines.filter((one) => one.zone === zone);
   return there.length === 0 ? [undefined] : [...new Set(there.map(({ region }) => region))];

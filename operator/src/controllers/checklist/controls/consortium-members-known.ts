@@ -2,7 +2,7 @@ import { AGE, type Control, fail, listed, notApplicable, pass, type Verdict } fr
 import type { OrganizationSeen, Seen } from '../observations.ts';
 import { hasNeighbours, nodesOfOrganization, readAll, strangersAt } from './world.ts';
 
-/** Whom the nodes of an organization are connected to, by their own words. */
+/** Checks the peers that an organization's nodes report. */
 export const consortiumMembersKnown: Control = {
   id: 'consortium.members-known',
   sentence: 'Every participant knows all members of the consortium.',

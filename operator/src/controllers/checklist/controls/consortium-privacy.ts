@@ -1,7 +1,7 @@
 import { type Control, lacking, notApplicable } from '../control.ts';
 import { attestation } from './attestations.ts';
 
-/** Whether payload data complies with privacy policies is a question for people. */
+/** Compliance with privacy policies cannot be observed, so it needs an attestation. */
 export const consortiumPrivacy: Control = {
   id: 'consortium.privacy',
   sentence: 'Payload data complies with privacy policies.',

@@ -4,7 +4,7 @@ import type { OrganizationSeen, Seen } from '../observations.ts';
 import { settingsOf } from './client-metrics.ts';
 import { addressOf, atHead, readAll } from './world.ts';
 
-/** The share of its turns in which each validator sealed, against what its organization promised. */
+/** Compares the share of turns that each validator sealed with its organization's declared availability. */
 export const consortiumSla: Control = {
   id: 'consortium.sla',
   sentence: 'Members provide a reasonable service level.',
@@ -44,7 +44,7 @@ function verify({ name, declared }: OrganizationSeen, seen: Seen): Verdict {
       status.at,
     );
   const { sealers = {}, sealersWindow = 0, validators = [], blockNumber } = counting.value;
-  // Who sealed the last blocks says nothing of now where these are long ago.
+  // Sealing statistics are meaningless if the latest block is old.
   const { spec } = seen.consortium.declared;
   const isFresh =
     (blockAge(counting.value) ?? Infinity) <= freshBlockLimit({ spec }, blockNumber, settingsOf(counting.of, seen));
@@ -54,7 +54,7 @@ function verify({ name, declared }: OrganizationSeen, seen: Seen): Verdict {
     return fail('the chain produces no blocks', remedy, `block ${blockNumber}`, status.at);
   }
   const turns = sealersWindow / Math.max(1, validators.length);
-  // The window cuts rounds: each validator may lack one turn of a whole number.
+  // The window cuts through rotations, so each validator is allowed one missing turn.
   const shares = own.map(({ address = '' }) => {
     const sealed = sealers[address] ?? 0;
     return { address, percent: Math.min(100, (100 * Math.min(turns, sealed + 1)) / Math.max(1, turns)), sealed };
@@ -74,11 +74,11 @@ function verify({ name, declared }: OrganizationSeen, seen: Seen): Verdict {
 
 interface Validator {
   readonly name: string;
-  /** Lower case; absent while its geth does not tell. */
+  /** Lower case. Undefined while geth does not report it. */
   readonly address: string | undefined;
 }
 
-/** Those that run here, or whose address is declared. */
+/** Returns the organization's validators that run in this cluster or have a declared address. */
 function validatorsOf(organization: string, seen: Seen): Validator[] {
   return seen.consortium.declared.spec.validators.flatMap(({ organization: of, node: name = '', address }) => {
     if (of !== organization) return [];

@@ -3,14 +3,14 @@ import { fail, read, type Verdict } from '../control.ts';
 import type { DatabasePodSeen, SignerSeen, TesseraSeen } from '../observations.ts';
 
 type Place =
-  /** In its own pod, or in one that the operator runs for it. */
+  /** Embedded, or in a pod that the operator runs. */
   | { readonly kind: 'own' }
-  /** With a server whose pods nobody here knows, or may look at. */
+  /** On a server whose pods are unknown or not readable by the operator. */
   | { readonly kind: 'elsewhere'; readonly host: string }
   | { readonly kind: 'seen'; readonly at: Date; readonly pods: readonly DatabasePodSeen[] }
   | { readonly kind: 'unseen'; readonly verdict: Verdict };
 
-/** Where a transaction manager keeps its payloads, or a signer what its users did. */
+/** Locates the database of a Tessera or signer. */
 export function databasePlace({ declared, database }: TesseraSeen | SignerSeen): Place {
   const { clusterRef, postgres }: DeclaredDatabase = declared.spec.database;
   if (clusterRef) {
@@ -24,7 +24,7 @@ export function databasePlace({ declared, database }: TesseraSeen | SignerSeen):
   return placeOf(database, 'no pod has the labels in database.postgres.podLabels', remedy);
 }
 
-/** @param none reason where there is no pod */
+/** @param none the reason to report if the database has no pods */
 function placeOf(database: TesseraSeen['database'], none: string, remedy: string): Place {
   const seen = read(database, 'the pods of its database', remedy);
   if (!seen.known) return { kind: 'unseen', verdict: seen.verdict };

@@ -6,8 +6,8 @@ const REMEDY =
   'In pg_hba.conf, allow Tessera only through hostssl with method cert, and set its certificate in spec.database. See docs/tessera.md.';
 
 /**
- * Whom the database of a transaction manager lets in, as its companion has tried.
- * @param closed what must be refused: connections in the clear, or those without a certificate as well
+ * Checks the Tessera sidecar's test connections to the database.
+ * @param closed plaintext must always be refused, and this says whether clients without a certificate must be too
  */
 export function databaseRefuses(
   { declared }: Pick<TesseraSeen, 'declared'>,

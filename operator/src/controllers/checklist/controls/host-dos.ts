@@ -2,7 +2,7 @@ import { AGE, type Control, fail, lacking, pass, pending, read, type Verdict } f
 import type { NodeSeen, Seen } from '../observations.ts';
 import { LOOK_AT_POD } from './processes.ts';
 
-/** Limits of the running door, and what it did with a burst of requests. */
+/** Checks the running gateway's limits and the result of its rate limit test. */
 export const hostDos: Control = {
   id: 'host.dos',
   sentence: 'The service level is maintained during a denial-of-service attack.',

@@ -4,7 +4,7 @@ import type { ReplicaSeen } from '../observations.ts';
 import type { WithPods } from '../transient.ts';
 import { everyPod, everyProcess, hardeningShown, LOOK_AT_POD, notHardened } from './processes.ts';
 
-/** What the kernel says of the processes, and the API server of the pod. */
+/** Checks the processes as the kernel reports them, and the pod as the API server reports it. */
 export const hostHardened: Control = {
   id: 'host.hardened',
   sentence: 'The host is hardened: it runs no unnecessary service, and no process runs as root.',
@@ -14,7 +14,7 @@ export const hostHardened: Control = {
   verify: { QuorumNode: hardenedPods, HsmSigner: hardenedPods },
 };
 
-/** Containers that pods of ours have while they run. */
+/** Containers that each kind of running pod is expected to have. */
 const DECLARED = {
   QuorumNode: ['geth', 'door'],
   TesseraNode: ['tessera', 'companion'],
@@ -27,7 +27,7 @@ function hardenedPods(subject: WithPods): Verdict | undefined {
   return everyPod(subject, (pod) => hardened(pod, DECLARED[subject.kind]));
 }
 
-/** The same question for transaction managers. */
+/** The same check for one Tessera or node, used by tessera.no-root. */
 export function hardenedPod(subject: Exclude<WithPods, { kind: 'HsmSigner' }>): Verdict {
   return hardenedPods(subject)!;
 }
@@ -58,8 +58,8 @@ function hardened(subject: ReplicaSeen, declared: readonly string[]): Verdict {
 }
 
 /**
- * The HSM daemon is declared if the configuration of the pod's gateway names it. The signer's spec may be ahead of the pod.
- * Without evidence it gets the benefit of the doubt, and the control fails for the missing evidence.
+ * The HSM daemon is declared if the configuration of the pod's gateway names it. The signer's spec may be ahead of the
+ * pod. Without evidence the daemon is assumed declared, and the control fails for the missing evidence.
  */
 function declaredDaemon({ evidence }: ReplicaSeen): string[] {
   const seen = read(evidence, 'the processes in the pod', LOOK_AT_POD);
@@ -68,14 +68,14 @@ function declaredDaemon({ evidence }: ReplicaSeen): string[] {
   return [...processes.map(({ container }) => container), ...missing].filter((name) => name === HSM_DAEMON);
 }
 
-/** Processes of the pod that are none of its programs: started by somebody beside them, or injected. */
+/** Fails if the pod has a process that belongs to none of its programs, such as one started by exec. */
 function strangers({ evidence }: ReplicaSeen): Verdict | undefined {
   const seen = read(evidence, 'the processes in the pod', LOOK_AT_POD);
   if (!seen.known) return seen.verdict;
   const { others, missing } = seen.value;
   if (others === undefined)
     return fail('the other processes in the pod are not reported', 'Update the sidecar.', '', seen.at);
-  // while a program starts its init containers work, and it is missing
+  // While a program is missing, the other processes may be its init containers.
   if (others.length === 0 || missing.length > 0) return undefined;
   const shown = listed(others.map(({ program, uid, pid }) => `${program} (uid ${uid}, pid ${pid})`));
   return fail('an unexpected process runs in the pod', REMEDY, shown, seen.at);

@@ -4,7 +4,7 @@ import type { WithPods } from '../transient.ts';
 import { everyPod } from './processes.ts';
 import { watchedMachine } from './sensors.ts';
 
-/** A sensor on every machine that runs ledger pods. */
+/** Checks for a ready sensor on every Kubernetes node that runs ledger pods. */
 export const hostHids: Control = {
   id: 'host.hids',
   sentence: 'Hosts run an intrusion detection system.',

@@ -6,7 +6,7 @@ import { databasePlace } from './database-place.ts';
 import { LOOK_AT_POD } from './processes.ts';
 import { tesseraOf } from './world.ts';
 
-/** Client, transaction manager and databases are on different machines. */
+/** Checks that geth, Tessera and the databases run on different Kubernetes nodes. */
 export const hostIsolation: Control = {
   id: 'host.isolation',
   sentence: "The GoQuorum client, Tessera and Tessera's database run on separate hosts.",
@@ -15,7 +15,7 @@ export const hostIsolation: Control = {
   verify: { QuorumNode: verify },
 };
 
-/** Where a pod of one of the parts is that have to be apart. */
+/** The Kubernetes node of one pod of a component that must be isolated. */
 interface Place {
   readonly part: string;
   readonly pod: string;
@@ -62,7 +62,7 @@ function verify(node: NodeSeen, seen: Seen): Verdict {
   return seenAndAttested(verdict, attestation(seen, 'host.isolation', node.organization, asks));
 }
 
-/** Whether no two parts share a machine. The pods of one part may. */
+/** Checks that no two components share a Kubernetes node. Pods of one component may. */
 function apart(places: readonly Place[]): Verdict {
   const times = places.map(({ at }) => at);
   const evidence = places

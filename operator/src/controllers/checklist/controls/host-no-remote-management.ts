@@ -2,7 +2,7 @@ import { AGE, type Control, fail, firstFailure, listed, pass, read, type Verdict
 import type { Seen } from '../observations.ts';
 import { podsOf } from '../transient.ts';
 
-/** The API server is asked, by a real request that it must refuse, and that would lead nowhere if it did not. */
+/** Checks that the API server refuses a real exec request. The request targets a pod that does not exist. */
 export const hostNoRemoteManagement: Control = {
   id: 'host.no-remote-management',
   sentence: 'The management interface allows no direct remote access.',
@@ -19,7 +19,7 @@ export function remoteManagementRefused(seen: Seen): Verdict {
   if (!refusals.known) return refusals.verdict;
   const { value, at } = refusals;
   const [refused, admitted] = [value.filter((one) => one.refused), value.filter((one) => !one.refused)];
-  // A long list is cut, and not where it tells what is open.
+  // List admitted requests first, because a long list is truncated.
   const evidence = listed([...admitted, ...refused].map(({ what, answer }) => `${what}: ${answer}`));
   const pods = [...seen.nodes, ...seen.tesseras, ...seen.signers].flatMap(podsOf);
   const debugged = pods.flatMap(({ pod }) =>

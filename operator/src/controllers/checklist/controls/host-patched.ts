@@ -2,10 +2,10 @@ import { AGE, type Control, fail, read } from '../control.ts';
 import { patched } from './patched.ts';
 import { LOOK_AT_POD } from './processes.ts';
 
-/** A registry tells when an image was made; the API server has its digest and size alone. */
+/** The API server has only an image's digest and size, not its build date. */
 const AGE_OF_IMAGE = 'image age not checked (only the registry has it)';
 
-/** The image that runs is one that a digest names, and holds the newest release. */
+/** Checks that the running image has a digest and contains the newest release. */
 export const hostPatched: Control = {
   id: 'host.patched',
   sentence: 'Patches are managed, and the host runs the latest stable release.',

@@ -7,7 +7,7 @@ import { isLoopback, listedConnect, refusedOutside } from './reach.ts';
 const LOOPBACK_ONLY: readonly number[] = [ports.gethHttp, ports.gethWebSocket, ports.gethMetrics];
 const MAY_LISTEN: readonly number[] = [ports.door, ports.ops, ports.probes, ports.peer];
 
-/** Who listens in the pod, and what becomes of connections of strangers and of those that are listed. */
+/** Checks the pod's listening ports, and that only listed clients can connect. */
 export const hostRpcFirewall: Control = {
   id: 'host.rpc-firewall',
   sentence: 'Only previously identified systems can reach JSON-RPC.',
@@ -37,7 +37,7 @@ function verify(node: NodeSeen, seen: Seen): Verdict {
   }
   const outside = refusedOutside(node.outsider, [ports.door, ports.gethHttp, ports.gethWebSocket], seen.policyBreach);
   if (outside.verdict !== 'Pass') return outside;
-  // The operator is listed, and has just been answered by the pod; so may be another node of the organization.
+  // The operator is a listed client and has just connected. Another node of the organization may have too.
   const allowed = listedConnect(node, seen);
   if ('verdict' in allowed) return allowed.verdict;
   const answered = ['the operator is an allowed client and can connect', allowed.shown].filter(Boolean).join('; ');

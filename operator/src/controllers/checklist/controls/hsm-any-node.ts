@@ -2,7 +2,7 @@ import { AGE, type Control, fail, listed, pass, type Verdict } from '../control.
 import type { SignerSeen } from '../observations.ts';
 import { doorsSay } from './signers.ts';
 
-/** How many doors are ready to sign now. */
+/** Counts the gateways that are ready to sign. */
 export const hsmAnyNode: Control = {
   id: 'hsm.any-node',
   sentence: 'Users are not tied to one node.',

@@ -3,10 +3,10 @@ import type { SignerSeen } from '../observations.ts';
 import { answer } from './ledger.ts';
 import { doorsCount } from './signers.ts';
 
-/** A transaction that is not mined after this time, seconds, stands behind a gap or cannot be mined. */
+/** A transaction that is not mined within this time is behind a nonce gap or cannot be mined. */
 const STUCK_SECONDS = 300;
 
-/** Nonces that were given out and what became of them, at every door. */
+/** Checks at every gateway that no allocated nonce is stuck. */
 export const hsmConcurrentAccount: Control = {
   id: 'hsm.concurrent-account',
   sentence: 'Several users of an organization can send transactions from one account concurrently.',

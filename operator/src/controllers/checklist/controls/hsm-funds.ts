@@ -1,7 +1,7 @@
 import { AGE, type Control } from '../control.ts';
 import { selfTest } from './user-passwords.ts';
 
-/** The running check of funds is asked about an account that has none, on the real chain. */
+/** Checks the gateway's self-test, which runs the funds check for an empty account on the real chain. */
 export const hsmFunds: Control = {
   id: 'hsm.funds',
   sentence: "The sender's balance in the contract is checked before a transfer is signed.",

@@ -7,8 +7,9 @@ import { attestation, seenAndAttested } from './attestations.ts';
 import { doorsSay } from './signers.ts';
 
 /**
- * Attributes of the accounts' keys as the token gives them to the doors, at each login and every half minute while it lasts. PKCS#11 lets no key that
- * is sensitive and not extractable become another, but another program may put a key in its place.
+ * Checks the attributes of account keys. Gateways read them from the token at each login, and every 30 seconds during
+ * the session. PKCS#11 does not let a sensitive, non-extractable key lose those attributes, but another program can
+ * replace the key.
  */
 export const hsmKeysInHsm: Control = {
   id: 'hsm.keys-in-hsm',
@@ -26,13 +27,13 @@ const EXPORTABLE = 'spec.token.exportable allows wrapped exports of new account,
 
 const importsOf = ({ declared }: SignerSeen) => (declared.spec.keys ?? []).filter(({ imported }) => imported);
 
-/** What the spec allows beyond keys that never leave the token. */
+/** Returns the spec's exceptions to the rule that keys never leave the token. */
 function allowancesOf({ declared }: SignerSeen): { exportable: boolean; replaced: boolean } {
   const { exportable = false, replacements = [] } = declared.spec.token ?? {};
   return { exportable, replaced: replacements.length > 0 };
 }
 
-/** The token cannot show what became of a key's copies, so a signer whose keys may have some never passes. */
+/** A token cannot show what happened to copies of a key, so keys that may have copies need an attestation. */
 function verify(signer: SignerSeen, seen: Seen): Verdict {
   const restored = new Set<string>();
   const observed = verifyToken(signer, restored);
@@ -51,7 +52,7 @@ function verify(signer: SignerSeen, seen: Seen): Verdict {
   return seenAndAttested(observed, { ...said, reason, ...remedy });
 }
 
-/** @param restored receives the names of the keys that show that they came from a backup */
+/** @param restored receives the names of keys whose attributes show that they came from a backup */
 function verifyToken(signer: SignerSeen, restored: Set<string>): Verdict {
   const imports = importsOf(signer);
   const { exportable, replaced } = allowancesOf(signer);
@@ -61,7 +62,7 @@ function verifyToken(signer: SignerSeen, restored: Set<string>): Verdict {
   if (old !== undefined)
     return fail('a gateway does not report the keys that it found', 'Update the sidecar.', old.node, doors.at);
   const found = doors.value.filter(({ keys = [] }) => keys.length > 0);
-  // nobody can use them, either
+  // Without a login, the keys can be neither read nor used.
   if (found.length === 0)
     return { ...notApplicable('no user has logged in to the token since its gateways started'), observedAt: doors.at };
   const evidence: string[] = [];
@@ -92,7 +93,7 @@ function verifyToken(signer: SignerSeen, restored: Set<string>): Verdict {
   return pass(`${origin}${versatileHint([...versatile])}`, listed(evidence), doors.at);
 }
 
-/** The accounts of a door, also those that sign no more: what they own is theirs still. */
+/** Returns a gateway's accounts, including retired ones, which may still own assets. */
 function accountsOf({ accounts, retired = [] }: Pick<SignerStatus, 'accounts' | 'retired'>) {
   return [
     ...accounts.map((account) => ({ ...account, isRetired: false })),
@@ -100,7 +101,10 @@ function accountsOf({ accounts, retired = [] }: Pick<SignerStatus, 'accounts' | 
   ];
 }
 
-/** No reason to fail: such a key is as safe in the token as others, and its account has to go on until it is rotated. */
+/**
+ * Only a hint: a key that can do more than sign is equally safe in the token, and its account must work until it is
+ * rotated.
+ */
 function versatileHint(names: readonly string[]): string {
   if (names.length === 0) return '';
   return `; keys that may do more than sign: ${listed(names)} (rotate these accounts, see docs/hsm.md)`;

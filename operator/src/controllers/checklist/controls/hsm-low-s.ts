@@ -1,7 +1,7 @@
 import { AGE, type Control } from '../control.ts';
 import { selfTest } from './user-passwords.ts';
 
-/** Signatures that the HSM makes now. */
+/** Checks the gateway's self-test on fresh HSM signatures. */
 export const hsmLowS: Control = {
   id: 'hsm.low-s',
   sentence: 'Signatures are in the range that the chain accepts.',

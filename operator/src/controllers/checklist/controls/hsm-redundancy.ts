@@ -6,10 +6,13 @@ import { backedUp } from './backups.ts';
 import { doorsSay } from './signers.ts';
 import { organizationOf } from './world.ts';
 
-/** What a replica may lack of the database: four files of its log. */
+/** Maximum replica lag: four WAL segments. */
 const MOST_LAG_BYTES = 64 * 1024 * 1024;
 
-/** Who follows the signer's database, whether it is backed up, and who says the same of the HSM; and of a database whose replicas do not show. */
+/**
+ * Checks that the signer's database is replicated and backed up. The HSM needs an attestation, as does a database whose
+ * replicas are not visible.
+ */
 export const hsmRedundancy: Control = {
   id: 'hsm.redundancy',
   sentence: "The signer's data is stored redundantly.",
@@ -71,12 +74,12 @@ function verify(signer: SignerSeen, seen: Seen): Verdict {
   return pass('database and HSM are redundant', `${evidence}; ${backup.evidence}; ${hsm.evidence}`, doors.at);
 }
 
-/** Host of its server, or what it is instead. */
+/** Returns the Postgres host, or else the kind of database. */
 function placeOf(database: NonNullable<SignerStatus['database']>): string {
   return database.kind === 'postgres' ? database.host : database.kind;
 }
 
-/** What the door says that knows of the most; they all ask one server. */
+/** Picks the gateway report with the most replicas and the least lag. All gateways query the same server. */
 function nearest(seen: readonly ReplicationSeen[]): ReplicationSeen | undefined {
   return [...seen].sort((a, b) => b.following - a.following || (a.lagBytes ?? 0) - (b.lagBytes ?? 0))[0];
 }

@@ -4,7 +4,7 @@ import type { SignerSeen } from '../observations.ts';
 import { doorsSay, tokensOf } from './signers.ts';
 import { readAll } from './world.ts';
 
-/** The token that each door has found, against label and serial that are declared. */
+/** Compares the token that each gateway found with the declared label and serial. */
 export const hsmTokenLookup: Control = {
   id: 'hsm.token-lookup',
   sentence: "The HSM slot is found by the token's label and serial number.",

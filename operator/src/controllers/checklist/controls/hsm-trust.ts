@@ -3,7 +3,10 @@ import type { DoorSeen, SignerSeen } from '../observations.ts';
 import { doorOf, hasAnswer, noAnswer, shownCall } from './client-authorization.ts';
 import { verdictOfAll } from './processes.ts';
 
-/** A well-formed token that none of the organization's issuers signed, shown to every door; and each gateway's test of its service login. */
+/**
+ * Checks that each gateway refuses a well-formed JWT from an unknown issuer, and that its service login cannot sign for
+ * accounts.
+ */
 export const hsmTrust: Control = {
   id: 'hsm.trust',
   sentence: "Only the organization's users can use its account.",

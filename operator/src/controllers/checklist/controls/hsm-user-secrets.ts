@@ -1,7 +1,9 @@
 import { AGE, type Control } from '../control.ts';
 import { selfTest } from './user-passwords.ts';
 
-/** The running code seals and opens: the right password opens, a wrong one is told before any login to the HSM. */
+/**
+ * Checks the gateway's sealing self-test: the right password unseals, and a wrong one is refused before any HSM login.
+ */
 export const hsmUserSecrets: Control = {
   id: 'hsm.user-secrets',
   sentence: "A key derived from the user's password (PBKDF2) decrypts the PIN, token ID and serial number.",

@@ -5,18 +5,18 @@ import { nodesOfOrganization } from './world.ts';
 
 const REMEDY =
   'Create an HsmSigner for the organization and name it in signerRef of its nodes. If it has one, check the metrics quorum_ledger_*.';
-/** Blocks that the observer may be behind. */
+/** Maximum lag of the ledger observer, in blocks. */
 const MOST_LAG = 50;
 
 interface Query {
-  /** Name of the query as docs/logging.md has it. */
+  /** Name of the query in docs/logging.md. */
   readonly query: string;
-  /** Series that hold its answer. */
+  /** Metric that contains the query's result. */
   readonly series: string;
   readonly at: 'observer' | 'doors';
 }
 
-/** The answer of one of the ledger observer's queries, as a scrape of the organization's doors returns it. */
+/** Checks that the metrics of the organization's gateways contain a result for a ledger observer query. */
 export function ledgerAnswers(organization: OrganizationSeen, seen: Seen, { query, series, at }: Query): Verdict {
   if (!organization.declared.hosted)
     return notApplicable('the organization runs in another cluster, where it observes the ledger');
@@ -51,7 +51,7 @@ export function ledgerAnswers(organization: OrganizationSeen, seen: Seen, { quer
         oldest,
       );
     }
-    // One that has just begun has not said where it stands.
+    // An observer that has just started has no position yet.
     if (lag === undefined || metrics.get('quorum_ledger_block') === undefined) {
       return pending('the ledger observer has read no block yet', REMEDY, node.name, oldest);
     }
@@ -62,7 +62,7 @@ export function ledgerAnswers(organization: OrganizationSeen, seen: Seen, { quer
   const asked = at === 'observer' ? observers : scraped;
   const answers = asked.flatMap(({ node, metrics }) => answer(metrics, series).map((text) => `${node.name} ${text}`));
   if (answers.length === 0 && query === 'accounts' && asked.every(({ metrics }) => nothingSent(metrics))) {
-    // The queries over the ledger's whole age are answered by the database; a door counts from its own start on.
+    // A gateway's metrics count only from its own start. Queries over the whole ledger use the database.
     return pass(
       `the ${query} query returns a result`,
       'no transaction since the gateway started observing the ledger',
@@ -73,12 +73,15 @@ export function ledgerAnswers(organization: OrganizationSeen, seen: Seen, { quer
   return pass(`the ${query} query returns a result`, listed(answers), oldest);
 }
 
-/** A door that signs restarts: if it was the observer, another one is within seconds, or it is again. */
+/** Whether a signing gateway is restarting. If it was the observer, a gateway takes over within seconds. */
 function isHandedOver({ signers }: Seen, organization: string): boolean {
   return signers.some((signer) => signer.organization === organization && (isRestarting(signer) || signer.restarting));
 }
 
-/** Doors of signers that have pods of their own: the organization's nodes have no database then, and these observe. */
+/**
+ * Returns the gateways of signers with placement Deployment. These observe the ledger, because the node pods then have
+ * no database.
+ */
 function ownPods({ signers }: Seen, organization: string): readonly DoorSeen[] {
   return signers
     .filter((signer) => signer.organization === organization && signer.declared.spec.placement === 'Deployment')
@@ -90,13 +93,13 @@ export function scrapeOf(node: DoorSeen): { node: DoorSeen; metrics: MetricsSeen
   return metrics !== undefined && 'value' in metrics ? [{ node, metrics: metrics.value, at: metrics.at }] : [];
 }
 
-/** It counts transactions, and there was none. */
+/** Whether the transaction counters exist and are all zero. */
 function nothingSent(metrics: MetricsSeen): boolean {
   const counts = [...metrics].filter(([series]) => series.startsWith('quorum_ledger_transactions_total'));
   return counts.length > 0 && counts.every(([, count]) => count === 0);
 }
 
-/** Series of a name with their values. */
+/** Formats each series of a metric with its value. */
 export function answer(metrics: MetricsSeen, name: string): string[] {
   return [...metrics].flatMap(([series, value]) =>
     series === name || series.startsWith(`${name}{`) ? [`${series.slice(0, 120)} ${value}`] : [],

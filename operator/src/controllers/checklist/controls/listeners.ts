@@ -1,13 +1,13 @@
 import type { HandshakeEvidence, ListenerEvidence } from '@quorum-operator/common/contracts/evidence.ts';
 import { fail, pass, type Verdict } from '../control.ts';
 
-/** A certificate has to hold for longer than this; it is renewed long before. */
+/** Minimum remaining validity of a certificate. Renewal happens much earlier. */
 const LEAST_DAYS = 3;
 
 /** Sidecars report the gateway's listener as `door`. */
 const portName = (listener: string) => `the ${listener === 'door' ? 'gateway' : listener} port`;
 
-/** What is wrong with a TLS port; undefined when nothing is. */
+/** Describes a problem with a TLS port, or returns undefined. */
 export function wrongWithListener(listener: ListenerEvidence, now: Date): string | undefined {
   const { mutual, foreign, withoutCertificate, withCertificate, oldProtocol, plaintext } = listener;
   const name = portName(listener.name);
@@ -25,15 +25,15 @@ export function wrongWithListener(listener: ListenerEvidence, now: Date): string
   return undefined;
 }
 
-/** What the server showed to a caller whom it had to let that far. */
+/** Returns the protocol and certificate that the server presented in the test handshake. */
 function serverShown({ mutual, foreign, withoutCertificate, withCertificate }: ListenerEvidence) {
   const handshake = mutual ? withCertificate : withoutCertificate;
   if (handshake?.outcome === 'accepted') return handshake;
-  // With TLS 1.3 a server shows its own certificate before it looks at the caller's.
+  // In TLS 1.3 a server presents its certificate before it checks the client's.
   return foreign && handshake?.outcome === 'refused' ? handshake.server : undefined;
 }
 
-/** Verdict on several ports. */
+/** Checks the TLS handshakes of the `needed` listeners. */
 export function listenersVerdict(
   listeners: readonly ListenerEvidence[],
   needed: readonly string[],

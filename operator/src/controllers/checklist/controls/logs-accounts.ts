@@ -1,7 +1,6 @@
 import { AGE, type Control } from '../control.ts';
 import { ledgerAnswers } from './ledger.ts';
 
-/** A live query of the ledger observer. */
 export const logsAccounts: Control = {
   id: 'logs.accounts',
   sentence: 'Logs can be queried for the accounts on the network.',

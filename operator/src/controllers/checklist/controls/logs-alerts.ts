@@ -2,10 +2,13 @@ import { AGE, type Control, fail, lacking, listed, pass, read, type Verdict } fr
 import type { Seen } from '../observations.ts';
 import { attestation, seenAndAttested } from './attestations.ts';
 
-/** Alerts that the consensus needs. */
+/** Required consensus alerts. */
 const NEEDED = ['QuorumChainStalled', 'QuorumProposerMissesTurns', 'QuorumValidatorSetDiffers'] as const;
 
-/** The alert rules that are there for a Prometheus, and who says that one goes by them: the operator has no right to ask it. */
+/**
+ * Checks that the alert rules are installed. The operator may not query Prometheus, so their evaluation needs an
+ * attestation.
+ */
 export const logsAlerts: Control = {
   id: 'logs.alerts',
   sentence: 'Consensus anomalies raise alerts.',

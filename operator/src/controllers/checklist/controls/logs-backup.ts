@@ -4,7 +4,7 @@ import { backedUp } from './backups.ts';
 import { doorsCount } from './signers.ts';
 import { organizationOf } from './world.ts';
 
-/** The audit log as its doors verify it, and its export. */
+/** Checks the gateways' verification of the audit log, and the log's backup. */
 export const logsBackup: Control = {
   id: 'logs.backup',
   sentence: 'Logs are backed up and verified.',
@@ -14,7 +14,7 @@ export const logsBackup: Control = {
 };
 
 const FAULTS = 'quorum_signer_audit_faults';
-/** A door that has just started knows of no fault, whatever it told before. */
+/** Absent until a gateway has verified the whole log. A restarted gateway reports no faults until then. */
 const WHOLE = 'quorum_signer_audit_verified_timestamp_seconds';
 
 function verify(signer: SignerSeen, seen: Seen): Verdict {
@@ -23,7 +23,7 @@ function verify(signer: SignerSeen, seen: Seen): Verdict {
   const { at, value } = doors;
   const remedy =
     'Entries or checkpoints were changed, removed or moved. See quorum_signer_audit_faults and docs/audit.md.';
-  // They share one log, so that one door which has verified it speaks for all.
+  // The gateways share one log, so one verification covers all of them.
   const verified = value.flatMap(({ of: { name }, value: metrics }) => {
     const faults = metrics.get(FAULTS);
     return faults === undefined ? [] : [{ name, faults }];

@@ -11,7 +11,10 @@ const collector = {
     'Run a collector with the configuration of the chart (logging.collector) on every Kubernetes node, and set the Helm value checklist.collectors.',
 };
 
-/** A collector on every machine that runs ledger pods, and who says that lines arrive: the operator has no right to read the sink. */
+/**
+ * Checks for a log collector on every Kubernetes node that runs ledger pods. The operator may not read the log store,
+ * so delivery needs an attestation.
+ */
 export const logsCentralized: Control = {
   id: 'logs.centralized',
   sentence: 'All activity is logged centrally.',

@@ -1,7 +1,6 @@
 import { AGE, type Control } from '../control.ts';
 import { ledgerAnswers } from './ledger.ts';
 
-/** A live query of the ledger observer. */
 export const logsConnections: Control = {
   id: 'logs.connections',
   sentence: 'Logs can be queried for connections to nodes and their metadata.',

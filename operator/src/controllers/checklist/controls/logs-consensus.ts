@@ -1,7 +1,6 @@
 import { AGE, type Control } from '../control.ts';
 import { ledgerAnswers } from './ledger.ts';
 
-/** A live query of the ledger observer. */
 export const logsConsensus: Control = {
   id: 'logs.consensus',
   sentence: 'Logs can be queried for the block rate, block proposers and consensus rounds.',

@@ -1,7 +1,6 @@
 import { AGE, type Control } from '../control.ts';
 import { ledgerAnswers } from './ledger.ts';
 
-/** A live query of the ledger observer. */
 export const logsNodes: Control = {
   id: 'logs.nodes',
   sentence: 'Logs can be queried for the active GoQuorum and Tessera nodes.',

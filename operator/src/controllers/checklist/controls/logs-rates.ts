@@ -1,7 +1,6 @@
 import { AGE, type Control } from '../control.ts';
 import { ledgerAnswers } from './ledger.ts';
 
-/** A live query of the ledger observer. */
 export const logsRates: Control = {
   id: 'logs.rates',
   sentence: "Logs can be queried for each account's rate of public and private transactions.",

@@ -4,7 +4,10 @@ import { findRelease, isCurrent, isStandIn } from '../patched.ts';
 import { attestation } from './attestations.ts';
 import { LOOK_AT_POD } from './processes.ts';
 
-/** What geth says it is, against the table of releases; past its support only an attestation helps, and never for good. */
+/**
+ * Compares geth's reported version with the release table. A release past its end of support needs an attestation,
+ * which expires.
+ */
 export function patched(control: string, node: NodeSeen, seen: Seen): Verdict {
   const status = read(node.status, 'the version of geth', LOOK_AT_POD);
   if (!status.known) return status.verdict;

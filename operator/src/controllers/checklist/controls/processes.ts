@@ -3,17 +3,20 @@ import { fail, listed, pass, read, type Verdict } from '../control.ts';
 import type { NodeSeen, ReplicaSeen } from '../observations.ts';
 import { podsOf, type WithPods } from '../transient.ts';
 
-/** What helps when a process cannot be looked at. */
+/** Remedy for a pod that cannot be observed. */
 export const LOOK_AT_POD =
   'Check with kubectl describe pod that the pod runs, and that its sidecar answers the operator on port 9443.';
 
-/** Verdict on all pods of an object; undefined for a signer that has none of its own, since its doors are those of nodes. */
+/** Checks every pod of an object. Returns undefined for a signer whose gateways run in node pods. */
 export function everyPod(subject: WithPods, look: (pod: ReplicaSeen) => Verdict): Verdict | undefined {
   if (subject.kind === 'HsmSigner' && subject.declared.spec.placement !== 'Deployment') return undefined;
   return subject.kind === 'QuorumNode' ? look(subject) : verdictOfAll(podsOf(subject), look);
 }
 
-/** One verdict on several pods: the evidence names them, of a failure those that fail. What was seen to fail goes before what nobody has seen yet. */
+/**
+ * Combines the verdicts of several pods. The evidence names all pods, or only the failing ones. An observed failure
+ * takes precedence over a pending one.
+ */
 export function verdictOfAll<P extends Pick<ReplicaSeen, 'name'>>(
   pods: readonly P[],
   look: (pod: P) => Verdict,
@@ -23,7 +26,7 @@ export function verdictOfAll<P extends Pick<ReplicaSeen, 'name'>>(
   if (first === undefined) return fail('it has no pod', LOOK_AT_POD);
   const failing = looks.filter(({ verdict }) => verdict.verdict === 'Fail');
   const seen = failing.filter(({ verdict }) => !verdict.pending);
-  // what only Production asks for hides nothing else
+  // A failure that Development relaxes must not hide another failure.
   const worst = seen.find(({ verdict }) => verdict.lacks === undefined) ?? seen[0] ?? failing[0];
   const of = worst ? failing.filter(({ verdict }) => verdict.reason === worst.verdict.reason) : looks;
   const evidence = of.map(({ name, verdict }) => [name, verdict.evidence].filter(Boolean).join(': ')).join('; ');
@@ -33,7 +36,7 @@ export function verdictOfAll<P extends Pick<ReplicaSeen, 'name'>>(
   return pass(first.verdict.reason, evidence, ...looks.flatMap(({ verdict }) => verdict.observedAt ?? []));
 }
 
-/** Verdict on all processes of a pod of ours: the same question to each of them. */
+/** Applies one check to every process of a pod. */
 export function everyProcess(
   subject: Pick<ReplicaSeen, 'evidence'>,
   wrongWith: (process: ProcessEvidence, evidence: Evidence) => string | undefined,
@@ -56,12 +59,12 @@ export function everyProcess(
 
 const NO_CAPABILITIES = /^0*$/;
 
-/** Why a process is not one of a hardened container; undefined when it is. */
+/** Describes how a process is not hardened, or returns undefined. */
 export function notHardened(process: ProcessEvidence, evidence: Evidence): string | undefined {
   const { uid, capabilities, noNewPrivileges, seccomp } = process;
   if ([uid.real, uid.effective, uid.saved, uid.filesystem].includes(0)) return 'runs as root';
   for (const [set, bits] of Object.entries(capabilities)) {
-    // What the bounding set has can be had by programs with file capabilities, unless no new privileges are given.
+    // The bounding set matters only for file capabilities, which no_new_privs disables.
     if (set !== 'bounding' && !NO_CAPABILITIES.test(bits)) return `has capabilities (${set})`;
   }
   if (noNewPrivileges !== true) return 'may gain privileges';
@@ -71,12 +74,12 @@ export function notHardened(process: ProcessEvidence, evidence: Evidence): strin
   return undefined;
 }
 
-/** uid, capabilities and the rest of a process, short. */
+/** Summarizes a process's hardening for the evidence. */
 export function hardeningShown({ uid, capabilities, noNewPrivileges, seccomp, readOnlyRoot }: ProcessEvidence): string {
   return `uid ${uid.effective}, CapEff ${capabilities.effective}, NoNewPrivs ${noNewPrivileges ? 1 : 0}, Seccomp ${seccomp}${readOnlyRoot === undefined ? '' : `, root file system ${readOnlyRoot ? 'read-only' : 'writable'}`}`;
 }
 
-/** Why core dumps of a process are not off; undefined when they are. */
+/** Describes why a process could dump core, or returns undefined. */
 export function dumpsCores({ coreLimit, coredumpFilter }: ProcessEvidence): string | undefined {
   if (coreLimit === undefined) return 'RLIMIT_CORE cannot be read';
   if (coreLimit.soft !== 0) return 'RLIMIT_CORE is not 0';
@@ -84,7 +87,7 @@ export function dumpsCores({ coreLimit, coredumpFilter }: ProcessEvidence): stri
   return undefined;
 }
 
-/** The arguments of geth as it runs. */
+/** Reads the command line of the running geth. */
 export function gethArguments(node: NodeSeen) {
   const seen = read(node.evidence, 'the arguments of geth', LOOK_AT_POD);
   if (!seen.known) return seen;
@@ -96,12 +99,12 @@ export function gethArguments(node: NodeSeen) {
   return { known: true as const, at: seen.at, value: geth.command };
 }
 
-/** Whether a flag is given, in either way of writing it. */
+/** Whether a flag is present, as `--flag` or `--flag=value`. */
 export function hasFlag(command: readonly string[], flag: string): boolean {
   return command.some((part) => part === flag || part.startsWith(`${flag}=`));
 }
 
-/** Flags whose name begins so. */
+/** Returns the names of the flags that match a pattern. */
 export function flagsLike(command: readonly string[], pattern: RegExp): string[] {
   return command.filter((part) => pattern.test(part)).map((part) => part.split('=')[0]!);
 }

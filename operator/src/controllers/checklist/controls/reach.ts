@@ -5,7 +5,7 @@ import type { OutsiderSeen, PolicyBreach, ReachSeen, ReplicaSeen, Seen } from '.
 const REMEDY =
   'Check whether a NetworkPolicy of the namespace opens the port (kubectl get networkpolicies), and whether the network plugin enforces policies.';
 
-/** Loopback addresses of IPv4 and IPv6, mapped ones included. */
+/** Whether an address is IPv4 or IPv6 loopback, including IPv4-mapped addresses. */
 export function isLoopback(address: string): boolean {
   return address === '::1' || /^(::ffff:)?127\./.test(address);
 }
@@ -15,9 +15,9 @@ export function shownReach({ what, outcome }: ReachSeen): string {
 }
 
 /**
- * Connections to a pod from one that nobody listed must come to nothing; the connection that must succeed shows that they do not
- * fail for want of a network.
- * @param needed ports of which at least one try has to be there
+ * Checks that an unlisted pod cannot connect. A control connection must succeed, to prove that the probe pod has a
+ * network.
+ * @param needed at least one of these ports must have been probed
  */
 export function refusedOutside(
   reading: Reading<OutsiderSeen> | undefined,
@@ -55,7 +55,7 @@ export function refusedOutside(
   return outdatedBy(breach, seen.at) ?? pass('a pod that is not listed cannot connect', evidence, seen.at);
 }
 
-/** Connections from a pod to where it must not get, which come to nothing, and to where it may, which do not. */
+/** Checks that a pod cannot reach forbidden destinations but can reach allowed ones. */
 export function refusedEgress(reading: Reading<readonly ReachSeen[]> | undefined, breach?: PolicyBreach): Verdict {
   const seen = read(
     reading,
@@ -89,8 +89,8 @@ function outdatedBy(breach: PolicyBreach | undefined, probedAt: Date): Verdict |
 }
 
 /**
- * Connections to a pod from those that are listed: where they come to nothing, too, those of strangers prove nothing.
- * @returns what to add to the evidence, or the verdict
+ * Checks that listed clients can connect to a pod. Otherwise a blocked ingress probe proves nothing.
+ * @returns text for the evidence, or a pending verdict
  */
 export function listedConnect({ pod }: Pick<ReplicaSeen, 'pod'>, seen: Seen): { shown: string } | { verdict: Verdict } {
   const address = pod !== undefined && 'value' in pod ? pod.value.address : undefined;
@@ -106,7 +106,7 @@ export function listedConnect({ pod }: Pick<ReplicaSeen, 'pod'>, seen: Seen): { 
   };
 }
 
-/** Somebody who answers that nobody listens there was reached. */
+/** Whether all listed connections were dropped. A refused connection still reached its target. */
 function comesToNothing(tries: readonly ReachSeen[]): boolean {
   const listedOnes = tries.filter((one) => one.listed);
   return listedOnes.length > 0 && listedOnes.every(({ outcome }) => outcome === 'filtered');

@@ -3,7 +3,7 @@ import { fail, lacking, pass, read, type Verdict } from '../control.ts';
 import type { PodSeen, SensorSeen } from '../observations.ts';
 import { LOOK_AT_POD } from './processes.ts';
 
-/** Whether a pod of a kind (sensor, collector) is ready on the machine of ours. */
+/** Checks that a sensor or collector is ready on the pod's Kubernetes node. */
 export function watchedMachine(
   subject: { readonly pod?: Reading<PodSeen> },
   watchers: Reading<readonly SensorSeen[] | undefined> | undefined,

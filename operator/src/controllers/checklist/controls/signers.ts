@@ -8,7 +8,7 @@ type Doors =
   | { readonly known: true; readonly at: Date; readonly value: readonly (SignerStatus & { readonly node: string })[] }
   | { readonly known: false; readonly verdict: Verdict };
 
-/** What the doors of a signer say of it. */
+/** Reads the signer status of each of a signer's gateways. */
 export function doorsSay(signer: SignerSeen): Doors {
   const remedy = 'Name the HsmSigner in signerRef of QuorumNodes, and check their condition Ready.';
   if (signer.doors.length === 0) return { known: false, verdict: fail('no gateway uses this signer', remedy) };
@@ -25,14 +25,17 @@ export function doorsSay(signer: SignerSeen): Doors {
   return { known: true, at: status.at, value };
 }
 
-/** Metrics of all doors of a signer: of one that is not scraped nobody knows what it would have said. */
+/** Reads the metrics of all of a signer's gateways. Fails if any gateway could not be scraped. */
 export function doorsCount({ doors }: SignerSeen) {
   const remedy = 'Check condition Ready of its nodes, and whether their gateways answer on port 9443.';
   if (doors.length === 0) return { known: false as const, verdict: fail('no gateway uses this signer', remedy) };
   return readAll<DoorSeen, MetricsSeen>(doors, ({ metrics }) => metrics, 'the metrics of the gateways');
 }
 
-/** Tokens that a running door takes its slots by; none where it has not been seen. An older sidecar does not tell of them all. */
+/**
+ * Returns the tokens that a running gateway uses, or none if it was not observed. Older sidecars do not report all
+ * tokens.
+ */
 export function tokensOf({ evidence }: DoorSeen): Pick<DoorEvidence, 'token' | 'serviceToken'> {
   return (evidence !== undefined && 'value' in evidence ? evidence.value.door : undefined) ?? {};
 }

@@ -3,7 +3,7 @@ import type { Seen, TesseraSeen } from '../observations.ts';
 import { attestation, seenAndAttested } from './attestations.ts';
 import { tesseraVaultIsolated } from './tessera-vault-isolated.ts';
 
-/** Who administers the secret storage is for people to say; whether it can be reached is probed. */
+/** Probes whether the vault is reachable. Its administrators' access needs an attestation. */
 export const tesseraAllowlistMfa: Control = {
   id: 'tessera.allowlist-mfa',
   sentence: 'Access to the secret storage requires an allowed address and multi-factor authentication.',

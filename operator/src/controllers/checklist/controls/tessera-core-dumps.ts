@@ -4,7 +4,7 @@ import { AGE, type Control, type Verdict } from '../control.ts';
 import type { WithPods } from '../transient.ts';
 import { dumpsCores, everyPod, everyProcess } from './processes.ts';
 
-/** Limits and filters of the running processes: Tessera, geth, and the sidecars that hold keys. */
+/** Checks the core dump limits and filters of Tessera, geth and the sidecars that hold keys. */
 export const tesseraCoreDumps: Control = {
   id: 'tessera.core-dumps',
   sentence: 'Core dumps are disabled.',
@@ -25,7 +25,7 @@ function verify(subject: WithPods): Verdict | undefined {
   return everyPod(subject, (pod) => everyProcess(pod, (process) => dumpsCores(process) ?? dumpsHeap(process), told));
 }
 
-/** Its start empties what a JVM would read of its environment, so its arguments say all. */
+/** The container clears the JVM's option variables at startup, so the arguments are the complete options. */
 function dumpsHeap({ command }: ProcessEvidence): string | undefined {
   const opened = isJava(command) ? heapOpenings(command) : [];
   return opened.length > 0 ? `JVM options expose the heap: ${opened.join(', ')}` : undefined;

@@ -7,7 +7,7 @@ import type { ManagerPodSeen, Seen } from '../observations.ts';
 import { verdictOfAll } from './processes.ts';
 import { listedConnect, refusedEgress, refusedOutside } from './reach.ts';
 
-/** Connections in and out that must come to nothing, and others that must not. */
+/** Checks that forbidden ingress and egress are blocked, and that allowed connections work. */
 export const tesseraFirewall: Control = {
   id: 'tessera.firewall',
   sentence: 'Inbound and outbound connections are limited to consumers, the vault, DNS and NTP.',
@@ -19,7 +19,7 @@ export const tesseraFirewall: Control = {
   },
 };
 
-/** A policy knows no names: without ranges the port of a server outside the cluster is open to every address. */
+/** NetworkPolicies cannot match host names, so without CIDRs an external server's port is open to every address. */
 function openToAll({ spec }: TesseraNode): Verdict | undefined {
   const { postgres } = spec.database;
   const vaults = spec.keys.flatMap(({ vault }) => (vault && vaultIsOpenToAll(vault) ? [vaultPlace(vault).url] : []));

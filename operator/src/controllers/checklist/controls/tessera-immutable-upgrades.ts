@@ -2,7 +2,7 @@ import { AGE, type Control, fail, lacking, listed, pass, read, type Verdict } fr
 import type { NodeSeen, ReplicaSeen, TesseraSeen } from '../observations.ts';
 import { everyPod, LOOK_AT_POD } from './processes.ts';
 
-/** Digests that run against those that are declared. */
+/** Compares the running image digests with the declared ones. */
 export const tesseraImmutableUpgrades: Control = {
   id: 'tessera.immutable-upgrades',
   sentence: 'Upgrades are frequent and immutable.',

@@ -2,7 +2,7 @@ import { AGE, type Control, fail } from '../control.ts';
 import { backedUp } from './backups.ts';
 import { organizationOf } from './world.ts';
 
-/** The backup that holds the keys of the transaction manager. */
+/** Checks for a backup that contains Tessera's keys. */
 export const tesseraKeyBackup: Control = {
   id: 'tessera.key-backup',
   sentence: "Tessera's keys have offline backups.",

@@ -4,10 +4,10 @@ import type { KeySeen, ManagerPodSeen, Seen, TesseraSeen } from '../observations
 import { attestation, seenAndAttested } from './attestations.ts';
 import { LOOK_AT_POD, verdictOfAll } from './processes.ts';
 
-/** Days after which a key has to be replaced. */
+/** Maximum age of the current key. */
 const MOST_DAYS = 365;
 
-/** Age of the current key, and that every pod of the manager still serves every old one. */
+/** Checks the age of the current key, and that every Tessera pod still serves all old keys. */
 export const tesseraKeyRotation: Control = {
   id: 'tessera.key-rotation',
   sentence: 'The secret storage supports key rotation.',
@@ -58,8 +58,9 @@ function shown({ name, createdAt }: KeySeen): string {
 }
 
 /**
- * A new key is served once its pod was replaced, and used when every pod has it. Until then nobody sends to it, so nothing is lost.
- * @param keys by which one without an age is newer than those that are listed behind it
+ * Whether a key that is not served is simply new. A new key is served once the pod is replaced, and used once every pod
+ * has it, so no payload depends on it yet.
+ * @param keys in spec order: a key without a creation time is newer than those listed after it
  */
 function isOnItsWay(key: KeySeen, served: readonly KeySeen[], keys: readonly KeySeen[]): boolean {
   const isNewer = (other: KeySeen) =>
@@ -69,7 +70,7 @@ function isOnItsWay(key: KeySeen, served: readonly KeySeen[], keys: readonly Key
   return served.length > 0 && served.every(isNewer);
 }
 
-/** The operator makes keys that it keeps; those of a Secret that somebody filled are made there. */
+/** The operator rotates only keys that it generated. The user must replace a key in their own Secret. */
 function remedy({ metadata, spec }: TesseraSeen['declared'], { name }: KeySeen): string {
   const key = spec.keys.find((one) => one.name === generationOf(name).lineage);
   if (key !== undefined && !isRotatable(key))

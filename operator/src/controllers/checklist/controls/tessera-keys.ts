@@ -2,7 +2,7 @@ import { AGE, type Control, fail, lacking, listed, pass, read, type Verdict } fr
 import type { ReplicaSeen, TesseraSeen } from '../observations.ts';
 import { LOOK_AT_POD, verdictOfAll } from './processes.ts';
 
-/** Where each key comes from, and that neither a volume of the running pod nor a Secret holds a plain one. */
+/** Checks each key's source, and that no plaintext key remains in a Secret or in a volume of the running pod. */
 export const tesseraKeys: Control = {
   id: 'tessera.keys',
   sentence: "Tessera's keys are kept in an HSM or a vault.",
@@ -21,7 +21,7 @@ function verify({ pod: reading }: ReplicaSeen, { declared, leftKeys }: TesseraSe
   }));
   const evidence = listed(sources.map(({ name, source }) => `${name}: ${source}`));
   const remedy = 'Set keys[].hsmSealed or keys[].vault. Keep the old key listed while its payloads are needed.';
-  // What is declared is not yet what runs.
+  // The running pod may lag behind the spec.
   const declaredPlain = declared.spec.keys.some(({ secretRef }) => secretRef !== undefined);
   const plainKeys = declaredPlain ? [] : pod.value.plainKeys;
   if (plainKeys.length > 0)

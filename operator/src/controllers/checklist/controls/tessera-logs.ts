@@ -1,7 +1,7 @@
 import { AGE, type Control } from '../control.ts';
 import { collected } from './logs-centralized.ts';
 
-/** As logs.centralized. */
+/** Like logs.centralized, for Tessera pods. */
 export const tesseraLogs: Control = {
   id: 'tessera.logs',
   sentence: "Tessera's logs are collected centrally.",

@@ -8,7 +8,7 @@ import { LOOK_AT_POD, verdictOfAll } from './processes.ts';
 import { undeclared } from './tessera-segment.ts';
 import { tesseraOf } from './world.ts';
 
-/** Handshakes with every port of every pod of the transaction manager, and with its database. */
+/** Checks TLS handshakes with every port of every Tessera pod, and with its database. */
 export const tesseraMtls: Control = {
   id: 'tessera.mtls',
   sentence: 'Tessera uses mutual TLS with every dependency.',
@@ -46,7 +46,10 @@ function mutual(pod: ManagerPodSeen, tessera: TesseraSeen, now: Date): Verdict {
   );
 }
 
-/** ThirdParty takes whoever comes, so only the companion may get there: by a socket in memory that the two containers share. */
+/**
+ * The ThirdParty API has no authentication, so it must be reachable only by the Tessera sidecar, through a shared
+ * in-memory Unix socket.
+ */
 function withoutPort({ unixSockets, listening }: Evidence, at: Date): Verdict {
   const socket = unixSockets?.find(({ name }) => name === 'ThirdParty');
   if (socket === undefined || listening === undefined)
@@ -65,7 +68,10 @@ function withoutPort({ unixSockets, listening }: Evidence, at: Date): Verdict {
 
 const TESSERA_UP = 'quorum_node_tessera_up';
 
-/** Q2T trusts the authority of the organization's nodes and no other, so that nobody but a node can show who is admitted. */
+/**
+ * Checks that a node can connect to Q2T. Q2T trusts only the CA of the organization's nodes, so only a node can prove
+ * that it accepts clients.
+ */
 function nodesAdmitted(tessera: TesseraSeen, seen: Seen): Verdict | undefined {
   const users = seen.nodes.filter((node) => tesseraOf(seen, node) === tessera);
   if (users.length === 0) return undefined;

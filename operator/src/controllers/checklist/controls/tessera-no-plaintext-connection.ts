@@ -3,7 +3,10 @@ import type { ManagerPodSeen, Seen, TesseraSeen } from '../observations.ts';
 import { databaseRefuses } from './database-taken.ts';
 import { LOOK_AT_POD, verdictOfAll } from './processes.ts';
 
-/** Arguments of the running processes, which every neighbour reads, and whether the database would take a connection in the clear. */
+/**
+ * Checks that no credential is in process arguments, which other containers can read, and that the database refuses
+ * plaintext connections.
+ */
 export const tesseraNoPlaintextConnection: Control = {
   id: 'tessera.no-plaintext-connection',
   sentence: 'No connection string is stored in plain text.',
@@ -13,7 +16,7 @@ export const tesseraNoPlaintextConnection: Control = {
   verify: { TesseraNode: (tessera, seen) => verdictOfAll(tessera.pods, (pod) => verify(pod, tessera, seen)) },
 };
 
-/** `--jdbc.password=…`, or the flag alone, whose value is the next argument. */
+/** Matches `--jdbc.password=…`, or the bare flag whose value is the next argument. */
 const CREDENTIAL = /(password|jdbc\.username)=|^-.*(password|jdbc\.username)$/i;
 
 function verify(pod: ManagerPodSeen, tessera: TesseraSeen, { now }: Seen): Verdict {

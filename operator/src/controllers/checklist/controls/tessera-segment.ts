@@ -8,7 +8,7 @@ import { isLoopback, refusedOutside } from './reach.ts';
 const OF_TESSERA: readonly number[] = [ports.tesseraPeer, ports.tesseraQ2T];
 const MAY_LISTEN: readonly number[] = [...OF_TESSERA, ports.ops, ports.probes];
 
-/** Connections from outside the segment, and who listens in it. */
+/** Checks Tessera's listening ports, and that connections from outside its segment are blocked. */
 export const tesseraSegment: Control = {
   id: 'tessera.segment',
   sentence: 'Tessera runs in an independent network segment.',
@@ -19,7 +19,7 @@ export const tesseraSegment: Control = {
   verify: { TesseraNode: ({ pods }, seen) => verdictOfAll(pods, (pod) => verify(pod, seen)) },
 };
 
-/** Who listens beyond loopback at a port that a manager's pod does not have. */
+/** Returns the non-loopback sockets on ports that a Tessera pod should not have. */
 export function undeclared(listening: readonly ListeningSocket[]): ListeningSocket[] {
   return listening.filter(({ address, port }) => !isLoopback(address) && !MAY_LISTEN.includes(port));
 }

@@ -5,7 +5,7 @@ import { isTransient, podsOf } from '../transient.ts';
 import { tokensOf } from './signers.ts';
 import { readAll } from './world.ts';
 
-/** No two organizations share a place where secrets are kept, nor what opens it. */
+/** Checks that no two organizations share a vault path, a vault credential or a token. */
 export const tesseraSingleTenancy: Control = {
   id: 'tessera.single-tenancy',
   sentence: 'The secret storage has a single tenant.',
@@ -14,9 +14,9 @@ export const tesseraSingleTenancy: Control = {
   verify: { Consortium: (_, seen) => verify(seen) },
 };
 
-/** Something that is to be one organization's alone. */
+/** A resource that must belong to one organization only. */
 interface Held {
-  /** The same for the same thing. */
+  /** Equal for the same resource. */
   readonly id: string;
   readonly what: string;
   readonly organization: string;
@@ -70,7 +70,7 @@ function vaultPlaces({ tesseras }: Seen): Held[] {
   );
 }
 
-/** What managers log in to their vaults with, by fingerprint. */
+/** Lists the Tesseras' vault credentials, identified by fingerprint. */
 function vaultCredentials({ tesseras }: Seen) {
   const users = tesseras.filter(({ declared }) => declared.spec.keys.some(({ vault }) => vault !== undefined));
   if (users.length === 0) return { known: true as const, at: [], value: [] };
@@ -82,7 +82,7 @@ function vaultCredentials({ tesseras }: Seen) {
   return { known: true as const, at: [all.at], value };
 }
 
-/** What the running doors work with. */
+/** Lists the tokens that the running gateways use. */
 function tokens({ signers }: Seen): Held[] {
   return signers.flatMap(({ doors, organization }) =>
     doors.flatMap((door) => {

@@ -4,7 +4,7 @@ import type { ManagerPodSeen, Seen, TesseraSeen } from '../observations.ts';
 import { verdictOfAll } from './processes.ts';
 import { refusedOutside } from './reach.ts';
 
-/** Connections to the vault from one who is no consumer of it. */
+/** Checks that a pod that is not a consumer of the vault cannot connect to it. */
 export const tesseraVaultIsolated: Control = {
   id: 'tessera.vault-isolated',
   sentence: 'The secret storage is isolated from the external network.',
@@ -20,7 +20,7 @@ function verify({ declared, pods }: TesseraSeen, seen: Seen): Verdict {
   return verdictOfAll(pods, (pod) => isolated(pod, vaults, seen));
 }
 
-/** Connections from outside are tried for each pod, its vaults with them. */
+/** The ingress probe of each Tessera pod also covers its vaults. */
 function isolated({ outsider }: ManagerPodSeen, vaults: readonly URL[], seen: Seen): Verdict {
   const wanted = vaults.map(({ port }) => Number(port || 443));
   if (outsider === undefined || !('value' in outsider)) return refusedOutside(outsider, wanted);

@@ -1,7 +1,7 @@
 import { AGE, type Control } from '../control.ts';
 import { backedUp } from './backups.ts';
 
-/** The organization's encrypted backup, and that it can be restored. */
+/** Checks for an encrypted backup of the node keys that passed its restore test. */
 export const userKeyBackup: Control = {
   id: 'user.key-backup',
   sentence: 'Encrypted private keys are backed up.',

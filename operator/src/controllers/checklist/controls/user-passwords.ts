@@ -4,7 +4,7 @@ import type { DoorSeen, Seen, SignerSeen } from '../observations.ts';
 import { doorOf } from './client-authorization.ts';
 import { verdictOfAll } from './processes.ts';
 
-/** What the running signer keeps of a password: it seals a canary, and what it would store is searched for it. */
+/** Checks the gateway's self-test, which seals with a canary password and searches the stored data for it. */
 export const userPasswords: Control = {
   id: 'user.passwords',
   sentence: 'Passwords that encrypt keys are never stored on the ledger host.',
@@ -17,12 +17,12 @@ export const userPasswords: Control = {
   },
 };
 
-/** They are made every five minutes; one that hangs tells nothing new. */
+/** Maximum age of a self-test. Self-tests run every five minutes, so an older result means that one hangs. */
 const MOST_SECONDS = 900;
 
 type TestName = Exclude<keyof SelfTests, 'time'>;
 
-/** A self-test that every signing door of a signer makes of its running code. */
+/** Checks the result of one self-test on every gateway of a signer. */
 export function selfTest({ doors }: SignerSeen, { now }: Seen, name: TestName, good: string): Verdict {
   if (doors.length === 0)
     return fail('no gateway uses this signer', 'Name the HsmSigner in signerRef of a QuorumNode.');

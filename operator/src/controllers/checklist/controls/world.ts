@@ -12,7 +12,7 @@ type All<S, T> =
   | { readonly known: true; readonly at: Date; readonly value: readonly { readonly of: S; readonly value: T }[] }
   | { readonly known: false; readonly verdict: Verdict };
 
-/** The same reading of many objects; all must be there. */
+/** Reads the same observation from several objects. Fails if any is missing. */
 export function readAll<S extends Named, T>(
   subjects: readonly S[],
   of: (subject: S) => Reading<T> | undefined,
@@ -34,7 +34,7 @@ export function readAll<S extends Named, T>(
   return { known: true, value, at: new Date(Math.min(...value.map(({ at }) => at.getTime()))) };
 }
 
-/** What the node says that has the newest block: one that is cut off, or still fetches the chain, tells of long ago. */
+/** Picks the status of the node with the newest block. A node that is cut off or syncing reports old state. */
 export function atHead<T extends { readonly value: NodeStatus }>(told: readonly T[]): T | undefined {
   return told.toSorted((a, b) => (b.value.blockNumber ?? -1) - (a.value.blockNumber ?? -1))[0];
 }
@@ -43,7 +43,7 @@ export function organizationOf(seen: Seen, name: string): OrganizationSeen | und
   return seen.organizations.find((organization) => organization.name === name);
 }
 
-/** Address of a node by its own key, as geth tells it; lower case. */
+/** Returns the node's address as geth reports it, in lower case. */
 export function addressOf({ status }: NodeSeen): string | undefined {
   return status !== undefined && 'value' in status ? status.value.address?.toLowerCase() : undefined;
 }
@@ -57,22 +57,24 @@ export function tesseraOf(seen: Seen, node: NodeSeen): TesseraSeen | undefined {
   return seen.tesseras.find((tessera) => tessera.name === name && tessera.namespace === namespace);
 }
 
-/** What a node says of itself; nothing where it was not seen, or geth does not answer. */
+/** Returns a node's reported status, which is empty if the node was not observed. */
 function told({ status }: NodeSeen): Partial<NodeStatus> {
   return status !== undefined && 'value' in status ? status.value : {};
 }
 
-/** Node keys and addresses by which a peer is a member. */
+/** Node keys and addresses that identify a peer as a member. */
 interface Members {
   readonly keys: ReadonlySet<string | undefined>;
-  /** Of the validators, as all nodes report them. */
+  /** Validator addresses reported by any node. */
   readonly seated: ReadonlySet<string>;
 }
 
-/** All nodes of a network are held against the same members. */
+/** Cache, so that members are computed once per round and not once per node. */
 const membersOf = new WeakMap<Seen, Members>();
 
-/** Nodes here by the key that they tell themselves, those that people declared of organizations elsewhere, and whoever has a seat. */
+/**
+ * Collects the members: local nodes by their reported keys, remote nodes by their declared enodes, and all validators.
+ */
 function members(seen: Seen): Members {
   const known = membersOf.get(seen);
   if (known) return known;
@@ -92,7 +94,7 @@ function members(seen: Seen): Members {
   return found;
 }
 
-/** Peers of these nodes that are no members; undefined while there is none. */
+/** Fails if any of the nodes has a peer that is not a member. Otherwise returns undefined. */
 export function strangersAt(nodes: readonly NodeSeen[], seen: Seen, evidence: string, at: Date): Verdict | undefined {
   const { keys, seated } = members(seen);
   const strangers = nodes.flatMap((node) =>
@@ -112,7 +114,7 @@ export function strangersAt(nodes: readonly NodeSeen[], seen: Seen, evidence: st
   return fail('a peer is not a member of the consortium', remedy, shown, at);
 }
 
-/** Whether a node of another organization here tells who it is, so that there is somebody to know. */
+/** Whether another organization has a node in this cluster that reports its key. */
 export function hasNeighbours(organization: string, seen: Seen): boolean {
   return seen.nodes.some((node) => node.organization !== organization && told(node).enodeId !== undefined);
 }

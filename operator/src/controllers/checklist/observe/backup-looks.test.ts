@@ -10,7 +10,7 @@ const VOLUME = { volume: { claimName: 'backups' } };
 const S3 = { s3: { endpoint: 'https://s3.storage.svc:7070', bucket: 'backups', credentialsSecretRef: { name: 's3' } } };
 const found = (name: string) => ({ newest: { name, time: '', verified: true, contents: [] }, damaged: [] });
 
-/** A QuorumBackup whose destination is looked at; Jobs end when the test says so. */
+/** Fakes a cluster with one QuorumBackup. Jobs finish only when the test calls `end`. */
 function cluster(destination: object = VOLUME) {
   let now = START;
   let jobs: KubeObject[] = [];
@@ -43,12 +43,12 @@ function cluster(destination: object = VOLUME) {
     backup,
     policies,
     jobs: () => jobs.map(({ metadata }) => metadata.name),
-    /** After so many seconds. */
+    /** Advances the clock by `seconds` and observes the destination. */
     look: (seconds = 0) => {
       now += seconds * 1000;
       return observeStore(deps as never, backup as unknown as QuorumBackup);
     },
-    /** The pod of the newest Job ends with these words. */
+    /** Finishes the newest Job's pod with this termination message. */
     end: (words: object) => {
       const job = jobs.at(-1)!;
       const terminated = { exitCode: 0, finishedAt: new Date(now).toISOString(), message: JSON.stringify(words) };
@@ -64,7 +64,7 @@ function cluster(destination: object = VOLUME) {
 }
 
 describe('the destination of a QuorumBackup', () => {
-  it('is looked at when a backup was made, and every ten minutes; what was seen stays until the next look has ended', async () => {
+  it('is checked after the first backup and every ten minutes, keeping the last result meanwhile', async () => {
     const { backup, look, end, jobs } = cluster();
     delete backup.status.lastBackup;
     expect(await look()).toMatchObject({ error: expect.stringContaining('no backup') });
@@ -85,7 +85,7 @@ describe('the destination of a QuorumBackup', () => {
     expect(jobs()).toHaveLength(1);
   });
 
-  it('is looked at again at once when somebody asks, after a new backup, and where it is another one', async () => {
+  it('is checked again on request, after a new backup, and when the destination changes', async () => {
     const { backup, look, end, jobs } = cluster();
     const changes = [
       () => (backup.metadata.annotations[LOOK_ANNOTATION] = 'now'),
@@ -104,7 +104,7 @@ describe('the destination of a QuorumBackup', () => {
     }
   });
 
-  it('a look that fails leaves the one before in place for 25 minutes, and is made again after two', async () => {
+  it('keeps the last result for 25 minutes when checks fail, and is retried every two minutes', async () => {
     const { look, end, jobs } = cluster();
     await look();
     end(found('first'));
@@ -118,7 +118,7 @@ describe('the destination of a QuorumBackup', () => {
     expect(await look(120)).toMatchObject({ error: 'bucket b cannot be reached' });
   });
 
-  it('is looked at again when the pod went with what it said', async () => {
+  it('is checked again when the pod with the result was deleted', async () => {
     const { look, end, losePods, jobs } = cluster();
     await look();
     end(found('first'));
@@ -129,7 +129,7 @@ describe('the destination of a QuorumBackup', () => {
     expect(jobs()).not.toEqual(before);
   });
 
-  it('in a bucket is all that the pod gets to', async () => {
+  it('is the only egress of the check pod when it is a bucket', async () => {
     const { look, policies } = cluster(S3);
     await look();
     const storage = { namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'storage' } } };

@@ -13,32 +13,33 @@ import { shortHash, stableJson } from '../../../domain/workload/hash.ts';
 import { withPodSettings } from '../../../domain/workload/pod-settings.ts';
 import { AGE } from '../control.ts';
 
-/** Seconds after which a destination is looked at again although nothing changed. */
+/** Interval between checks of an unchanged destination. */
 const EVERY_SECONDS = 600;
-/** The same after a look that failed. */
+/** Delay after a failed check. */
 const RETRY_SECONDS = 120;
-/** Seconds between two Jobs, whatever changes. */
+/** Minimum interval between two Jobs. */
 const REST_SECONDS = 20;
-/** On a QuorumBackup: any new value has its destination looked at at once. */
+/** QuorumBackup annotation. Any new value triggers an immediate check of the destination. */
 export const LOOK_ANNOTATION = `${GROUP}/look-requested`;
 
 type Deps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
 
 /**
- * What is at the destination of a QuorumBackup, by the last words of pods that looked there. They stay until the next one has ended, so that a new
- * leader knows them, too. Starts the next look where one is due.
- * @returns undefined while no look has ended
+ * Returns the contents of a QuorumBackup's destination from the termination messages of check Jobs, and starts the next
+ * check when it is due. A Job is kept until the next one finishes, so that a new leader can read its result.
+ * @returns undefined until a check has finished
  */
 export async function observeStore(deps: Deps, backup: QuorumBackup): Promise<Reading<StoreFindings> | undefined> {
   const now = deps.now();
-  // a volume that nobody has used yet is bound to the machine of its first pod, which is to be that of the backup
+  // An unused volume binds to the host of its first pod, which must be the backup's pod.
   if (backup.status?.lastBackup === undefined) return { at: now, error: 'no backup has completed yet' };
   const looks = looksOf(deps.informers, backup);
   const newest = looks.find(({ outcome }) => outcome !== 'lost');
   const ended = looks.flatMap(({ job, outcome }) =>
     outcome === undefined || outcome === 'lost' ? [] : [{ job, reading: outcome }],
   );
-  // one that failed leaves the one before in place as long as that counts; the conditions of the QuorumBackup know it for longer
+  // After a failed check, the previous result is used until it expires. Its Job is kept longer, for the QuorumBackup's
+  // conditions.
   const seen = ended.find(({ reading }) => 'value' in reading);
   const counts = seen !== undefined && now.getTime() - seen.reading.at.getTime() <= AGE.store * 1000;
   const told = counts ? seen : ended[0];
@@ -53,7 +54,10 @@ export async function observeStore(deps: Deps, backup: QuorumBackup): Promise<Re
   return told?.reading;
 }
 
-/** What a look is made for: what somebody asks, a new backup, another destination. None of it says what is there. */
+/**
+ * Hashes the triggers of a check: the request annotation, the latest backup and the destination. None of them is used
+ * as evidence.
+ */
 function lookForOf({ metadata, spec, status }: QuorumBackup): string {
   const asked = metadata.annotations?.[LOOK_ANNOTATION] ?? '';
   return shortHash(asked, status?.lastBackup?.name ?? '', stableJson(spec.destination));
@@ -71,7 +75,7 @@ function isDue(newest: Look | undefined, lookFor: string, now: Date): boolean {
 async function begin(deps: Deps, backup: QuorumBackup, lookFor: string): Promise<void> {
   const { client, config, now } = deps;
   const policy = lookNetworkPolicy(backup);
-  // one name for a while: a Job that the cache does not show yet is not made twice
+  // The name is stable for a while, so a Job that is not in the cache yet is not created twice.
   const turn = Math.floor(now().getTime() / (REST_SECONDS * 1000)).toString(36);
   const job = withPodSettings(
     lookJob(backup, `${backup.metadata.name}-look-${turn}`, config.sidecarImage, lookFor),

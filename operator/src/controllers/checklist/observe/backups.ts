@@ -7,7 +7,7 @@ import type { BackupSeen } from '../observations.ts';
 import { observeStore } from './backup-looks.ts';
 import type { Readings } from './readings.ts';
 
-/** The QuorumBackups of an organization in a namespace, and what is at the destination of each. */
+/** Observes an organization's QuorumBackups in a namespace, and the contents of each destination. */
 export function observeBackups(
   deps: Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>,
   readings: Readings,

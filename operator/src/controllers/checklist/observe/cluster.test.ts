@@ -12,7 +12,10 @@ const answers = {
 } as const;
 type Answer = keyof typeof answers | 'none';
 
-/** A cluster whose API server answers an exec in a namespace as told, else refuses it; and rounds of looking at it, 20 s apart. */
+/**
+ * Fakes an API server that refuses exec, except in the namespaces given. Returns a function that runs one round, 20 s
+ * after the previous one.
+ */
 function clusterOf(namespaces: readonly string[], told: Record<string, Answer>) {
   let now = new Date('2026-01-01T00:00:00Z');
   const clock = () => now;
@@ -46,18 +49,18 @@ const rounds = async <T>(look: () => Promise<T>, count = 12) => {
 
 const many = Array.from({ length: 12 }, (_, index) => `org-${index}`);
 
-it('one namespace of many without the policy fails the row in every round, and is named', async () => {
+it('fails in every round and names the one namespace of many that admits exec', async () => {
   for (const verdict of await rounds(clusterOf(many, { 'org-10': 'admitted' }))) {
     expect(verdict).toMatchObject({ verdict: 'Fail', reason: expect.stringMatching(/refuse.*exec/) });
     expect(verdict.evidence).toMatch(/exec.*org-10.*404 NotFound/);
   }
 });
 
-it('where all refuse, the row passes in every round: no answer gets too old', async () => {
+it('passes in every round when all namespaces refuse exec', async () => {
   expect((await rounds(clusterOf(many, {}))).map(({ verdict }) => verdict)).toEqual(Array(12).fill('Pass'));
 });
 
-it('an answer that does not come is waited for until the last one is too old, and hides no other', async () => {
+it('uses the last response until it expires, and does not let a missing one hide an admitted exec', async () => {
   const told: Record<string, Answer> = {};
   const look = clusterOf(many, told);
   expect((await look()).verdict).toBe('Pass');

@@ -11,18 +11,17 @@ import type { Readings } from './readings.ts';
 type Deps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
 
 /**
- * Name of a pod and of a machine that never exist. The operator has the right to exec into them and into nothing else, so that it can
- * ask for what must be refused, and is led nowhere where it is not.
+ * Name of a pod and a Kubernetes node that never exist. The operator may exec only into these, so its test requests
+ * reach nothing even if they are admitted.
  */
 export const NOBODY = 'checklist-probe.quorum-operator.io';
 
 /**
- * Seconds until the same is asked again: in the next round. What must be refused is in the audit log of the cluster, where real attempts must
- * stand out, so that changes of pods between two rounds do not have it asked more often.
+ * Minimum interval between identical requests, just under one round. Refused test requests go to the cluster's audit
+ * log, where real attempts must stand out, so pod changes must not trigger more of them.
  */
 const AGAIN_SECONDS = 15;
 
-/** Rules of the Prometheus operator. */
 const PROMETHEUSRULES: ResourceType = {
   group: 'monitoring.coreos.com',
   version: 'v1',
@@ -32,7 +31,6 @@ const PROMETHEUSRULES: ResourceType = {
 };
 const RULES = 'quorum';
 
-/** What concerns the whole cluster. */
 export async function observeCluster(
   deps: Deps,
   readings: Readings,
@@ -54,7 +52,7 @@ export async function observeCluster(
   };
 }
 
-/** The cache of machines follows the API server, so what it holds is seen now. */
+/** The node cache is kept current by a watch, so its content counts as observed now. */
 function machinesSeen({ informers, now }: Deps): Reading<MachineSeen[]> {
   const value = informers
     .of<KubeObject>(NODES)
@@ -67,7 +65,10 @@ function machinesSeen({ informers, now }: Deps): Reading<MachineSeen[]> {
   return { at: now(), value };
 }
 
-/** Asks for an exec in each namespace, and for the way around it. What one answers says nothing of another, so each answer is kept for itself. */
+/**
+ * Tests exec in each namespace, and the bypass through nodes/proxy. Each response is cached separately, because
+ * namespaces can differ.
+ */
 async function refusalsSeen(
   deps: Deps,
   readings: Readings,
@@ -83,7 +84,7 @@ async function refusalsSeen(
   );
 }
 
-/** All answers, as old as the oldest. One that is missing hides none that should have been a refusal. */
+/** Combines the responses, with the time of the oldest. A missing response does not hide an admitted request. */
 function together(answers: readonly Reading<RefusalSeen>[]): Reading<RefusalSeen[]> {
   const known = answers.filter((answer) => 'value' in answer);
   const missing = answers.find((answer) => 'error' in answer);
@@ -94,7 +95,7 @@ function together(answers: readonly Reading<RefusalSeen>[]): Reading<RefusalSeen
 
 async function askRefusal({ client }: Deps, what: string, path: string): Promise<RefusalSeen> {
   try {
-    // As a WebSocket would: by GET, which writes nothing.
+    // Uses GET, as a WebSocket client does, so nothing is written.
     await client.send({ method: 'GET', path, query: { command: 'true', container: 'none', stdout: true } });
     return { what, refused: false, answer: 'admitted' };
   } catch (error) {
@@ -110,7 +111,7 @@ async function askRefusal({ client }: Deps, what: string, path: string): Promise
   }
 }
 
-/** Pods on machines, by the labels that the platform's chart gave them. */
+/** Lists sensor or collector pods by the configured labels. */
 async function watchers(
   { client, now }: Deps,
   readings: Readings,

@@ -12,8 +12,9 @@ import type { Readings } from './readings.ts';
 import { observeVolumes } from './volumes.ts';
 
 /**
- * The pods of a database and where their data are. They are not the operator's, so that no cache has them. Nothing where they are not known, or in a
- * namespace that is not the organization's: the operator has no right to look there, or has it for others.
+ * Observes a database's pods and volumes. They are read from the API server, because the operator caches only its own
+ * pods. Returns nothing if the pods are unknown or outside the organization's namespaces, where the operator has no
+ * permission or has it for another organization.
  */
 export async function observeDatabase(
   deps: Pick<ControllerDeps, 'client' | 'informers'>,
@@ -33,7 +34,7 @@ export async function observeDatabase(
     .join(',');
   const database = await readings.look(`database ${namespace}/${labelSelector}`, async () => {
     const { items } = await deps.client.list(PODS, { namespace, labelSelector });
-    // those that made an instance have ended; their volumes are its own
+    // Skip finished pods that initialized an instance. Their volumes now belong to the instance's pod.
     const pods = items.filter((pod) => !hasEnded(pod)).map(podSeen);
     return Promise.all(
       pods.map(async (pod) => {

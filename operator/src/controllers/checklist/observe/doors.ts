@@ -5,18 +5,18 @@ import type { DoorSeen, ManagerStatus } from '../observations.ts';
 import { metricsSeen } from './metrics-text.ts';
 import type { Readings } from './readings.ts';
 
-/** Requests to doors that are under way at once. */
+/** Maximum number of concurrent requests to gateways. */
 const AT_ONCE = 16;
 
-/** Where to ask, and what the answers are remembered by. */
+/** Address of a gateway, and the cache key of its responses. */
 export interface DoorAddress {
   readonly name: string;
-  /** Names the pod: another pod's answers are not this one's. */
+  /** Identifies the pod, so that a replacement pod does not inherit cached responses. */
   readonly pod: string;
   readonly target: DoorTarget;
 }
 
-/** Evidence, status and metrics of a door, all at once. */
+/** Reads a gateway's evidence, status and metrics concurrently. */
 export async function askDoor(
   doors: DoorClient,
   readings: Readings,
@@ -30,7 +30,7 @@ export async function askDoor(
   return { name, evidence, status, metrics };
 }
 
-/** The same of a transaction manager's companion, which has other words for its status. */
+/** Reads a Tessera sidecar's evidence and status. Its status has a different shape from a gateway's. */
 export async function askCompanion(
   doors: DoorClient,
   readings: Readings,
@@ -43,7 +43,7 @@ export async function askCompanion(
   return { evidence, status };
 }
 
-/** Does the work for each, few at a time, in order. */
+/** Maps items with limited concurrency, keeping their order. */
 export async function eachOf<T, R>(items: readonly T[], work: (item: T, index: number) => Promise<R>): Promise<R[]> {
   const results = new Array<R>(items.length);
   let next = 0;

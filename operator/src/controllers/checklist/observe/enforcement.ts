@@ -1,30 +1,31 @@
 import type { PolicyBreach, Seen } from '../observations.ts';
 import { isTransient } from '../transient.ts';
 
-/** A connection that opened this often within the window counts as open until it calms down. */
+/** A connection that opened this often within the window counts as open until it stops flapping. */
 const FLAPPING = { openings: 3, windowMs: 600_000 } as const;
 /** A connection that no probe has reported as open for this long is forgotten. */
 const FORGET_MS = 3_600_000;
 
-/** The result of one attempt at a connection that network policies must block. */
+/** The result of one attempt at a connection that NetworkPolicies must block. */
 interface Attempt {
   /** Describes the connection. Uses the pod's name, so that a restart is not new evidence. */
   readonly what: string;
   readonly open: boolean;
-  /** When the probe began, in milliseconds since 1970. */
+  /** Start time of the probe, in Unix milliseconds. */
   readonly at: number;
 }
 
 interface Connection {
   open: boolean;
-  /** When it was found newly open, within the flapping window. */
+  /** Times at which the connection was newly found open, within the flapping window. */
   openings: number[];
   lastOpen: number;
 }
 
 /**
- * What the probes of all consortiums say about the enforcement of network policies. One agent enforces them for the whole cluster, so a
- * forbidden connection anywhere puts every earlier result in doubt. Only a change counts: a connection that stays open triggers nothing more.
+ * Tracks the enforcement of NetworkPolicies from the probes of all consortiums. One agent enforces them for the whole
+ * cluster, so a forbidden connection anywhere puts every earlier result in doubt. Only a change counts: a connection
+ * that stays open triggers nothing more.
  */
 export class Enforcement {
   readonly #connections = new Map<string, Connection>();
@@ -36,19 +37,22 @@ export class Enforcement {
     return this.#breach;
   }
 
-  /** When a forbidden connection last opened or closed, in milliseconds since 1970. Probes from before it are due. */
+  /**
+   * Time at which a forbidden connection last opened or closed, in Unix milliseconds. Older probes must be repeated.
+   */
   get changedAt(): number {
     return this.#changedAt;
   }
 
   /**
-   * Takes the probe results of a consortium.
-   * @param egressAt when its latest round of egress probes began: results of one round must not outdate each other
+   * Records the probe results of a consortium.
+   * @param egressAt start of its latest round of egress probes, shared so that results of one round do not outdate each
+   * other
    * @returns whether a forbidden connection opened or closed
    */
   record(seen: Pick<Seen, 'now' | 'nodes' | 'tesseras'>, egressAt: Date): boolean {
     const now = seen.now.getTime();
-    // After the clock was set back, no probe could be newer than these.
+    // If the clock was set back, no probe could ever be newer than these times.
     this.#changedAt = Math.min(this.#changedAt, now);
     if (this.#breach && this.#breach.at > seen.now) this.#breach = { ...this.#breach, at: seen.now };
     for (const [what, { lastOpen }] of this.#connections)
@@ -91,7 +95,7 @@ function attemptsOf({ nodes, tesseras }: Pick<Seen, 'nodes' | 'tesseras'>, egres
         })),
       ...(outsider && 'value' in outsider ? outsider.value.tries : []).map(({ what }, _, all) => ({
         what: `an unlisted pod reached ${what} (${namespace}/${name})`,
-        // The name of a vault may stand for several addresses.
+        // A vault's host name may resolve to several addresses.
         open: all.some((one) => one.what === what && one.outcome === 'open'),
         at: outsider!.at.getTime(),
       })),

@@ -25,7 +25,7 @@ const pod = (ordinal: number, phase = 'Running'): KubeObject => ({
   status: { phase, podIP: `10.0.0.${ordinal}` },
 });
 
-/** Looks at a transaction manager again and again, whose pods may change meanwhile. */
+/** Fakes a cluster with one Tessera and one signer, whose pods a test can change between rounds. */
 function cluster(replicas: number, database: object = {}) {
   const state = { pods: [] as KubeObject[], nodes: [] as KubeObject[], now: NOW };
   const asked: string[] = [];
@@ -72,7 +72,7 @@ function cluster(replicas: number, database: object = {}) {
   return { state, asked, look, lookAtDoors, lookAtAll };
 }
 
-it('of a transaction manager every pod is asked, also one that stands in during a restart; one that has ended is none', async () => {
+it('queries every running Tessera pod, including a surge pod, and skips terminated pods', async () => {
   const { state, asked, look } = cluster(1);
   state.pods = [pod(0), pod(1), pod(7, 'Failed')];
   const pods = await look();
@@ -81,7 +81,7 @@ it('of a transaction manager every pod is asked, also one that stands in during 
   expect(asked.sort()).toEqual(['10.0.0.0', '10.0.0.1']);
 });
 
-it('a pod that is away is the last one for a minute, and missing after that', async () => {
+it('uses the last observation of a deleted pod for a minute, then reports it missing', async () => {
   const { state, look } = cluster(2);
   state.pods = [pod(0), pod(1)];
   await look();
@@ -95,7 +95,7 @@ it('a pod that is away is the last one for a minute, and missing after that', as
   });
 });
 
-it('however many pods there are, four are asked, and of the rest nothing is known', async () => {
+it('queries at most four pods of a Tessera', async () => {
   const { state, asked, look } = cluster(2);
   state.pods = [0, 1, 2, 3, 4, 5].map((ordinal) => pod(ordinal));
   const pods = await look();
@@ -103,7 +103,7 @@ it('however many pods there are, four are asked, and of the rest nothing is know
   expect(pods.map(({ evidence }) => evidence !== undefined)).toEqual([true, true, true, true, false, false]);
 });
 
-it('a pod of a signer that was evicted is no door of it', async () => {
+it('does not count an evicted signer pod as a gateway', async () => {
   const { state, lookAtDoors } = cluster(1);
   state.pods = [pod(0), pod(1, 'Failed')].map((one) => {
     const own = { [labels.component]: 'signer', [labels.signer]: 'alpha-signer' };
@@ -112,14 +112,14 @@ it('a pod of a signer that was evicted is no door of it', async () => {
   expect(await lookAtDoors()).toEqual(['alpha-tessera-0']);
 });
 
-it('the pods of a database are looked for where their labels are declared, of a transaction manager and of a signer', async () => {
+it('observes database pods by their declared labels, for a Tessera and for a signer', async () => {
   const postgres = { host: 'db.demo-alpha.svc', podLabels: { app: 'postgres' } };
   const { tesseras, signers } = await cluster(1, { postgres }).lookAtAll();
   const none = { at: NOW, value: [] };
   expect([tesseras[0]?.database, signers[0]?.database]).toEqual([none, none]);
 });
 
-it('a pod of a node that is deleted is one that leaves, until it is gone', async () => {
+it('lists the pod of a deleted node as leaving until it is gone', async () => {
   const { state, lookAtAll } = cluster(1);
   const nodeOf = (name: string, rest: object = {}) =>
     quorumNode({}, { name, namespace: 'demo-alpha', ...rest }) as unknown as KubeObject;
