@@ -1,4 +1,4 @@
-/** The sidecar's one program. Each subcommand loads only what it needs. */
+/** Entry point of the signer-sidecar image. Each subcommand imports only what it needs. */
 import { parseArgs } from 'node:util';
 import type { BackupStep } from '@quorum-operator/common/contracts/backup-config.ts';
 
@@ -72,7 +72,7 @@ async function run(argv: string[]): Promise<void> {
 
 run(process.argv.slice(2)).then(
   () => {
-    // the HSM worker and its thread live on by their channels; the others are done when their promise is
+    // The HSM worker and its thread stay alive on their message channels. All other subcommands are finished.
     if (!['hsm-worker', 'hsm-kdf'].includes(process.argv[2] ?? '')) process.exit(0);
   },
   (error: unknown) => {

@@ -48,11 +48,11 @@ const found = (day: number, verified = true) => ({
   contents: ['NodeKeys'],
 });
 
-it('nothing is there', async () => {
+it('reports no backup for an empty destination', async () => {
   expect(await lookAt(destination)).toEqual({ damaged: [] });
 });
 
-it('the newest that was restored is told, while the trial of another goes on', async () => {
+it('reports the newest restore-tested backup while a newer one is still untested', async () => {
   await backup(1, { restored: false });
   expect(await lookAt(destination)).toEqual({ newest: found(1, false), damaged: [] });
   await backup(2);
@@ -61,20 +61,20 @@ it('the newest that was restored is told, while the trial of another goes on', a
   expect(await lookAt(destination)).toEqual({ newest: found(3), damaged: [] });
 });
 
-it('where no trial is made, the newest is told, whatever was restored before', async () => {
+it('reports the newest backup when restore tests are disabled', async () => {
   await backup(1);
   await backup(2, { restored: false, restoreTest: false });
   expect(await lookAt(destination)).toEqual({ newest: found(2, false), damaged: [] });
 });
 
-it('an archive that is gone or was cut off is told, and the one before it', async () => {
+it('reports missing and truncated archives as damaged, and falls back to an older backup', async () => {
   for (const day of [1, 2, 3]) await backup(day);
   truncateSync(archiveOf(3), 3);
   rmSync(archiveOf(2));
   expect(await lookAt(destination)).toEqual({ newest: found(1), damaged: [nameOf(3), nameOf(2)] });
 });
 
-it('says what it found, or why it cannot look', async () => {
+it('writes its findings or its error to the termination message', async () => {
   await backup(1);
   const words = join(folder, 'words');
   const place = { kind: 'volume', directory: join(folder, 'place'), claim: 'backups' };

@@ -1,4 +1,4 @@
-/** A look at what is at a destination, without a key: what a trial has proved is told by the file that it left there. */
+/** Inspects a backup destination without a decryption key. Restore test results come from the marker files there. */
 import { writeFileSync } from 'node:fs';
 import { destinationSchema } from '@quorum-operator/common/contracts/backup-config.ts';
 import type { LastLook, StoredBackup, StoreFindings } from '@quorum-operator/common/contracts/backup-look.ts';
@@ -7,12 +7,12 @@ import { newestFirst } from '@quorum-operator/common/formats/backup/manifest.ts'
 import { openDestination } from '@quorum-operator/common/formats/backup/open-destination.ts';
 
 const TERMINATION_LOG = '/dev/termination-log';
-/** The last words of a container have 4096 bytes. */
+/** Keeps the termination message within its limit of 4096 bytes. */
 const MAX_DAMAGED = 10;
 
 /**
- * `backup-look`: looks at the destination in BACKUP_DESTINATION (JSON, as in the configuration of a backup), and ends.
- * @param known BACKUP_KNOWN: names of the backups that the operator knows, separated by spaces
+ * `backup-look`: inspects the destination in BACKUP_DESTINATION (JSON, as in a backup's configuration) and exits.
+ * @param known BACKUP_KNOWN: space-separated names of the backups that the operator has recorded
  */
 export async function runLook(
   text: string,
@@ -29,13 +29,13 @@ export async function runLook(
 }
 
 /**
- * Reads manifests and sizes, and no archive: that is of any size, and paid for where it goes over a network.
- * @param known names of the backups that the operator knows, the last one first
+ * Reads only manifests and file sizes, because archives can be large and network transfer costs money.
+ * @param known names of the backups that the operator has recorded, newest first
  */
 export async function lookAt(destination: Destination, known: readonly string[] = []): Promise<StoreFindings> {
   const { view, denied } = await listable(destination, known);
   const stored = await list(view);
-  // Credentials that may read nothing say nothing about the backups.
+  // Credentials that cannot read anything do not prove that there are no backups.
   if (denied && stored.length === 0) throw denied;
   // The last backup is the newest even if this pod's clock is behind.
   const last = Date.parse(stored.find(({ name }) => name === known[0])?.time ?? '') || 0;
@@ -54,7 +54,7 @@ export async function lookAt(destination: Destination, known: readonly string[] 
       continue;
     }
     const found = { name, time, verified, contents };
-    // the newest of all may be one whose trial goes on
+    // The newest backup's restore test may still be running, so prefer an older, tested one.
     if (restored || !restoreTest) return { newest: found, damaged: damaged.slice(0, MAX_DAMAGED) };
     newest ??= found;
   }

@@ -46,10 +46,10 @@ beforeEach(async () => {
 afterEach(() => rmSync(folder, { recursive: true }));
 
 const NOTHING = { nodeKeys: [], tesseraKeys: [], genesis: [], tokens: [] };
-/** No key gives this address, so a trial that expects it fails. */
+/** No key has this address, so a restore test that expects it fails. */
 const UNKNOWN = { ...NOTHING, nodeKeys: [{ secret: 'member-nodekey', address: `0x${'0'.repeat(40)}` }] };
 
-/** Both containers of the backup of a day in January 2026, or the first alone. @returns the last words */
+/** Runs the given container steps of a backup dated `day` January 2026. @returns the termination message */
 async function backup(
   day: number,
   changes: Partial<BackupConfig> = {},
@@ -60,7 +60,7 @@ async function backup(
   const one = { ...config, name: `nightly-202601${date}030000`, time: `2026-01-${date}T03:00:00Z`, ...changes };
   writeFileSync(file, JSON.stringify(one));
   writeFileSync(log, '');
-  // each pod has a memory of its own
+  // Each pod starts with an empty in-memory volume.
   rmSync(join(folder, 'proof', 'identity'), { force: true });
   for (const step of steps) {
     const ended = await runBackup(step, file, log).then(
@@ -73,29 +73,29 @@ async function backup(
   return said === '' ? undefined : (JSON.parse(said) as Outcome);
 }
 
-describe('backups that fail', () => {
-  it('leave no archive beside a verified one', async () => {
+describe('failed backups', () => {
+  it('leave no archive when a verified backup exists', async () => {
     expect(await backup(1)).toMatchObject({ ok: true, backup: { verified: true } });
     for (const day of [2, 3])
       expect(await backup(day, { expected: UNKNOWN })).toMatchObject({ reason: 'RestoreFailed' });
     expect(place()).toEqual(['nightly-20260101030000']);
   });
 
-  it('leave the newest archive alone while nothing is proved, and none once something is', async () => {
+  it('keep only the newest archive, until a backup is verified', async () => {
     for (const day of [1, 2, 3]) await backup(day, { expected: UNKNOWN });
     expect(place()).toEqual(['nightly-20260103030000']);
     await backup(4);
     expect(place()).toEqual(['nightly-20260104030000']);
   });
 
-  it('are cleared away by the next one when they were killed in the middle, and what others wrote stays', async () => {
+  it('are cleaned up by the next backup after being killed, without touching other files', async () => {
     await backup(1);
     await backup(2, {}, ['write']);
     for (const name of ['nightly-20260103030000', 'nightly-other', 'weekly-20260103030000'])
       mkdirSync(join(folder, 'place', name));
     writeFileSync(join(folder, 'place', 'nightly-20260103030000', 'backup.tar.gz.age.part'), 'half');
     writeFileSync(join(folder, 'place', 'nightly-other', 'backup.tar.gz.age'), 'mine');
-    // before it is tried: there may be no room for it otherwise
+    // Cleanup precedes the restore test, which may otherwise lack space.
     await backup(4, {}, ['write']);
     expect(place()).toEqual([
       'nightly-20260101030000',
@@ -106,13 +106,13 @@ describe('backups that fail', () => {
   });
 });
 
-describe('a snapshot that nobody has opened', () => {
+describe('a snapshot that the restore test could not open', () => {
   const unopened = 'its storage may make no volumes of snapshots';
   const snapshot = (name: string) => ({
     snapshot: { name, node: 'member', shown: 'ChainData (not opened)', unopened },
   });
 
-  it('leaves its backup unverified, and the archive is kept as any that was restored', async () => {
+  it('leaves the backup unverified, but retains it like a restore-tested one', async () => {
     await backup(1);
     for (const day of [2, 3, 4]) {
       const said = await backup(day, snapshot(`s${day}`));
@@ -120,13 +120,13 @@ describe('a snapshot that nobody has opened', () => {
       expect(said).toMatchObject({ ok: true, backup: { verified: false, untried, restoreTriedAt: expect.anything() } });
       expect(said).toHaveProperty('kept.0', { name: `nightly-2026010${day}030000`, verified: false });
     }
-    // two by retention, and the last one that is verified
+    // Two by retention, plus the last verified backup.
     expect(place()).toEqual(['nightly-20260101030000', 'nightly-20260103030000', 'nightly-20260104030000']);
   });
 });
 
 describe('retention', () => {
-  it('names the snapshots of the backups that it deletes, and no others', async () => {
+  it('reports exactly the snapshots of the backups that it deletes', async () => {
     for (const day of [1, 2, 3, 4]) {
       const name = `nightly-2026010${day}030000`;
       const said = await backup(day, day === 2 ? {} : { snapshot: { name, node: 'member' } });
@@ -135,13 +135,13 @@ describe('retention', () => {
     }
   });
 
-  it('lets go of no backup of another network, which had the same names', async () => {
+  it('keeps the backups of another network that used the same names', async () => {
     await backup(1, { network: 'of before' });
     for (const day of [2, 3, 4]) await backup(day, { network: 'begun anew' });
     expect(place()).toEqual(['nightly-20260101030000', 'nightly-20260103030000', 'nightly-20260104030000']);
   });
 
-  it('keeps so many where no restore is tried, and the verified ones of before', async () => {
+  it('keeps the configured count without restore tests, plus earlier verified backups', async () => {
     await backup(1);
     for (const day of [2, 3, 4, 5]) await backup(day, { restoreTest: false });
     expect(place()).toEqual(['nightly-20260101030000', 'nightly-20260104030000', 'nightly-20260105030000']);

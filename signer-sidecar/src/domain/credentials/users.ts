@@ -1,4 +1,4 @@
-/** The organization's users: who begins, whom he invites, who leaves. */
+/** Manages an organization's users: bootstrap, invitations, passwords and removal. */
 import { randomUUID } from 'node:crypto';
 import { secretHash } from '../../adapters/sealing/sealing.ts';
 import { CredentialError, type UserRef, type UserRole } from '../../adapters/sealing/types.ts';
@@ -33,7 +33,7 @@ export class Users {
   readonly #access: Access;
   readonly #onStateChange: (() => Promise<void>) | undefined;
 
-  /** @param onStateChange awaited after a user may have become disabled or ceased to be */
+  /** @param onStateChange awaited after a change that may have disabled or enabled a user */
   constructor(organization: Organization, access: Access, onStateChange?: () => Promise<void>) {
     this.#onStateChange = onStateChange;
     this.#organization = organization;
@@ -45,14 +45,14 @@ export class Users {
     return this.#organization.guarded(() => listUsers(store, name));
   }
 
-  /** 0 before the first bootstrap. Each bootstrap and PIN change raises it. */
+  /** Returns 0 before the first bootstrap. Each bootstrap and PIN change increments the version. */
   credentialVersion(): Promise<number> {
     return this.#organization.guarded(async () => (await this.#organization.credentials())[0]?.version ?? 0);
   }
 
   /**
-   * Makes the caller the first administrator: with the PIN, which is tried at the token once, and a password of his own. Also
-   * how an organization begins anew that has lost its last administrator: the others are invited again then.
+   * Enrolls the caller as the first administrator, trying the PIN on the token once. Also recovers an organization that
+   * has lost its last administrator; all other users must then be invited again.
    */
   bootstrap(asker: Asker, pin: string, password: string): Promise<UserRecord> {
     return this.#organization.guarded(async () => {
@@ -78,7 +78,7 @@ export class Users {
         await setOrganization(queries, name, keyVersion);
         await dropPending(queries, name);
         await putCredential(queries, name, 'active', made.credential);
-        // keys of an organization key that is gone open nothing any more
+        // The old organization key is gone, so its wrapped keys, sessions and invitations are useless.
         await queries.query(
           `UPDATE users SET state = 'invited', changed_at = now() WHERE organization = $1 AND state = 'active'`,
           [name],
@@ -106,7 +106,7 @@ export class Users {
   }
 
   /**
-   * @returns a code for the user, good once and until it expires: given to him by another way than his token
+   * @returns a single-use, expiring code, to be sent to the user over a different channel than their JWT
    * @throws RpcError administrator_required
    */
   invite(
@@ -142,7 +142,7 @@ export class Users {
     });
   }
 
-  /** The caller redeems his invitation with a password of his own choice. @throws RpcError invitation_invalid */
+  /** Redeems the caller's invitation and sets their password. @throws RpcError invitation_invalid */
   enrol(asker: Asker, code: string, password: string): Promise<UserRecord> {
     return this.#organization.guarded(async () => {
       const organization = this.#organization;
@@ -163,7 +163,7 @@ export class Users {
       const { wrap } = await organization
         .ask({ op: 'redeem', user, invitation, code, password })
         .catch(async (error: unknown) => {
-          // that no thread or no HSM process was free says nothing about the code
+          // A busy thread pool or HSM process does not mean that the code is wrong.
           if (!(error instanceof CredentialError && error.code === 'INVITATION_INVALID')) {
             await organization.undone(attempt);
           }
@@ -171,12 +171,12 @@ export class Users {
         });
       await organization.transaction(async (queries, record) => {
         const keyVersion = await lockOrganization(queries, organization.name);
-        // since it was looked for he may have been shut out
+        // The user may have been disabled since the invitation was read.
         const isDisabled = (await userById(queries, organization.name, user.id))?.state === 'disabled';
         if (isDisabled || keyVersion !== wrap.keyVersion || !(await useInvitation(queries, codeHash))) {
           throw invitationInvalid();
         }
-        // the PIN of an organization without an administrator may be known to nobody
+        // Do not demote the last administrator: recovery needs the PIN, which may be unknown.
         if (user.role !== 'administrator') await this.#assertNotLast(queries, user.id);
         await putWrap(queries, user.id, wrap);
         await deleteSessions(queries, 'user_id', user.id);
@@ -189,7 +189,7 @@ export class Users {
     });
   }
 
-  /** Wraps the organization key anew; the caller's open sessions end. @throws RpcError wrong_password */
+  /** Rewraps the organization key and revokes the caller's sessions. @throws RpcError wrong_password */
   changePassword(asker: Asker, password: string, newPassword: string): Promise<void> {
     return this.#organization.guarded(async () => {
       const organization = this.#organization;
@@ -209,7 +209,7 @@ export class Users {
     });
   }
 
-  /** A disabled user's sessions end at once; enabled again, his password is the same. */
+  /** Disabling revokes the user's sessions immediately. The password stays valid for when the user is enabled again. */
   setState(asker: Asker, id: string, action: 'disable' | 'enable', force: boolean): Promise<UserRecord> {
     return this.#change(asker, id, action, async (queries, record, found) => {
       if (action === 'disable') {
@@ -223,7 +223,7 @@ export class Users {
     }).then(() => this.#user(id));
   }
 
-  /** What his password wraps is gone with him. */
+  /** Deletes a user together with their wrapped key. */
   async remove(asker: Asker, id: string, force: boolean): Promise<void> {
     await this.#change(asker, id, 'delete', async (queries, record, found) => {
       if (!force) await this.#assertNotLast(queries, id);
@@ -243,7 +243,7 @@ export class Users {
       const organization = this.#organization;
       const changed = await organization.transaction(async (queries, record) => {
         await lockOrganization(queries, organization.name);
-        // who was shut out has a token with the scope until it ends: he must not let himself in again, nor shut out the others
+        // A disabled user's JWT keeps its scope until it expires, and must not enable that user or disable others.
         const actor = await findUser(queries, organization.name, who);
         if (actor?.state === 'disabled') throw userDisabled();
         // Checked under the lock, so that two administrators cannot remove each other at the same time.

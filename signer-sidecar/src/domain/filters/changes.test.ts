@@ -7,7 +7,7 @@ import { quantity } from './criteria.ts';
 import { FILTER_LIMITS } from './filter.ts';
 import { MemoryFilterStore } from './memory-store.ts';
 
-/** A stand-in for a node that takes `maxBatch` calls at a time. */
+/** Stand-in for a node that accepts at most `maxBatch` calls per batch. */
 function node(methods: Record<string, (first: never) => unknown>, maxBatch = 100): CallPasser {
   return {
     pass: () => expect.unreachable(),
@@ -19,7 +19,7 @@ function node(methods: Record<string, (first: never) => unknown>, maxBatch = 100
 }
 const eth_getBlockByNumber = (hash: string) => ({ hash, transactions: [] });
 
-test('a long backlog of blocks comes in pages without gaps, also through a gateway that takes small batches', async () => {
+test('delivers a long block backlog in pages without gaps, even with a small batch limit', async () => {
   const far = node({ eth_blockNumber: () => quantity(1_500), eth_getBlockByNumber }, 7);
   const first = await newBlocks(far, { block: 0 });
   const second = await newBlocks(far, first.progress);
@@ -27,7 +27,7 @@ test('a long backlog of blocks comes in pages without gaps, also through a gatew
   expect([...first.items, ...second.items].map(Number)).toEqual(Array.from({ length: 1_500 }, (_, at) => at + 1));
 });
 
-test('logs that are too large for one answer come in a shorter range', async () => {
+test('shortens the block range when the logs exceed the response limit', async () => {
   const eth_getLogs = ({ fromBlock, toBlock }: Record<string, string>) => {
     if (Number(toBlock) - Number(fromBlock) >= 30) throw answerTooLarge(1);
     return [{ blockNumber: toBlock }];
@@ -36,7 +36,7 @@ test('logs that are too large for one answer come in a shorter range', async () 
   expect(changes).toEqual({ items: [{ blockNumber: quantity(25) }], progress: { block: 25 } });
 });
 
-test('a mined transaction that lingers in the pool is not delivered again', async () => {
+test('does not deliver a mined transaction that is still in the pool', async () => {
   const lingering = node({
     eth_blockNumber: () => '0x5',
     txpool_content: () => ({ pending: { '0xa': { 3: { hash: '0x03' }, 4: { hash: '0x04' } } } }),
@@ -45,7 +45,7 @@ test('a mined transaction that lingers in the pool is not delivered again', asyn
   expect((await newTransactions(lingering, { block: 5 })).items).toEqual(['0x04']);
 });
 
-test("several Tesseras' nodes are compared up to the block that all have", () => {
+test("compares the logs of several Tesseras' nodes up to their lowest common block", () => {
   const at = (block: number, ...logs: number[]) => ({
     items: logs.map((one) => ({ blockNumber: quantity(one) })),
     progress: { block },
@@ -54,7 +54,7 @@ test("several Tesseras' nodes are compared up to the block that all have", () =>
   expect(commonLogs([at(5), at(6, 4)])).toBeUndefined();
 });
 
-test("many users' large filters do not outgrow a gateway's memory", async () => {
+test("caps the total memory of all users' filters and evicts idle ones", async () => {
   const store = new MemoryFilterStore();
   const definition = { kind: 'logs', criteria: { address: 'a'.repeat(65_000) } } as const;
   const add = (at: number, polledAt = 0) =>

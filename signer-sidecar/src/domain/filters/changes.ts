@@ -1,6 +1,6 @@
 /**
- * What one node has that a filter has not delivered. Blocks are final, so every node gives the same changes for the same blocks, and a node
- * that is behind the filter gives none.
+ * Reads a filter's undelivered changes from one node. Blocks are final, so all nodes return the same changes for the
+ * same blocks, and a node that is behind the filter returns none.
  */
 import { type CallPasser, isTooMuch, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
 import { type Criteria, logQuery, quantity } from './criteria.ts';
@@ -20,14 +20,14 @@ interface Block {
   transactions: string[];
 }
 
-/** Blocks per batch. Another gateway takes 100 calls by default. */
+/** Blocks per batch. Other gateways accept 100 calls per batch by default. */
 const BATCH = 50;
 /** A poll reads no further blocks once it has this many transaction hashes. */
 const MAX_HASHES = 50_000;
 /** Above the 5120 transactions that geth's pool holds by default. */
 const MAX_POOLED = 8_192;
 
-/** Unlike `ChainClient.call`, this bounds the size of the answer. @throws RpcError */
+/** Calls `method` once per parameter list. Unlike `ChainClient.call`, it limits the response size. @throws RpcError */
 export async function results<Result>(node: CallPasser, method: string, paramsOfCalls: unknown[][]): Promise<Result[]> {
   const responses = await node.passBatch(paramsOfCalls.map((params, id) => ({ id, method, params })));
   return responses.map((response) => {
@@ -36,7 +36,7 @@ export async function results<Result>(node: CallPasser, method: string, paramsOf
   });
 }
 
-/** The same for any number of calls, in batches that the node takes. */
+/** Like `results`, for any number of calls. Halves the batch size until the node accepts it. */
 async function inBatches<Result>(
   node: CallPasser,
   method: string,
@@ -58,7 +58,7 @@ export async function headOf(node: CallPasser): Promise<number> {
   return Number((await results<string>(node, 'eth_blockNumber', [[]]))[0]);
 }
 
-/** The blocks after `delivered`, without gaps. Fewer than up to `head` if there are many. */
+/** Returns consecutive blocks after `delivered`. Stops before `head` if the backlog exceeds one poll's limits. */
 async function blocksAfter(node: CallPasser, delivered: number, head: number): Promise<Block[]> {
   const count = Math.min(head - delivered, FILTER_LIMITS.blocksPerPoll);
   const blocks: Block[] = [];
@@ -98,7 +98,7 @@ export async function newLogs(node: CallPasser, criteria: Criteria, { block }: P
   }
 }
 
-/** The logs of the blocks that all nodes have reached. Undefined if the nodes disagree on them. */
+/** Returns the logs up to the block that all nodes have reached, or undefined if the nodes disagree on them. */
 export function commonLogs(ofNodes: Changes<Log>[]): Changes<Log> | undefined {
   const block = Math.min(...ofNodes.map(({ progress }) => progress.block));
   const [items, ...others] = ofNodes.map((changes) =>
@@ -111,10 +111,10 @@ export function commonLogs(ofNodes: Changes<Log>[]): Changes<Log> | undefined {
 
 type Pool = { pending: Record<string, Record<string, { hash: string }>> };
 
-/** 64 bits tell the transactions of one pool apart. */
+/** 64 bits are enough to distinguish the transactions of one pool. */
 const prefix = (hash: string) => hash.slice(2, 18);
 
-/** Transactions in the pool, and those that passed through it into a block between two polls. */
+/** Returns new transactions in the pool, and those that passed through it into a block between two polls. */
 export async function newTransactions(node: CallPasser, progress: Progress): Promise<Changes<string>> {
   const head = await headOf(node);
   // This node's pool may hold transactions that were delivered with a later block.

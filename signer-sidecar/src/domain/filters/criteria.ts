@@ -1,4 +1,4 @@
-/** The argument of eth_newFilter, read as GoQuorum reads it (eth/filters/api.go). Pure. */
+/** Parses the argument of eth_newFilter as GoQuorum does (eth/filters/api.go). */
 import { UpstreamRpcError } from '../../adapters/geth/upstream.ts';
 import { codes, invalidParams } from '../../base/errors.ts';
 
@@ -47,7 +47,7 @@ function blockNumber(field: string, value: unknown): number | undefined {
   throw invalid(`${field} must be "earliest", "latest", "pending" or a hex number without leading zeros`);
 }
 
-/** The argument of eth_getLogs for these blocks. Absent: the filter's own range or block. */
+/** Builds the argument of eth_getLogs. Without `range`, uses the filter's own range or block hash. */
 export function logQuery(criteria: Criteria, range?: { fromBlock?: number; toBlock?: number }): object {
   const { address, topics, blockHash, fromBlock, toBlock }: Criteria =
     range === undefined ? criteria : { address: criteria.address, topics: criteria.topics, ...range };

@@ -10,7 +10,7 @@ import {
   type Progress,
 } from './filter.ts';
 
-/** Any number. With the hash of a user, it makes that user's new filters take turns. */
+/** Arbitrary advisory lock ID. Combined with the owner's hash, it serializes one user's filter creation. */
 const LOCK = 7_202_621;
 
 interface Row {
@@ -43,7 +43,7 @@ export class DatabaseFilterStore implements FilterStore {
     if (exceeded !== undefined) throw tooManyFilters('user', exceeded);
   }
 
-  /** @returns the limit that prevents it */
+  /** @returns the exceeded limit, or undefined if the filter was inserted */
   async #insert(queries: Queries, { id, owner, definition, progress, polledAt }: Filter): Promise<string | undefined> {
     const user = [this.#organization, owner];
     const own = 'FROM filters WHERE organization = $1 AND owner = $2';

@@ -1,17 +1,17 @@
-/** A filter is a position in the chain, kept apart from any node (ADR 0037). */
+/** A filter is a position in the chain, stored independently of any node (ADR 0037). */
 import type { Criteria } from './criteria.ts';
 
 export type Definition =
   | { kind: 'blocks' }
   | { kind: 'pending' }
-  /** `tessera`: whose private state the gateway served when the filter was created. */
+  /** `tessera` names the Tessera whose private state the gateway served when the filter was created. */
   | { kind: 'logs'; criteria: Criteria; tessera?: string | undefined };
 
-/** What has been delivered. */
+/** A filter's delivery position. */
 export interface Progress {
-  /** Everything up to and including this block. */
+  /** Last block whose changes were delivered. */
   block: number;
-  /** Of a `pending` filter: hash prefixes of transactions that were delivered and are not in a block yet, oldest first. */
+  /** For `pending` filters: hash prefixes of delivered transactions that are not mined yet, oldest first. */
   pooled?: string[];
 }
 
@@ -22,35 +22,35 @@ export interface Filter {
   definition: Definition;
   progress: Progress;
   version: number;
-  /** Milliseconds since 1970. Rounded up by some seconds. */
+  /** Unix time in milliseconds, rounded up by some seconds. */
   polledAt: number;
 }
 
 export const FILTER_LIMITS = {
   perUser: 256,
-  /** Each poll of these reads the whole transaction pool. */
+  /** Each poll of a pending-transaction filter reads the whole transaction pool. */
   pendingPerUser: 8,
-  /** Of a log filter's criteria, as JSON. About 1400 addresses. */
+  /** Maximum JSON size of a log filter's criteria. About 1400 addresses. */
   criteriaBytes: 65_536,
   /** Longer than geth's 5 minutes: ethers polls only after a new block, and never creates a filter again. */
   lifetimeMs: 60 * 60_000,
-  /** After this long without a poll, a filter is removed if its place is needed. */
+  /** After this long without a poll, a filter may be evicted to make room. */
   idleMs: 5 * 60_000,
   blocksPerPoll: 1_024,
 } as const;
 
-/** Where filters are kept. Every method rejects with an RpcError only. */
+/** Storage for filters. Methods reject only with RpcError. */
 export interface FilterStore {
-  /** Removes what has expired, as of `filter.polledAt`. @throws RpcError `too_many_filters` */
+  /** Adds a filter, after removing those expired at `filter.polledAt`. @throws RpcError `too_many_filters` */
   add(filter: Filter): Promise<void>;
   find(owner: string, id: string): Promise<Filter | undefined>;
   touch(filter: Filter, now: number): Promise<void>;
-  /** @returns false if another poll has advanced the filter since it was read, or it is gone */
+  /** @returns false if the filter was removed, or advanced by another poll, since it was read */
   advance(filter: Filter, progress: Progress): Promise<boolean>;
   remove(filter: Filter): Promise<boolean>;
 }
 
-/** The limit that one more filter would exceed, in words. @param held kinds of the user's filters */
+/** Describes the limit that one more filter would exceed, if any. `held` lists the kinds of the user's filters. */
 export function exceededLimit(held: Definition['kind'][], kind: Definition['kind']): string | undefined {
   const { perUser, pendingPerUser } = FILTER_LIMITS;
   if (held.length >= perUser) return String(perUser);

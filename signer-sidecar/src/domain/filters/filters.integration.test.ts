@@ -1,4 +1,4 @@
-/** Two gateways' filters over one store and one chain (anvil). The second gateway's node can be behind. */
+/** Tests two gateways' filters with one store and one chain (anvil). The second gateway's node can lag. */
 import { id, Wallet } from 'ethers';
 import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
@@ -92,7 +92,7 @@ describe.each<[string, () => FilterStore]>([
       gateways[gateway]!.handle({ method: `eth_${method}`, params }, { issuer, subject }, new AnswerBudget());
   const [ahead, behind] = [at(0), at(1)];
 
-  test('blocks and logs arrive once and in order, although one gateway is behind', async () => {
+  test('delivers blocks and logs once and in order while one gateway is behind', async () => {
     const [blocks, logs] = [await ahead('newBlockFilter'), await ahead('newFilter', { topics: [id('Created()')] })];
     const poll = (gateway: typeof ahead) =>
       Promise.all([blocks, logs].map((filter) => gateway('getFilterChanges', filter)));
@@ -109,7 +109,7 @@ describe.each<[string, () => FilterStore]>([
     expect(await poll(ahead)).toEqual([[], []]);
   });
 
-  test('of concurrent polls, one delivers the change', async () => {
+  test('delivers a change to exactly one of several concurrent polls', async () => {
     const filter = await ahead('newBlockFilter');
     const block = await mine();
     const polls = await Promise.all(
@@ -118,7 +118,7 @@ describe.each<[string, () => FilterStore]>([
     expect(polls.flat()).toEqual([block]);
   });
 
-  test('a pending transaction arrives once, also if it is mined between two polls', async () => {
+  test('delivers a pending transaction once, even if it is mined between two polls', async () => {
     await send();
     const filter = await ahead('newPendingTransactionFilter');
     const waiting = await send();
@@ -134,7 +134,7 @@ describe.each<[string, () => FilterStore]>([
     expect(await ahead('getFilterChanges', filter)).toEqual([]);
   });
 
-  test('as in geth, changes start at creation and keep to the range, and eth_getFilterLogs has the past', async () => {
+  test('reports changes from creation within the block range, and past logs through eth_getFilterLogs', async () => {
     const past = await emit();
     const first = await head();
     const open = await ahead('newFilter', { FromBlock: quantity(first), toBlock: null });
@@ -147,7 +147,7 @@ describe.each<[string, () => FilterStore]>([
     expect(await ahead('getFilterChanges', other)).toEqual([]);
   });
 
-  test('a poll that fails, or whose result has no room, loses nothing', async () => {
+  test('loses no change when a poll fails or exceeds the response budget', async () => {
     const filter = await ahead('newBlockFilter');
     const block = await mine();
     lagging.kill();
@@ -165,7 +165,7 @@ describe.each<[string, () => FilterStore]>([
     expect(await behind('getFilterChanges', filter)).toEqual([block]);
   });
 
-  test("a filter is its user's alone, until it is uninstalled", async () => {
+  test('serves a filter only to its owner, until it is uninstalled', async () => {
     const filter = await ahead('newFilter', {});
     expect(filter).toBe(`0x${BigInt(filter as string).toString(16)}`);
     for (const other of [at(0, 'bob'), at(0, 'alice', 'another issuer')]) {
@@ -177,7 +177,7 @@ describe.each<[string, () => FilterStore]>([
     await expect(ahead('getFilterChanges', filter)).rejects.toThrow('filter not found');
   });
 
-  test('a filter expires unless it is polled', async () => {
+  test('expires a filter that is not polled', async () => {
     const [polled, forgotten] = [await ahead('newBlockFilter'), await ahead('newBlockFilter')];
     now += FILTER_LIMITS.lifetimeMs - MINUTE;
     await ahead('getFilterChanges', polled);
@@ -191,7 +191,7 @@ describe.each<[string, () => FilterStore]>([
   test.each([
     ['newBlockFilter', FILTER_LIMITS.perUser],
     ['newPendingTransactionFilter', FILTER_LIMITS.pendingPerUser],
-  ])('%s stops at %i per user, and idle filters make room', async (method, limit) => {
+  ])('limits %s to %i per user and evicts idle filters', async (method, limit) => {
     const user = at(0, method);
     const made = await Promise.allSettled(Array.from({ length: limit + 2 }, () => user(method)));
     const ids = made.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));

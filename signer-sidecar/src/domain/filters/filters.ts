@@ -1,4 +1,4 @@
-/** eth_newFilter and its kin. Over HTTP, successive polls may reach different gateways (ADR 0037). */
+/** Implements the filter methods (eth_newFilter, …). Successive HTTP polls may reach different gateways (ADR 0037). */
 import { randomBytes } from 'node:crypto';
 import type { AnswerBudget } from '../../adapters/geth/answer-budget.ts';
 import { filterNotFound, invalidParams } from '../../base/errors.ts';
@@ -10,7 +10,7 @@ import { type Changes, commonLogs, headOf, newBlocks, newLogs, newTransactions, 
 import { logQuery, parseCriteria } from './criteria.ts';
 import { type Definition, FILTER_LIMITS, type Filter, type FilterStore, type Progress } from './filter.ts';
 
-/** The time of the last poll is stored this coarsely, so that a poll without changes seldom writes. */
+/** Granularity of the stored poll time, so that a poll without changes rarely writes. */
 const TOUCH_MS = 20_000;
 
 export class Filters {
@@ -19,7 +19,7 @@ export class Filters {
   readonly #state: PrivateState;
   readonly #now: () => number;
 
-  /** @param parts.now milliseconds since 1970 */
+  /** @param parts.now returns the Unix time in milliseconds */
   constructor(parts: { store: FilterStore; nodes: Nodes; state: PrivateState; now?: () => number }) {
     this.#store = parts.store;
     this.#nodes = parts.nodes;
@@ -50,7 +50,7 @@ export class Filters {
     const filter = await this.#find(owner, argument);
     if (method === 'eth_uninstallFilter') return filter !== undefined && this.#store.remove(filter);
     if (filter === undefined) throw filterNotFound();
-    // Before the node is asked: a filter must outlive an outage during which it is polled.
+    // Touch before querying the node, so that a filter that is polled during an outage does not expire.
     if (filter.polledAt < this.#now()) await this.#store.touch(filter, this.#now() + TOUCH_MS);
     return method === 'eth_getFilterLogs' ? budget.run(() => this.#allLogs(filter)) : this.#poll(filter, budget);
   }
@@ -84,7 +84,7 @@ export class Filters {
     return filter !== undefined && filter.polledAt + FILTER_LIMITS.lifetimeMs > this.#now() ? filter : undefined;
   }
 
-  /** Of concurrent polls, the one that advances the filter delivers the changes. */
+  /** Polls a filter. Among concurrent polls, only the one that advances the filter returns the changes. */
   async #poll(filter: Filter, budget: AnswerBudget): Promise<unknown[]> {
     const { items, progress } = await budget.borrow(() => this.#changes(filter));
     if (items.length === 0 && progress.block === filter.progress.block) return [];

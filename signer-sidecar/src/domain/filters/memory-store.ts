@@ -1,11 +1,14 @@
-/** Filters of a gateway without a signer. It is the only pod behind its Service, and its filters end with it, as geth's do. */
+/**
+ * Filter store of a gateway without a signer. That gateway is the only pod behind its Service, and loses its filters on
+ * restart, as geth does.
+ */
 import { tooManyFilters } from '../../base/errors.ts';
 import { exceededLimit, FILTER_LIMITS, type Filter, type FilterStore, type Progress } from './filter.ts';
 
-/** For all users. One user's filters weigh 19 MiB at most. */
+/** Limit for all users together. One user's filters take at most 19 MiB. */
 const MAX_MIB = 32;
 
-/** Bytes that a filter can come to occupy, roughly. */
+/** Estimates the maximum size of a filter, in bytes. */
 function weightOf({ definition }: Filter): number {
   return definition.kind === 'pending' ? 400_000 : 2_000 + JSON.stringify(definition).length;
 }
@@ -34,7 +37,7 @@ export class MemoryFilterStore implements FilterStore {
     this.#entries.set(filter.id, { filter, weight });
   }
 
-  /** @param owner absent: of all users */
+  /** @param owner restricts expiry to this user's filters */
   #expire(polledBy: number, owner?: string): void {
     for (const [id, { filter }] of this.#entries) {
       if (filter.polledAt <= polledBy && filter.owner === (owner ?? filter.owner)) this.#entries.delete(id);

@@ -1,4 +1,7 @@
-/** The filters of one WebSocket. They have the same store and limits as filters over HTTP, and end with the WebSocket, as in geth. */
+/**
+ * Tracks one WebSocket's filters and removes them when it closes, as geth does. They share the store and limits with
+ * HTTP filters.
+ */
 import { AnswerBudget } from '../../adapters/geth/answer-budget.ts';
 import type { Identity } from '../../base/identity.ts';
 import type { RpcCall } from '../../base/jsonrpc.ts';
@@ -7,7 +10,7 @@ import type { Filters } from './filters.ts';
 
 type User = Pick<Identity, 'issuer' | 'subject'>;
 
-/** Ids of filters that expired or were removed elsewhere stay in the list. A filter that drops out of it is left to expire. */
+/** Bounds the ID list, which keeps IDs of filters that are already gone. A filter dropped from it is left to expire. */
 const MAX_IDS = 2 * FILTER_LIMITS.perUser;
 
 export class SocketFilters {
@@ -32,7 +35,7 @@ export class SocketFilters {
     return result;
   }
 
-  /** Never rejects. Filters that cannot be removed now expire. */
+  /** Uninstalls the socket's filters. Never rejects: filters that cannot be removed are left to expire. */
   async close(): Promise<void> {
     this.#closed = true;
     const budget = new AnswerBudget();

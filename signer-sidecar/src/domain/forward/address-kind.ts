@@ -1,4 +1,4 @@
-/** Whether an address belongs to the public or to the private state. GoQuorum has no method that says so. */
+/** Classifies an address as public or private state. GoQuorum has no method for this. */
 
 import { askInParts } from '../../adapters/geth/receipts.ts';
 import { type ChainClient, type UpstreamAnswer, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
@@ -24,9 +24,10 @@ function onPublicState(opcode: string, address: string): { method: string; param
 }
 
 /**
- * Asks one node. The merged view is read before the public one, so a public contract that is created in between does not look private.
+ * Classifies an address at one node. The merged view is read before the public one, so a public contract that is
+ * created in between does not look private.
  * @param address 0x and 40 hex digits
- * @throws RpcError when the node does not answer
+ * @throws RpcError if the node does not respond
  */
 export async function addressKind(node: ChainClient, address: string): Promise<AddressKind> {
   const [code, nonce, poolNonce, publicSize, publicHash] = await askInParts(node, [

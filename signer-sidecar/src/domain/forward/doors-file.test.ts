@@ -9,17 +9,17 @@ import { DoorsFile } from './doors-file.ts';
 const folder = mkdtempSync(join(tmpdir(), 'quorum-doors-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-test('is followed as it changes; what cannot be used leaves the former list', () => {
+test('reloads the file when it changes, and keeps the previous list if it is invalid', () => {
   const file = join(folder, 'doors.json');
   const seen: OtherDoor[][] = [];
   const doors = new DoorsFile(file, (list) => seen.push(list), pino({ level: 'silent' }), 3_600_000);
-  expect(seen).toEqual([]); // not there yet
+  expect(seen).toEqual([]); // The file does not exist yet.
   const one = { name: 'a', url: 'https://a.ns.svc:8443' };
   const two = { name: 'b', url: 'https://b.ns.svc:8443', tessera: 't' };
   for (const text of [
     JSON.stringify({ doors: [one] }),
     '{',
-    JSON.stringify({ doors: [{ name: 'a', url: 'http://a.ns.svc:8443' }] }), // without TLS
+    JSON.stringify({ doors: [{ name: 'a', url: 'http://a.ns.svc:8443' }] }), // Invalid: no TLS.
     JSON.stringify({ doors: [one, two] }),
     JSON.stringify({ doors: [one, two] }),
   ]) {

@@ -1,9 +1,9 @@
-/** The organization's other doors, from a file that changes as nodes come and go: no door restarts for that. */
+/** Watches the file that lists the organization's other gateways, so that adding a node restarts no gateway. */
 import { readFileSync } from 'node:fs';
 import { type OtherDoor, otherDoorsSchema } from '@quorum-operator/common/contracts/door-config.ts';
 import type { Logger } from 'pino';
 
-/** kubelet takes up to a minute to bring a changed ConfigMap; this adds little to it. */
+/** Short compared with the minute that kubelet can take to update a mounted ConfigMap. */
 const POLL_MS = 5_000;
 
 export class DoorsFile {
@@ -13,7 +13,7 @@ export class DoorsFile {
   readonly #poll: NodeJS.Timeout;
   #text: string | undefined;
 
-  /** @param apply called with the doors at once if the file is there, and whenever they change */
+  /** @param apply called with the list immediately if the file exists, and on every change */
   constructor(file: string, apply: (doors: OtherDoor[]) => void, log: Logger, pollMs = POLL_MS) {
     this.#file = file;
     this.#apply = apply;
@@ -22,7 +22,7 @@ export class DoorsFile {
     this.#poll = setInterval(() => this.check(), pollMs).unref();
   }
 
-  /** Reads the file now. One that cannot be used leaves the former list in place. */
+  /** Reloads the file. An invalid file leaves the previous list in place. */
   check(): void {
     try {
       const text = readFileSync(this.#file, 'utf8');

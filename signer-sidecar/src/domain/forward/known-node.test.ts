@@ -7,7 +7,7 @@ import { KnownNode } from './nodes.ts';
 
 const node = () => new KnownNode('own', true, new Upstream('http://127.0.0.1:1'), 'ws://127.0.0.1:1');
 
-test('no answer is held once it was given', async () => {
+test('does not retain responses after returning them', async () => {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
   const asked = node();
@@ -22,7 +22,7 @@ test('no answer is held once it was given', async () => {
   await asked.upstream.close();
 });
 
-test('all that wait end when the node is found to be down, and what is asked later is not ended by that', async () => {
+test('rejects all pending requests when the node goes down, but not later requests', async () => {
   const asked = node();
   const forever = () => new Promise<never>(() => undefined);
   const waiting = [asked.ask(forever), asked.ask(forever)];

@@ -1,4 +1,4 @@
-/** Two doors of an organization, each with a node that fails in all the ways nodes do; users notice nothing. */
+/** Tests failover between two gateways of an organization whose nodes die, hang, lag or lose transactions. */
 import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { Wallet } from 'ethers';
@@ -31,7 +31,7 @@ const log = pino({ level: 'silent' });
 const receiver = `0x${'44'.repeat(20)}`;
 const repair = { intervalMs: 200, graceSeconds: 0.5, resendSeconds: 1, giveUpSeconds: 60 };
 
-describe('two doors of an organization', () => {
+describe('failover between two gateways', () => {
   const hsm = new MemoryHsm(31_337);
   let pki: TestPki;
   let chain: TestChain;
@@ -67,7 +67,7 @@ describe('two doors of an organization', () => {
         issuers: issuer.config,
         upstream: upstream(far),
         doorsFile: doors('of-plain', []),
-        // what users of one door may ask is counted there, and not again at the next
+        // The first gateway applies the rate limit. Forwarded requests must not count against this one.
         limits: { requestsPerSecond: 1, burst: 1 },
       }),
       log,
@@ -121,7 +121,7 @@ describe('two doors of an organization', () => {
   const mined = (hash: string) =>
     until(async () => (await chain.rpc('eth_getTransactionReceipt', [hash])) !== null, 30_000);
 
-  test('a node that is dead: calls, batches, transactions and an unmodified client go on', async () => {
+  test('serves calls, batches, transactions and ethers while the local node is dead', async () => {
     near.kill();
     expect((await ask(signing, 'eth_blockNumber')).body.result).toMatch(/^0x/);
     const calls = [rpc('eth_chainId', [], 1), rpc('eth_accounts', [], 2), rpc('eth_gasPrice', [], 3)];
@@ -134,7 +134,7 @@ describe('two doors of an organization', () => {
     user.destroy();
   });
 
-  test('a gateway that denies one method does not count as down', async () => {
+  test('does not mark a gateway as down for denying one method', async () => {
     const nodes = new Nodes({ tls: () => readTlsFiles(pki.tls), log });
     nodes.setOthers([{ name: 'alpha-other', url: `https://localhost:${plain.ports.door}` }]);
     await expect(nodes.call('eth_accounts', [])).rejects.toThrow(UpstreamRpcError);
@@ -142,16 +142,17 @@ describe('two doors of an organization', () => {
     await nodes.close();
   });
 
-  test('a node that hangs: what waits for it goes on elsewhere', async () => {
+  test('moves pending requests to another node when the local node hangs', async () => {
     near.mode = 'hangs';
     await mined((await send()).body.result);
     expect(far.methods).toContain('eth_sendRawTransaction');
   });
 
-  test('a node that is behind is not asked first', async () => {
+  test('prefers another node when the local node is behind', async () => {
     near.blocksBehind = 50;
     await until(async () => (await gauge(signing, 'quorum_door_own_node_lags')) === 1);
-    // What the door asks of its own node for itself goes on. Where the machine is busy for seconds the other node looks dead: then users' questions come here too.
+    // Retry: on a busy host the other node can briefly look dead, and user requests then reach the local node. The
+    // gateway's own background calls always do.
     await until(async () => {
       near.methods.length = 0;
       far.methods.length = 0;
@@ -161,7 +162,7 @@ describe('two doors of an organization', () => {
     });
   });
 
-  test('subscriptions of a new connection come from a node that lives', async () => {
+  test('serves a new subscription from a live node', async () => {
     near.kill();
     await until(async () => (await gauge(signing, 'quorum_door_own_node_lags')) === 1);
     const socket = new WebSocket(`wss://localhost:${signing.ports.door}/`, {
@@ -179,12 +180,12 @@ describe('two doors of an organization', () => {
     socket.close();
   });
 
-  test('no node at all: a clean error soon, and doors do not ask each other in circles', async () => {
+  test('returns node_unavailable without a forwarding loop when all nodes are down', async () => {
     near.kill();
     far.kill();
     const pass = vi.spyOn(Upstream.prototype, 'pass');
     onTestFinished(() => pass.mockRestore());
-    // The address tells this request from the gateways' background calls, which are forwarded too.
+    // The address distinguishes this request from the gateways' background calls, which are forwarded too.
     const { address } = Wallet.createRandom();
     const { status, body } = await ask(signing, 'eth_getTransactionCount', [address, 'latest']);
     expect([status, body.error.data.reason]).toEqual([502, 'node_unavailable']);
@@ -192,7 +193,7 @@ describe('two doors of an organization', () => {
     expect(pass.mock.calls.filter(([call]) => JSON.stringify(call).includes(address))).toHaveLength(3);
   });
 
-  test('a node that takes transactions, loses them and dies under load: all are mined once', async () => {
+  test('mines every transaction once when a node drops transactions and dies under load', async () => {
     const count = 60;
     const before = Number(await chain.rpc('eth_getTransactionCount', [hsm.account.address, 'latest']));
     const sent: Promise<string>[] = [];
@@ -209,7 +210,7 @@ describe('two doors of an organization', () => {
   });
 
   test.each(['alone', 'in a batch'])(
-    'a node that takes a signed transaction and dies before it answers: its user is not told to sign anew (%s)',
+    'returns the hash of a transaction that a node accepted before dying without a response (%s)',
     async (how) => {
       const wallet = Wallet.createRandom();
       const raw = await wallet.signTransaction({
@@ -229,12 +230,12 @@ describe('two doors of an organization', () => {
       expect(await chain.rpc('eth_getTransactionReceipt', [result])).toMatchObject({
         from: wallet.address.toLowerCase(),
       });
-      // who sends the same once more by himself hears what the node says
+      // A client that resends the transaction itself gets the node's error.
       expect((await ask(signing, 'eth_sendRawTransaction', [raw])).body.error.message).toMatch(/nonce too low/);
     },
   );
 
-  test("a node's certificate is for reading and for signed bytes: nobody signs with it", async () => {
+  test('lets a node certificate read from the local node only, and never sign', async () => {
     const client = await pki.issue(pki.organization, nodeUri('node'));
     const asNode = (method: string, params: unknown[] = []) =>
       post(signing.ports.door, pki, rpc(method, params), { client });

@@ -1,6 +1,6 @@
 /**
- * The nodes that a door can ask: the pod's own, and the organization's others through their doors. A question goes to
- * the first in order that answers, so that users' requests survive a node that is down, hangs or is behind.
+ * The nodes that a gateway can reach: its pod's geth, and the organization's other nodes through their gateways. A
+ * request goes to the first node in order that responds, so it survives a node that is down, hangs or lags.
  */
 
 import type { OtherDoor } from '@quorum-operator/common/contracts/door-config.ts';
@@ -22,23 +22,23 @@ import { bestHead, type Head, inOrder, isBehind, type NodeView } from './order.t
 
 const LOOK_MS = 2_000;
 const ANSWER_MS = 3_000;
-/** A look that times out once may be our own lack of CPU. */
+/** Missed polls until a node counts as down. A single timeout may be this process's own lack of CPU. */
 const MISSES = 2;
 
 export interface NodesOptions {
-  /** geth in this pod; absent: there is none. */
+  /** URLs of geth in this pod. Absent if the pod has no node. */
   own?: { http: string; ws: string } | undefined;
-  /** The client for the own node. Default: a plain Upstream. */
+  /** Client for the local node. Defaults to a plain Upstream. */
   ownUpstream?: Upstream | undefined;
-  /** Name of its transaction manager. */
+  /** Name of the local node's TesseraNode. */
   tessera?: string | undefined;
-  /** The node's certificate, shown to other doors, and the organization's authority. */
+  /** Returns the node's client certificate for other gateways, and the organization's CA. */
   tls: () => TlsFiles;
   log: Logger;
   lookMs?: number;
 }
 
-/** A node as the door sees it. */
+/** A node's connection and health, as tracked by this gateway. */
 export class KnownNode implements NodeView {
   readonly name: string;
   readonly own: boolean;
@@ -48,13 +48,13 @@ export class KnownNode implements NodeView {
   readonly tessera: string | undefined;
   up = true;
   head: Head | undefined;
-  /** Why it was last found to be down. */
+  /** Error that last marked the node as down. */
   lastFailure: string | undefined;
   #misses = 0;
   /**
-   * Called when the node is found to be down: what waits for it goes on elsewhere. One a question, and gone with it: a
-   * promise for all would hold every answer there ever was until the node goes down. An array, as a Set that changes
-   * with each question leaves old tables that hold what was in it until the next full collection.
+   * One reject callback per pending request, called when the node goes down so that the request can fail over.
+   * One shared promise would retain every response until then. A Set that changes with each request leaves old tables
+   * that retain their contents until the next full collection, so this is an array with a free list.
    */
   readonly #waiting: (((error: RpcError) => void) | undefined)[] = [];
   readonly #free: number[] = [];
@@ -67,7 +67,7 @@ export class KnownNode implements NodeView {
     this.tessera = tessera;
   }
 
-  /** Runs a question; it ends early when the node goes down meanwhile. */
+  /** Runs a request, and rejects early if the node goes down meanwhile. */
   async ask<Answer>(question: (upstream: Upstream) => Promise<Answer>): Promise<Answer> {
     const { promise, resolve, reject } = Promise.withResolvers<Answer>();
     const place = this.#free.pop() ?? this.#waiting.length;
@@ -84,7 +84,7 @@ export class KnownNode implements NodeView {
     }
   }
 
-  /** Asks for the last block. */
+  /** Fetches the latest block and updates `head` and `up`. */
   async look(): Promise<void> {
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<never>((_, reject) => {
@@ -114,7 +114,7 @@ export class KnownNode implements NodeView {
 }
 
 export class Nodes implements ChainClient, CallPasser {
-  /** The pod's own node alone, which is all that other doors are given: two doors must not ask each other in circles. */
+  /** The pod's own node. Other gateways are served only from it, which prevents forwarding loops. */
   readonly own: KnownNode | undefined;
   readonly #options: NodesOptions;
   #others: KnownNode[] = [];
@@ -130,7 +130,7 @@ export class Nodes implements ChainClient, CallPasser {
     this.own = new KnownNode('own', true, upstream, own.ws, options.tessera);
   }
 
-  /** Looks at all nodes now and again and again. */
+  /** Starts polling the heads of all nodes. */
   start(): void {
     const turn = async () => {
       await Promise.all(this.all().map((node) => node.look()));
@@ -140,7 +140,7 @@ export class Nodes implements ChainClient, CallPasser {
     void turn();
   }
 
-  /** The organization's other doors as they are now. Connections to those that stay are kept. */
+  /** Replaces the list of the organization's other gateways. Unchanged entries keep their connections. */
   setOthers(doors: readonly OtherDoor[]): void {
     const same = (node: KnownNode, { name, url, tessera }: OtherDoor) =>
       node.name === name && node.webSocketUrl === webSocketUrl(url) && node.tessera === tessera;
@@ -159,7 +159,7 @@ export class Nodes implements ChainClient, CallPasser {
     return new KnownNode(name, false, new Upstream(url, { tls, connections: 16 }), webSocketUrl(url), tessera);
   }
 
-  /** Own and others, in no order. */
+  /** Returns the local and the other nodes, unordered. */
   all(): KnownNode[] {
     return this.own === undefined ? this.#others : [this.own, ...this.#others];
   }
@@ -168,24 +168,24 @@ export class Nodes implements ChainClient, CallPasser {
     return inOrder(this.all(), this.#options.tessera);
   }
 
-  /** The node that is asked first. */
+  /** Returns the preferred node. */
   first(): KnownNode | undefined {
     return this.#inOrder()[0];
   }
 
-  /** True while a node answers that has seen a block. */
+  /** Whether any node is up and has reported a block. */
   answers(): boolean {
     return this.all().some(({ up, head }) => up && head !== undefined);
   }
 
-  /** The own node is down, or further behind than others. */
+  /** Whether the local node is down or behind the others. */
   ownLags(): boolean {
     const best = bestHead(this.all());
     if (this.own === undefined || best === undefined) return false;
     return !this.own.up || (this.own.head !== undefined && isBehind(this.own.head, best));
   }
 
-  /** @throws RpcError: the node's own answer, or that none answers */
+  /** Tries the nodes in order. @throws RpcError with the node's error, or `node_unavailable` if none responds */
   async #ask<Answer>(
     question: (upstream: Upstream, isFirst: boolean) => Promise<Answer>,
     nodes = this.#inOrder(),
@@ -228,7 +228,7 @@ export class Nodes implements ChainClient, CallPasser {
     });
   }
 
-  /** Several calls that one and the same node must answer. If that node fails, the next one gets the whole question. */
+  /** Runs several calls against a single node. If that node fails, all of them are repeated on the next one. */
   atOneNode<Answer>(question: (node: CallPasser) => Promise<Answer>): Promise<Answer> {
     return this.#ask(question);
   }
@@ -242,7 +242,7 @@ export class Nodes implements ChainClient, CallPasser {
     };
   }
 
-  /** Only the own node; for other doors of the organization. */
+  /** Returns a client for the local node only, to serve the organization's other gateways. */
   ownOnly(): CallPasser {
     const own = this.own === undefined ? [] : [this.own];
     return {
@@ -251,7 +251,7 @@ export class Nodes implements ChainClient, CallPasser {
     };
   }
 
-  /** A WebSocket to the first node in order. @throws Error when there is none */
+  /** Opens a WebSocket to the preferred node. @throws Error if there is no node */
   openWebSocket(ownOnly: boolean): WebSocket {
     const node = ownOnly ? this.own : this.first();
     if (node === undefined) throw new Error('no node is available');
@@ -287,8 +287,8 @@ export class Nodes implements ChainClient, CallPasser {
 const SEND = 'eth_sendRawTransaction';
 
 /**
- * A user's transaction that a node was given before, which then left without an answer: it may have taken it, and this one refuses the same
- * bytes ("nonce too low"). Who signs anew for that pays twice, so it is looked for first.
+ * Handles the refusal of a resent transaction. The first node may have accepted it before failing, so that this node
+ * reports "nonce too low". A user who then signs again pays twice, so return the hash if it is known.
  */
 async function settled(upstream: Upstream, { id, method, params }: RpcCall, answer: RpcResponse): Promise<RpcResponse> {
   if (method !== SEND || !('error' in answer)) return answer;
@@ -296,14 +296,14 @@ async function settled(upstream: Upstream, { id, method, params }: RpcCall, answ
   return hash === undefined ? answer : success(id, hash);
 }
 
-/** @returns the hash of a signed transaction that the node has, in a block or waiting for one; else undefined */
+/** @returns the hash of a signed transaction if the node has it in a block or its pool, otherwise undefined */
 export async function hashIfKnown(upstream: ChainClient, raw: unknown): Promise<string | undefined> {
   if (typeof raw !== 'string') return undefined;
   const hash = `0x${Buffer.from(keccak256(Buffer.from(raw.slice(2), 'hex'))).toString('hex')}`;
   return (await upstream.call('eth_getTransactionByHash', [hash])) === null ? undefined : hash;
 }
 
-/** The node did not answer; what it answered itself, an error included, is not this. */
+/** Whether the node failed to respond. An error response from the node does not count. */
 export function isUnavailable(error: unknown): boolean {
   return error instanceof RpcError && error.data.reason === 'node_unavailable';
 }

@@ -1,4 +1,4 @@
-/** Puts together what a door asks: its node, the organization's others, the transaction manager. */
+/** Wires up a gateway's upstreams: its node, the organization's other nodes and Tessera. */
 
 import { dirname, join } from 'node:path';
 import type { DoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
@@ -18,7 +18,7 @@ export interface Forwarding {
   nodes: Nodes;
   privates: PrivateRoute;
   state: PrivateState;
-  /** The pod's own node where it has one: what is said about it must not come from another. */
+  /** Client for the pod's own node, without failover, for reports about that node. Any node if the pod has none. */
   own: ChainClient;
   /** See PayloadGuard. Absent if the node has no Tessera. */
   beforeReplay: ((hash: string) => Promise<void>) | undefined;
@@ -26,7 +26,7 @@ export interface Forwarding {
 }
 
 export interface ForwardingOptions {
-  /** Between two looks at the nodes, and at the list of doors. */
+  /** Polling interval for the nodes' heads and for the list of gateways. */
   lookMs?: number;
 }
 

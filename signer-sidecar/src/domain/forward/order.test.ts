@@ -9,45 +9,45 @@ const node = (name: string, number: number | undefined, more: Partial<NodeView> 
   ...more,
 });
 
-describe('which node is asked first', () => {
+describe('node order', () => {
   test.each([
     [
-      'the own one, though others are a little ahead',
+      'prefers the local node when others are only slightly ahead',
       [node('a', 103), node('own', 100), node('b', 105)],
       ['own', 'b', 'a'],
     ],
     [
-      'the highest other, when the own one is behind',
+      'prefers the highest other node when the local node is behind',
       [node('own', 90), node('a', 99), node('b', 100)],
       ['b', 'a', 'own'],
     ],
-    ['another, when the own one is down; it last', [node('own', 100, { up: false }), node('a', 100)], ['a', 'own']],
-    ['the own one while nothing is known of any', [node('a', undefined), node('own', undefined)], ['own', 'a']],
-    ['one that is known before one that is not', [node('a', undefined), node('b', 3)], ['b', 'a']],
+    ['puts the local node last when it is down', [node('own', 100, { up: false }), node('a', 100)], ['a', 'own']],
+    ['prefers the local node while no head is known', [node('a', undefined), node('own', undefined)], ['own', 'a']],
+    ['prefers a node with a known head to one without', [node('a', undefined), node('b', 3)], ['b', 'a']],
     [
-      'one that is up and behind before one that is down',
+      'prefers a lagging node to one that is down',
       [node('a', 100, { up: false }), node('own', 1), node('b', 100)],
       ['b', 'own', 'a'],
     ],
-    ['a fresh own node without blocks is behind', [node('own', 0), node('a', 1000)], ['a', 'own']],
+    ['treats a new local node without blocks as behind', [node('own', 0), node('a', 1000)], ['a', 'own']],
     [
-      'one that knows private contracts, though validators are a little ahead; not when it is behind',
+      'prefers a node with Tessera to a validator that is slightly ahead, unless it lags',
       [node('validator', 105), node('member', 103, { tessera: 't' }), node('old', 80, { tessera: 't' })],
       ['member', 'validator', 'old'],
     ],
-    ['when all stand still, the own one', [node('own', 7), node('a', 7)], ['own', 'a']],
+    ['prefers the local node when all heads are equal', [node('own', 7), node('a', 7)], ['own', 'a']],
   ])('%s', (_, nodes, order) => {
     expect(inOrder(nodes).map(({ name }) => name)).toEqual(order);
   });
 
-  test('none that would show the private contracts of another manager', () => {
+  test('excludes nodes that use another Tessera', () => {
     const members = ['ours', 'theirs'].map((tessera) => node(tessera, 100, { tessera }));
     const nodes = [node('own', 1), ...members, node('validator', 100)];
     expect(inOrder(nodes, 'ours').map(({ name }) => name)).toEqual(['ours', 'validator', 'own']);
     expect(inOrder(nodes)).toHaveLength(4);
   });
 
-  test('few blocks are much time where the chain pauses', () => {
+  test('counts a node one block back as behind if that block is much older', () => {
     expect(isBehind({ number: 9, time: 1_000 }, { number: 10, time: 1_600 })).toBe(true);
     expect(isBehind({ number: 9, time: 1_000 }, { number: 10, time: 1_002 })).toBe(false);
     expect(isBehind({ number: 10, time: 1_000 }, { number: 10, time: 1_600 })).toBe(false);

@@ -1,28 +1,28 @@
-/** Which node a question goes to first: the pod's own while it keeps up, else the organization's others. Pure. */
+/** Orders nodes for a request: the pod's own node while it keeps up, then the organization's other nodes. */
 
-/** A node's last block. */
+/** A node's latest block. */
 export interface Head {
   number: number;
-  /** Of the block, seconds since 1970. */
+  /** Block timestamp, as Unix time in seconds. */
   time: number;
 }
 
-/** What is known of a node. */
+/** The state of a node that ordering depends on. */
 export interface NodeView {
   name: string;
-  /** In this pod. */
+  /** Whether the node runs in this pod. */
   own: boolean;
-  /** It answered when it was last asked. */
+  /** Whether the node responded when last contacted. */
   up: boolean;
-  /** Absent: never seen. */
+  /** Undefined until the node has reported a block. */
   head: Head | undefined;
-  /** Name of its transaction manager; not looked at where the node is the own one. */
+  /** Name of the node's TesseraNode. Ignored for the local node. */
   tessera?: string | undefined;
 }
 
-/** A node may be this far behind before others are asked: they are not looked at in the same moment. */
+/** Tolerated lag in blocks, because the nodes are not polled at the same instant. */
 const BEHIND_BLOCKS = 5;
-/** On chains with long pauses few blocks are much time. Seconds between the last blocks of two nodes. */
+/** Tolerated difference between two nodes' head timestamps. With long pauses, a few blocks span much time. */
 const BEHIND_SECONDS = 30;
 
 export function isBehind(head: Head, best: Head): boolean {
@@ -30,7 +30,7 @@ export function isBehind(head: Head, best: Head): boolean {
   return best.number - head.number > BEHIND_BLOCKS || best.time - head.time > BEHIND_SECONDS;
 }
 
-/** The highest head of those that answer. */
+/** Returns the highest head among the nodes that are up. */
 export function bestHead(nodes: readonly NodeView[]): Head | undefined {
   let best: Head | undefined;
   for (const { up, head } of nodes) {
@@ -40,10 +40,14 @@ export function bestHead(nodes: readonly NodeView[]): Head | undefined {
 }
 
 /**
- * All nodes, the one to ask first at the front: the own one while it answers and is not behind, then others that answer, the
- * highest first, then the own one if it is behind only, then those that did not answer lately: they may be back. Of others those with a
- * transaction manager come first: to the rest, validators mostly, private contracts are empty, and they answer so.
- * @param manager of the own node: one with another manager is not asked, as it would show its private contracts to whoever may see ours
+ * Sorts nodes by preference:
+ * 1. the local node, if it is up and not behind;
+ * 2. other current nodes, highest first;
+ * 3. nodes that are behind;
+ * 4. nodes that are down, since they may have recovered.
+ *
+ * Within a rank, nodes with Tessera come first: the rest, mostly validators, report private contracts as empty.
+ * @param localTessera nodes with another Tessera are excluded, because they would expose its private contracts
  */
 export function inOrder<Node extends NodeView>(nodes: readonly Node[], manager?: string): Node[] {
   const best = bestHead(nodes);

@@ -3,7 +3,9 @@ import type { Upstream } from '../../adapters/geth/upstream.ts';
 import { KnownNode, type Nodes } from './nodes.ts';
 import { Parties } from './parties.ts';
 
-/** A node of a chain with one block per minute. It reports these heads, one per question, and then the last one. */
+/**
+ * Creates a node of a chain with one block per minute. It reports one of `heads` per request, then repeats the last.
+ */
 async function node(name: string, heads: number[], tessera?: string): Promise<KnownNode> {
   const call = async (method: string) => {
     const number = `0x${(heads.length > 1 ? heads.shift() : heads[0])!.toString(16)}`;
@@ -20,20 +22,20 @@ const asked = (...nodes: KnownNode[]) =>
     head?.number,
   ]);
 
-test('a party that is far behind is not asked', async () => {
+test('skips a party that is far behind', async () => {
   const [own, syncing] = [await node('own', [100]), await node('syncing', [3], 'ours')];
   await expect(asked(own, syncing)).rejects.toMatchObject({ data: { reason: 'private_state_unavailable' } });
   expect(await asked(own, syncing, await node('current', [100], 'ours'))).toEqual(['current', 100]);
 });
 
-test('a party is asked once it has the block that the first node has', async () => {
+test("waits until a party has the preferred node's latest block", async () => {
   expect(await asked(await node('own', [100]), await node('member', [99, 99, 99, 100], 'ours'))).toEqual([
     'member',
     100,
   ]);
 });
 
-test("another Tessera's node is never asked", async () => {
+test('never uses a node of another Tessera', async () => {
   await expect(asked(await node('own', [100]), await node('member', [100], 'theirs'))).rejects.toThrow(
     'TesseraNode ours',
   );

@@ -1,13 +1,13 @@
-/** The organization's nodes that hold a private state. Nodes that share a Tessera hold the same one. */
+/** Routes requests to parties: the nodes that hold a private state. Nodes that share a Tessera hold the same state. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Upstream } from '../../adapters/geth/upstream.ts';
 import { privateStateUnavailable, RpcError } from '../../base/errors.ts';
 import { isUnavailable, type KnownNode, type Nodes } from './nodes.ts';
 import { bestHead, inOrder, isBehind } from './order.ts';
 
-/** How long a request waits for a node to report its head. A node that hangs must not hold up requests that others can answer. */
+/** Maximum wait for a node's head. A node that hangs must not delay requests that other nodes can serve. */
 const LOOK_MS = 500;
-/** How often and how long to wait for a block that the gateway's first node already has. */
+/** Attempts and interval for waiting until a party has the preferred node's latest block. */
 const CATCH_UP_TRIES = 10;
 const CATCH_UP_MS = 50;
 
@@ -28,7 +28,7 @@ export class Parties {
     return [...new Set(this.#nodes.all().flatMap(({ tessera }) => tessera ?? []))];
   }
 
-  /** @throws RpcError `private_state_unavailable` when no node of this Tessera is up to date and answers */
+  /** @throws RpcError `private_state_unavailable` if no node of this Tessera is up to date and responds */
   async ask<Answer>(
     tessera: string,
     question: (upstream: Upstream, node: KnownNode) => Promise<Answer>,
@@ -61,7 +61,10 @@ export class Parties {
     return head !== undefined && best !== undefined && isBehind(head, best) ? best.number - head.number : 0;
   }
 
-  /** A client learns the block number from the first node. `eth_getLogs` at a node without that block would silently omit its logs. */
+  /**
+   * Waits for the preferred node's head, from which clients learn the block number. `eth_getLogs` at a node without
+   * that block would silently omit its logs.
+   */
   async #catchUp(node: KnownNode): Promise<void> {
     const first = this.#nodes.first();
     if (first === undefined || first === node || !first.up) return;
@@ -72,7 +75,7 @@ export class Parties {
     }
   }
 
-  /** Concurrent requests share one look. */
+  /** Polls a node's head. Concurrent requests share one poll. */
   #look(node: KnownNode): Promise<unknown> {
     const running = this.#looks.get(node);
     if (running !== undefined) return running;

@@ -14,7 +14,7 @@ import { type Call, isPrivateV } from './private-reads.ts';
 /** geth looks up the payload of every transaction to this address, whether or not the chain enables privacy marker transactions. */
 const PRIVACY_MARKER = '7a'.padStart(40, '0');
 
-/** geth's answer for a transaction whose payload Tessera does not have. */
+/** geth's response for a transaction whose payload Tessera does not have. */
 const NOT_A_PARTY: Readonly<Record<string, UpstreamAnswer>> = {
   eth_getPrivateTransactionByHash: { result: null },
   eth_getPrivateTransactionReceipt: {
@@ -78,7 +78,7 @@ export class PayloadGuard extends Upstream {
     }
   }
 
-  /** Answers the intercepted calls of a batch, and passes the others to geth in their order. */
+  /** Answers the intercepted calls of a batch, and forwards the others to geth in order. */
   async #split<Question extends Call, Answer>(
     calls: Question[],
     forward: (rest: Question[]) => Promise<Answer[]>,
@@ -90,12 +90,12 @@ export class PayloadGuard extends Upstream {
     return answers.map((answer, at) => (answer === undefined ? forwarded.shift()! : respond(calls[at]!, answer)));
   }
 
-  /** @returns undefined if geth can take the call @throws RpcError */
+  /** @returns the response, or undefined if the call is safe to forward to geth @throws RpcError */
   async #intercept({ method, params }: Call): Promise<UpstreamAnswer | undefined> {
     const first: unknown = Array.isArray(params) ? params[0] : undefined;
     if (typeof first !== 'string') return undefined;
     if (method === 'eth_getQuorumPayload') {
-      // geth refuses any other form before it asks Tessera.
+      // geth rejects any other format before it contacts Tessera.
       const isDigest = /^(0x)?[0-9a-fA-F]{128}$/.test(first);
       return isDigest ? { result: await this.#tessera.payload(digestOf(first)) } : undefined;
     }
@@ -106,11 +106,11 @@ export class PayloadGuard extends Upstream {
     return Object.hasOwn(NOT_A_PARTY, method) ? this.#innerTransaction(method, first) : undefined;
   }
 
-  /** geth takes the data of any mined transaction for a digest here. */
+  /** Guards the eth_getPrivateTransaction* methods, in which geth treats any mined transaction's data as a digest. */
   async #innerTransaction(method: string, hash: string): Promise<UpstreamAnswer | undefined> {
     if (!/^0x[0-9a-f]{64}$/i.test(hash)) return undefined;
     const transaction = await this.#mined(hash);
-    // Not passed on, because the transaction could be mined before geth looks for it.
+    // Not forwarded, because the transaction could be mined before geth looks it up.
     if (transaction === undefined) return method === 'eth_getPrivateTransactionByHash' ? { result: null } : NO_MARKER;
     const found = await this.#tessera.lookUp(digestOf(transaction.input));
     if (found === 'abandoned') throw payloadUnreadable(this.#tessera.name);
@@ -134,7 +134,7 @@ function isMarker(to: string | null): boolean {
   return to?.toLowerCase() === `0x${PRIVACY_MARKER}`;
 }
 
-/** The last 64 bytes, padded on the left, as geth's BytesToEncryptedPayloadHash takes them. */
+/** Returns the last 64 bytes, left-padded, like geth's BytesToEncryptedPayloadHash. */
 function digestOf(hex: string): string {
   return `0x${hex.replace(/^0x/, '').slice(-128).padStart(128, '0')}`;
 }

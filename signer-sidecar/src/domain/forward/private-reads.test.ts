@@ -24,6 +24,6 @@ test.each([
   ['eth_subscribe', ['newHeads'], { kind: 'none' }],
   ['eth_getPrivateTransactionReceipt', ['0x01'], { kind: 'always' }],
   ['eth_getBlockByNumber', ['latest', true], { kind: 'none' }],
-])('%s %j', (method, params, expected) => {
+])('classifies %s %j', (method, params, expected) => {
   expect(dependenceOf({ method, params })).toEqual(expected);
 });

@@ -1,4 +1,4 @@
-/** Which JSON-RPC reads GoQuorum answers from its private state. Pure. */
+/** Classifies JSON-RPC reads by whether GoQuorum answers them from its private state. */
 
 export interface Call {
   method: string;
@@ -12,7 +12,7 @@ export type Dependence =
   | { kind: 'receipt'; hash: unknown }
   /** Private if one of the emitters is. Even a public log differs: `logIndex` counts the private logs of its block. */
   | { kind: 'logs'; addresses: string[] }
-  /** Private if the account is. `plain`: the question is also asked about ordinary accounts that have never been used. */
+  /** Private if the account is. `plain` marks calls that are also common for unused ordinary accounts. */
   | { kind: 'account'; addresses: string[]; plain: boolean };
 
 const ADDRESS = /^0x[0-9a-f]{40}$/i;
@@ -38,7 +38,7 @@ export function dependenceOf({ method, params }: Call): Dependence {
     case 'eth_getBalance':
       return account([first], true);
     case 'eth_getTransactionCount':
-      // The transaction pool answers for `pending`, and it knows the public state only.
+      // `pending` is served by the transaction pool, which has only the public state.
       return second === 'pending' ? { kind: 'none' } : account([first], true);
     case 'eth_getTransactionReceipt':
       return { kind: 'receipt', hash: first };

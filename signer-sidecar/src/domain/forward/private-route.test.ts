@@ -10,7 +10,7 @@ const raw = encodeRlp(['0x', '0x', '0x5208', `0x${'22'.repeat(20)}`, '0x', `0x${
 const hash = keccak256(raw);
 const send = 'eth_sendRawPrivateTransaction';
 
-/** A door without a transaction manager, and two members: the second refuses the transaction. */
+/** Builds the route of a gateway without Tessera, with two member nodes. The second refuses the transaction. */
 function route(first: () => unknown, known: boolean): PrivateRoute {
   const member = (name: string, call: (method: string) => unknown) =>
     new KnownNode(name, false, { call: async (method: string) => call(method) } as unknown as Upstream, '', name);
@@ -27,7 +27,7 @@ function route(first: () => unknown, known: boolean): PrivateRoute {
 const ask = (one: PrivateRoute) =>
   one.handle(send, [raw, { privateFor: [Buffer.alloc(32, 1).toString('base64')] }], { isNode: false } as never);
 
-test('a member that takes a signed private transaction and dies before it answers: its user is not told to sign anew', async () => {
+test('returns the hash of a private transaction that a member accepted before dying without a response', async () => {
   const dies = () => {
     throw upstreamUnavailable(new Error('gone'));
   };
@@ -35,14 +35,14 @@ test('a member that takes a signed private transaction and dies before it answer
   await expect(ask(route(dies, false))).rejects.toThrow('nonce too low');
 });
 
-test('what the first member refuses is refused', async () => {
+test("passes on the first member's refusal", async () => {
   const refuses = () => {
     throw new UpstreamRpcError(send, { code: -32000, message: 'nonce too low' });
   };
   await expect(ask(route(refuses, true))).rejects.toThrow('nonce too low');
 });
 
-test('what is no transaction is looked for nowhere', async () => {
+test('hashIfKnown makes no request for a value that is not a raw transaction', async () => {
   expect(await hashIfKnown({} as never, undefined)).toBeUndefined();
 });
 

@@ -1,6 +1,6 @@
 /**
- * The way of private transactions: payloads to the node's own transaction manager, or, where the node has none (a
- * validator, a signer without node), through the door of a node of the organization that has one.
+ * Routes private transactions. Payloads go to the node's own Tessera or, if there is none (a validator, a signer
+ * without a node), through the gateway of one of the organization's nodes that has Tessera.
  */
 
 import { ENHANCEMENTS_DISABLED, outcomeOf } from '../../adapters/geth/outcome.ts';
@@ -55,9 +55,9 @@ export class PrivateRoute implements PayloadKeeper {
   }
 
   /**
-   * Brings a signed private transaction to a node that is connected to the manager that has its payload.
-   * @returns the node's answer
-   * @throws RpcError when none of them answers
+   * Sends a signed private transaction to a node whose Tessera has its payload.
+   * @returns the node's response
+   * @throws RpcError if no such node responds
    */
   async send(raw: string, { args, manager }: PrivateSend): Promise<UpstreamAnswer> {
     let last: unknown;
@@ -78,7 +78,7 @@ export class PrivateRoute implements PayloadKeeper {
   }
 
   /**
-   * The methods of private transactions at this door.
+   * Handles this gateway's JSON-RPC methods for private transactions.
    * @throws RpcError
    */
   async handle(method: PrivateMethod, params: unknown, identity: Identity): Promise<unknown> {
@@ -94,7 +94,7 @@ export class PrivateRoute implements PayloadKeeper {
     return this.#tessera.holds(storedOf(first), bytesOf(second));
   }
 
-  /** A signed private transaction of somebody else: its data must be a digest that the transaction manager knows. */
+  /** Handles a private transaction that the client signed. Its data must be a digest that Tessera knows. */
   async #raw(params: unknown, fromDoor: boolean): Promise<unknown> {
     const digest = privateDigest(params);
     const [raw, given] = params as [string, unknown];
@@ -119,8 +119,8 @@ export class PrivateRoute implements PayloadKeeper {
   }
 
   /**
-   * A payload is given out to its recipients once: when the node is asked again (it crashed, its pool lost the
-   * transaction), the manager refuses a second time. Then the bytes go in by themselves; all they carry is the digest.
+   * Sends through the local node. Tessera distributes a payload only once, and refuses a resend after a node crash or a
+   * pool eviction. The transaction carries only the digest, so it is then sent with eth_sendRawTransaction.
    */
   async #sendOwn(node: KnownNode, raw: string, args: PrivateArgs): Promise<UpstreamAnswer> {
     const send = async (method: string, params: unknown[]) => {
@@ -156,8 +156,8 @@ export class PrivateRoute implements PayloadKeeper {
 }
 
 /**
- * A user's transaction that another member was given before, which then left without an answer: when this one refuses it, the other may have
- * taken it, as with public ones (nodes.ts).
+ * Resends after another member failed without a response. That member may have accepted the transaction, so a refusal
+ * is replaced by the hash if the transaction is known, as for public transactions (nodes.ts).
  */
 async function sendAgain(upstream: ChainClient, params: unknown[]): Promise<unknown> {
   try {

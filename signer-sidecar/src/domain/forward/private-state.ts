@@ -1,6 +1,7 @@
 /**
- * The chain as a gateway's users see it. A node without Tessera reports every private transaction as successful and every private contract
- * as empty. So a read that may depend on private state is answered by a node that holds it, or fails with a retryable error (ADR 0028).
+ * Routes users' reads by private state. A node without Tessera reports every private transaction as successful and
+ * every private contract as empty. So a read that may depend on private state is answered by a node that holds it, or
+ * fails with a retryable error (ADR 0028).
  */
 import type { WebSocket } from 'ws';
 import {
@@ -17,13 +18,13 @@ import { isPrivateStateUnavailable, Parties } from './parties.ts';
 import { type Call, type Dependence, dependenceOf, isPrivateV } from './private-reads.ts';
 
 const MAX_KNOWN_ADDRESSES = 10_000;
-/** Of one log filter. More are not examined one by one, and count as private. */
+/** Maximum addresses to classify per log filter. A filter with more counts as private. */
 const MAX_FILTER_ADDRESSES = 100;
 
-/** How one entry point asks a node, and how it gives answers that no node gave. */
+/** Adapts routing to one entry point: its way to call a node, and to build responses locally. */
 interface Form<Question, Answer> {
   ask(node: ChainClient & CallPasser, calls: Question[]): Promise<Answer[]>;
-  /** The receipt of a transaction that is in no block. */
+  /** Builds the null receipt of a transaction that is not mined. */
   none(call: Question): Answer;
   fail(call: Question, error: RpcError): Answer;
 }
@@ -32,10 +33,10 @@ export class PrivateState implements ChainClient, CallPasser {
   readonly #nodes: Nodes;
   readonly #parties: Parties;
   readonly #tessera: string | undefined;
-  /** Neither kind ever changes. */
+  /** Cache of address kinds. Neither kind ever changes. */
   readonly #known = new Map<string, 'public' | 'private'>();
 
-  /** @param tessera whose private state is served; absent: what all Tesseras of the organization agree on */
+  /** @param tessera the Tessera whose private state is served; if undefined, all Tesseras must agree on a response */
   constructor(nodes: Nodes, tessera: string | undefined, parties: Parties = new Parties(nodes)) {
     this.#nodes = nodes;
     this.#tessera = tessera;
@@ -47,7 +48,7 @@ export class PrivateState implements ChainClient, CallPasser {
     return this.#parties.tesseras();
   }
 
-  /** The private state of one Tessera, for the outcome of a transaction that was sent through it. */
+  /** Returns a view of one Tessera's private state, to read the outcome of a transaction that was sent through it. */
   of(tessera: string): PrivateState {
     return new PrivateState(this.#nodes, tessera, this.#parties);
   }
@@ -63,7 +64,8 @@ export class PrivateState implements ChainClient, CallPasser {
   }
 
   /**
-   * For a read that continues one begun at another gateway: switching private states midway would skip what only the first one holds.
+   * Refuses to continue a read that began at a gateway with another private state. Switching midway would skip the
+   * entries that only the first state holds.
    * @param tessera `soleTessera` of that gateway
    * @throws RpcError `private_state_ambiguous`
    */
@@ -73,8 +75,8 @@ export class PrivateState implements ChainClient, CallPasser {
   }
 
   /**
-   * Several calls that one and the same node must answer, under the rules for `call`.
-   * @param agreed what the answers of one node per Tessera have in common; undefined if they contradict each other
+   * Runs several calls against a single node per Tessera, routed by the rules for `call`.
+   * @param agreed merges the results of those nodes; returns undefined if they contradict each other
    * @throws RpcError
    */
   async atParties<Answer>(
@@ -123,7 +125,9 @@ export class PrivateState implements ChainClient, CallPasser {
     return answer!.result;
   }
 
-  /** A call on which the Tesseras disagree has an error as its answer. @throws RpcError when a private state is unavailable */
+  /**
+   * Returns an error for each call on which the Tesseras disagree. @throws RpcError if a private state is unavailable
+   */
   batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamAnswer[]> {
     return this.#route<(typeof calls)[number], UpstreamAnswer>(calls, {
       ask: (node, some) => node.batch(some),
@@ -163,14 +167,14 @@ export class PrivateState implements ChainClient, CallPasser {
     return calls.map((call) => answers.get(call)!);
   }
 
-  /** Reads of public contracts stay on the gateway's own node. Where that is a party, it is asked either way, without a probe. */
+  /** Keeps reads of public contracts on the preferred node. If that node is a party anyway, skips the probe. */
   async #needsNoParty(dependence: Dependence, served: string[]): Promise<boolean> {
     if (dependence.kind !== 'account') return dependence.kind === 'none';
     if (served.length === 1 && this.#nodes.first()?.tessera === served[0]) return false;
     return this.#allOf(dependence.addresses, ['public']);
   }
 
-  /** @returns the answers, undefined where the Tesseras' nodes disagree; or why one of them could not be asked */
+  /** @returns the responses, undefined where the Tesseras' nodes disagree; or the error if a party is unavailable */
   async #agreed<Answer>(
     served: string[],
     question: (node: ChainClient & CallPasser) => Promise<Answer[]>,
@@ -185,7 +189,7 @@ export class PrivateState implements ChainClient, CallPasser {
     }
   }
 
-  /** What can be said about a read that no party answers. */
+  /** Classifies a read that no party can answer: `public` is safe at any node, `none` is a null receipt. */
   async #withoutParty(dependence: Dependence): Promise<'public' | 'none' | 'private'> {
     if (dependence.kind === 'none') return 'public';
     if (dependence.kind === 'always') return 'private';
@@ -207,7 +211,7 @@ export class PrivateState implements ChainClient, CallPasser {
     return true;
   }
 
-  /** @param address lower case @throws RpcError when the node does not answer */
+  /** @param address lower case @throws RpcError if the node does not respond */
   async kindOf(address: string, node: ChainClient = this.#nodes): Promise<AddressKind> {
     const kind = this.#known.get(address) ?? (await addressKind(node, address));
     if (this.#known.size >= MAX_KNOWN_ADDRESSES) this.#known.clear();
@@ -216,9 +220,9 @@ export class PrivateState implements ChainClient, CallPasser {
   }
 
   /**
-   * A public transaction to a private contract changes nothing and publishes its arguments.
-   * @param data calldata, 0x and hex
-   * @throws RpcError `private_refused`; `private_state_unavailable` when calldata is at stake and no node can say
+   * Refuses a public transaction to a private contract, which would change nothing and publish its arguments.
+   * @param data calldata, as 0x hex
+   * @throws RpcError `private_refused`; `private_state_unavailable` if there is calldata and no party can be checked
    */
   async refusePublicTo(to: string | null | undefined, data: string): Promise<void> {
     const tesseras = this.tesseras();
@@ -245,9 +249,9 @@ export class PrivateState implements ChainClient, CallPasser {
   }
 
   /**
-   * Where a subscription or filter must be created.
-   * @returns how to connect to a node with the private state; undefined: any node will do
-   * @throws RpcError when it needs a private state that is not available
+   * Selects the node for a subscription or filter.
+   * @returns a function that connects to a node with the private state, or undefined if any node will do
+   * @throws RpcError if the call needs a private state that is unavailable
    */
   async webSocketFor(call: Call): Promise<(() => WebSocket) | undefined> {
     const dependence = dependenceOf(call);

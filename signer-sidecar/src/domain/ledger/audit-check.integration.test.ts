@@ -12,20 +12,20 @@ async function openStore(): Promise<EmbeddedStore> {
   return store;
 }
 
-test('an audit log that grows is good, and one whose entry was changed is told as broken until it is mended', async () => {
+test('reports no faults for a growing log, and a fault for a changed entry until it is restored', async () => {
   const store = await openStore();
   const log = new TestLog();
   const registry = new Registry();
   const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry, log: silent });
-  // nobody has signed yet: that is whole, and known
+  // A log without any signature counts as verified.
   expect(await check.look()).toBe(0);
   expect(await metricOf(registry, 'quorum_signer_audit_faults', {})).toBe(0);
-  // seals of logs are entries of a chain of their own, and make no checkpoint due
+  // Log seals have their own chain, which makes no checkpoint due.
   const seals = new TestLog();
   seals.entry('n0/checkpoints');
   await restore(store, seals.end());
   expect(await check.look()).toBe(0);
-  // somebody's entry without a checkpoint cannot be verified yet
+  // A user's entry cannot be verified before a checkpoint covers it.
   const own = new TestLog();
   own.entry('n0');
   await restore(store, own.end());
@@ -51,7 +51,7 @@ test('an audit log that grows is good, and one whose entry was changed is told a
   expect(await check.look()).toBe(0);
 });
 
-test('a door that starts says that the whole log was verified once it has been, so that an old fault is not forgotten meanwhile', async () => {
+test('sets the verified timestamp only after a full pass through the history', async () => {
   const store = await openStore();
   const log = new TestLog();
   for (const value of ['1', '2', '3']) {
@@ -68,7 +68,7 @@ test('a door that starts says that the whole log was verified once it has been, 
   expect(await whole()).toBeCloseTo(Date.now() / 1000, -2);
 });
 
-test('a log that nobody can verify any more is not told as good, and one that was found broken stays so', async () => {
+test('drops the fault metric while the log cannot be verified, unless a fault was found', async () => {
   const store = await openStore();
   const log = new TestLog();
   log.entry('n1', '1');
@@ -107,7 +107,7 @@ test('a log that nobody can verify any more is not told as good, and one that wa
   expect(await told()).toBeGreaterThan(0);
 });
 
-test('a door whose key is not known yet looks again soon, and not only a minute later', async () => {
+test('retries soon when the checkpoint key is not known yet', async () => {
   const store = await openStore();
   const registry = new Registry();
   let keys: string[] = [];
@@ -121,7 +121,7 @@ test('a door whose key is not known yet looks again soon, and not only a minute 
   await check.stop();
 });
 
-/** A store whose last checkpoint covers 500 entries more than the one before. */
+/** Creates a store whose last checkpoint covers 500 new entries. */
 async function storeWithMuch(): Promise<EmbeddedStore> {
   const store = await openStore();
   const log = new TestLog();
@@ -133,7 +133,7 @@ async function storeWithMuch(): Promise<EmbeddedStore> {
   return store;
 }
 
-test('it rests longer while signatures are asked for', async () => {
+test('pauses longer while the event loop is busy', async () => {
   const store = await storeWithMuch();
   const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry: new Registry(), log: silent });
   const others = setInterval(() => {
@@ -142,61 +142,61 @@ test('it rests longer while signatures are asked for', async () => {
   const started = performance.now();
   expect(await check.look()).toBe(0);
   clearInterval(others);
-  // a hundred times five lines with 24 ms between them; timers are never early
+  // 100 batches of five lines, with 24 ms between them. Timers never fire early.
   expect(performance.now() - started).toBeGreaterThan(2_000);
 });
 
-test('a door that stops does not wait for it', async () => {
+test('stops without finishing a running verification', async () => {
   const store = await storeWithMuch();
   const registry = new Registry();
   const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry, log: silent });
   check.start();
   await new Promise((resolve) => setTimeout(resolve, 50));
   await check.stop();
-  // it was not at the end: nothing is known
+  // The verification was cut short, so there is no result.
   expect(await metricOf(registry, 'quorum_signer_audit_faults', {})).toBeUndefined();
 });
 
-test('whoever wants a signature meanwhile does not wait for the whole log', async () => {
+test('yields to the event loop during verification', async () => {
   const store = await storeWithMuch();
   const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry: new Registry(), log: silent });
   let turns = 0;
   const others = setInterval(() => (turns += 1), 1);
   expect(await check.look()).toBe(0);
   clearInterval(others);
-  // five hundred lines are read, and then verified, 25 at a time
+  // 500 lines are verified in small batches, with a pause after each.
   expect(turns).toBeGreaterThan(30);
 });
 
-/** Breaks what a running check has verified long ago, and puts it back. */
+/** Statements that corrupt rows which a running check has already verified, and statements that restore them. */
 const old: [what: string, broken: string, mended: string][] = [
   [
-    'an old entry is changed',
+    'a changed old entry',
     `UPDATE audit SET entry = replace(entry, 'alice', 'malice') WHERE sequence = 2`,
     `UPDATE audit SET entry = replace(entry, 'malice', 'alice')`,
   ],
   [
-    'an old entry is removed',
+    'a removed old entry',
     `CREATE TABLE taken AS SELECT * FROM audit WHERE sequence = 2; DELETE FROM audit WHERE sequence = 2`,
     'INSERT INTO audit SELECT * FROM taken; DROP TABLE taken',
   ],
   [
-    'two old entries change places',
+    'two swapped old entries',
     'UPDATE audit SET sequence = 5 - sequence + 100 WHERE sequence IN (2, 3); UPDATE audit SET sequence = sequence - 100 WHERE sequence > 100',
     'UPDATE audit SET sequence = 5 - sequence + 100 WHERE sequence IN (2, 3); UPDATE audit SET sequence = sequence - 100 WHERE sequence > 100',
   ],
   [
-    'an old checkpoint is removed',
+    'a removed old checkpoint',
     'CREATE TABLE taken AS SELECT * FROM audit_checkpoints WHERE number = 2; DELETE FROM audit_checkpoints WHERE number = 2',
     'INSERT INTO audit_checkpoints SELECT * FROM taken; DROP TABLE taken',
   ],
   [
-    'the last checkpoint is removed',
+    'a removed last checkpoint',
     'CREATE TABLE taken AS SELECT * FROM audit_checkpoints ORDER BY number DESC LIMIT 1; DELETE FROM audit_checkpoints WHERE number IN (SELECT number FROM taken)',
     'INSERT INTO audit_checkpoints SELECT * FROM taken; DROP TABLE taken',
   ],
   [
-    'the signature of an old checkpoint is changed',
+    'a changed signature of an old checkpoint',
     `UPDATE audit_checkpoints SET signature = replace(signature, '0x', '0y') WHERE number = 2`,
     `UPDATE audit_checkpoints SET signature = replace(signature, '0y', '0x')`,
   ],
@@ -204,7 +204,7 @@ const old: [what: string, broken: string, mended: string][] = [
 
 const patience = { timeout: 40_000, interval: 100 };
 
-describe('a door that runs', () => {
+describe('continuous verification', () => {
   const store = new EmbeddedStore('memory://', silent);
   const log = new TestLog();
   const registry = new Registry();
@@ -230,11 +230,11 @@ describe('a door that runs', () => {
     await store.close();
   });
 
-  test.each(old)('%s: it is told until it is put back', async (_, broken, mended) => {
+  test.each(old)('reports %s until the log is restored', async (_, broken, mended) => {
     await vi.waitFor(async () => expect(await told()).toBe(0), patience);
     await run(broken);
     await vi.waitFor(async () => expect(await told()).toBeGreaterThan(0), patience);
-    // the log goes on meanwhile, and that its end is good changes nothing
+    // A valid new tail must not clear the fault.
     await grow();
     await check.look().catch(() => undefined);
     expect(await told()).toBeGreaterThan(0);
@@ -243,7 +243,7 @@ describe('a door that runs', () => {
   });
 });
 
-test('a checkpoint that is missing behind the last good one is no end of the log', async () => {
+test('reports a missing checkpoint that is followed by later ones', async () => {
   const store = await openStore();
   const log = new TestLog();
   for (let checkpoint = 0; checkpoint < 2; checkpoint += 1) {
@@ -266,7 +266,7 @@ test('a checkpoint that is missing behind the last good one is no end of the log
   expect(await check.look()).toBe(0);
 });
 
-test('old entries that the database does not show are not told as good', async () => {
+test('drops the fault metric while the history query keeps failing', async () => {
   const store = await openStore();
   const log = new TestLog();
   log.entry('n1');
@@ -295,17 +295,17 @@ test('old entries that the database does not show are not told as good', async (
   await check.stop();
 });
 
-test('a round through a long log begins anew and hurries once somebody has changed rows', async () => {
+test('restarts the history pass at a higher speed when rows are modified', async () => {
   const store = await openStore();
   const log = new TestLog();
   for (let entry = 0; entry < 50_000; entry += 1) log.entry('n1');
   log.checkpoint();
   await restore(store, log.lines.slice(-1));
   let changes = 0;
-  /** `rested`: a timer of half the normal pause, started at the statement before, has fired. */
+  /** `rested`: whether a timer of half the normal pause, started at the previous statement, has fired. */
   const statements: { to: number; rested: boolean }[] = [];
   let pause = { over: true };
-  /** A database in which they all are, and good. */
+  /** Simulates a database in which all entries are present and valid. */
   const query: EmbeddedStore['query'] = async <Row extends object>(sql: string, parameters?: unknown[]) => {
     if (sql.includes('pg_stat')) return [{ counts: String(changes) }] as unknown as Row[];
     if (!sql.includes('sha256')) return store.query<Row>(sql, parameters);

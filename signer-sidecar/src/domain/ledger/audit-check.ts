@@ -1,6 +1,6 @@
 /**
- * Verifies the organization's audit log, so that a broken chain raises an alarm: as it grows, from the last checkpoint that was found good, and beside
- * that all that lies before it, again and again.
+ * Verifies the audit log continuously, so that a broken chain raises an alert. One loop verifies the tail from the last
+ * good checkpoint. A second loop repeatedly verifies the history before that checkpoint.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -12,47 +12,48 @@ import type { Queries, Store } from '../../adapters/store/store.ts';
 import { exportAudit } from '../audit/export.ts';
 import { touched, verifySignatures, verifyStored } from '../audit/verify-stored.ts';
 
-/** Checkpoints of a look, after which it is known up to where the log is good. */
+/** Checkpoints per step of the tail verification. Progress is recorded after each step. */
 const CHECKPOINTS = 5;
-/** After a look that could not be made. */
+/** Retry delay after a verification that could not run. */
 const AGAIN_MS = 5_000;
-/** What was found good counts so long, milliseconds: after that nobody has verified the log. */
+/** Time for which a clean result stays valid. After that, the log counts as unverified. */
 const GOOD_MS = 300_000;
-/** So far back the first look begins. */
+/** Number of checkpoints before the end at which the first tail verification starts. */
 const BASELINE = 500;
 
 /**
- * It runs where signatures are asked for: so many lines take less than a millisecond, and after them it rests. That is about a thousand lines a
- * second, and two hundred while this thread has much else to do; what a busy hour leaves is looked at after it.
+ * Verification shares the signing thread, so it pauses after this many lines (under a millisecond of work). That gives
+ * about 1000 lines per second, or 200 while the thread is busy. A backlog is worked off afterwards.
  */
 const LINES_AT_ONCE = 5;
 const REST_MS = 4;
 const BUSY_TIMES = 6;
-/** Part of its time that the thread works, above which it is busy. */
+/** Event loop utilization above which the thread counts as busy. */
 const BUSY = 0.3;
-/** So many rows the database gives while signatures that wait for it do not notice. */
+/** Rows per query. Small enough not to delay signatures that wait for the database. */
 const ROWS_AT_ONCE = 100;
 
 /**
- * What lies before, the database verifies itself: so many rows in one statement, which takes it about 5 ms (the embedded one works in this thread),
- * and then it rests. A door takes a twentieth of one of its cores, however long the log is, and less while it is slow or this thread is busy.
+ * Rows per statement of the history pass, which runs in the database. A statement takes about 5 ms (in this thread for
+ * the embedded database) and is followed by a pause. A gateway thus uses 5% of a database core at any log length, and
+ * less while the database is slow or this thread is busy.
  */
 const OLD_ROWS_AT_ONCE = { postgres: 1_000, embedded: 250 };
 const OLD_REST_MS = 100;
-/** That somebody changed or removed rows, which nobody should, is looked for so often. Then one round takes half of a core. */
+/** Interval of the check for updated or deleted audit rows. After a hit, one pass uses half a core. */
 const TOUCHED_MS = 5_000;
-/** Signatures of old checkpoints that have their turn in one round. */
+/** Number of old checkpoint signatures verified per history pass. */
 const OLD_SIGNATURES = 20;
-/** Faults of one round that are logged. */
+/** Maximum number of faults logged per history pass. */
 const FAULTS_LOGGED = 5;
 
 export interface AuditCheckParts {
   store: Pick<Store, 'kind' | 'query'>;
-  /** Of keys that may sign checkpoints; empty while the HSM has not been logged in to, and nothing is looked at. */
+  /** Returns the keys that may sign checkpoints. Empty before the HSM login, which suspends verification. */
   publicKeys(): readonly string[];
   registry: Registry;
   log: Logger;
-  /** Milliseconds, from anywhere. */
+  /** Clock in milliseconds, with any origin. */
   now?: () => number;
 }
 
@@ -60,21 +61,21 @@ export class AuditCheck {
   readonly #parts: AuditCheckParts;
   readonly #faults: Gauge;
   readonly #now: () => number;
-  /** When the end of the log was found good last, as far as it went. */
+  /** Time of the last clean tail verification. */
   #goodAt = Number.NEGATIVE_INFINITY;
-  /** At the end, as the last look found it. */
+  /** Faults found by the last tail verification. */
   #newFaults = 0;
-  /** Before `#since`: of the last whole round, or of this one when that has found more. */
+  /** Faults before `#since`, from the last complete history pass or the current one if it has found more. */
   #oldFaults = 0;
-  /** When the last look came to the end of the log, and when the last round came to its beginning: seconds since 1970. */
+  /** Unix times, in seconds, at which the tail verification and the history pass last completed. */
   #endAt: number | undefined;
   #beginningAt: number | undefined;
-  /** Since when the database does not answer the round. */
+  /** Start of the current run of failed history queries. */
   #silentSince: number | undefined;
   #since: SignedCheckpoint | undefined;
-  /** As `touched` told it when the last round began. */
+  /** Value of `modificationCounters` when the last history pass began. */
   #touched: string | undefined;
-  /** The next checkpoint whose signature has its turn; 0: the newest. */
+  /** Next checkpoint whose signature is to be verified. 0 means the newest. */
   #signature = 0;
   #running: Promise<unknown> = Promise.resolve();
   readonly #stopping = new AbortController();
@@ -108,7 +109,7 @@ export class AuditCheck {
     ]);
   }
 
-  /** Begins so often, or when the last time has ended. */
+  /** Runs `work` every `everyMs`, without overlap. */
   async #repeat(work: () => Promise<number | undefined>, everyMs: number): Promise<void> {
     const { signal } = this.#stopping;
     while (!signal.aborted) {
@@ -117,13 +118,13 @@ export class AuditCheck {
         this.#parts.log.debug({ err: error }, 'failed to verify the audit log; retrying');
         return undefined;
       });
-      // a door that starts has neither database nor key yet
+      // A gateway that has just started has neither database nor key yet, so retry sooner.
       const next = found === undefined ? Math.min(AGAIN_MS, everyMs) : everyMs - (performance.now() - began);
       await sleep(Math.max(next, REST_MS), undefined, { signal, ref: false }).catch(() => undefined);
     }
   }
 
-  /** A look that fails or hangs says nothing. Faults stay: they are told until a look finds none. */
+  /** Publishes the fault metric. A clean result expires if verification fails or hangs; faults stay until cleared. */
   #tell(): void {
     const faults = this.#newFaults + this.#oldFaults;
     const now = this.#now();
@@ -142,7 +143,7 @@ export class AuditCheck {
     await this.#running;
   }
 
-  /** @returns what rests, longer while this thread has much else to do; it throws when the door stops */
+  /** @returns a pause function that waits longer while the thread is busy, and throws when the gateway stops */
   #rests(): (ms?: number) => Promise<void> {
     let before = performance.eventLoopUtilization();
     return async (ms = REST_MS) => {
@@ -153,7 +154,7 @@ export class AuditCheck {
     };
   }
 
-  /** Up to the last checkpoint. @returns what is wrong, undefined when nothing could be looked at */
+  /** Verifies the log up to the last checkpoint. @returns the fault count, or undefined if nothing could be verified */
   async look(): Promise<number | undefined> {
     const keys = this.#parts.publicKeys();
     if (keys.length === 0) return undefined;
@@ -181,7 +182,7 @@ export class AuditCheck {
     let lines = 0;
     let end = '';
     const rest = this.#rests();
-    // none is kept: a busy minute has tens of megabytes
+    // Lines are not retained: a busy minute produces tens of megabytes.
     const read = async (line: string) => {
       end = line.trimEnd();
       verifier.line(end);
@@ -191,7 +192,7 @@ export class AuditCheck {
     const part = { after: since.checkpoint.number, limit: CHECKPOINTS, rowsAtOnce: ROWS_AT_ONCE };
     const { next } = await exportAudit(store, read, part);
     const { ok, faults, faultsTotal } = verifier.end();
-    // what is wrong stays wrong: it is looked at again, and told again, until somebody acts
+    // `#since` does not advance past a fault, so every run reports it again until it is repaired.
     if (!ok && lines > 0) log.error({ faults: faults.slice(0, 5), faultsTotal }, 'the audit log is broken');
     if (lines === 0) return this.#gap(since.checkpoint.number);
     const last: unknown = JSON.parse(end);
@@ -199,7 +200,7 @@ export class AuditCheck {
     return faultsTotal;
   }
 
-  /** The log does not end where the next checkpoint is missing and later ones are there. */
+  /** Counts the checkpoints missing between `last` and the next one that exists. */
   async #gap(last: number): Promise<number> {
     const [row] = await this.#parts.store.query<{ next: string | number | null }>(
       'SELECT min(number) AS next FROM audit_checkpoints WHERE number > $1',
@@ -212,8 +213,9 @@ export class AuditCheck {
   }
 
   /**
-   * A round through all that lies before the last good checkpoint. A fault is told at once, and until a whole round finds none.
-   * @returns what is wrong, undefined when there is no good checkpoint yet
+   * Verifies everything before the last good checkpoint. A fault is reported immediately, and until a full pass is
+   * clean.
+   * @returns the fault count, or undefined if there is no good checkpoint yet
    */
   async lookBack(): Promise<number | undefined> {
     const since = this.#since;
@@ -237,13 +239,13 @@ export class AuditCheck {
     for await (const { rows, tookMs, faults: count, fault } of verifyStored(patient, since, atOnce)) {
       if (fault !== undefined) found(count, fault);
       await rest(Math.max(REST_MS, tookMs, hurried ? 0 : (OLD_REST_MS * rows) / atOnce));
-      // one that hurries comes to its end, however often somebody changes something
+      // A hurried pass never restarts, so that repeated modifications cannot keep it from finishing.
       if (hurried || performance.now() - touchedAt < TOUCHED_MS) continue;
       touchedAt = performance.now();
       if ((await touched(patient)) !== this.#touched) return this.lookBack();
     }
     if (faults === 0) {
-      // one that is wrong keeps its turn until it is good
+      // A range with a bad signature is rechecked in every pass until it is valid.
       const to = this.#signature > 0 ? this.#signature : since.checkpoint.number;
       for await (const fault of verifySignatures(patient, to, OLD_SIGNATURES)) {
         if (fault !== undefined) found(1, fault);
@@ -256,7 +258,7 @@ export class AuditCheck {
     return faults;
   }
 
-  /** A round through a long log takes hours: it goes on where the database left it. */
+  /** Retries a query until it succeeds. A pass through a long log takes hours and must not restart after an outage. */
   async #untilAnswered<Row extends object>(sql: string, parameters?: unknown[]): Promise<Row[]> {
     for (;;) {
       try {
@@ -271,7 +273,7 @@ export class AuditCheck {
     }
   }
 
-  /** Nobody has signed anything: there is no checkpoint, and no entry but those about seals of logs, which make no checkpoint due. */
+  /** Whether nothing was ever signed: there is no checkpoint, and no entry except log seals, which make none due. */
   async #isEmpty(): Promise<boolean> {
     const [row] = await this.#parts.store.query<{ empty: boolean }>(
       `SELECT NOT EXISTS (SELECT 1 FROM audit_checkpoints)
@@ -281,7 +283,9 @@ export class AuditCheck {
     return row?.empty === true;
   }
 
-  /** The oldest of the last checkpoints that a present key signed: those before a change of keys are for the auditor's command. */
+  /**
+   * Returns the oldest recent checkpoint that a current key signed. Those of earlier keys need the auditor's command.
+   */
   async #baseline(keys: readonly string[]): Promise<SignedCheckpoint | undefined> {
     const rows = await this.#parts.store.query<{ checkpoint: string; hash: string; signature: string }>(
       `SELECT checkpoint, hash, signature FROM audit_checkpoints

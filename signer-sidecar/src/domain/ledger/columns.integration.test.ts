@@ -12,7 +12,7 @@ beforeAll(async () => {
 });
 afterAll(() => store.close());
 
-test.each(QUESTIONS)('each column of ledger_%s is explained, in the database and on the page', async (question) => {
+test.each(QUESTIONS)('documents each column of ledger_%s in the database and in docs/logging.md', async (question) => {
   const rows = await store.query<{ name: string; comment: string | null }>(
     `SELECT a.attname AS name, col_description(a.attrelid, a.attnum) AS comment FROM pg_attribute a
      WHERE a.attrelid = $1::regclass AND a.attnum > 0 AND NOT a.attisdropped`,

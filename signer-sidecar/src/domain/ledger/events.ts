@@ -1,4 +1,4 @@
-/** Blocks and receipts of JSON-RPC made into events: one line of JSON each, for the log and for the database alike. */
+/** Converts JSON-RPC blocks and receipts to events: one JSON line each, used for both the log and the database. */
 import { isPrivateV } from '../forward/private-reads.ts';
 import { type RpcHeader, readSealing, type Sealing } from './header.ts';
 import { missedTurns } from './turns.ts';
@@ -23,36 +23,36 @@ export interface RpcBlock extends RpcHeader {
   transactions: RpcTransaction[];
 }
 
-/** A block with the receipts of its transactions, in their order. */
+/** A block with its receipts, in transaction order. */
 export interface FullBlock {
   block: RpcBlock;
   receipts: RpcReceipt[];
-  /** Hashes of private transactions whose receipt here is not that of the organization's private state. */
+  /** Hashes of private transactions whose receipt did not come from the organization's private state. */
   unknown?: ReadonlySet<string> | undefined;
 }
 
-/** `private`: v is 37 or 38. `marker`: a privacy marker, which carries a private one. */
+/** `private`: v is 37 or 38. `marker`: a privacy marker transaction, which wraps a private one. */
 export type TransactionKind = 'public' | 'private' | 'marker';
 
-/** What the block before says about this one. */
+/** Fields of the previous block that a block's events depend on. */
 export interface Previous {
   hash: string;
-  /** Seconds since 1970, as the chain has it. */
+  /** Block timestamp, as Unix time in seconds. */
   timestamp: number;
   proposer: string;
   validators: readonly string[];
 }
 
-/** What the lines have in common. */
+/** Context shared by all event lines. */
 export interface LineContext {
   consortium: string;
   organization: string;
   node: string;
-  /** Name of a validator's node, by its address; undefined: nobody that the member directory knows. */
+  /** Returns the node name for a validator address, or undefined if the member directory does not list it. */
   memberOf(address: string): string | undefined;
 }
 
-/** A block as it is counted and stored. */
+/** A block's events, in the form that metrics and the store consume. */
 export interface BlockEvents {
   number: number;
   hash: string;
@@ -65,11 +65,11 @@ export interface BlockEvents {
   line: string;
   transactions: { from: string; kind: TransactionKind; contract: boolean; failed: boolean }[];
   transactionLines: string[];
-  /** Validators that came and went, votes. */
+  /** Lines for votes and for added or removed validators. */
   eventLines: string[];
 }
 
-/** The node answered something that is no block. */
+/** Thrown when the node returns a malformed block. */
 export class MalformedBlockError extends Error {
   override name = 'MalformedBlockError';
 }
@@ -78,14 +78,14 @@ const PRIVACY_PRECOMPILE = '0x000000000000000000000000000000000000007a';
 const ADDRESS = /^0x[0-9a-f]{40}$/;
 const HASH = /^0x[0-9a-f]{64}$/;
 
-/** RFC 3339 with milliseconds; a time beyond what JavaScript has is the last one that it has. */
+/** Formats Unix seconds as RFC 3339 with milliseconds, clamped to the end of the year 9999. */
 export function timeOf(timestamp: number): string {
   return new Date(Math.min(timestamp * 1000, 253_402_300_799_000)).toISOString();
 }
 
 /**
- * @param previous the block before; undefined at the beginning of what is looked at
- * @throws MalformedBlockError when hashes, addresses or receipts are not what they must be: nothing of it reaches a line
+ * @param previous the previous block; undefined for the first observed block
+ * @throws MalformedBlockError for invalid hashes, addresses or receipts, so that they never reach a line
  */
 export function blockEvents(
   { block, receipts, unknown }: FullBlock,
@@ -153,7 +153,7 @@ export function blockEvents(
   };
 }
 
-/** What every line begins with; `time` is the block's own. */
+/** Returns the common prefix of event lines, an unclosed JSON object. `time` is the block's timestamp. */
 export function lineHead({ consortium, organization, node }: LineContext, time: string): string {
   const fixed = { level: 30, time, program: 'ledger', consortium, organization, node };
   return `${JSON.stringify(fixed).slice(0, -1)},`;

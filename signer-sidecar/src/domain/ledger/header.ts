@@ -1,14 +1,14 @@
 /**
- * What a sealed header says, and whether it is true: proposer, round, validators, vote, and who committed, by QBFT's and
- * IBFT's extraData. Formats and what is signed are those of GoQuorum 24.4.1 (core/types/istanbul.go,
- * consensus/istanbul/{qbft,ibft}/engine); committers are recovered from their seals, so no node has to be believed.
+ * Reads and verifies the proposer, round, validators, vote and committers in a QBFT or IBFT header's extraData. Formats
+ * and signed bytes follow GoQuorum 24.4.1 (core/types/istanbul.go, consensus/istanbul/{qbft,ibft}/engine). Committers
+ * are recovered from their seals, so no node has to be trusted.
  */
 
 import { keccak256 } from '@quorum-operator/common/ethereum/keccak.ts';
 import { bytes, encode, integer, type RlpItem } from '@quorum-operator/common/ethereum/rlp.ts';
 import secp256k1 from 'secp256k1/bindings.js';
 
-/** A block's header as JSON-RPC gives it; quantities are 0x hex. */
+/** A block header as JSON-RPC returns it. Quantities are 0x hex. */
 export interface RpcHeader {
   number: string;
   hash: string;
@@ -28,25 +28,25 @@ export interface RpcHeader {
   nonce: string;
 }
 
-/** A vote that the proposer put into its block. */
+/** A validator vote that the proposer included in its block. */
 export interface Vote {
-  /** Lower case, 0x. */
+  /** Lower-case 0x address. */
   recipient: string;
   authorize: boolean;
 }
 
 export interface Sealing {
-  /** `none`: a chain without Istanbul consensus; nothing is verified, and the proposer is the miner. */
+  /** `none` is a chain without Istanbul consensus: nothing is verified, and the proposer is the miner. */
   algorithm: 'QBFT' | 'IBFT' | 'none';
   proposer: string;
-  /** QBFT only; IBFT's blocks do not say it. */
+  /** QBFT only. IBFT blocks do not record the round. */
   round: number | undefined;
-  /** The set that sealed this block, lower case, as the block has it. */
+  /** The validator set recorded in the block, as lower-case addresses. */
   validators: string[];
   vote: Vote | undefined;
-  /** Lower case, each once: the quorum that was first, so that a name not here says nothing. */
+  /** Unique lower-case addresses. Only the first quorum is recorded, so a missing validator is not necessarily down. */
   committers: string[];
-  /** Why the header cannot be believed; absent: it can. */
+  /** Reason that the header failed verification. Absent if it is valid. */
   fault?: 'hash' | 'seals' | 'extra-data';
 }
 
@@ -55,12 +55,12 @@ const ISTANBUL = '0x63746963616c2062797a616e74696e65206661756c7420746f6c6572616e
 const EMPTY = new Uint8Array(0);
 const COMMIT = Uint8Array.of(2);
 
-/** ⌈2n/3⌉, as GoQuorum has it since ceil2Nby3Block. */
+/** Returns ⌈2n/3⌉, GoQuorum's quorum size since ceil2Nby3Block. */
 export function quorumOf(validators: number): number {
   return Math.ceil((2 * validators) / 3);
 }
 
-/** Never throws: what cannot be read is a fault. Genesis has no seals and is taken as it is. */
+/** Never throws: unreadable extraData is returned as a fault. The genesis block needs no seals. */
 export function readSealing(header: RpcHeader): Sealing {
   const miner = header.miner.toLowerCase();
   const none: Sealing = {
@@ -115,7 +115,7 @@ function readIbft(header: RpcHeader, extra: Uint8Array): Sealing {
   return checked(header, { ...sealing, committers: recoverAll(keccak256(Buffer.concat([hash, COMMIT])), committed) });
 }
 
-/** Proposed by one of its validators and sealed by more than f of them, which is what GoQuorum itself asks of a header. */
+/** Checks that a validator proposed the block and more than f validators sealed it, as GoQuorum itself requires. */
 function checked(header: RpcHeader, sealing: Sealing): Sealing {
   if (Number(header.number) === 0) return sealing;
   const { validators, committers, proposer } = sealing;
@@ -147,7 +147,7 @@ function fields(header: RpcHeader, extra: Uint8Array): RlpItem[] {
 
 type QbftExtra = [Uint8Array, RlpItem[], RlpItem, Uint8Array, RlpItem[]];
 
-/** QBFT's is one list of five to the last byte; IBFT's begins with 32 bytes of no meaning. */
+/** Parses QBFT extraData, which is exactly one RLP list of five items. IBFT's starts with 32 vanity bytes instead. */
 function qbftExtra(extra: Uint8Array): QbftExtra | undefined {
   try {
     const items = decode(extra);
@@ -198,7 +198,7 @@ function number(value: Uint8Array): number {
   return value.length === 0 ? 0 : Number(BigInt(hex(value)));
 }
 
-/** RLP (Ethereum yellow paper, appendix B). @throws Error when bytes are missing or left over */
+/** Decodes RLP (Ethereum yellow paper, appendix B). @throws Error for missing or trailing bytes */
 function decode(input: Uint8Array): RlpItem {
   const { item, end } = decodeAt(input, 0, 0);
   if (end !== input.length) throw new Error('trailing bytes after the RLP data');

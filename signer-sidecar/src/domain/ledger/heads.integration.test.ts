@@ -15,7 +15,7 @@ const DAY_MS = 86_400_000;
 
 const expectWoken = (heads: HeadSignal) => expect(heads.next(DAY_MS)).resolves.toBeUndefined();
 
-/** What ends first: the wait, or a shorter timer that starts before it. */
+/** Races `heads.next` against a slightly shorter timer and returns the winner. */
 async function firstToEnd(heads: HeadSignal, milliseconds: number): Promise<string> {
   const timer = sleep(milliseconds - 50, 'timer');
   const wait = heads.next(milliseconds).then(() => 'wait');
@@ -24,7 +24,7 @@ async function firstToEnd(heads: HeadSignal, milliseconds: number): Promise<stri
   return first;
 }
 
-test('a new head wakes at once; so does one that came in between', async () => {
+test('resolves on a new head, including one that arrived between calls', async () => {
   const heads = new HeadSignal(`ws://127.0.0.1:${network.nodes[1]!.wsPort}`, silent);
   await expectWoken(heads);
   await expectWoken(heads);
@@ -33,19 +33,19 @@ test('a new head wakes at once; so does one that came in between', async () => {
   heads.close();
 });
 
-test('without a subscription the clock wakes, and the subscription comes back with the node', async () => {
+test('falls back to the timeout while the node is down, and resubscribes when it returns', async () => {
   const node = network.nodes[1]!;
   const heads = new HeadSignal(`ws://127.0.0.1:${node.wsPort}`, silent);
   await expectWoken(heads);
   await network.stop(node);
-  await heads.next(0); // what came before
+  await heads.next(0); // Discard a head from before the stop.
   expect(await firstToEnd(heads, 200)).toBe('timer');
   await network.run(node);
   await expectWoken(heads);
   heads.close();
 });
 
-test('closing lets go whoever waits, and a door without a node has the clock alone', async () => {
+test('uses only the timeout without a node, and resolves a pending wait on close', async () => {
   const heads = new HeadSignal(undefined, silent);
   expect(await firstToEnd(heads, 100)).toBe('timer');
   const waiting = heads.next(DAY_MS);

@@ -1,9 +1,9 @@
-/** Tells when the node has a new head: by subscription, and by the clock where that breaks. It only wakes; it is never believed. */
+/** Signals new heads from a subscription, with a timeout as fallback. It is only a wake-up: the heads are not used. */
 import type { Logger } from 'pino';
 import { WebSocket } from 'ws';
 
 const RECONNECT_MS = 2_000;
-/** A subscription that says nothing for so long is opened anew. */
+/** A subscription that is silent for this long is reopened. */
 const SILENT_MS = 60_000;
 
 export class HeadSignal {
@@ -15,14 +15,14 @@ export class HeadSignal {
   #wake: (() => void) | undefined;
   #pending = false;
 
-  /** @param url of the node's WebSocket; undefined: by the clock alone */
+  /** @param url the node's WebSocket URL; if undefined, only timeouts apply */
   constructor(url: string | undefined, log: Logger) {
     this.#url = url;
     this.#log = log;
     this.#open();
   }
 
-  /** Resolves at the next head, or after so long, or at once when one came since the last call. */
+  /** Resolves on the next head or after the timeout, or immediately if a head arrived since the last call. */
   next(milliseconds: number): Promise<void> {
     if (this.#pending || this.#closed) {
       this.#pending = false;

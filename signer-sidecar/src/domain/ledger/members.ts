@@ -1,4 +1,4 @@
-/** Who is who in the network: the member directory as the operator delivers it, followed as it changes. */
+/** Watches the member directory file that the operator delivers. */
 import { readFileSync } from 'node:fs';
 import type { Logger } from 'pino';
 import { z } from 'zod';
@@ -13,11 +13,11 @@ const member = z.object({
   node: z.string().min(1),
   organization: z.string().min(1),
   role: z.string().min(1),
-  /** It is in the declared set of validators. */
+  /** Whether the node is in the declared validator set. */
   validator: z.boolean(),
 });
 
-/** Content of `members.json` beside a node's lists of peers. */
+/** Schema of `members.json`, which is mounted next to a node's peer lists. */
 export const ledgerMembersSchema = z.object({ members: z.array(member).max(4096) });
 export type LedgerMember = z.output<typeof member>;
 
@@ -30,7 +30,7 @@ export class Members implements Declared {
   #byId = new Map<string, LedgerMember>();
   #validators: string[] | undefined;
 
-  /** @param file undefined: nobody is known */
+  /** @param file if undefined, the directory is empty */
   constructor(file: string | undefined, log: Logger) {
     this.#file = file;
     this.#log = log;
@@ -38,7 +38,7 @@ export class Members implements Declared {
     if (file !== undefined) this.#poll = setInterval(() => this.check(), POLL_MS).unref();
   }
 
-  /** Reads the file now. One that cannot be used leaves the former directory in place. */
+  /** Reloads the file. An invalid file leaves the previous directory in place. */
   check(): void {
     if (this.#file === undefined) return;
     try {
@@ -71,7 +71,7 @@ export class Members implements Declared {
     return this.#byId.get(id);
   }
 
-  /** Declared validators; undefined while there is no directory. */
+  /** Returns the addresses of the declared validators, or undefined until a directory is loaded. */
   validators(): readonly string[] | undefined {
     return this.#validators;
   }

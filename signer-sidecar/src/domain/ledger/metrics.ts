@@ -1,4 +1,6 @@
-/** The observer's metrics. Labels come from closed lists or bounded ones, so that nobody on the chain can make series. */
+/**
+ * Metrics of the ledger observer. Label values are fixed or bounded, so chain activity cannot create unlimited series.
+ */
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import type { BlockEvents, TransactionKind } from './events.ts';
 import { quorumOf } from './header.ts';
@@ -6,18 +8,18 @@ import type { TakenBack } from './store-types.ts';
 import { TopAccounts } from './top-accounts.ts';
 
 const KINDS: TransactionKind[] = ['public', 'private', 'marker'];
-/** Validators that get series of their own; a consortium has fewer. */
+/** Maximum number of validators with their own series. More than any consortium has. */
 const MAX_VALIDATORS = 100;
-/** A validator that proposed nothing for so many turns does not seal. */
+/** A validator that has proposed no block in this many turns counts as not sealing. */
 const TURNS = 3;
 
-/** Why something that a node said was not taken. */
+/** Reason that a node's response failed validation. */
 export type Refusal = 'hash' | 'seals' | 'extra-data' | 'malformed' | 'unlinked';
 
-/** What the member directory says of validators. */
+/** The validators as the member directory declares them. */
 export interface Declared {
   nameOf(address: string): string | undefined;
-  /** Lower case; undefined: there is no directory. */
+  /** Returns lower-case addresses, or undefined if there is no directory. */
   validators(): readonly string[] | undefined;
 }
 
@@ -50,7 +52,7 @@ export class LedgerMetrics {
   readonly #gauges: ReturnType<typeof gauges>;
   readonly #registry: Registry;
   readonly #accounts = new TopAccounts();
-  /** What a reorganization took back is not counted again when it comes again: counters never fall. */
+  /** Counts undone by a reorganization. Counters cannot decrease, so these are subtracted from later increments. */
   readonly #owed = new Map<string, number>();
   readonly #validators = new Set<string>();
   #recent: string[] = [];
@@ -130,7 +132,7 @@ export class LedgerMetrics {
   leads(leads: boolean): void {
     this.#gauges.leader.set(leads ? 1 : 0);
     if (leads) return;
-    // what another one observes now must not stand still here
+    // Another gateway is the observer now, so remove the gauges instead of leaving them stale.
     const { leader: _, difference, ...plain } = this.#gauges;
     difference.reset();
     for (const gauge of Object.values(plain)) gauge.remove();
@@ -146,7 +148,10 @@ export class LedgerMetrics {
     this.#refused.inc({ reason });
   }
 
-  /** @param isHead the block is the newest; @param now seconds, absent while catching up */
+  /**
+   * @param isHead whether the block belongs to the head scan
+   * @param now Unix time in seconds; absent while catching up
+   */
   block(block: BlockEvents, isHead: boolean, now?: number): void {
     const { sealing, missed, seconds } = block;
     this.#add(this.#blocks, this.#label(sealing.proposer), 1);
@@ -155,7 +160,7 @@ export class LedgerMetrics {
     this.#add(this.#rounds, {}, sealing.round ?? 0);
     this.#add(this.#gas, {}, block.gasUsed);
     if (seconds !== undefined) this.#seconds.observe(seconds);
-    // summed first: a counter with labels costs as much as decoding a transaction
+    // Sum first: incrementing a labelled counter costs as much as decoding a transaction.
     const sums = { public: [0, 0, 0], private: [0, 0, 0], marker: [0, 0, 0] };
     for (const { from, kind, contract, failed } of block.transactions) {
       const sum = sums[kind];
@@ -174,7 +179,7 @@ export class LedgerMetrics {
     if (isHead) this.#head(block, now);
   }
 
-  /** What a reorganization took away. What comes again of it is not counted again. */
+  /** Records what a reorganization removed, so that it is not counted twice when it reappears. */
   takenBack({ blocks, transactions }: TakenBack): void {
     this.#reorganizations.inc();
     for (const { proposer, round, committers, missed, gas } of blocks) {
@@ -202,7 +207,7 @@ export class LedgerMetrics {
     this.#gauges.set.set(validators.length);
     this.#gauges.quorum.set(quorumOf(validators.length));
     const proposers = new Set(this.#recent);
-    // until everybody had his turns, nobody is missed
+    // Until the window is full, count every validator as sealing.
     const known = this.#recent.length >= TURNS * validators.length;
     this.#gauges.sealing.set(known ? validators.filter((one) => proposers.has(one)).length : validators.length);
     this.#differences(validators);

@@ -1,4 +1,4 @@
-/** What every door says of its own node, whether it signs or not. geth has no metric for most of it. */
+/** Metrics that every gateway exports about its own node, signing or not. geth has no metric for most of them. */
 
 import type { NodeStatus } from '@quorum-operator/common/contracts/status.ts';
 import { Gauge, type Registry } from 'prom-client';
@@ -34,7 +34,7 @@ const gauges: { name: string; help: string; read: (status: NodeStatus) => number
   },
 ];
 
-/** Read when they are asked for; a node that does not answer has none of them, and `quorum_door_node_up` says so. */
+/** Registers gauges that are read at scrape time. They are absent while the node is down; see `quorum_door_node_up`. */
 export function nodeMetrics(registry: Registry, status: StatusPoller): void {
   for (const { name, help, read } of gauges) {
     const gauge: Gauge = new Gauge({

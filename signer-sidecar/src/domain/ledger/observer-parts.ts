@@ -1,4 +1,4 @@
-/** What the observer is made of, and how it is set. */
+/** Dependencies and options of the ledger observer. */
 
 import type { LineOutput } from '@quorum-operator/common/formats/logs/output.ts';
 import type { Logger } from 'pino';
@@ -9,17 +9,16 @@ import type { PrivateOutcomes } from './private-outcomes.ts';
 import type { LedgerStore } from './store.ts';
 
 export interface ObserverOptions {
-  /** Blocks and transactions of one batch at most. */
+  /** Maximum blocks and transactions per batch. */
   batchBlocks: number;
   batchTransactions: number;
-  /** Farther behind the head than this, the head is followed at once, and the rest filled beside it. Blocks. */
+  /** Lag, in blocks, beyond which the observer jumps to the head and backfills the gap in parallel. */
   skipBlocks: number;
   leaseSeconds: number;
-  /** Between two looks without a new head. */
+  /** Polling interval when no new head arrives. */
   lookMs: number;
-  /** After something failed. */
+  /** Delay after a failure. */
   retryMs: number;
-  /** How long blocks are kept. */
   retentionDays: number;
 }
 
@@ -36,24 +35,24 @@ export const defaultObserver: ObserverOptions = {
 export interface ObserverParts {
   chain: ChainClient;
   store: LedgerStore;
-  /** Absent: the receipts of `chain` are taken as they are. */
+  /** If absent, the receipts from `chain` are used unchanged. */
   outcomes?: PrivateOutcomes | undefined;
   output: LineOutput;
   metrics: LedgerMetrics;
   members: Members;
-  /** Resolves at a new head or after so many milliseconds. */
+  /** Resolves on a new head or after the timeout. */
   heads: { next(milliseconds: number): Promise<void> };
   consortium: string;
   organization: string;
   node: string;
-  /** Of this process; another start of the same node is another holder. */
+  /** Lease identity of this process. A restart of the same node gets a new one. */
   holder: string;
-  /** What binds the database to its chain: hashes of genesis and configuration. */
+  /** Genesis and configuration hashes, which bind the database to its chain. */
   chainKey: string;
-  /** The same of this chain before its transitions. */
+  /** This chain's keys from before its transitions. */
   earlierChainKeys?: readonly string[] | undefined;
   log: Logger;
   options?: Partial<ObserverOptions>;
-  /** Milliseconds since 1970. */
+  /** Returns the Unix time in milliseconds. */
   now?: () => number;
 }

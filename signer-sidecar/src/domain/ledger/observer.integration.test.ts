@@ -25,7 +25,7 @@ const count = async (table: string, where = 'true') => {
   const [row] = await store.query<{ n: number }>(`SELECT count(*)::integer AS n FROM ${table} WHERE ${where}`);
   return row!.n;
 };
-/** Every block of the chain is stored once, and every transaction. */
+/** Asserts that every block and transaction of the chain is stored exactly once. */
 const complete = async () => {
   const head = await chain.head();
   expect(await count('ledger_blocks')).toBe(head + 1);
@@ -44,10 +44,10 @@ beforeEach(async () => {
   }
 });
 
-describe('an observer of a chain', () => {
-  test('that believes no block says how far behind it is', async () => {
+describe('ledger observer', () => {
+  test('reports its lag when it rejects every block', async () => {
     await chain.mine(3);
-    // says that it is sealed, and is not
+    // The Istanbul mix hash makes anvil's unsealed blocks claim to be sealed.
     const mixHash = '0x63746963616c2062797a616e74696e65206661756c7420746f6c6572616e6365';
     const liar: ChainClient = {
       call: (method, params) => chain.client.call(method, params),
@@ -62,7 +62,7 @@ describe('an observer of a chain', () => {
     expect(await one.metric('quorum_ledger_block')).toBeUndefined();
   });
 
-  test('takes in every block once, and goes on where another start left off', async () => {
+  test('indexes every block once and resumes after a restart', async () => {
     await chain.send(ALICE, BOB);
     await chain.send(BOB, null, CREATE);
     await chain.send(BOB, null, REVERT);
@@ -94,14 +94,14 @@ describe('an observer of a chain', () => {
     await complete();
   });
 
-  test('only one of two works, and the other takes over when the first is gone, or its lease ran out', async () => {
+  test('runs only on the lease holder, and fails over when the lease expires', async () => {
     const first = observe(chain.client, store, { holder: 'node-0/1', leaseSeconds: 5 });
     const second = observe(chain.client, store, { holder: 'node-1/1', leaseSeconds: 5 });
     await first.settle();
     await chain.mine(2);
     expect(await second.observer.turn()).toBe(false);
     expect([first.observer.leads, second.observer.leads]).toEqual([true, false]);
-    await new Promise((resolve) => setTimeout(resolve, 5_100)); // the first is stuck
+    await new Promise((resolve) => setTimeout(resolve, 5_100)); // The first observer is stuck, and its lease expires.
     await second.settle();
     await first.settle();
     expect([first.observer.leads, second.observer.leads]).toEqual([false, true]);
@@ -114,7 +114,7 @@ describe('an observer of a chain', () => {
     expect(new Set(doubled).size).toBe(doubled.length);
   });
 
-  test('two that work at once, lease or no lease, store nothing twice', async () => {
+  test('stores nothing twice when two observers run concurrently', async () => {
     const first = observe(chain.client, store, { batchBlocks: 2 });
     const second = observe(chain.client, store, { batchBlocks: 3 });
     for (let index = 0; index < 8; index += 1) {
@@ -130,7 +130,7 @@ describe('an observer of a chain', () => {
     expect((await counted(first)) + (await counted(second))).toBe(transactions);
   });
 
-  test('follows the head at once when it is far behind, and fills in the rest beside it', async () => {
+  test('jumps to the head when far behind and backfills the gap', async () => {
     await chain.mine(60);
     const one = observe(chain.client, store, { skipBlocks: 20, batchBlocks: 10 });
     await one.observer.turn();
@@ -144,7 +144,7 @@ describe('an observer of a chain', () => {
     expect(await count('ledger_scans', 'done_at IS NULL')).toBe(1);
   });
 
-  test('a rescan on demand restores what was lost, counts and prints nothing twice', async () => {
+  test('restores lost rows on a rescan without counting or logging them twice', async () => {
     await chain.send(ALICE, BOB);
     await chain.mine(5);
     const one = observe(chain.client, store);
@@ -162,7 +162,7 @@ describe('an observer of a chain', () => {
     expect([await one.metric('quorum_ledger_transactions_total'), one.lines.length]).toEqual([before, printed]);
   });
 
-  test('a rescan beyond the head keeps no other one waiting', async () => {
+  test('does not let a rescan beyond the head block other rescans', async () => {
     await chain.mine(3);
     const one = observe(chain.client, store);
     await one.settle();
@@ -177,7 +177,7 @@ describe('an observer of a chain', () => {
     expect(await two.metric('quorum_ledger_fill_blocks')).toBe(0);
   });
 
-  test('a reorganization is followed: what the chain took back is neither stored nor counted', async () => {
+  test('removes reorganized blocks and does not count their contents twice', async () => {
     const one = observe(chain.client, store);
     await one.settle();
     const base = (await one.metric('quorum_ledger_transactions_total'))!;
@@ -202,10 +202,10 @@ describe('an observer of a chain', () => {
     expect(one.lines.filter(({ event }) => event === 'reorganization')).toMatchObject([{ block: fork, depth: 3 }]);
     expect(await count('ledger_events', `event = 'reorganization'`)).toBe(1);
     expect(await one.metric('quorum_ledger_reorganizations_total')).toBe(1);
-    // never falls: what was taken back and came again is counted once
+    // Counters never decrease: a transaction that was removed and mined again is counted once.
     expect(await one.metric('quorum_ledger_transactions_total')).toBe(base + 3);
     const [blocks, gas, contracts] = (await counted()) as [number, number, number];
-    expect(blocks).toBe(before[0]! + 2); // five blocks in place of three
+    expect(blocks).toBe(before[0]! + 2); // Five blocks replaced three.
     expect(gas).toBe(before[1]);
     expect(contracts).toBe(before[2]);
     await chain.send(ALICE, BOB, '0x03');
@@ -216,39 +216,42 @@ describe('an observer of a chain', () => {
     await complete();
   });
 
-  test.each(['was stored', 'was not stored'])('the answer of the database is lost, and the batch %s', async (what) => {
-    let lose = 0;
-    const forgetful = new Proxy(store, {
-      get: (target, name) => {
-        if (name !== 'query') return Reflect.get(target, name).bind?.(target) ?? Reflect.get(target, name);
-        return async (sql: string, parameters?: unknown[]) => {
-          const stores = sql.includes('UPDATE ledger_scans SET next_block');
-          if (stores) lose += 1;
-          const lost = stores && lose <= 2;
-          const rows = lost && what === 'was not stored' ? [] : await target.query(sql, parameters);
-          if (lost) throw new CommitUnknownError('the connection was lost');
-          return rows;
-        };
-      },
-    });
-    await chain.send(ALICE, BOB);
-    await chain.mine(2);
-    const one = observe(chain.client, forgetful, { retryMs: 5 });
-    await one.settle();
-    const { head, transactions } = await complete();
-    expect(lose).toBeGreaterThanOrEqual(2);
-    expect(await one.metric('quorum_ledger_transactions_total')).toBe(transactions);
-    expect(await one.metric('quorum_ledger_blocks_total')).toBe(head + 1);
-    expect(one.lines.filter(({ event }) => event === 'block')).toHaveLength(head + 1);
-  });
+  test.each(['was stored', 'was not stored'])(
+    'counts a batch once when the database response is lost and the batch %s',
+    async (what) => {
+      let lose = 0;
+      const forgetful = new Proxy(store, {
+        get: (target, name) => {
+          if (name !== 'query') return Reflect.get(target, name).bind?.(target) ?? Reflect.get(target, name);
+          return async (sql: string, parameters?: unknown[]) => {
+            const stores = sql.includes('UPDATE ledger_scans SET next_block');
+            if (stores) lose += 1;
+            const lost = stores && lose <= 2;
+            const rows = lost && what === 'was not stored' ? [] : await target.query(sql, parameters);
+            if (lost) throw new CommitUnknownError('the connection was lost');
+            return rows;
+          };
+        },
+      });
+      await chain.send(ALICE, BOB);
+      await chain.mine(2);
+      const one = observe(chain.client, forgetful, { retryMs: 5 });
+      await one.settle();
+      const { head, transactions } = await complete();
+      expect(lose).toBeGreaterThanOrEqual(2);
+      expect(await one.metric('quorum_ledger_transactions_total')).toBe(transactions);
+      expect(await one.metric('quorum_ledger_blocks_total')).toBe(head + 1);
+      expect(one.lines.filter(({ event }) => event === 'block')).toHaveLength(head + 1);
+    },
+  );
 
-  test('a database of another chain is left alone', async () => {
+  test('refuses a database that holds another chain', async () => {
     await observe(chain.client, store, { chainKey: 'one' }).settle();
     const other = observe(chain.client, store, { chainKey: 'other' });
     await expect(other.observer.turn()).rejects.toThrow(OtherChainError);
   });
 
-  test('clocks that differ change no event: times are the chain’s', async () => {
+  test('stamps events with block time, regardless of the local clock', async () => {
     await chain.mine(2);
     const one = observe(chain.client, store, { now: () => Date.now() + 86_400_000 });
     await one.settle();
@@ -259,7 +262,7 @@ describe('an observer of a chain', () => {
   });
 });
 
-describe('a node that lies', () => {
+describe('ledger observer with a faulty node', () => {
   const through = (change: (method: string, params: unknown[], result: never) => unknown): ChainClient => ({
     call: async (method, params) => change(method, params, (await chain.client.call(method, params)) as never),
     batch: async (calls) =>
@@ -270,7 +273,7 @@ describe('a node that lies', () => {
       ),
   });
 
-  test('claims a head that it does not have: what there is is taken in', async () => {
+  test('indexes the existing blocks when the node claims a higher head', async () => {
     const liar = through((method, _, result) => (method === 'eth_blockNumber' ? '0xffffff' : result));
     const one = observe(liar, store, { skipBlocks: 0x1000000 });
     await one.settle();
@@ -280,7 +283,7 @@ describe('a node that lies', () => {
     await complete();
   });
 
-  test('claims an old head: nothing is taken back', async () => {
+  test('removes nothing when the node claims an old head', async () => {
     const one = observe(chain.client, store);
     await one.settle();
     const two = observe(
@@ -291,7 +294,7 @@ describe('a node that lies', () => {
     await complete();
   });
 
-  test('gives other blocks, blocks without their receipts, or what is no block: nothing of it is taken in', async () => {
+  test('rejects wrong blocks, missing or mismatched receipts and malformed responses', async () => {
     const lies: ((method: string, params: unknown[], result: never) => unknown)[] = [
       (method, _, result) => (method === 'eth_getBlockByNumber' ? { ...(result as object), number: '0x777' } : result),
       (method, _, result) => (method === 'eth_getTransactionReceipt' ? null : result),

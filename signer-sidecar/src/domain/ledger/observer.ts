@@ -1,7 +1,8 @@
 /**
- * Follows the chain for the organization. One observer holds the lease and works; the others wait for it. The cursor is
- * in the database and moves with what it stands for, so that a break, a crash or a second observer loses and doubles
- * nothing. The node is asked for every block by number; new heads only wake the observer up.
+ * Indexes the chain for the organization. Only the lease holder works; the other observers wait.
+ *
+ * The cursor is stored atomically with each batch, so an outage, a crash or a second observer neither loses nor
+ * duplicates a block. Every block is fetched by number; new heads only wake the observer.
  */
 
 import { CommitUnknownError, StoreUnavailableError } from '../../adapters/store/store.ts';
@@ -20,7 +21,7 @@ import { BlockReader } from './reader.ts';
 import { CursorMovedError, OtherChainError, previousOf } from './store.ts';
 import type { Scan } from './store-types.ts';
 
-/** Not one more block can be taken in now, though the node answered. */
+/** Thrown when the node responded, but its next block failed validation. */
 class RefusedError extends Error {
   override name = 'RefusedError';
   readonly reason: Refusal;
@@ -31,10 +32,10 @@ class RefusedError extends Error {
 }
 
 const RETAIN_EVERY_MS = 3_600_000;
-/** New requests for a rescan, and members, are looked for so often. */
+/** Interval for reloading rescan requests and storing the member directory. */
 const REFRESH_MS = 5_000;
 
-/** The lowest block that has still to be written. */
+/** Returns the lowest block that is not written yet. */
 const lowest = (scans: readonly Scan[]): number => Math.min(...scans.map(({ next }) => next));
 
 export class Observer {
@@ -63,7 +64,7 @@ export class Observer {
     this.#context = { consortium, organization, node, memberOf: (address) => members.nameOf(address) };
   }
 
-  /** Whether this one does the work now. */
+  /** Whether this observer holds the lease. */
   get leads(): boolean {
     return this.#leads;
   }
@@ -109,7 +110,7 @@ export class Observer {
     else log.error({ err: error }, 'the ledger cannot be observed; retrying');
   }
 
-  /** One batch of the head, and one of what is to be filled. @returns whether there is more to do at once */
+  /** Indexes one batch at the head and one of a backfill or rescan. @returns whether more work is ready */
   async turn(): Promise<boolean> {
     if (!(await this.#hasLease())) return false;
     const now = performance.now();
@@ -126,13 +127,13 @@ export class Observer {
     const [head, ...others] = this.#scans as [Scan, ...Scan[]];
     const top = await this.#reader.head();
     if (top - head.next > this.#options.skipBlocks) return this.#skip(head, top);
-    // a rescan may have been asked for beyond the head: what is not there yet must not keep the others waiting
+    // A rescan may extend beyond the head. Blocks that do not exist yet must not block the other scans.
     const end = ({ last }: Scan) => Math.min(last!, top);
     const standing = () => {
       const left = others.reduce((sum, scan) => sum + Math.max(end(scan) - scan.next + 1, 0), 0);
       this.#parts.metrics.standing(top - head.next + 1, left);
     };
-    // told before, too: an observer that believes no block is as far behind as the chain is long
+    // Report the lag before advancing too, because advancing throws if the next block is rejected.
     standing();
     const moved = await this.#advance(head, top);
     const other = others.find((scan) => scan.next <= end(scan));
@@ -141,7 +142,7 @@ export class Observer {
     return (moved && head.next <= top) || filled || this.#checking;
   }
 
-  /** A party that is down must not stop the observer. @returns whether there is more to check at once */
+  /** A party that is down must not stop the observer. @returns whether more outcomes are ready to check */
   async #checkOutcomes(before: number): Promise<boolean> {
     try {
       return (await this.#parts.outcomes?.step(before)) ?? false;
@@ -164,7 +165,7 @@ export class Observer {
     const { store, holder, chainKey, earlierChainKeys, log } = this.#parts;
     if (!store.ready()) throw new StoreUnavailableError('the database is not available');
     const now = performance.now();
-    // a third of its time before it ends; the database decides, by its own clock
+    // The lease is renewed after a third of its duration. The database decides expiry by its own clock.
     if (this.#leads && now < this.#leasedUntil) return true;
     const { leaseSeconds } = this.#options;
     try {
@@ -188,13 +189,13 @@ export class Observer {
     this.#parts.metrics.leads(leads);
   }
 
-  /** @returns whether blocks were taken in */
+  /** @returns whether the scan made progress */
   async #advance(scan: Scan, top: number): Promise<boolean> {
     const { batchBlocks, batchTransactions } = this.#options;
     const to = Math.min(top, scan.next + batchBlocks - 1);
     if (to < scan.next) return false;
     const full = await this.#reader.read(scan.next, to, batchTransactions);
-    if (full.length === 0) return false; // the node claims a head that it does not have
+    if (full.length === 0) return false; // The node claims a head that it does not have.
     if (scan.previous !== undefined && full[0]!.block.parentHash !== scan.previous.hash) {
       if (scan.kind === 'head') await this.#reorganize(scan);
       else
@@ -224,7 +225,7 @@ export class Observer {
       const { fault } = events.sealing;
       const linked = previous === undefined || events.parentHash === previous.hash;
       if (fault !== undefined || !linked) {
-        if (batch.length > 0) return batch; // what is good before it is taken in
+        if (batch.length > 0) return batch; // Keep the valid blocks before the bad one.
         const reason = fault ?? 'unlinked';
         throw new RefusedError(
           reason,
@@ -242,7 +243,7 @@ export class Observer {
     await this.#parts.output.write(lines);
   }
 
-  /** Until it is stored, however long the database is away: this one batch is all that is held. */
+  /** Stores a batch, retrying for as long as the database is down. Only this one batch is held in memory. */
   async #store(scan: Scan, batch: readonly BlockEvents[]): Promise<Set<number>> {
     const { store, log } = this.#parts;
     const oldest = this.#now() / 1000 - this.#options.retentionDays * 86_400;
@@ -260,10 +261,10 @@ export class Observer {
     }
   }
 
-  /** The answer was lost and not the batch: the cursor stands where this batch put it. */
+  /** Whether a write with a lost response succeeded: the cursor is then where this batch put it. */
   async #isStored(scan: Scan, batch: readonly BlockEvents[]): Promise<boolean> {
     const { holder, chainKey, earlierChainKeys } = this.#parts;
-    // whoever observed meanwhile counted it
+    // If the term changed, another observer has counted the batch.
     if ((await this.#parts.store.lease(holder, chainKey, this.#options.leaseSeconds, earlierChainKeys)) !== this.#term)
       return false;
     const now = (await this.#parts.store.scans()).find(({ id }) => id === scan.id);
@@ -293,7 +294,7 @@ export class Observer {
     this.#scans = undefined;
   }
 
-  /** What was filled must lead to what was taken in first. */
+  /** Checks that a finished backfill links to the block after it, and requests a rescan otherwise. */
   async #checkEnd(last: BlockEvents): Promise<void> {
     const { store, metrics, log } = this.#parts;
     const parent = await store.parentOf(last.number + 1);

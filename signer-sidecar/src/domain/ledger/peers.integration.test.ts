@@ -41,7 +41,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-/** A node that has these peers; undefined: it does not answer. */
+/** Creates a watcher of a node with the given peers. Undefined peers simulate a node that does not respond. */
 function watch(start: string[] | undefined, ready = true) {
   const state = { peers: start, ready, now: Date.parse('2026-01-01T00:00:00Z') };
   const lines: Record<string, unknown>[] = [];
@@ -75,7 +75,7 @@ function watch(start: string[] | undefined, ready = true) {
 const rows = () =>
   store.query<{ event: string; member: string | null }>('SELECT event, member FROM ledger_events ORDER BY time, id');
 
-test('who comes and goes is told once, by address, key, member; strangers are counted', async () => {
+test('reports each connect and disconnect once, with key, address and member, and counts unknown peers', async () => {
   const { state, watcher, lines, told, metric } = watch(['bravo-member']);
   await watcher.look();
   expect(lines[0]).toMatchObject({
@@ -98,11 +98,11 @@ test('who comes and goes is told once, by address, key, member; strangers are co
   expect(await metric('quorum_node_unknown_peers')).toBe(1);
   expect(await metric('quorum_node_peers')).toBe(1);
   expect(await metric('quorum_node_peer_connected', { peer: 'bravo-member', peer_organization: 'bravo' })).toBe(0);
-  expect(await metric('quorum_node_peer_connected', { peer: 'alpha-member' })).toBeUndefined(); // itself
+  expect(await metric('quorum_node_peer_connected', { peer: 'alpha-member' })).toBeUndefined(); // The node itself.
   expect((await rows()).map(({ event }) => event)).toEqual(['peer_connected', 'peer_connected', 'peer_lost']);
 });
 
-test('a node that does not answer has lost nobody', async () => {
+test('reports no lost peers while the node does not respond', async () => {
   const { state, watcher, told, metric } = watch(['bravo-member', 'charlie-member']);
   await watcher.look();
   told();
@@ -111,7 +111,7 @@ test('a node that does not answer has lost nobody', async () => {
   expect(told()).toEqual([]);
   expect(await metric('quorum_node_peers')).toBe(2);
   state.now += 30_000;
-  expect(await metric('quorum_node_peers')).toBeUndefined(); // what was seen then is not shown as what is now
+  expect(await metric('quorum_node_peers')).toBeUndefined(); // Stale values are not exported.
   expect(await metric('quorum_node_peer_connected', { peer: 'bravo-member' })).toBeUndefined();
   state.peers = ['bravo-member'];
   await watcher.look();
@@ -119,14 +119,14 @@ test('a node that does not answer has lost nobody', async () => {
   expect(await metric('quorum_node_peers')).toBe(1);
 });
 
-test('after a start anew, who was there before is not told of again, and who went meanwhile is', async () => {
+test('reports only the peers that changed during a restart', async () => {
   await watch(['bravo-member', 'charlie-member']).watcher.look();
   const { watcher, told } = watch(['charlie-member']);
   await watcher.look();
   expect(told().filter(([event]) => event !== 'peer_present')).toEqual([['peer_lost', 'bravo-member']]);
 });
 
-test('events wait while the database is away, and are stored once when it is back', async () => {
+test('buffers events during a database outage and stores them once', async () => {
   const { state, watcher } = watch(['bravo-member'], false);
   await watcher.look();
   for (let flap = 0; flap < 3; flap += 1) {
@@ -144,7 +144,7 @@ test('events wait while the database is away, and are stored once when it is bac
   expect(events.filter((event) => event === 'peer_lost')).toHaveLength(3);
 });
 
-test('they are said anew each day, so that what is kept for a time still has them', async () => {
+test('repeats connected peers daily, so that retention does not drop them', async () => {
   const { state, watcher, told } = watch(['bravo-member']);
   await watcher.look();
   told();

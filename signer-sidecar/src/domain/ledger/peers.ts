@@ -1,4 +1,4 @@
-/** Peers of one node as they come and go: events for log and database, and metrics that name the members that are missing. */
+/** Watches one node's peers. Writes events to the log and the database, and exports which members are connected. */
 
 import type { LineOutput } from '@quorum-operator/common/formats/logs/output.ts';
 import type { Logger } from 'pino';
@@ -9,13 +9,13 @@ import type { Members } from './members.ts';
 import type { LedgerStore } from './store.ts';
 import type { ObservedEvent } from './store-types.ts';
 
-/** Events that wait for the database at most; standard output has all of them. */
+/** Maximum number of events buffered for the database. Standard output always gets all of them. */
 const MAX_WAITING = 10_000;
-/** Peers are told of anew so often, so that what is kept for a time still says who is there. */
+/** Interval at which connected peers are reported again, so that the retained events still list them. */
 const PRESENT_MS = 86_400_000;
-/** Metrics tell of peers that were seen so lately: a node that is down is not shown as connected. */
+/** Maximum age of the peer list in metrics, so that a node that is down does not appear connected. */
 const FRESH_MS = 20_000;
-/** Members that get a series of their own. */
+/** Maximum number of members with their own series. */
 const MAX_MEMBERS = 200;
 
 interface Peer {
@@ -31,16 +31,16 @@ export interface PeerWatcherParts {
   context: LineContext;
   registry: Registry;
   log: Logger;
-  /** Absent: the organization has no database; the log alone has the events. */
+  /** Absent if the organization has no database. Events then go only to the log. */
   store?: LedgerStore | undefined;
-  /** Own public key is no peer; learnt from the node. */
+  /** Returns the Unix time in milliseconds. */
   now?: () => number;
 }
 
 export class PeerWatcher {
   readonly #parts: PeerWatcherParts;
   readonly #now: () => number;
-  /** Distinguishes events of this start from those of another. */
+  /** Makes event IDs unique across restarts. */
   readonly #start: string;
   #peers: Map<string, Peer> | undefined;
   #seenAt = 0;
@@ -78,7 +78,7 @@ export class PeerWatcher {
     await this.#running;
   }
 
-  /** One look at the node's peers. A node that does not answer has lost nobody: it says so when it answers again. */
+  /** Polls the node's peers and reports the changes. If the node does not respond, no peer is reported as lost. */
   async look(): Promise<void> {
     const { chain, context, output, store, members } = this.#parts;
     const now = await readPeers(chain);
@@ -112,7 +112,7 @@ export class PeerWatcher {
     this.#waiting = this.#waiting.slice(sent.length);
   }
 
-  /** At the first look: peers that were there when the node was last heard of, and have gone meanwhile, are told as lost. */
+  /** Loads the last stored peers before the first poll, so that peers lost during a restart are reported. */
   async #remember(): Promise<void> {
     const { store, context } = this.#parts;
     if (this.#peers !== undefined || this.#known !== undefined || store === undefined || !store.ready()) return;
@@ -133,7 +133,7 @@ export class PeerWatcher {
     };
   }
 
-  /** For metrics; undefined when the node has not answered for a while. */
+  /** Returns the peers for metrics, or undefined if the node has not responded recently. */
   #fresh(): Map<string, Peer> | undefined {
     return this.#now() - this.#seenAt > FRESH_MS ? undefined : this.#peers;
   }
@@ -200,7 +200,7 @@ async function readPeers(chain: ChainClient): Promise<Map<string, Peer>> {
   return peers;
 }
 
-/** The public key in an enode URL. */
+/** Extracts the public key from an enode URL. */
 function idOf(enode: string | undefined): string | undefined {
   return /^enode:\/\/([0-9a-fA-F]{128})@/.exec(enode ?? '')?.[1]?.toLowerCase();
 }

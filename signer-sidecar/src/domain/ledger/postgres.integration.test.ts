@@ -7,7 +7,7 @@ import type { ChainClient } from '../../adapters/geth/upstream.ts';
 import { PostgresStore } from '../../adapters/store/postgres.ts';
 import { LedgerStore } from './store.ts';
 
-describe.skipIf(postgresBinaries() === undefined)('with a Postgres of the distribution', () => {
+describe.skipIf(postgresBinaries() === undefined)('ledger observer on Postgres', () => {
   let chain: ManualChain;
   let postgres: TestPostgres;
   const stores: PostgresStore[] = [];
@@ -30,7 +30,7 @@ describe.skipIf(postgresBinaries() === undefined)('with a Postgres of the distri
   const number = async (store: PostgresStore, sql: string) =>
     Number((await store.query<{ n: string }>(`SELECT count(*) AS n FROM ${sql}`))[0]!.n);
 
-  test('the database goes away under load, and the observer, too: nothing is lost, nothing is there twice', async () => {
+  test('loses and duplicates nothing across database crashes and an observer handover under load', async () => {
     const [one, other] = [await open(), await open()];
     const first = observe(chain.client, one, { holder: 'node-0/1', leaseSeconds: 1, batchBlocks: 3 });
     const second = observe(chain.client, other, { holder: 'node-1/1', leaseSeconds: 1, batchBlocks: 3 });
@@ -57,7 +57,7 @@ describe.skipIf(postgresBinaries() === undefined)('with a Postgres of the distri
       await postgres.run();
       await load(10);
     }
-    await first.observer.stop(); // the other one finishes
+    await first.observer.stop(); // The second observer takes over.
     await load(10);
     const head = await chain.head();
     await until(async () => (await second.metric('quorum_ledger_block')) === head, 30_000);
@@ -66,7 +66,7 @@ describe.skipIf(postgresBinaries() === undefined)('with a Postgres of the distri
     expect(await number(other, '(SELECT DISTINCT hash FROM ledger_transactions) AS t')).toBe(sent);
     const counted = async ({ metric }: typeof first) => (await metric('quorum_ledger_transactions_total')) ?? 0;
     expect((await counted(first)) + (await counted(second))).toBe(sent);
-    // every line is there; in a crash one may be there again
+    // Every line is logged. A crash may repeat some.
     const printed = new Set(
       [...first.texts, ...second.texts]
         .filter((text) => text.includes('"transaction"'))
@@ -76,7 +76,7 @@ describe.skipIf(postgresBinaries() === undefined)('with a Postgres of the distri
     await second.observer.stop();
   });
 
-  test('ten minutes without a database, by the chain’s clock: one batch is held, and the chain keeps the rest', async () => {
+  test('holds only one batch during a ten-minute database outage, then catches up', async () => {
     const store = await open();
     const asked: number[] = [];
     const watched: ChainClient = {
@@ -101,8 +101,8 @@ describe.skipIf(postgresBinaries() === undefined)('with a Postgres of the distri
       skew += 2_000;
     }
     await sleep(500);
-    expect(Math.max(...asked)).toBeLessThanOrEqual(before + 20); // one batch at most
-    expect(new Set(one.texts).size).toBe(one.texts.length); // the batch was printed once, however often it was tried
+    expect(Math.max(...asked)).toBeLessThanOrEqual(before + 20); // At most one batch.
+    expect(new Set(one.texts).size).toBe(one.texts.length); // The batch was logged once despite the retries.
     await postgres.run();
     await until(async () => (await one.metric('quorum_ledger_block')) === before + 300, 60_000);
     expect(await one.metric('quorum_ledger_transactions_total')).toBe(counted + 900);
@@ -114,7 +114,7 @@ describe.skipIf(postgresBinaries() === undefined)('with a Postgres of the distri
     await one.observer.stop();
   });
 
-  test('a flood of accounts makes no series and takes no memory', async () => {
+  test('keeps the number of account series bounded under a flood of new accounts', async () => {
     const store = await open();
     const one = observe(chain.client, store, { holder: 'node-2/1' });
     await one.settle();
@@ -138,7 +138,7 @@ describe.skipIf(postgresBinaries() === undefined)('with a Postgres of the distri
     expect(Number(row!.n)).toBeGreaterThanOrEqual(2_000);
   });
 
-  test('doors that have something to say in a new month at the same time make its tables once', async () => {
+  test("creates a month's partitions once when several gateways write concurrently", async () => {
     const stores = await Promise.all(Array.from({ length: 6 }, open));
     const said = async (year: number) => {
       const time = `${year}-01-01T00:00:00.000Z`;
@@ -151,7 +151,7 @@ describe.skipIf(postgresBinaries() === undefined)('with a Postgres of the distri
     );
   });
 
-  test('months that are older than is kept are dropped, and the newer ones stay', async () => {
+  test('drops months past the retention period and keeps newer ones', async () => {
     const store = await open();
     await store.query(
       `CREATE TABLE ledger_blocks_2020_01 PARTITION OF ledger_blocks FOR VALUES FROM ('2020-01-01') TO ('2020-02-01')`,

@@ -1,7 +1,7 @@
 /**
- * Gives the ledger's private transactions the outcome that the organization's private state has. The observer does not wait for a party,
- * since it also watches consensus: it records such an outcome as unknown. This check follows behind it and corrects what is unknown, and what
- * an earlier version took from a node without Tessera.
+ * Records the outcome of private transactions as the organization's private state has it. The observer also watches
+ * consensus, so it does not wait for a party and records the outcome as unknown. This check follows behind and corrects
+ * unknown outcomes, and those that an earlier version took from a node without Tessera.
  */
 
 import type { LineOutput } from '@quorum-operator/common/formats/logs/output.ts';
@@ -12,7 +12,7 @@ import { isPrivateV } from '../forward/private-reads.ts';
 import type { PrivateState } from '../forward/private-state.ts';
 import { type FullBlock, type LineContext, lineHead, outcomeOf, type RpcReceipt } from './events.ts';
 
-/** Blocks that one step searches, and how many with private transactions it takes. */
+/** Blocks searched per step, and the maximum number of blocks with private transactions checked per step. */
 const RANGE = 50_000;
 const BLOCKS_AT_ONCE = 50;
 
@@ -27,8 +27,8 @@ interface Row {
 }
 
 /**
- * @returns per hash the receipt; null: the party does not have it yet; undefined: the organization's Tesseras disagree
- * @throws RpcError when the private state is unavailable
+ * @returns per hash the receipt, null if the party does not have it yet, or undefined if the Tesseras disagree
+ * @throws RpcError if the private state is unavailable
  */
 async function privateReceipts(
   state: ChainClient,
@@ -57,7 +57,7 @@ export class PrivateOutcomes {
     this.#context = context;
   }
 
-  /** The same blocks with a party's receipts for their private transactions. Never rejects. */
+  /** Replaces the receipts of private transactions with a party's receipts. Never rejects. */
   async apply(blocks: FullBlock[]): Promise<FullBlock[]> {
     const hashes = blocks.flatMap(({ block }) =>
       block.transactions.flatMap(({ hash, v }) => (isPrivateV(v) ? hash : [])),
@@ -73,16 +73,16 @@ export class PrivateOutcomes {
     }));
   }
 
-  /** Blocks from this one on are about to be written, so they are not checked yet. */
+  /** Moves the cursor back to `block`, because the blocks from there on are about to be written. */
   async reopen(block: number): Promise<void> {
     await this.#store.query('UPDATE ledger_private_outcomes SET next_block = $1 WHERE next_block > $1', [block]);
   }
 
   /**
-   * Checks the next few blocks.
-   * @param before the lowest block that the observer has still to write
-   * @returns whether there is more to check at once
-   * @throws RpcError when the private state is unavailable
+   * Checks the next range of blocks.
+   * @param before the lowest block that the observer has not written yet
+   * @returns whether more blocks are ready to check
+   * @throws RpcError if the private state is unavailable
    */
   async step(before: number): Promise<boolean> {
     if (this.#state.tesseras().length === 0) return false;
@@ -114,7 +114,7 @@ export class PrivateOutcomes {
 
   async #correct(row: Row, receipt: RpcReceipt | undefined): Promise<void> {
     const { status, contract } = outcomeOf(row.to, receipt);
-    // Only a party reports a failure, so a stored one is right.
+    // Only a party can report a failure, so a stored failure is correct.
     if (row.status === 0 || (status === row.status && contract === row.contract)) return;
     const block = Number(row.block);
     const line = { event: 'outcome', block, index: row.index, hash: row.hash, contract, status };

@@ -1,4 +1,4 @@
-/** The six questions of the security framework, asked of the ledger's tables. */
+/** Queries for the six ledger reports that the security framework requires. */
 
 import type { Answer, Question } from '@quorum-operator/common/contracts/ledger-queries.ts';
 import { z } from 'zod';
@@ -8,7 +8,7 @@ const MAX_ROWS = 10_000;
 
 const time = z.iso.datetime({ offset: true, message: 'must be a time such as 2026-01-31T12:00:00Z' });
 
-/** What `?since=&until=&limit=` may be. */
+/** Schema of the query string `?since=&until=&limit=`. */
 export const questionParameters = z.strictObject({
   since: time.optional(),
   until: time.optional(),
@@ -16,7 +16,8 @@ export const questionParameters = z.strictObject({
 });
 
 /**
- * @param since inclusive, @param until exclusive; times of blocks for what is on the chain, of the observer for connections
+ * Runs a report. `since` is inclusive and `until` exclusive. They refer to block times, or to the gateway's clock for
+ * connections.
  */
 export async function ask(
   store: Queries,
@@ -42,7 +43,7 @@ export async function ask(
   };
 }
 
-/** int8 and numeric come as text from one driver and as numbers from another. */
+/** Normalizes a row. One driver returns int8 and numeric as text, the other as numbers. */
 function plain(row: Record<string, unknown>): Record<string, unknown> {
   return Object.fromEntries(
     Object.entries(row).map(([name, value]) => {

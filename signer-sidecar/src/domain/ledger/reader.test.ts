@@ -3,7 +3,7 @@ import type { ChainClient } from '../../adapters/geth/upstream.ts';
 import { answerTooLarge, tooLargeForNode } from '../../base/errors.ts';
 import { BlockReader } from './reader.ts';
 
-/** A node whose blocks are so large that a door takes only so many at once. */
+/** Stand-in for a node whose response is too large for more than `atOnce` blocks. */
 function nodeWithLargeBlocks(atOnce: number): ChainClient {
   return {
     call: async () => null,
@@ -14,13 +14,13 @@ function nodeWithLargeBlocks(atOnce: number): ChainClient {
   };
 }
 
-test('fewer blocks are read where many are too much at once; one that is too much by itself is an error', async () => {
+test('reads fewer blocks when the response is too large, and fails if a single block is', async () => {
   const numbers = (await new BlockReader(nodeWithLargeBlocks(30)).read(1, 100, 2_000)).map(({ block }) => block.number);
   expect(numbers).toEqual(Array.from({ length: 25 }, (_, index) => `0x${(index + 1).toString(16)}`));
   await expect(new BlockReader(nodeWithLargeBlocks(0)).read(1, 100, 2_000)).rejects.toThrow('too large');
 });
 
-test('a block has more transactions than another door takes calls at once', async () => {
+test("splits receipt requests that exceed another gateway's batch limit", async () => {
   const transactions = Array.from({ length: 250 }, (_, index) => ({ hash: `0x${index.toString(16)}` }));
   const door: ChainClient = {
     call: async () => null,
@@ -35,7 +35,7 @@ test('a block has more transactions than another door takes calls at once', asyn
   expect(full!.receipts.map(({ transactionHash }) => transactionHash)).toEqual(transactions.map(({ hash }) => hash));
 });
 
-test('large blocks are read whole where the node can, and all other receipts one by one', async () => {
+test("reads a large block's receipts in one call where possible, and all others individually", async () => {
   const hashes = [2, 40, 3, 40].map((size, block) => Array.from({ length: size }, (_, index) => `${block}/${index}`));
   const singles: unknown[] = [];
   const rest = { blockHash: '0x', blockNumber: '0x1', status: '0x1', gasUsed: '0x0', contractAddress: null };

@@ -1,11 +1,11 @@
-/** Blocks and their receipts from a node, several at once, as many as a bound on transactions allows. */
+/** Reads blocks and their receipts from a node, in batches bounded by transaction count. */
 
 import { WORTH_A_BLOCK } from '../../adapters/geth/block-receipts.ts';
 import { askInParts } from '../../adapters/geth/receipts.ts';
 import { type ChainClient, isTooMuch, type UpstreamAnswer } from '../../adapters/geth/upstream.ts';
 import { type FullBlock, MalformedBlockError, type RpcBlock, type RpcReceipt } from './events.ts';
 
-/** Receipts asked for in one request. */
+/** Receipts per request. */
 const RECEIPTS_AT_ONCE = 500;
 
 export function hexOf(number: number): string {
@@ -19,7 +19,7 @@ export class BlockReader {
     this.#chain = chain;
   }
 
-  /** @throws RpcError when the node does not answer */
+  /** @throws RpcError if the node does not respond */
   async head(): Promise<number> {
     const number = Number(await this.#chain.call('eth_blockNumber', []));
     if (!Number.isSafeInteger(number) || number < 0)
@@ -28,10 +28,9 @@ export class BlockReader {
   }
 
   /**
-   * Blocks `from` to at most `to`, in order and without gaps; fewer when the node does not have them, whatever head it claims, or when they are
-   * too much at once.
-   * @param maxTransactions after which no further block is taken; one block alone may have more
-   * @throws RpcError when the node does not answer; MalformedBlockError when a block is another one than asked for
+   * Reads consecutive blocks from `from` up to `to`. Returns fewer if the node lacks them or the response is too large.
+   * @param maxTransactions limit for the batch; the first block alone may exceed it
+   * @throws RpcError if the node does not respond; MalformedBlockError if it returns the wrong block
    */
   async read(from: number, to: number, maxTransactions: number): Promise<FullBlock[]> {
     const numbers = Array.from({ length: to - from + 1 }, (_, index) => from + index);
@@ -59,7 +58,7 @@ export class BlockReader {
     return this.#withReceipts(blocks);
   }
 
-  /** Large blocks are read whole where the node can; the receipts of all others share requests. */
+  /** Fetches a large block's receipts in one call if the node supports it, and batches all other receipts. */
   async #withReceipts(blocks: readonly RpcBlock[]): Promise<FullBlock[]> {
     const whole = new Map<RpcBlock, RpcReceipt[]>();
     for (const block of blocks.filter(({ transactions }) => transactions.length >= WORTH_A_BLOCK)) {
@@ -74,7 +73,7 @@ export class BlockReader {
     }));
   }
 
-  /** @returns hash of a block, undefined when the node has none of this number */
+  /** @returns the block's hash, or undefined if the node has no such block */
   async hashOf(number: number): Promise<string | undefined> {
     const block = (await this.#chain.call('eth_getBlockByNumber', [hexOf(number), false])) as { hash: string } | null;
     return block?.hash;
@@ -90,7 +89,7 @@ export class BlockReader {
       );
       for (const answer of answers) {
         const receipt = resultOf(answer) as RpcReceipt | null;
-        // the block went away between two questions
+        // The block disappeared between the two requests.
         if (receipt === null) throw new MalformedBlockError('the node returned a block but not its receipts');
         all.push(receipt);
       }

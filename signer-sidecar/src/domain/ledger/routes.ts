@@ -1,4 +1,4 @@
-/** REST at the door for the ledger: the six questions, and a rescan. */
+/** REST routes of the ledger: the six reports and rescans. */
 
 import { QUESTIONS, type Question } from '@quorum-operator/common/contracts/ledger-queries.ts';
 import { z } from 'zod';
@@ -13,7 +13,7 @@ const rescan = z.strictObject({
   to: z.int().min(0),
 });
 
-/** Scope of the questions, and of what makes the observer work. */
+/** Scopes for reading reports and for requesting rescans. */
 export const READ_SCOPE = 'ledger:read';
 export const ADMIN_SCOPE = 'ledger:admin';
 

@@ -1,4 +1,6 @@
-/** Puts the ledger's parts together for a door: observer and questions where there is a database, peers and metrics everywhere. */
+/**
+ * Wires up a gateway's ledger: the observer and reports if it has a database, and peer events and metrics regardless.
+ */
 
 import type { DoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
 import type { LineOutput } from '@quorum-operator/common/formats/logs/output.ts';
@@ -23,10 +25,10 @@ import { ManagerWatcher } from './transaction-manager.ts';
 
 export interface LedgerParts {
   config: DoorConfig;
-  /** The pod's own node; for a door without one, the organization's nodes. */
+  /** The pod's own node, or the organization's nodes if the pod has none. */
   chain: ChainClient;
   state?: PrivateState | undefined;
-  /** Absent: the door has no database, so others observe. */
+  /** Absent if the gateway has no database. Other gateways then observe the ledger. */
   store: Store | undefined;
   status: StatusPoller;
   metrics: Metrics;
@@ -38,7 +40,7 @@ export interface Ledger {
   stop(): Promise<void>;
 }
 
-/** Routes are there before the observer is, since the door opens first. */
+/** Returns the ledger's routes. Separate from `startLedger`, because the gateway listens before the observer starts. */
 export function routesOfLedger(config: DoorConfig, store: Store | undefined): RestRoute[] {
   return store === undefined ? [] : ledgerRoutes(store, config.node.organization);
 }

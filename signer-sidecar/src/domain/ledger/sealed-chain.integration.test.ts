@@ -34,7 +34,7 @@ const addresses = () =>
     .map(({ key }) => key.address)
     .sort();
 
-test('blocks that were sealed by others’ code are believed, each proposer in its turn; changed ones are not', async () => {
+test('accepts independently sealed blocks with rotating proposers, and rejects modified headers', async () => {
   const proposers = new Set<string>();
   for (let number = 1; number <= 4; number += 1) {
     const sealing = readSealing(await header(number));
@@ -51,7 +51,7 @@ test('blocks that were sealed by others’ code are believed, each proposer in i
   expect(readSealing({ ...one, extraData: '0x00' }).fault).toBe('extra-data');
 });
 
-test('a validator that stops misses its turns, a vote is seen, and who it adds and removes', async () => {
+test("records a stopped validator's missed turns, votes, and added and removed validators", async () => {
   const [first, second, third, gone, member] = network.nodes as [(typeof network.nodes)[0], ...typeof network.nodes];
   const one = observe(chain, store, { members: new Members(undefined, silent) });
   await network.stop(gone!);

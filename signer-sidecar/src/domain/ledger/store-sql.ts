@@ -1,4 +1,4 @@
-/** SQL that stores lines of the log as rows: the names of columns are those of the lines' fields. */
+/** SQL that stores event lines as rows. Column names match the lines' field names. */
 
 const blockColumns =
   'block bigint, time timestamptz, hash text, parent text, proposer text, round integer, committers jsonb, missed jsonb, ' +
@@ -12,13 +12,16 @@ export const eventColumns =
 
 const names = (columns: string) => columns.replace(/ (bigint|timestamptz|text|integer|jsonb|smallint|boolean)/g, '');
 
-/** @param parameter such as `$1`: a JSON array of lines */
+/** @param parameter a placeholder such as `$1`, bound to a JSON array of lines */
 export function insert(table: string, columns: string, parameter: string, condition = ''): string {
   return `INSERT INTO ${table} (${names(columns)})
     SELECT ${names(columns)} FROM json_to_recordset(${parameter}::json) AS x (${columns})${condition}`;
 }
 
-/** A batch and the cursor behind it, or neither. $1 next block, $2 what it follows, $3 scan, $4 where that stood, $5 blocks, $6 transactions, $7 events. */
+/**
+ * Stores a batch and advances the cursor atomically. Parameters: $1 new next block, $2 its predecessor, $3 scan ID, $4
+ * old next block, $5 blocks, $6 transactions, $7 events.
+ */
 export const STORE = `WITH moved AS (
     UPDATE ledger_scans SET next_block = $1, previous = $2::jsonb,
       done_at = CASE WHEN last_block < $1 THEN now() END

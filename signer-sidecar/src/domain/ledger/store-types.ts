@@ -1,28 +1,28 @@
-/** What the observer's tables give and take. */
+/** Types of the ledger store. */
 import type { Previous } from './events.ts';
 
 export type ScanKind = 'head' | 'fill' | 'rescan';
 
-/** A range that is worked through, and how far it is. */
+/** A block range being indexed, with its cursor. */
 export interface Scan {
   id: number;
   kind: ScanKind;
   next: number;
-  /** Undefined: goes on for ever. */
+  /** Undefined for the head scan, which never ends. */
   last: number | undefined;
-  /** The block before `next`, where it is known. */
+  /** The block before `next`, if known. */
   previous: Previous | undefined;
 }
 
-/** What was stored of blocks that the chain no longer has. */
+/** Stored rows of the blocks that a reorganization removed. */
 export interface TakenBack {
   readonly blocks: readonly { proposer: string; round: number; committers: string[]; missed: string[]; gas: string }[];
   readonly transactions: readonly { from: string; kind: string; contract: boolean; failed: boolean }[];
 }
 
-/** Something seen beside the chain. */
+/** An event that is not derived from a block, such as a lost peer. */
 export interface ObservedEvent {
-  /** The same for the same thing, so that it is stored once. */
+  /** Unique per event, so that a retry stores it only once. */
   id: string;
   /** RFC 3339. */
   time: string;

@@ -1,4 +1,4 @@
-/** The observer's tables: cursor, lease, partitions, and the one statement that stores a batch and moves the cursor. */
+/** Storage of the ledger observer: cursors, lease, monthly partitions and atomic batch writes. */
 import type { Queries, Store } from '../../adapters/store/store.ts';
 import type { BlockEvents, Previous } from './events.ts';
 import { eventColumns, insert, STORE } from './store-sql.ts';
@@ -9,12 +9,12 @@ const TABLES = ['ledger_blocks', 'ledger_transactions', 'ledger_events'] as cons
 const UNIQUE_VIOLATION = '23505';
 const DUPLICATE_TABLE = '42P07';
 
-/** Somebody else moved the cursor meanwhile: nothing was stored, and the cursor is to be read again. */
+/** Thrown when another writer moved the cursor. Nothing was stored, and the cursor must be read again. */
 export class CursorMovedError extends Error {
   override name = 'CursorMovedError';
 }
 
-/** The database holds another chain. */
+/** Thrown when the database holds the ledger of another chain. */
 export class OtherChainError extends Error {
   override name = 'OtherChainError';
 }
@@ -32,10 +32,10 @@ export class LedgerStore {
   }
 
   /**
-   * Takes the lease, keeps it, or finds that somebody else has it; by the database's clock.
-   * @param chain genesis and configuration: a database belongs to one chain
-   * @param earlier the same of this chain before its transitions
-   * @returns the term, which grows whenever the lease changes hands; undefined when another holds it
+   * Acquires or renews the lease, by the database's clock.
+   * @param chain genesis and configuration hashes; a database belongs to one chain
+   * @param earlier this chain's keys from before its transitions
+   * @returns the term, which increases whenever the lease changes hands; undefined if another observer holds it
    * @throws OtherChainError
    */
   async lease(
@@ -64,7 +64,7 @@ export class LedgerStore {
     await this.#store.query('UPDATE ledger_lease SET expires_at = now() WHERE holder = $1', [holder]);
   }
 
-  /** Open ranges, the head first; made when there is none. */
+  /** Returns the unfinished scans, head scan first. Creates the head scan if it is missing. */
   async scans(): Promise<Scan[]> {
     await this.#store.query(`INSERT INTO ledger_scans (kind, next_block) VALUES ('head', 0) ON CONFLICT DO NOTHING`);
     const rows = await this.#store.query<ScanRow>(
@@ -74,7 +74,7 @@ export class LedgerStore {
     return rows.map(toScan);
   }
 
-  /** The head goes on at `to`; what lies between is filled beside it. */
+  /** Moves the head scan to block `to` and creates a backfill scan for the skipped range. */
   async skipAhead(head: Scan, to: number): Promise<void> {
     await this.#store.transaction(async (queries) => {
       const moved = await queries.query(
@@ -89,7 +89,7 @@ export class LedgerStore {
     });
   }
 
-  /** Has a range looked at again. @returns its id */
+  /** Queues a rescan of a block range. @returns the scan's ID */
   async requestRescan(from: number, to: number): Promise<number> {
     const [row] = await this.#store.query<{ id: string | number }>(
       `INSERT INTO ledger_scans (kind, next_block, last_block) VALUES ('rescan', $1, $2) RETURNING id`,
@@ -99,9 +99,9 @@ export class LedgerStore {
   }
 
   /**
-   * Stores a batch and moves the cursor behind it, both or neither.
-   * @param kept blocks whose rows are stored; those older than what is kept only move the cursor
-   * @returns numbers of blocks that were there before, and were replaced (a rescan's)
+   * Stores a batch and advances the cursor atomically.
+   * @param kept the blocks to store; blocks past the retention period only advance the cursor
+   * @returns the numbers of already stored blocks that were replaced, as in a rescan
    * @throws CursorMovedError
    */
   async write(scan: Scan, batch: readonly BlockEvents[], kept: readonly BlockEvents[]): Promise<Set<number>> {
@@ -124,7 +124,7 @@ export class LedgerStore {
         await mustMove(this.#store, parameters);
         return new Set();
       } catch (error) {
-        // two ranges met where a reorganization moved the border between them: what is there already is replaced
+        // Two scans can overlap after a reorganization moved their boundary. Replace the existing rows then.
         if ((error as { code?: unknown }).code !== UNIQUE_VIOLATION) throw error;
       }
     }
@@ -135,7 +135,7 @@ export class LedgerStore {
     });
   }
 
-  /** Takes back the blocks from `from` on, which the chain no longer has; the head goes on there. @returns what they held */
+  /** Deletes the reorganized blocks from `from` on and moves the scan back there. @returns the deleted rows */
   async rewind(scan: Scan, from: number): Promise<TakenBack> {
     return this.#store.transaction(async (queries) => {
       const [before] = await queries.query<BeforeRow>(
@@ -171,13 +171,13 @@ export class LedgerStore {
     });
   }
 
-  /** @returns the hash that is stored for a block; undefined: none */
+  /** @returns the stored hash of a block, or undefined if the block is not stored */
   async hashOf(block: number): Promise<string | undefined> {
     const [row] = await this.#store.query<{ hash: string }>('SELECT hash FROM ledger_blocks WHERE block = $1', [block]);
     return row?.hash;
   }
 
-  /** @returns the hash of a block's parent, as it is stored; undefined: the block is not stored */
+  /** @returns the stored parent hash of a block, or undefined if the block is not stored */
   async parentOf(block: number): Promise<string | undefined> {
     const [row] = await this.#store.query<{ parent: string }>('SELECT parent FROM ledger_blocks WHERE block = $1', [
       block,
@@ -185,7 +185,7 @@ export class LedgerStore {
     return row?.parent;
   }
 
-  /** Stores what was seen beside the chain; what is stored already stays. */
+  /** Stores events that are not derived from blocks, skipping duplicates. */
   async events(events: readonly ObservedEvent[]): Promise<void> {
     if (events.length === 0) return;
     for (const { time } of events) await this.#ensureMonth(Date.parse(time) / 1000);
@@ -194,7 +194,7 @@ export class LedgerStore {
     ]);
   }
 
-  /** Peers that a node had when it was last heard of. */
+  /** Returns the peers that a node was connected to, according to its stored events. */
   async peersOf(node: string): Promise<string[]> {
     const rows = await this.#store.query<{ subject: string }>(
       `SELECT subject FROM (
@@ -219,7 +219,7 @@ export class LedgerStore {
     );
   }
 
-  /** Drops the months that ended more than so many days ago. @returns names of dropped tables */
+  /** Drops the monthly partitions that ended more than `days` ago. @returns the names of the dropped tables */
   async retain(days: number): Promise<string[]> {
     const rows = await this.#store.query<{ name: string }>(
       `SELECT c.relname AS name FROM pg_inherits i JOIN pg_class c ON c.oid = i.inhrelid JOIN pg_class p ON p.oid = i.inhparent
@@ -251,7 +251,7 @@ export class LedgerStore {
           `CREATE TABLE IF NOT EXISTS ${table}_${name} PARTITION OF ${table} FOR VALUES ${bounds}`,
         );
       } catch (error) {
-        // Postgres looks before it waits for the lock: another door can have made it meanwhile.
+        // Postgres checks IF NOT EXISTS before taking the lock, so another gateway may create the table meanwhile.
         const { code } = error as { code?: unknown };
         if (code !== DUPLICATE_TABLE && code !== UNIQUE_VIOLATION) throw error;
       }
@@ -284,7 +284,7 @@ function toScan({ id, kind, next_block, last_block, previous }: ScanRow): Scan {
   };
 }
 
-/** What the block after this one needs to know of it. */
+/** Extracts the fields that the next block's events depend on. */
 export function previousOf({ hash, timestamp, sealing }: BlockEvents): Previous {
   return { hash, timestamp, proposer: sealing.proposer, validators: sealing.validators };
 }

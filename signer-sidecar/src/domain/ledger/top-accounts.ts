@@ -1,4 +1,6 @@
-/** Counts by account for a fixed number of accounts, whoever floods the chain with new ones: the rest is one sum. */
+/**
+ * Counts transactions for a fixed number of accounts and sums up the rest, so new accounts cannot flood the metrics.
+ */
 import type { TransactionKind } from './events.ts';
 
 const OTHER = 'other';
@@ -10,9 +12,9 @@ interface Counts {
 }
 
 /**
- * Which accounts are the busiest is estimated by the space-saving algorithm (Metwally, Agrawal, El Abbadi 2005): as many
- * candidates as `candidates`, the least one replaced by whoever is new. An account gets a series when its estimate is
- * twice that of the weakest that has one. Every transaction is counted in exactly one series.
+ * Estimates the busiest accounts with the space-saving algorithm (Metwally, Agrawal, El Abbadi 2005): a new account
+ * replaces the lowest of `candidates` entries. An account gets a series once its estimate is twice the count of the
+ * weakest series. Every transaction is counted in exactly one series.
  */
 export class TopAccounts {
   readonly #series: number;
@@ -40,7 +42,7 @@ export class TopAccounts {
     counts[kind] += 1;
   }
 
-  /** A reorganization took a transaction back; when it comes again it is not counted again. */
+  /** Records a transaction that a reorganization removed, so that it is not counted twice when it reappears. */
   takeBack(account: string, kind: TransactionKind): void {
     const key = `${account} ${kind}`;
     this.#owed.set(key, (this.#owed.get(key) ?? 0) + 1);
@@ -76,7 +78,9 @@ export class TopAccounts {
     return base + 1;
   }
 
-  /** One of those with the least; nobody has less than was the least before, so the search ends early in a flood. */
+  /**
+   * Finds a candidate with the lowest estimate. The minimum never decreases, so the search can stop at the last one.
+   */
   #least(): [string, number] {
     let found: [string, number] | undefined;
     for (const entry of this.#estimates) {
@@ -94,7 +98,7 @@ export class TopAccounts {
     return found!;
   }
 
-  /** At most so many accounts and one more, each by kind. */
+  /** Yields the count per kind for each tracked account and for `other`. */
   *series(): Generator<{ account: string; kind: TransactionKind; count: number }> {
     for (const [account, counts] of [...this.#counted, [OTHER, this.#other] as const]) {
       for (const kind of ['public', 'private', 'marker'] as const) yield { account, kind, count: counts[kind] };

@@ -42,7 +42,7 @@ async function down(): Promise<void> {
   await new Promise((resolve) => server!.close(resolve));
 }
 
-test('a manager that stays away is told of at the second look, once, and again when it is back; to the database, too', async () => {
+test('reports Tessera down after two failed polls and up again, once each, in the log and the database', async () => {
   const { certFile, keyFile, organizationCaFile: caFile } = pki.tls;
   const registry = new Registry();
   const lines: Record<string, unknown>[] = [];
@@ -72,7 +72,7 @@ test('a manager that stays away is told of at the second look, once, and again w
   expect(await gauge()).toBe(1);
   await down();
   await watcher.look();
-  expect(events()).toEqual(['tessera_up']); // one that restarts
+  expect(events()).toEqual(['tessera_up']); // One failure may be a restart.
   await watcher.look();
   await watcher.look();
   expect(events()).toEqual(['tessera_up', 'tessera_down']);

@@ -1,4 +1,7 @@
-/** The node's transaction manager, up or down, as an event for log and database. Its peers are watched by its companion. */
+/**
+ * Reports whether the node's Tessera is up, as events in the log and the database. The Tessera sidecar watches
+ * Tessera's peers.
+ */
 import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import type { TesseraConfig } from '@quorum-operator/common/contracts/door-config.ts';
@@ -9,7 +12,7 @@ import type { LedgerStore } from './store.ts';
 import type { ObservedEvent } from './store-types.ts';
 
 const TIMEOUT_MS = 3_000;
-/** One look that fails says nothing yet: a manager that restarts is told of when it stays away. */
+/** Consecutive failed polls until Tessera counts as down, so that a quick restart is not reported. */
 const LOOKS = 2;
 
 export interface ManagerWatcherParts {
@@ -72,7 +75,7 @@ export class ManagerWatcher {
       await output.write([
         lineHead(context, time) + JSON.stringify({ event, id, subject: config.url, member: config.name }).slice(1),
       ]);
-      // the last thousand changes are more than a database that is away can miss
+      // Buffer the last 1000 changes, which is more than occur during a database outage.
       this.#waiting = [
         ...this.#waiting,
         { id, time, event, node, subject: config.url, member: config.name, detail: {} },
@@ -84,7 +87,7 @@ export class ManagerWatcher {
   }
 }
 
-/** `GET /upcheck` by mutual TLS; the files are read each time, so that renewed ones are used. */
+/** Sends `GET /upcheck` over mutual TLS. Reads the files on each call to pick up renewed certificates. */
 function answers({ url, tls }: TesseraConfig): Promise<boolean> {
   return new Promise((resolve) => {
     try {

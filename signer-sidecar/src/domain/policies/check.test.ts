@@ -31,7 +31,7 @@ function verdict(policies: Input[], intent: Intent, caller = alice as { identity
   return checkPolicies(snapshot, caller as never, account, intent, now);
 }
 
-/** The rule that refuses, or `allowed`. */
+/** Returns the refusing rule, or `allowed`. */
 function outcome(policies: Input[], intent: Intent, caller?: { identity: object }, now?: Date): string {
   const result = verdict(policies, intent, caller, now);
   return result.kind === 'allowed' ? 'allowed' : result.refusals[0]!.rule;
@@ -39,14 +39,14 @@ function outcome(policies: Input[], intent: Intent, caller?: { identity: object 
 
 const everyone = { name: 'open', everyone: true as const };
 
-test('an account that no policy names is open to all users; one that is named is not', () => {
+test('restricts an account only if a policy names it', () => {
   expect(outcome([], send())).toBe('allowed');
   expect(outcome([{ ...everyone, accounts: ['another'] }], send({ to: undefined }))).toBe('allowed');
   expect(outcome([{ name: 'p', users: [{ subject: 'carol' }] }], send())).toBe('users');
   expect(outcome([{ name: 'p', accounts: ['default'], users: [{ subject: 'carol' }] }], send())).toBe('users');
 });
 
-describe('whom a policy is for', () => {
+describe('policy subjects', () => {
   test.each([
     [{ users: [{ subject: 'alice' }] }, alice, 'allowed'],
     [{ users: [{ subject: 'alice' }] }, bob, 'users'],
@@ -56,37 +56,87 @@ describe('whom a policy is for', () => {
     [{ roles: ['payer'] }, bob, 'users'],
     [{ roles: ['payer'], users: [{ subject: 'bob' }] }, bob, 'allowed'],
     [{ everyone: true as const }, bob, 'allowed'],
-  ])('%j', (whom, caller, expected) => {
+  ])('matches callers against %j', (whom, caller, expected) => {
     expect(outcome([{ name: 'p', ...whom }], send(), caller)).toBe(expected);
   });
 });
 
-describe('a rule', () => {
+describe('policy rules', () => {
   test.each<[string, Partial<Input>, Intent, string]>([
-    ['method that is not listed', {}, send({ method: 'eth_signTransaction' }), 'methods'],
-    ['message when only transactions are listed', {}, { kind: 'message', method: 'personal_sign' }, 'methods'],
-    ['listed message', { methods: ['personal_sign'] }, { kind: 'message', method: 'personal_sign' }, 'allowed'],
-    ['contract creation', {}, send({ to: undefined }), 'contractCreation'],
-    ['contract creation allowed', { contractCreation: true, receivers: [OTHER] }, send({ to: undefined }), 'allowed'],
-    ['private', {}, send({ private: true }), 'privateTransactions'],
-    ['private allowed', { privateTransactions: true }, send({ private: true }), 'allowed'],
-    ['receiver', { receivers: [OTHER] }, send(), 'receivers'],
-    ['receiver in other letters', { receivers: [`0x${'C0'.repeat(20)}`] }, send(), 'allowed'],
-    ['selector by name', { selectors: ['transfer(address,uint256)'] }, send(), 'allowed'],
-    ['selector by hex', { selectors: ['0xa9059cbb'] }, send(), 'allowed'],
-    ['another selector', { selectors: ['approve(address,uint256)'] }, send(), 'selectors'],
-    ['no data where functions are listed', { selectors: ['0xa9059cbb'] }, send({ data: '0x' }), 'selectors'],
-    ['no data', { selectors: ['0x'] }, send({ data: '0x' }), 'allowed'],
-    ['data too short for a selector', { selectors: ['0x', '0xa9059cbb'] }, send({ data: '0xa9059c' }), 'selectors'],
-    ['value', { maxValuePerTransaction: '5' }, send({ value: 5n }), 'allowed'],
-    ['value above', { maxValuePerTransaction: '5' }, send({ value: 6n }), 'maxValuePerTransaction'],
-    ['value above what a day may have', { maxValuePerDay: '5' }, send({ value: 6n }), 'maxValuePerDay'],
-    ['gas', { maxValuePerTransaction: '5' }, send({ value: 1n, cost: 5n }), 'allowed'],
-    ['gas above', { maxValuePerTransaction: '0' }, send({ cost: 1n }), 'maxValuePerTransaction'],
-    ['gas above what a day may have', { maxValuePerDay: '5' }, send({ value: 5n, cost: 6n }), 'maxValuePerDay'],
-    ['gas for nothing', { maxValuePerTransaction: '0', maxValuePerDay: '0' }, send({ cost: 0n }), 'allowed'],
+    ['refuses a method that is not listed', {}, send({ method: 'eth_signTransaction' }), 'methods'],
     [
-      'value that no number holds',
+      'refuses a message when only transactions are listed',
+      {},
+      { kind: 'message', method: 'personal_sign' },
+      'methods',
+    ],
+    [
+      'allows a message when its method is listed',
+      { methods: ['personal_sign'] },
+      { kind: 'message', method: 'personal_sign' },
+      'allowed',
+    ],
+    ['refuses contract creation by default', {}, send({ to: undefined }), 'contractCreation'],
+    [
+      'allows contract creation when enabled, regardless of receivers',
+      { contractCreation: true, receivers: [OTHER] },
+      send({ to: undefined }),
+      'allowed',
+    ],
+    ['refuses a private transaction by default', {}, send({ private: true }), 'privateTransactions'],
+    ['allows a private transaction when enabled', { privateTransactions: true }, send({ private: true }), 'allowed'],
+    ['refuses a receiver that is not listed', { receivers: [OTHER] }, send(), 'receivers'],
+    ['matches receivers regardless of case', { receivers: [`0x${'C0'.repeat(20)}`] }, send(), 'allowed'],
+    ['allows a selector listed by signature', { selectors: ['transfer(address,uint256)'] }, send(), 'allowed'],
+    ['allows a selector listed in hex', { selectors: ['0xa9059cbb'] }, send(), 'allowed'],
+    ['refuses a selector that is not listed', { selectors: ['approve(address,uint256)'] }, send(), 'selectors'],
+    [
+      'refuses empty data when only functions are listed',
+      { selectors: ['0xa9059cbb'] },
+      send({ data: '0x' }),
+      'selectors',
+    ],
+    ['allows empty data when 0x is listed', { selectors: ['0x'] }, send({ data: '0x' }), 'allowed'],
+    [
+      'refuses data that is too short for a selector',
+      { selectors: ['0x', '0xa9059cbb'] },
+      send({ data: '0xa9059c' }),
+      'selectors',
+    ],
+    ['allows a value at the transaction limit', { maxValuePerTransaction: '5' }, send({ value: 5n }), 'allowed'],
+    [
+      'refuses a value above the transaction limit',
+      { maxValuePerTransaction: '5' },
+      send({ value: 6n }),
+      'maxValuePerTransaction',
+    ],
+    ['refuses a value above the daily limit', { maxValuePerDay: '5' }, send({ value: 6n }), 'maxValuePerDay'],
+    [
+      'allows value plus gas at the transaction limit',
+      { maxValuePerTransaction: '5' },
+      send({ value: 1n, cost: 5n }),
+      'allowed',
+    ],
+    [
+      'refuses a gas cost above the transaction limit',
+      { maxValuePerTransaction: '0' },
+      send({ cost: 1n }),
+      'maxValuePerTransaction',
+    ],
+    [
+      'refuses value plus gas above the daily limit',
+      { maxValuePerDay: '5' },
+      send({ value: 5n, cost: 6n }),
+      'maxValuePerDay',
+    ],
+    [
+      'allows free gas under zero limits',
+      { maxValuePerTransaction: '0', maxValuePerDay: '0' },
+      send({ cost: 0n }),
+      'allowed',
+    ],
+    [
+      'compares values above 2^53 exactly',
       { maxValuePerTransaction: '9007199254740993' },
       send({ value: 9007199254740994n }),
       'maxValuePerTransaction',
@@ -95,7 +145,7 @@ describe('a rule', () => {
     expect(outcome([{ ...everyone, ...changes }], intent)).toBe(expected);
   });
 
-  test('typed data goes by the contract that verifies it', () => {
+  test('restricts typed data by its verifying contract', () => {
     const policies: Input[] = [{ ...everyone, methods: ['eth_signTypedData_v4'], verifyingContracts: [CONTRACT] }];
     const typed = (verifyingContract?: string): Intent => ({
       kind: 'typed-data',
@@ -110,7 +160,7 @@ describe('a rule', () => {
   });
 });
 
-describe('hours', () => {
+describe('signing hours', () => {
   const office: Input = {
     ...everyone,
     timeZone: 'Europe/Berlin',
@@ -118,24 +168,24 @@ describe('hours', () => {
   };
   const night: Input = { ...everyone, hours: [{ days: ['Fri'], from: '22:00', to: '06:00' }] };
   test.each([
-    [office, '2026-01-07T07:00:00Z', 'allowed'], // 08:00 in Berlin
+    [office, '2026-01-07T07:00:00Z', 'allowed'], // 08:00 in Berlin.
     [office, '2026-01-07T06:59:59Z', 'hours'],
-    [office, '2026-07-08T06:00:00Z', 'allowed'], // 08:00 in summer
+    [office, '2026-07-08T06:00:00Z', 'allowed'], // 08:00 in Berlin summer time.
     [office, '2026-01-07T16:59:59Z', 'allowed'],
     [office, '2026-01-07T17:00:00Z', 'hours'],
-    [office, '2026-01-10T12:00:00Z', 'hours'], // a Saturday
+    [office, '2026-01-10T12:00:00Z', 'hours'], // A Saturday.
     [night, '2026-01-09T22:00:00Z', 'allowed'],
     [night, '2026-01-10T05:59:00Z', 'allowed'],
     [night, '2026-01-10T06:00:00Z', 'hours'],
-    [night, '2026-01-09T05:00:00Z', 'hours'], // the night of Thursday
+    [night, '2026-01-09T05:00:00Z', 'hours'], // The night from Thursday to Friday.
     [night, '2026-01-10T22:30:00Z', 'hours'],
     [{ ...everyone, hours: [{}] }, '2026-01-10T23:59:59Z', 'allowed'],
-  ])('%#: at %s', (policies, at, expected) => {
+  ])('evaluates time window case %#: %s', (policies, at, expected) => {
     expect(outcome([policies], send(), alice, new Date(at))).toBe(expected);
   });
 });
 
-test('one policy that allows it is enough; else the one that came nearest is named, and all are listed', () => {
+test('allows what any policy allows, and otherwise lists all refusals with the closest match first', () => {
   const small: Input = { name: 'small', everyone: true, receivers: [CONTRACT], maxValuePerTransaction: '1' };
   const large: Input = { name: 'large', roles: ['payer'], receivers: [OTHER] };
   expect(outcome([small, large], send({ value: 1n }))).toBe('allowed');
@@ -152,7 +202,7 @@ test('one policy that allows it is enough; else the one that came nearest is nam
   );
 });
 
-test('sums over a day come out as budgets, by the day of the time zone', () => {
+test("returns daily limits as budgets for the day in the policy's time zone", () => {
   const policies: Input[] = [
     { name: 'p', everyone: true, maxValuePerDay: '10', maxValuePerUserAndDay: '4', timeZone: 'Pacific/Auckland' },
     { name: 'q', everyone: true },
@@ -177,7 +227,7 @@ test('sums over a day come out as budgets, by the day of the time zone', () => {
   expect(gas).toMatchObject({ permits: [{ budgets: [{ limit: 10n }, { limit: 4n }] }, { budgets: [] }] });
 });
 
-test('a time zone that does not exist is found when policies are loaded', () => {
+test('rejects an unknown time zone when policies are compiled', () => {
   expect(() => compilePolicies([policy.parse({ ...everyone, timeZone: 'Europe/Berlinn' })])).toThrow(
     'policy open: timeZone Europe/Berlinn',
   );

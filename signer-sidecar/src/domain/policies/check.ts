@@ -1,6 +1,6 @@
 /**
- * Whether policies allow what a caller wants signed. Pure: the policies of one moment, and the time, are given. Only sums over a
- * day are not decided here: they come out as budgets, which are charged where nonces are given out (see spending.ts).
+ * Decides whether policies allow a signing request, given a policy snapshot and the time. Daily limits are not decided
+ * here: they are returned as budgets, which spending.ts charges during nonce allocation.
  */
 
 import type { CompiledPolicy, PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
@@ -9,31 +9,31 @@ import type { Caller } from '../../base/caller.ts';
 import { GROUPS_OMITTED } from '../../base/errors.ts';
 import type { Intent } from '../../base/intent.ts';
 
-/** Who asks, as far as policies go by it. */
+/** The caller's attributes that policies match on. */
 export type PolicyCaller = { identity: Pick<Caller['identity'], 'issuer' | 'subject' | 'roles' | 'groupsOmitted'> };
 
-/** A sum that must not be exceeded within a day. */
+/** A daily spending limit. */
 export interface Budget {
   policy: string;
   rule: 'maxValuePerDay' | 'maxValuePerUserAndDay';
-  /** By the policy's time zone, yyyy-mm-dd. */
+  /** Date in the policy's time zone, as yyyy-mm-dd. */
   day: string;
-  /** `issuer` and `subject` as JSON for a budget of one user, empty for that of all. */
+  /** JSON of `[issuer, subject]` for a per-user budget, or empty for a shared one. */
   user: string;
-  /** Wei. */
+  /** In wei. */
   limit: bigint;
 }
 
-/** One policy that allows it, if its budgets hold what it takes. */
+/** A policy that allows the request, provided that its budgets cover the cost. */
 export interface Permit {
-  /** In words for the audit log. */
+  /** Description for the audit log. */
   rule: string;
   budgets: readonly Budget[];
 }
 
-/** Why one policy does not allow it. */
+/** The reason that one policy refuses the request. */
 export interface Refusal {
-  /** Absent: no policy is for this caller at all. */
+  /** Absent if no policy applies to the caller. */
   policy?: string | undefined;
   rule: string;
   message: string;
@@ -42,7 +42,7 @@ export interface Refusal {
 
 export type PolicyVerdict =
   | { kind: 'allowed'; permits: readonly Permit[] }
-  /** The one that came nearest first. */
+  /** Sorted with the closest match first. */
   | { kind: 'refused'; refusals: readonly Refusal[] };
 
 export function checkPolicies(
@@ -72,7 +72,7 @@ export function checkPolicies(
   return { kind: 'refused', refusals: nearest.map(({ refusal }) => refusal) };
 }
 
-/** Wei that count against the limits of a policy: without gas as long as that is not known. */
+/** Returns the wei that count against a policy's limits. Excludes gas while its cost is unknown. */
 export function takenBy(intent: Intent): bigint {
   return intent.kind === 'transaction' ? (intent.cost ?? intent.value) : 0n;
 }
@@ -106,7 +106,7 @@ function refusalOf({ name }: CompiledPolicy, { rule, message }: Denial): Refusal
   };
 }
 
-/** Looks at one rule of a policy; undefined when it has nothing against it. */
+/** Checks one rule of a policy. Returns undefined if the rule passes. */
 type PolicyRule = (policy: CompiledPolicy, intent: Intent, time: LocalTime) => Denial | undefined;
 
 const methods: PolicyRule = ({ methods: allowed }, { method }) =>
@@ -162,7 +162,7 @@ const value: PolicyRule = (policy, intent) => {
   return undefined;
 };
 
-/** From what a policy is for to what it bounds: the later the rule that refuses, the nearer the policy came. */
+/** Ordered from general to specific: the later the refusing rule, the closer the policy came to matching. */
 const rules: readonly PolicyRule[] = [
   methods,
   creation,

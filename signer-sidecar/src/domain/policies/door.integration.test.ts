@@ -1,4 +1,4 @@
-/** Policies at a running door: from the mounted file to refusals over HTTPS, status and metrics, without a restart. */
+/** Tests policy reloads at a running gateway, from the mounted file to HTTPS refusals, status and metrics. */
 import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -38,7 +38,7 @@ let pki: TestPki;
 let issuer: Awaited<ReturnType<typeof makeIssuer>>;
 let door: RunningDoor;
 
-/** As kubelet does it. */
+/** Updates the mount as kubelet does, by swapping the `..data` symlink. */
 function put(text: string, accounts?: string): void {
   version += 1;
   mkdirSync(join(mount, `..${version}`));
@@ -89,13 +89,13 @@ async function ops(path: string) {
   return post(door.ports.ops, pki, '', { method: 'GET', path, client });
 }
 
-test('while there is no file nothing is signed, and the signer is not ready', async () => {
+test('signs nothing and is not ready while the policy file is missing', async () => {
   await until(async () => (await sign()).error.data.reason === 'policies_not_loaded', 60_000);
   const { signer } = (await ops('/status')).body;
   expect(signer).toMatchObject({ ready: false, policies: { count: 0, error: expect.stringContaining('ENOENT') } });
 });
 
-test('a change of the mount decides within seconds; roles come from the token', async () => {
+test('applies a changed mount without a restart and matches roles from the JWT', async () => {
   declare();
   await until(async () => (await sign()).result !== undefined);
   const hash = declare({ name: 'letters', roles: ['clerk'], methods: ['personal_sign'] });
@@ -109,7 +109,7 @@ test('a change of the mount decides within seconds; roles come from the token', 
   expect((await ops('/metrics')).text).toMatch(/quorum_signer_policy_refusals_total\{rule="users"\} [5-9]/);
 });
 
-test('a file that is not valid changes nothing, and shows in status and metrics', async () => {
+test('keeps the policies when the file is invalid, and reports the error in status and metrics', async () => {
   const hash = (await ops('/status')).body.signer.policies.hash;
   put('{"version":1,"policies":[{"name":"all"}]}');
   await until(async () => (await ops('/status')).body.signer.policies.error !== undefined);
@@ -127,7 +127,7 @@ test('a file that is not valid changes nothing, and shows in status and metrics'
 test.each([
   ['retired', [{ name: hsm.account.name, retired: true }, { name: 'second' }], 'retired_account'],
   ['removed, or not yet delivered', [{ name: 'second' }], 'unknown_account'],
-])('an account that is %s and named by no policy is refused before a restart', async (_, keys, reason) => {
+])('refuses an account that is %s and named by no policy, before any restart', async (_, keys, reason) => {
   const letters = (name: string) =>
     policiesDocument([
       policy.parse({ name: 'letters', accounts: [name], roles: ['clerk'], methods: ['personal_sign'] }),
@@ -139,7 +139,7 @@ test.each([
   for (const roles of [[], ['clerk']]) expect((await sign(roles)).error?.data.reason).toBe(reason);
 });
 
-test("an issuer's groups, the 200th too, give scopes by grant and roles for policies", async () => {
+test("maps an issuer's groups, up to the 200th, to granted scopes and policy roles", async () => {
   declare({ name: 'letters', roles: ['staff:group-199'], methods: ['personal_sign'] });
   const signAs = async (iss: string, claims: object) => {
     const token = await issuer.token('alice', '', { iss, ...claims });

@@ -1,4 +1,4 @@
-/** Policies before anything is signed: at every method that signs, at two sidecars with one database. */
+/** Tests policy enforcement for every signing method, and across two gateways with one database. */
 
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import { compilePolicies, type PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
@@ -22,7 +22,7 @@ const log = pino({ level: 'silent' });
 const CONTRACT = `0x${'c0'.repeat(20)}`;
 const calm = { intervalMs: 1e6, graceSeconds: 1e6, resendSeconds: 1e6, giveUpSeconds: 1e6 };
 
-/** A node that takes everything, for nothing. */
+/** Stand-in node that accepts everything, with free gas. */
 const chain: ChainClient = {
   call: async (method) => {
     if (method === 'eth_getBlockByNumber') return { gasLimit: '0x3938700' };
@@ -116,7 +116,7 @@ async function entries(store: Store): Promise<Entry[]> {
   return rows.map(({ entry }) => JSON.parse(entry) as Entry);
 }
 
-describe('one sidecar', () => {
+describe('one gateway', () => {
   let store: Store;
   let sidecar: Sidecar;
 
@@ -132,7 +132,7 @@ describe('one sidecar', () => {
     now = new Date('2026-01-07T12:00:00Z');
   });
 
-  test('a refusal names policy and rule, signs nothing, uses no nonce, and is in the audit log', async () => {
+  test('audits a refusal with its policy and rule, and neither signs nor uses a nonce', async () => {
     use({ name: 'payments', everyone: true, receivers: [`0x${'0e'.repeat(20)}`] });
     const signed = sidecar.hsm.signed;
     const error = await failed(sidecar.send(1n));
@@ -158,7 +158,7 @@ describe('one sidecar', () => {
     expect(sidecar.refusals).toEqual(['receivers']);
   });
 
-  test('what is allowed names its policy in the audit log', async () => {
+  test('records the allowing policy in the audit log', async () => {
     use({ name: 'payments', everyone: true });
     await sidecar.send(1n);
     expect((await entries(store)).at(-1)?.verdict).toEqual({
@@ -170,7 +170,7 @@ describe('one sidecar', () => {
     expect((await entries(store)).at(-1)?.verdict.rules).toContain('no policy names account default');
   });
 
-  test('every method that signs asks', async () => {
+  test('checks policies for every signing method', async () => {
     use({ name: 'nothing', users: [{ subject: 'nobody' }] });
     const signed = sidecar.hsm.signed;
     const { address } = sidecar.hsm.account;
@@ -201,7 +201,7 @@ describe('one sidecar', () => {
     expect(sidecar.hsm.signed).toBe(signed + 1);
   });
 
-  test('sums of a day: reached and not exceeded, by eth_signTransaction, too; anew on the next day', async () => {
+  test('enforces the daily limit across sending and signing, and resets it the next day', async () => {
     use({
       name: 'daily',
       everyone: true,
@@ -227,7 +227,7 @@ describe('one sidecar', () => {
     await sidecar.send(10n);
   });
 
-  test('a sum of each user by himself; a policy without sums serves when another is used up', async () => {
+  test('keeps a daily limit per user, and falls back to another policy when it is used up', async () => {
     use({ name: 'each', everyone: true, maxValuePerUserAndDay: '3' });
     await sidecar.send(3n, 'alice');
     await sidecar.send(3n, 'bob');
@@ -241,7 +241,7 @@ describe('one sidecar', () => {
     expect((await failed(sidecar.send(1n, 'bob'))).data.rule).toBe('maxValuePerUserAndDay');
   });
 
-  test('gas counts: the balance cannot go to the makers of blocks past a limit', async () => {
+  test('counts gas against the transaction limit', async () => {
     use({
       name: 'calls',
       everyone: true,
@@ -266,7 +266,7 @@ describe('one sidecar', () => {
     expect(sidecar.hsm.signed).toBe(signed + 1);
   });
 
-  test('gas counts for the day, and the policy that allows it with its gas is the one that is named', async () => {
+  test('counts gas against the daily limit and audits the policy that covers it', async () => {
     const gas = { gas: '0x5208', gasPrice: '0x1' };
     use(
       { name: 'small', everyone: true, maxValuePerTransaction: '20999' },
@@ -280,7 +280,7 @@ describe('one sidecar', () => {
     expect(sums).toEqual([{ spent: '42005' }]);
   });
 
-  test('what the HSM does not sign does not count', async () => {
+  test('does not charge a transaction that the HSM fails to sign', async () => {
     use({ name: 'unsigned', everyone: true, maxValuePerDay: '5' });
     sidecar.hsm.before = async () => {
       throw new Error('away');
@@ -291,7 +291,7 @@ describe('one sidecar', () => {
     expect((await failed(sidecar.send(1n))).data.rule).toBe('maxValuePerDay');
   });
 
-  test('while no policies are loaded nothing is signed', async () => {
+  test('signs nothing while no policies are loaded', async () => {
     snapshot = undefined;
     const signed = sidecar.hsm.signed;
     expect(await failed(sidecar.send(0n))).toMatchObject({
@@ -302,7 +302,7 @@ describe('one sidecar', () => {
   });
 });
 
-describe.skipIf(postgresBinaries() === undefined)('two sidecars with one Postgres', () => {
+describe.skipIf(postgresBinaries() === undefined)('two gateways with one Postgres', () => {
   let postgres: TestPostgres;
   const stores: Store[] = [];
   const sidecars: Sidecar[] = [];
@@ -321,7 +321,7 @@ describe.skipIf(postgresBinaries() === undefined)('two sidecars with one Postgre
     await postgres?.stop();
   });
 
-  test('cannot exceed a sum of the day together, and use it up to the last wei', async () => {
+  test('spend exactly up to the shared daily limit under concurrent requests', async () => {
     use({
       name: 'daily',
       everyone: true,

@@ -1,4 +1,4 @@
-/** The policies in force, asked before anything is signed. */
+/** Checks each signing request against the current policies. */
 
 import type { PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
 import type { DeclaredAccounts } from '@quorum-operator/common/policies/document.ts';
@@ -13,13 +13,13 @@ export class PolicyEngine {
   readonly #snapshot: () => PoliciesInForce | undefined;
   readonly #now: () => Date;
 
-  /** @param snapshot the policies in force; undefined while none could be read yet, and then nothing is allowed */
+  /** @param snapshot returns the current policies; undefined until any are loaded, which refuses everything */
   constructor(snapshot: () => PoliciesInForce | undefined, now: () => Date = () => new Date()) {
     this.#snapshot = snapshot;
     this.#now = now;
   }
 
-  /** @throws RpcError while no policies are loaded, or when they were not written for the account */
+  /** @throws RpcError if no policies are loaded, or they were not written for the account */
   check(caller: PolicyCaller, account: { name: string }, intent: Intent): PolicyVerdict {
     const snapshot = this.#snapshot();
     if (snapshot === undefined) throw policiesNotLoaded();

@@ -8,7 +8,7 @@ import { afterEach, expect, test } from 'vitest';
 import { until } from '../../../test/gateway/door-fixture.ts';
 import { PolicyFile } from './file.ts';
 
-/** A folder as kubelet mounts a ConfigMap: the files are links into `..data`, itself a link that is replaced at once. */
+/** Simulates a ConfigMap mount: files are symlinks into `..data`, a symlink that kubelet swaps atomically. */
 class Mount {
   readonly folder = mkdtempSync(join(tmpdir(), 'quorum-policies-'));
   #version = 0;
@@ -33,7 +33,7 @@ const named = (...names: string[]) => names.map((name) => policy.parse({ name, e
 let mount: Mount;
 let watched: PolicyFile | undefined;
 
-/** So slow a poll that only the watch can have seen a change. */
+/** By default polls so rarely that only the file watch can detect a change. */
 function follow(pollMs = 600_000): PolicyFile {
   watched = new PolicyFile(mount.file, pino({ level: 'silent' }), pollMs);
   return watched;
@@ -44,7 +44,7 @@ afterEach(() => {
   rmSync(mount.folder, { recursive: true, force: true });
 });
 
-test('a change of the mount is in force within seconds, without a restart', async () => {
+test('loads a changed mount without a restart', async () => {
   mount = new Mount();
   mount.put(policiesDocument(named('one')));
   const file = follow();
@@ -55,11 +55,11 @@ test('a change of the mount is in force within seconds, without a restart', asyn
 });
 
 test.each([
-  ['text that is not JSON', '{"version":1,', 'policies.json is not JSON'],
+  ['invalid JSON', '{"version":1,', 'policies.json is not JSON'],
   ['an unknown field', '{"version":1,"policies":[{"name":"a","everyone":true,"amount":"1"}]}', 'policies.0'],
-  ['another version', '{"version":2,"policies":[]}', 'version'],
-  ['a time zone that does not exist', policiesDocument([{ ...named('a')[0]!, timeZone: 'Mars/Base' }]), 'Mars/Base'],
-])('%s leaves the former in force and says so', async (_name, text, message) => {
+  ['an unsupported version', '{"version":2,"policies":[]}', 'version'],
+  ['an unknown time zone', policiesDocument([{ ...named('a')[0]!, timeZone: 'Mars/Base' }]), 'Mars/Base'],
+])('keeps the previous policies and reports an error for %s', async (_name, text, message) => {
   mount = new Mount();
   mount.put(policiesDocument(named('one')));
   const file = follow();
@@ -73,7 +73,7 @@ test.each([
   expect(file.status().error).toBeUndefined();
 });
 
-test('a file that is not there gives no policies, which allows nothing, until it comes', async () => {
+test('has no policies until a missing file appears', async () => {
   mount = new Mount();
   const file = follow(50);
   expect(file.snapshot()).toBeUndefined();
@@ -83,7 +83,7 @@ test('a file that is not there gives no policies, which allows nothing, until it
   expect(file.status()).toMatchObject({ hash: policiesHash([]), count: 0 });
 });
 
-test('a file that goes away leaves its policies in force', async () => {
+test('keeps the policies when the file is deleted', async () => {
   mount = new Mount();
   mount.put(policiesDocument(named('one')));
   const file = follow(50);

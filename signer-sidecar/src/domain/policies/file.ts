@@ -1,6 +1,6 @@
 /**
- * policies.json on disk, followed as it changes. kubelet replaces the whole folder by its symlink `..data`, so the folder is
- * watched, not the file. What cannot be used leaves the former policies in force.
+ * Watches policies.json. kubelet swaps the whole directory through its `..data` symlink, so the directory is watched
+ * and not the file. An invalid file leaves the previous policies in effect.
  */
 import { existsSync, type FSWatcher, readFileSync, realpathSync, watch } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -22,13 +22,13 @@ export class PolicyFile {
   #error: string | undefined;
   #failures = 0;
 
-  /** Reads the file now; that it is not there, or not valid, shows in `status`. */
+  /** Loads the file immediately. A missing or invalid file is reported by `status`. */
   constructor(file: string, log: Logger, pollMs = 5_000) {
     this.#file = file;
     this.#log = log;
     this.check();
     this.#watcher = this.#watch();
-    // a folder that is not there yet cannot be watched, and a change that is missed must not stay missed
+    // Poll too: a directory that does not exist yet cannot be watched, and a watch can miss a change.
     this.#poll = setInterval(() => this.check(), pollMs).unref();
   }
 
@@ -45,7 +45,7 @@ export class PolicyFile {
     }
   }
 
-  /** The policies in force; undefined when there never were any that could be used. */
+  /** Returns the current policies, or undefined if no valid file was ever loaded. */
   snapshot(): PoliciesInForce | undefined {
     return this.#snapshot;
   }
@@ -60,12 +60,12 @@ export class PolicyFile {
     };
   }
 
-  /** How often the file changed to something that cannot be used, or could not be read. */
+  /** Returns the number of failed loads. Repeats of the same error count once. */
   failures(): number {
     return this.#failures;
   }
 
-  /** Reads the file now and takes its policies if they changed. */
+  /** Reloads the policies if the file has changed. */
   check(): void {
     try {
       const { policies, accounts } = read(this.#file);

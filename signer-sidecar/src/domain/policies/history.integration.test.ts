@@ -16,7 +16,7 @@ afterAll(() => store.close());
 
 const named = (name: string) => compilePolicies([policy.parse({ name, everyone: true })]);
 
-test('keeps what every list of policies said, once, by a hash that anybody can reckon again', async () => {
+test('stores each distinct policy list once, under its SHA-256', async () => {
   let now = named('one');
   const doors = [1, 2].map(() => new PolicyHistory(store, 'alpha', { snapshot: () => now }));
   const look = () => Promise.all(doors.map((door) => door.look()));
@@ -30,7 +30,7 @@ test('keeps what every list of policies said, once, by a hash that anybody can r
   for (const { hash, document } of rows) expect(createHash('sha256').update(document).digest('hex')).toBe(hash);
 });
 
-test('looks again when the database was away', async () => {
+test('stores the policies on the next attempt after a database outage', async () => {
   let away = true;
   const query: EmbeddedStore['query'] = (...asked) =>
     away ? Promise.reject(new Error('away')) : store.query(...asked);

@@ -1,10 +1,13 @@
 import type { Queries } from '../../adapters/store/store.ts';
 import type { PolicyFile } from './file.ts';
 
-/** How often it is looked whether other policies are in force. */
+/** Interval of the check for changed policies. */
 const LOOK_MS = 5_000;
 
-/** Keeps every list of policies that was in force in table `policies`: entries of the audit log name rules, and this tells what they said. */
+/**
+ * Stores every policy list that was in effect in table `policies`, so that the rules named in audit entries can be
+ * looked up.
+ */
 export class PolicyHistory {
   readonly #queries: Queries;
   readonly #organization: string;
@@ -18,7 +21,7 @@ export class PolicyHistory {
     this.#file = file;
   }
 
-  /** Looks until `stop`; while the database is away, again and again. */
+  /** Polls until `stop`. Failures are retried on the next poll. */
   start(): void {
     this.#timer = setInterval(() => void this.look().catch(() => undefined), LOOK_MS).unref();
   }
@@ -27,7 +30,7 @@ export class PolicyHistory {
     clearInterval(this.#timer);
   }
 
-  /** Writes down the policies in force if they are others than at the last look. @throws StoreUnavailableError */
+  /** Stores the current policies if they changed since the last call. @throws StoreUnavailableError */
   async look(): Promise<void> {
     const now = this.#file.snapshot();
     if (now === undefined || now.hash === this.#kept) return;

@@ -1,24 +1,24 @@
 /**
- * Sums over a day. They are read, compared and written in the database transaction that holds the account's lock, so that several
- * sidecars cannot exceed one together.
+ * Daily spending totals. They are read, checked and written in the database transaction that holds the account's lock,
+ * so that several gateways cannot exceed a limit together.
  */
 
 import type { Queries } from '../../adapters/store/store.ts';
 import { policyRefused } from '../../base/errors.ts';
 import type { Budget, Permit } from './check.ts';
 
-/** Days whose sums are kept, to look at. */
+/** Number of days that totals are kept for inspection. */
 const KEPT_DAYS = 35;
 const FORGET_MS = 3_600_000;
 let forgotAt = Number.NEGATIVE_INFINITY;
 
-/** What one request takes from which budgets; undone when it is not signed after all. */
+/** The amount that one request charges to its budgets. Discarded if the request is not signed. */
 interface Charge {
   budgets: readonly Budget[];
   value: bigint;
 }
 
-/** The sums of one account in one database transaction; the account is locked. */
+/** One account's daily totals within one database transaction. The caller must hold the account's lock. */
 export class DaySpending {
   readonly #queries: Queries;
   readonly #address: string;
@@ -31,10 +31,10 @@ export class DaySpending {
   }
 
   /**
-   * Takes the value from the budgets of the first permit whose budgets hold it.
-   * @param id of the transaction
+   * Charges `value` to the first permit whose budgets cover it.
+   * @param id the transaction's ID
    * @returns the permit's rule
-   * @throws RpcError that names the policy and the sum
+   * @throws RpcError that names the policy and the amount spent
    */
   async charge(id: string, permits: readonly Permit[], value: bigint): Promise<string> {
     const refusals = [];
@@ -76,7 +76,7 @@ export class DaySpending {
     this.#spent.set(key, (this.#spent.get(key) ?? 0n) + value);
   }
 
-  /** Writes the sums of what is signed. What is not was never spent. @param signed ids of transactions */
+  /** Persists the charges of the transactions whose IDs are in `signed`, and discards the rest. */
   async save(signed: ReadonlySet<string>): Promise<void> {
     const sums = new Map<string, bigint>();
     for (const [id, { budgets, value }] of this.#charges) {
@@ -101,7 +101,7 @@ export class DaySpending {
     await this.#forget(keys[0]![1]);
   }
 
-  /** @param today yyyy-mm-dd */
+  /** Deletes old totals, at most once an hour. @param today yyyy-mm-dd */
   async #forget(today: string): Promise<void> {
     if (performance.now() - forgotAt < FORGET_MS) return;
     forgotAt = performance.now();
