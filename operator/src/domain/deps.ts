@@ -8,7 +8,7 @@ import type { StatusWriter } from '../runtime/status.ts';
 import type { DoorClient } from './gateway-client/client.ts';
 import type { Informers } from './informers.ts';
 
-/** What every controller is given; nothing is reached through a module's global state. */
+/** Dependencies of every controller. Controllers use no global state. */
 export interface ControllerDeps {
   readonly client: KubeClient;
   readonly applier: Applier;
@@ -18,7 +18,7 @@ export interface ControllerDeps {
   readonly informers: Informers;
   readonly config: OperatorConfig;
   readonly doors: DoorClient;
-  /** Of the reconcile under way, for steps that go on after a rejection. */
+  /** Collects the current reconcile's rejected writes, for steps that continue after a rejection. */
   readonly rejections?: Rejections;
   now(): Date;
 }

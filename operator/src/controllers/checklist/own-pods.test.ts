@@ -1,4 +1,4 @@
-/** Controls of pods look at every pod: those of a signer that has its own, and all of a transaction manager. */
+/** Tests that pod controls cover every pod of a Tessera, and of a signer with its own pods. */
 import { describe, expect, it } from 'vitest';
 import { breakWorld } from '../../../test/checklist/broken-testing.ts';
 import { goodWorld, NOW } from '../../../test/checklist/testing.ts';
@@ -10,14 +10,14 @@ import { reportOf, withPending } from './report.ts';
 type Field<T> = { -readonly [K in keyof T]: T[K] };
 const rowsAt = (seen: Seen, id: string, name: string) =>
   evaluate(seen).flatMap(({ control, name: of, verdict }) => (control.id === id && of === name ? [verdict] : []));
-/** What was seen, with a change to it. */
+/** Copies a reading with some fields changed. */
 const changed = <T>(reading: unknown, change: object): T => {
   const { at, value } = structuredClone(reading) as { at: Date; value: object };
   return { at, value: { ...value, ...change } } as T;
 };
 const OF_PODS = ['host.hardened', 'host.hids', 'client.tls', 'tessera.core-dumps', 'logs.centralized'];
 
-/** Two pods that sign, of which the second may be changed. */
+/** Builds a signer with two gateway pods. `change` modifies the second. */
 function own(change: (door: Field<DoorSeen>) => void = () => undefined): Seen {
   const seen = goodWorld();
   const [signer] = seen.signers;
@@ -39,11 +39,11 @@ function own(change: (door: Field<DoorSeen>) => void = () => undefined): Seen {
 }
 
 describe('a signer', () => {
-  it.each(OF_PODS)('with pods of its own has a row for %s, and one beside nodes has none', (id) => {
+  it.each(OF_PODS)('has a row for %s only when it has its own pods', (id) => {
     expect(rowsAt(goodWorld(), id, 'alpha-signer')).toEqual([]);
     const [verdict, ...more] = rowsAt(own(), id, 'alpha-signer');
     expect(more).toEqual([]);
-    // where lines of logs arrive, people say
+    // Log delivery needs an attestation.
     const holds = id === 'logs.centralized' ? 'Attested' : 'Pass';
     expect(verdict).toMatchObject({ verdict: holds, evidence: expect.stringContaining('alpha-signer-2') });
   });
@@ -77,7 +77,7 @@ describe('a signer', () => {
         door.evidence = changed(door.evidence, { missing: ['door'] });
       },
     ],
-  ])('fails at %s for any of its pods', (id, reason, change) => {
+  ])('fails %s when any of its pods fails', (id, reason, change) => {
     const [verdict] = rowsAt(own(change), id, 'alpha-signer');
     expect(verdict).toMatchObject({ verdict: 'Fail', evidence: expect.stringContaining('alpha-signer-2') });
     expect(verdict!.reason).toMatch(reason);
@@ -89,7 +89,7 @@ describe('a signer', () => {
     ['hsm.trust', 'evidence.door.foreignToken.status', '200', /unknown issuer/],
     ['hsm.low-s', 'evidence.door.selfTests.lowS.ok', 'false', /self-test.*failed/],
     ['hsm.concurrent-account', 'metrics', 'absent', /metrics.*every pod/],
-  ])('fails at %s for one door of two', (id, path, value, reason) => {
+  ])('fails %s when one of two gateways fails', (id, path, value, reason) => {
     const seen = own((door) => breakWorld(door, { path, value }));
     expect(rowsAt(seen, id, 'alpha-signer')[0]).toMatchObject({
       verdict: 'Fail',
@@ -98,7 +98,7 @@ describe('a signer', () => {
     });
   });
 
-  it('fails for what one door was seen to do, also while another has said nothing yet', () => {
+  it("reports one gateway's failure while another is still pending", () => {
     const seen = own((door) => breakWorld(door, { path: 'evidence.door.selfTests.lowS.ok', value: 'false' }));
     breakWorld(seen, { path: 'signers.0.doors.0.evidence.door.selfTests', value: 'absent' });
     const [verdict] = rowsAt(seen, 'hsm.low-s', 'alpha-signer');
@@ -106,7 +106,7 @@ describe('a signer', () => {
     expect(verdict!.pending).toBeUndefined();
   });
 
-  it('whose pods are gone does not pass', () => {
+  it('fails the pod controls when it has no pods', () => {
     const seen = own();
     const gone = { ...seen, signers: [{ ...seen.signers[0]!, doors: [] }] };
     for (const id of OF_PODS) expect(rowsAt(gone, id, 'alpha-signer')[0]?.verdict).toBe('Fail');
@@ -115,7 +115,7 @@ describe('a signer', () => {
 
 type Change = readonly [path: string, value: string];
 
-/** A transaction manager with a second pod that may be changed, as `breakWorld` does it. */
+/** Builds a Tessera with two pods, and injects the changes into the second. */
 function twoPods(...changes: readonly Change[]): Seen {
   const seen = goodWorld();
   const [tessera] = seen.tesseras;
@@ -129,7 +129,7 @@ function twoPods(...changes: readonly Change[]): Seen {
 const accepted = '{"outcome":"accepted","protocol":"TLSv1.3","notAfter":"2026-07-01T00:00:00Z","trusted":true}';
 const OPEN_PORT = '+ {"address":"0.0.0.0","port":4444,"uid":1}';
 
-describe('a transaction manager with two pods, of which the second is wrong', () => {
+describe('a Tessera with a fault in the second of two pods', () => {
   it.each<[string, string, string, RegExp]>([
     ['tessera.mtls', 'evidence.listeners.0.withoutCertificate', accepted, /P2P.*without.*certificate/],
     ['tessera.mtls', 'evidence.database.withoutCertificate.outcome', '"admitted"', /database.*without.*certificate/],
@@ -145,14 +145,14 @@ describe('a transaction manager with two pods, of which the second is wrong', ()
     ['tessera.logs', 'pod.machine', '"another"', /no .*collector/],
     ['host.hids', 'pod.machine', '"another"', /no .*sensor/],
     ['consortium.geography', 'volumes.0.regions', '["us"]', /outside.*jurisdiction/],
-  ])('%s fails for %s, and names the pod', (id, path, value, reason) => {
+  ])('fails %s for %s and names the pod', (id, path, value, reason) => {
     expect(rowsAt(twoPods(), id, 'alpha-tessera')[0]?.verdict).toBe(id === 'tessera.logs' ? 'Attested' : 'Pass');
     const [verdict] = rowsAt(twoPods([path, value]), id, 'alpha-tessera');
     expect(verdict).toMatchObject({ verdict: 'Fail', evidence: expect.stringMatching(/^alpha-tessera-1\b/) });
     expect(verdict!.reason).toMatch(reason);
   });
 
-  it('fails where its node and the cluster are looked at, too', () => {
+  it('also fails the controls of its node and of the consortium', () => {
     const [isolation] = rowsAt(twoPods(['pod.machine', '"machine-0"']), 'host.isolation', 'alpha-validator');
     expect(isolation).toMatchObject({ verdict: 'Fail', evidence: expect.stringContaining('(alpha-tessera-1)') });
     const [debugged] = rowsAt(twoPods(['pod.ephemeral', '["debugger"]']), 'host.no-remote-management', 'demo');
@@ -169,7 +169,7 @@ describe('a transaction manager with two pods, of which the second is wrong', ()
     expect(ofTessera.map(({ id }) => id)).toEqual(expect.arrayContaining(['tessera.mtls', ...NOT_OF_PODS]));
   });
 
-  it.each(ofTessera)('$id does not pass without an answer of the second, nor with an old one', ({ id }) => {
+  it.each(ofTessera)("fails $id when the second pod's observations are missing or stale", ({ id }) => {
     if (NOT_OF_PODS.includes(id)) return;
     const readings = ['pod', 'evidence', 'status', 'configuration', 'egress', 'outsider'];
     const silent = twoPods(...readings.map((reading) => [reading, 'absent'] as const));
@@ -181,10 +181,10 @@ describe('a transaction manager with two pods, of which the second is wrong', ()
   });
 });
 
-/** What rests on the namespace, or on people. */
+/** Controls that depend on the namespace or on attestations, and not on pods. */
 const NOT_OF_PODS = ['tessera.key-backup', 'tessera.vault-isolated', 'tessera.allowlist-mfa'];
 
-describe('a pod that starts or ends', () => {
+describe('a pod that is starting or stopping', () => {
   const ago = (seconds: number) => JSON.stringify(new Date(NOW.getTime() - seconds * 1000).toISOString());
   const failing = (seen: Seen) =>
     evaluate(seen).flatMap(({ control, verdict }) =>
@@ -200,44 +200,44 @@ describe('a pod that starts or ends', () => {
   it.each<[string, Change[]]>([
     ['is new', [['pod.createdAt', ago(60)]]],
     [
-      'was Ready a moment ago',
+      'has just become Ready',
       [
         ['pod.createdAt', ago(60)],
         ['pod.readyAt', ago(5)],
       ],
     ],
     [
-      'is about to be gone',
+      'is terminating',
       [
         ['pod.createdAt', ago(9_000)],
         ['pod.endsAt', ago(-30)],
       ],
     ],
-  ])('turns nothing beside another one, while it %s', (_, times) => {
+  ])('changes no verdict next to a healthy pod while it %s', (_, times) => {
     expect(failing(twoPods(...SILENT, ...times))).toEqual([]);
   });
 
   it.each<[string, Change[]]>([
-    ['does not get Ready', [['pod.createdAt', ago(400)]]],
+    ['takes too long to become Ready', [['pod.createdAt', ago(400)]]],
     [
-      'is Ready',
+      'has been Ready for a while',
       [
         ['pod.createdAt', ago(60)],
         ['pod.readyAt', ago(30)],
       ],
     ],
     [
-      'does not go',
+      'is stuck terminating',
       [
         ['pod.createdAt', ago(9_000)],
         ['pod.endsAt', ago(400)],
       ],
     ],
-  ])('is missed when it %s', (_, times) => {
+  ])('fails for missing observations when it %s', (_, times) => {
     expect(rowsAt(twoPods(...SILENT, ...times), 'tessera.core-dumps', 'alpha-tessera')[0]?.verdict).toBe('Fail');
   });
 
-  it('and is the only one leaves the verdict of before, which ends with its observation', () => {
+  it('keeps the previous verdict until it expires when it is the only pod', () => {
     const restart = (seconds: number): Seen => {
       const seen = twoPods(['evidence.missing', '["tessera"]'], ['pod.machine', 'absent'], ['pod.createdAt', ago(60)]);
       const [tessera] = seen.tesseras;
@@ -258,7 +258,7 @@ describe('a pod that starts or ends', () => {
     }
   });
 
-  it('of a signer is no door that is lacking for good', () => {
+  it('does not count as a missing gateway of a signer', () => {
     const restarting = own((door) => {
       door.pod = changed(door.pod, { createdAt: JSON.parse(ago(30)) as string });
       delete door.status;

@@ -1,15 +1,15 @@
-/** One release of GoQuorum, and what is known about it. */
+/** A GoQuorum release and its known vulnerabilities. */
 export interface Release {
   readonly version: string;
-  /** Of go-ethereum that it is made from. */
+  /** The go-ethereum version that the release is based on. */
   readonly base: string;
-  /** Last day of support, YYYY-MM-DD; absent where a newer release took its place. */
+  /** Last day of support, YYYY-MM-DD. Absent for a superseded release. */
   readonly supportedUntil?: string;
   readonly vulnerabilities: readonly Vulnerability[];
 }
 
 export interface Vulnerability {
-  /** CVE, or a name of ours for what has none. */
+  /** The CVE ID, or this project's name for an issue without one. */
   readonly id: string;
   /** The risk and its mitigation. Keep it short: all of them and an attestation share the 1,000 characters of a row's evidence. */
   readonly until: string;
@@ -30,26 +30,26 @@ const sinceBase = [
   },
 ] as const;
 
-/** Releases that may run, the newest first. Checked when a release of this operator is made. */
+/** Known releases, newest first. Review this table for each operator release. */
 export const RELEASES: readonly Release[] = [
   { version: '24.4.1', base: '1.10.3', supportedUntil: '2026-06-30', vulnerabilities: sinceBase },
   { version: '24.4.0', base: '1.10.3', vulnerabilities: sinceBase },
   { version: '23.4.0', base: '1.10.3', vulnerabilities: sinceBase },
 ];
 
-/** The release in a client version such as `Geth/v1.10.3-stable-…(quorum-v24.4.1)/linux-amd64/go1.19`. */
+/** Finds the release in a client version such as `Geth/v1.10.3-stable-…(quorum-v24.4.1)/linux-amd64/go1.19`. */
 export function findRelease(clientVersion: string): Release | undefined {
-  // the last one: what stands before is the node's own name (--identity)
+  // Use the last match, because an earlier one may be part of the node's name (--identity).
   const version = [...clientVersion.matchAll(/quorum-v(\d+\.\d+\.\d+)/gi)].at(-1)?.[1];
   return RELEASES.find((release) => release.version === version);
 }
 
-/** Whether a client says of itself that it only stands in for GoQuorum, as the one of the demo does where there are no images. */
+/** Whether a client identifies itself as the GoQuorum stand-in, which the demo uses when no images are available. */
 export function isStandIn(clientVersion: string): boolean {
   return clientVersion.startsWith('QuorumStandIn/');
 }
 
-/** Whether there is none newer. */
+/** Whether the release is the newest. */
 export function isCurrent(release: Release): boolean {
   return release === RELEASES[0];
 }

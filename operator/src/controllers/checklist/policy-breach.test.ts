@@ -14,7 +14,9 @@ import { Outsider } from './observe/outsider.ts';
 import { withPods } from './observe/reaches.ts';
 import { reportOf, withPending } from './report.ts';
 
-/** A healthy consortium as read now, without probe results. Each has its own namespaces and UIDs. */
+/**
+ * Builds fresh observations of a healthy consortium, without probe results. Each name gets its own namespaces and UIDs.
+ */
 function world(name: string, now: Date): Seen {
   const copy = (value: unknown, field = ''): unknown => {
     if (value instanceof Date) return field === 'at' || field === 'now' ? now : value;
@@ -28,7 +30,7 @@ function world(name: string, now: Date): Seen {
   return { ...seen, consortium: { ...seen.consortium, name } };
 }
 
-/** The pod as the cache holds it. */
+/** Builds the cached pod for an observed one. */
 function cachedPod(seen: Seen, { name }: Key): KubeObject | undefined {
   const pod = withPods(seen).find((one) => one.pod.name === name)?.pod;
   const status = { podIP: pod?.address, conditions: [{ type: 'Ready', status: 'True' }] };
@@ -43,7 +45,7 @@ function simulatedCluster() {
   const reports = new Map<string, ChecklistReport>();
   const results = new Map<string, string>();
   const cluster = {
-    /** Consortiums whose pods reach what they must not. */
+    /** Consortiums whose pods can reach forbidden destinations. */
     egressOpen: [] as string[],
     /** Consortiums whose pods accept connections from an unlisted pod. */
     ingressOpen: [] as string[],
@@ -112,7 +114,7 @@ function simulatedCluster() {
       cluster.wakeUps += 1;
     },
     observe: async () => seen,
-    // A Job has its result at the next round, so that the report in between can be read.
+    // A Job's result arrives in the next round, so that the test can read the report in between.
     outsider: new Outsider(deps as never, 0),
   });
   return cluster;
@@ -134,7 +136,7 @@ function passing(cluster: ReturnType<typeof simulatedCluster>): string[] {
   );
 }
 
-it('when policies stop being enforced, no dependent control passes after one round, and recovery is as prompt', async () => {
+it('dependent controls fail within one round when policy enforcement stops, and recover promptly', async () => {
   const cluster = await settledCluster();
   cluster.egressOpen = cluster.ingressOpen = ['demo', 'other'];
   await cluster.rounds(1);
@@ -154,7 +156,7 @@ it('when policies stop being enforced, no dependent control passes after one rou
   expect(passing(cluster)).toHaveLength(6);
 });
 
-it('an open egress in one consortium has the other probed, which passes again on its new result', async () => {
+it('open egress in one consortium triggers a probe of the other, which then passes again', async () => {
   const cluster = await settledCluster();
   cluster.egressOpen = ['demo'];
   await cluster.rounds(1);
@@ -164,7 +166,7 @@ it('an open egress in one consortium has the other probed, which passes again on
   expect(cluster.jobs).toEqual(['demo', 'other']);
 });
 
-it('an open ingress found in one consortium has the other probed', async () => {
+it('open ingress in one consortium triggers a probe of the other', async () => {
   const cluster = await settledCluster();
   cluster.ingressOpen = ['demo', 'other'];
   await cluster.rounds(2, { policy: 'changed' });
@@ -181,7 +183,7 @@ it('a connection that keeps opening and closing does not start a Job every round
   expect(cluster.jobs.filter((name) => name === 'other').length).toBeLessThanOrEqual(5);
 });
 
-it('neither a vault probe nor the verdict kept for a new pod outlasts a later breach', () => {
+it('a breach invalidates earlier vault probes and the verdicts kept for new pods', () => {
   const seen = structuredClone(goodWorld());
   const [tessera] = seen.tesseras;
   const vault = { hashicorp: { url: 'https://vault.example:8200', secretEngine: 'e', secretName: 's' } };

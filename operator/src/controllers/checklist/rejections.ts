@@ -4,10 +4,13 @@ import type { EventRecorder } from '../../runtime/events.ts';
 import { withRejection } from '../../runtime/rejected-status.ts';
 import { type Rejection, rejectionOf } from '../../runtime/rejection.ts';
 
-/** Condition of a Consortium that is present, and False, while a write of its checklist is rejected. The network is not affected. */
+/**
+ * Consortium condition that exists, and is False, only while a checklist write is rejected. The network is not
+ * affected.
+ */
 export const CHECKLIST_APPLIED = 'ChecklistApplied';
 
-/** What the API server rejected in one round of a checklist: the report, a probe Job, or a status. */
+/** Collects the writes that the API server rejected in one round: the report, a probe Job or a status. */
 export class ChecklistRejections {
   #first: Rejection | undefined;
 
@@ -18,7 +21,7 @@ export class ChecklistRejections {
     this.#first ??= rejection;
   };
 
-  /** The status with condition ChecklistApplied set or removed. Records a Warning event when its message is new. */
+  /** Sets or removes condition ChecklistApplied in the status. Records a Warning event when its message is new. */
   report(consortium: KubeObject, status: object, events: Pick<EventRecorder, 'event'>, now: Date): object {
     const before = (status as { conditions?: Condition[] }).conditions;
     const conditions = withRejection(before, CHECKLIST_APPLIED, this.#first, consortium.metadata.generation ?? 0, now);

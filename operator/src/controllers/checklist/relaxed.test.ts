@@ -10,7 +10,7 @@ import { withChecklist } from './status.ts';
 
 type Environment = 'Development' | 'Production';
 
-/** Everything left out that environment Development lets go, one change a line: what is changed, and its new value. */
+/** Changes that omit everything Development relaxes, one per line: path | new value. */
 const LEFT_OUT = `
 organizations.*.declared.jurisdictions | absent
 organizations.*.declared.sla | absent
@@ -41,7 +41,7 @@ function tryOut(environment: Environment, ...more: readonly { path: string; valu
   return { ...world, cluster: { ...world.cluster, sensors: none, collectors: none, alerts: none } };
 }
 
-/** The same in a time when no release of GoQuorum is supported any more. */
+/** Moves the observations to a time when no GoQuorum release is supported. */
 function unsupported(world: Seen): Seen {
   const later = (value: unknown): unknown => {
     if (value instanceof Date) return new Date(value.getTime() + 60 * 86_400_000);
@@ -58,7 +58,7 @@ const faults = (rows: readonly Row[]) =>
     .filter(({ verdict }) => !verdict.relaxed)
     .map(({ control, verdict }) => `${control.id}: ${verdict.reason}`);
 
-it('a Development that leaves everything out fails in what it relaxes alone, and a Production fails in the same', () => {
+it('the same omissions fail in both environments, and are all marked relaxed in Development', () => {
   const [development, production] = [evaluate(tryOut('Development')), evaluate(tryOut('Production'))];
   expect(faults(development)).toEqual([]);
   expect(failing(development).length).toBeGreaterThan(20);
@@ -69,7 +69,7 @@ it('each relaxed requirement lists the controls that fail without it', () => {
   const [saidNothing, backedUpNothing] = [structuredClone(goodWorld()), structuredClone(goodWorld())];
   breakWorld(saidNothing, { path: 'consortium.declared.spec.attestations', value: '[]' });
   breakWorld(saidNothing, { path: 'tesseras.0.declared.spec.database', value: '{"postgres":{"host":"db.example"}}' });
-  // as of one in a vault
+  // A vault key has no creation time.
   breakWorld(saidNothing, { path: 'tesseras.0.keys.0.createdAt', value: 'absent' });
   breakWorld(backedUpNothing, { path: 'organizations.*.backups', value: '[]' });
   const rows = [tryOut('Production'), saidNothing, unsupported(saidNothing), backedUpNothing].flatMap((world) =>
@@ -85,7 +85,7 @@ it('each relaxed requirement lists the controls that fail without it', () => {
   }
 });
 
-describe('a fault in Development stands out', () => {
+describe('a real fault in Development', () => {
   it.each([
     ['nodes.1.status.validators', '["0x1","0x2","0x3","0x4"]', /^consortium\.bft: .*different validators/],
     ['nodes.0.pod.ephemeral', '["debugger"]', /^tessera\.immutable-upgrades: .*in place/],
@@ -93,11 +93,11 @@ describe('a fault in Development stands out', () => {
     ['signers.0.doors.0.status.signer.databaseReady', 'false', /^hsm\.redundancy: .*reach.*database/],
     ['tesseras.0.leftKeys', '["Secret other"]', /^tessera\.keys: .*Secret.*unencrypted/],
     ['organizations.0.backups', '[{"name":"b"}]', /^user\.key-backup: .*QuorumBackup b .*yet/],
-  ])('%s', (path, value, fault) => {
+  ])('is not relaxed: %s', (path, value, fault) => {
     expect(faults(evaluate(tryOut('Development', { path, value })))).toContainEqual(expect.stringMatching(fault));
   });
 
-  it('of one of two pods, where the other one fails for what is relaxed', () => {
+  it('is reported for one of two pods while the other has a relaxed failure', () => {
     const world = tryOut('Development', { path: 'tesseras.0.pods.0.pod.containers.0.image', value: '"tessera:1"' });
     const [tessera] = world.tesseras;
     const second = structuredClone({ ...tessera!.pods[0]!, name: 'second' });
@@ -108,7 +108,7 @@ describe('a fault in Development stands out', () => {
     expect(faults(evaluate(twice))).toContainEqual(expect.stringMatching(/^tessera\.immutable-upgrades: .*in place/));
   });
 
-  it('in counts, by its name, and by an event', () => {
+  it('appears in the counts, the condition message and an event', () => {
     const fault = { path: 'nodes.0.evidence.door.limits.burst', value: '1' };
     const [before, rows] = [evaluate(tryOut('Development')), evaluate(tryOut('Development', fault))];
     const status = statusOf(rows);
@@ -121,12 +121,12 @@ describe('a fault in Development stands out', () => {
     expect(message(before)).toMatch(new RegExp(`^${statusOf(before).relaxed} .*Development`));
     const [quiet, broken] = [reportOf(before, NOW), reportOf(rows, NOW)];
     expect(turnsOf(quiet, broken)).toMatchObject([{ id: 'host.dos', from: 'relaxed Fail', to: 'Fail' }]);
-    // it is repaired, and still no Pass
+    // Repairing the fault leaves a relaxed Fail, which is not reported as a change.
     expect(turnsOf(broken, quiet)).toEqual([]);
   });
 });
 
-it('what is relaxed stays so while its pod cannot be seen', () => {
+it('a relaxed verdict stays relaxed while its pod cannot be observed', () => {
   const before = reportOf(evaluate(tryOut('Development')), NOW);
   const unseen = evaluate(tryOut('Development', { path: 'nodes.0.evidence', value: 'absent' }));
   const row = (rows: readonly Row[]) =>

@@ -1,7 +1,7 @@
 /**
- * What Production asks for and environment Development lets go, so that a network can be tried out on one machine, by one person. Things may be
- * left out there; what is there has to hold all the same. A row that fails for want of one of these is marked in the report of a Development.
- * `controls` is for the reference page; a test compares it with the verdicts.
+ * Requirements of Production that Development relaxes, so that one person can try a network on one host. They may be
+ * omitted, but whatever is configured must still pass. In Development, a row that fails only for one of them is marked
+ * `relaxed`. `controls` feeds the reference page, and a test compares it with the verdicts.
  */
 export const RELAXED = {
   declarations: {

@@ -33,14 +33,14 @@ describe('a report', () => {
     expect(overall([])).toBe('NotApplicable');
   });
 
-  it('says the same while only times and numbers move, and something else when a reason does', () => {
+  it('is unchanged when only times and numbers change, and changed when a reason does', () => {
     const moved = report([{ path: 'nodes.0.metrics quorum_node_block', value: '101' }]);
     expect(saysTheSame(report(), { ...moved, generatedAt: later(60).toISOString() })).toBe(true);
     expect(saysTheSame(report(), report([{ path: 'nodes.0.pod.qosClass', value: '"Burstable"' }]))).toBe(false);
     expect(saysTheSame(undefined, report())).toBe(false);
   });
 
-  it('says since when each row says what it says', () => {
+  it('records since when each row has had its verdict', () => {
     const broken = evaluate(goodWorld());
     const first = report();
     const next = reportOf(broken, later(20), first);
@@ -53,7 +53,7 @@ describe('a report', () => {
     expect(since(turned, 'host.hardened')).toBe(NOW.toISOString());
   });
 
-  it('of a thousand nodes stays below what the API server stores, and still names who fails', () => {
+  it("fits the API server's size limit for a thousand nodes by merging rows", () => {
     const world = goodWorld();
     const nodes = Array.from({ length: 1000 }, (_, index) => ({ ...world.nodes[0]!, name: `node-${index}` }));
     const large = storable(reportOf(evaluate({ ...world, nodes }), NOW));
@@ -67,10 +67,10 @@ describe('a report', () => {
   });
 });
 
-describe('turns', () => {
+describe('verdict changes', () => {
   const broken = [{ path: 'nodes.0.pod.qosClass', value: '"Burstable"' }];
 
-  it('are told both ways, at the object', () => {
+  it('are reported in both directions with their object', () => {
     expect(turnsOf(report(), report(broken))).toMatchObject([
       { id: 'host.dos', from: 'Pass', to: 'relaxed Fail', scope: { kind: 'QuorumNode', name: 'alpha-validator' } },
     ]);
@@ -79,8 +79,8 @@ describe('turns', () => {
     expect(turnsOf(report(), report())).toEqual([]);
   });
 
-  it('are told also where nothing fails', () => {
-    // nobody is logged in to the token, and the database does not show its replicas
+  it('are reported between verdicts other than Fail', () => {
+    // No user is logged in to the token, and the database's replicas are not visible.
     const other = report([
       { path: 'signers.0.doors.*.status.signer.keys', value: '[]' },
       { path: 'signers.0.doors.*.status.signer.replication', value: 'absent' },
@@ -96,15 +96,15 @@ describe('turns', () => {
     ]);
   });
 
-  it('a first look is no news', () => {
+  it("exclude a row's first observation", () => {
     const unseen = report([{ path: 'nodes.0.outsider', value: 'absent' }].map(({ path, value }) => ({ path, value })));
     expect(turnsOf(unseen, report()).filter(({ id }) => id === 'host.rpc-firewall')).toEqual([]);
   });
 
   it.each([
     ['a fault that a new pod repairs', [{ path: 'nodes.0.outsider.tries.0.outcome', value: '"open"' }], 20, []],
-    ['what nobody could see for long', [], 3_600, ['Pass Fail']],
-  ])('are told of %s, though nothing was seen in between', (_, change, seconds, lost) => {
+    ['a long gap in observations', [], 3_600, ['Pass Fail']],
+  ])('are reported for %s, across pending rounds', (_, change, seconds, lost) => {
     const world = structuredClone(goodWorld());
     breakWorld(world, { path: 'nodes.0.outsider', value: 'absent' });
     const wait = (before: ReturnType<typeof report>) =>
@@ -115,14 +115,14 @@ describe('turns', () => {
         .map(({ from, to }) => `${from} ${to}`);
     const unseen = wait(report(change));
     expect(told(report(change), unseen)).toEqual(lost);
-    // it may take several looks
+    // The row may stay pending for several rounds.
     const still = wait(unseen);
     expect(saysTheSame(unseen, still)).toBe(true);
     expect(told(still, report())).toEqual(['Fail Pass']);
   });
 });
 
-describe('what waits for a first look', () => {
+describe('a pending row', () => {
   const unseen = () => {
     const world = structuredClone(goodWorld());
     breakWorld(world, { path: 'nodes.0.outsider', value: 'absent' });
@@ -131,15 +131,15 @@ describe('what waits for a first look', () => {
   const verdict = (rows: ReturnType<typeof unseen>) =>
     rows.find(({ control, name }) => control.id === 'host.rpc-firewall' && name === 'alpha-validator')!.verdict;
 
-  it('keeps the verdict of before while its observation counts, and fails afterwards', () => {
+  it('keeps the previous verdict until its observation expires, then fails', () => {
     expect(verdict(withPending(unseen(), report(), later(60)))).toMatchObject({ verdict: 'Pass', observedAt: NOW });
     expect(verdict(withPending(unseen(), report(), later(3_600))).verdict).toBe('Fail');
     expect(verdict(withPending(unseen(), undefined, NOW)).verdict).toBe('Fail');
   });
 });
 
-describe('a stored report in which one row stands for many', () => {
-  /** Rows of hundreds of nodes that were made an hour ago, one of them after the report. */
+describe('a stored report with merged rows', () => {
+  /** Evaluates 200 nodes. All were created an hour ago, except the last, which is newer than the report. */
   const rows = (change: { path: string; value: string }[] = []) => {
     const world = structuredClone(goodWorld());
     const nodes = Array.from({ length: 200 }, (_, index) => {
@@ -156,14 +156,14 @@ describe('a stored report in which one row stands for many', () => {
     all.find(({ control, name }) => control.id === 'host.rpc-firewall' && name === `node-${index}`)!.verdict;
   const stored = storable(reportOf(rows(), NOW));
 
-  it('tells a new operator what was said of each that was there', () => {
+  it('gives a new operator the previous verdict of each object that existed then', () => {
     const unseen = rows([{ path: 'nodes.*.outsider', value: 'absent' }]);
     const kept = withPending(unseen, whole(stored, unseen), later(60));
     expect([ofNode(7, kept).verdict, ofNode(198, kept).verdict]).toEqual(['Pass', 'Pass']);
     expect(ofNode(199, kept).verdict).toBe('Fail');
   });
 
-  it('tells nothing of an object that may have been among those that failed', () => {
+  it('gives no previous verdict for an object that may have been among the failures', () => {
     const half = [...Array(100).keys()].map((index) => ({
       path: `nodes.${index}.outsider.tries.0.outcome`,
       value: '"open"',
@@ -173,7 +173,7 @@ describe('a stored report in which one row stands for many', () => {
     expect(ofNode(150, withPending(unseen, whole(mixed, unseen), later(60))).verdict).toBe('Fail');
   });
 
-  it('lets a new operator tell of the one that fails since', () => {
+  it('lets a new operator report the one object that has failed since', () => {
     const broken = rows([{ path: 'nodes.7.pod.qosClass', value: '"Burstable"' }]);
     expect(turnsOf(whole(stored, broken), reportOf(broken, later(60)))).toMatchObject([
       { id: 'host.dos', from: 'Pass', to: 'relaxed Fail', scope: { name: 'node-7' } },
@@ -181,11 +181,11 @@ describe('a stored report in which one row stands for many', () => {
   });
 });
 
-describe('status', () => {
+describe('the checklist status', () => {
   const object = (status?: object) => ({ apiVersion: 'v1', kind: 'X', metadata: { name: 'x', generation: 3 }, status });
   const rows = evaluate(goodWorld());
 
-  it('is added to what is there, and begun for nobody', () => {
+  it('is added to an existing status and never creates one', () => {
     const next = withChecklist(object({ observedGeneration: 3, other: 1, conditions: [] }), statusOf(rows), NOW);
     expect(next).toMatchObject({
       other: 1,
@@ -196,7 +196,7 @@ describe('status', () => {
     expect(withChecklist(object(), statusOf(rows), NOW)).toBeUndefined();
   });
 
-  it('names what fails', () => {
+  it('names the failing controls', () => {
     const failing = { passing: 1, failing: 1, attested: 0, notApplicable: 0, failingIds: ['host.dos'] };
     expect(withChecklist(object({ observedGeneration: 3 }), failing, NOW)).toMatchObject({
       conditions: [{ status: 'False', reason: 'ControlsFail', message: expect.stringContaining('host.dos') }],
@@ -205,7 +205,7 @@ describe('status', () => {
 });
 
 describe('readings', () => {
-  it('a look that fails leaves the one before while that counts', async () => {
+  it('keep the previous value after a failed read until it expires', async () => {
     let now = NOW;
     const readings = new Readings(() => now);
     expect(await readings.look('a', async () => 1)).toEqual({ at: NOW, value: 1 });
@@ -217,7 +217,7 @@ describe('readings', () => {
     expect(await readings.look('b', fail)).toEqual({ at: now, error: 'down' });
   });
 
-  it('what is young enough is not looked at again', async () => {
+  it('reuse a recent value without reading again', async () => {
     let looks = 0;
     const readings = new Readings(() => NOW);
     const look = async () => ++looks;
@@ -227,7 +227,7 @@ describe('readings', () => {
   });
 });
 
-it('releases are known by what geth calls itself', () => {
+it("finds the release in geth's client version", () => {
   expect(findRelease('Geth/node/v1.10.3-stable-1(quorum-v24.4.1)/linux-amd64/go1.19')).toBe(RELEASES[0]);
   expect(isCurrent(findRelease('Geth/v1.10.3(quorum-v24.4.0)')!)).toBe(false);
   expect(findRelease('Geth/quorum-v24.4.1/v1.10.3(quorum-v24.4.0)/linux-amd64/go1.19')).toBe(RELEASES[1]);

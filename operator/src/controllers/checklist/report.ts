@@ -7,19 +7,19 @@ import type {
 } from '@quorum-operator/common/api/checklist-report.ts';
 import type { Row } from './evaluate.ts';
 
-/** The report is written at least this often, seconds, so that a reader knows whether anybody still looks. */
+/** The report is written at least this often, so that a reader can see that the checklist is still running. */
 export const HEARTBEAT_SECONDS = 600;
 
-/** Bytes of a report; the store of the API server takes a megabyte and a half. */
+/** Size limit of a report. etcd accepts 1.5 MB. */
 const MOST_BYTES = 900_000;
-/** Names that a row for many names. */
+/** Number of objects that a merged row names. */
 const NAMED = 20;
-/** End of the name of such a row, which no object can have. */
+/** Name suffix of a merged row. It is not valid in an object's name. */
 const OF_MANY = ' of them';
 
 /**
- * The report of a consortium, from what the controls say: one row an object, however many there are.
- * @param before by which it is known since when a row says what it says
+ * Builds a consortium's full report, with one row per control and object.
+ * @param before the previous report, which supplies `since` for unchanged rows
  */
 export function reportOf(rows: readonly Row[], now: Date, before?: ChecklistReportContent): ChecklistReportContent {
   const old = byKey(before);
@@ -39,15 +39,15 @@ export function reportOf(rows: readonly Row[], now: Date, before?: ChecklistRepo
   };
 }
 
-/** A report as the API server can store it. What turned is found in whole ones alone: here a row may stand for many objects. */
+/** Shrinks a report to fit the API server. Rows may be merged, so detect verdict changes only between full reports. */
 export function storable(report: ChecklistReportContent): ChecklistReportContent {
   return { ...report, controls: bounded(report.controls) };
 }
 
 /**
- * A stored report with rows of their own again for objects that one row stood for, which is all that a new operator has. An object is left
- * out that was made later, or of which it is not clear what was said.
- * @param rows of today
+ * Expands the merged rows of a stored report, which is all that a new operator has. Omits objects that were created
+ * later or whose verdict is ambiguous.
+ * @param rows the current rows
  */
 export function whole(stored: ChecklistReportContent, rows: readonly Row[]): ChecklistReportContent {
   const byControl = Map.groupBy(rows, ({ control }) => control.id);
@@ -97,7 +97,7 @@ function cut(text: string, most: number): string {
   return text.length <= most ? text : `${text.slice(0, most - 1)}…`;
 }
 
-/** In a large network rows that say the same are one row an organization's namespace, with the names in its evidence. */
+/** Merges identical rows per namespace if the report is too large, and lists the names in the evidence. */
 function bounded(controls: readonly ControlReport[]): ControlReport[] {
   if (sizeOf(controls) <= MOST_BYTES) return [...controls];
   const merged = controls.map((control) => ({ ...control, scopes: mergedScopes(control.scopes) }));
@@ -129,12 +129,11 @@ function isMerged({ name }: ScopeVerdict): boolean {
   return name.endsWith(OF_MANY);
 }
 
-/** The row whose observation is the oldest. */
 function oldest(scopes: readonly ScopeVerdict[]): ScopeVerdict {
   return scopes.reduce((a, b) => ((a.observedAt ?? '') < (b.observedAt ?? '') ? a : b));
 }
 
-/** What a control comes out as over all its rows: the worst. */
+/** Returns a control's overall verdict, which is the worst of its rows. */
 export function overall(verdicts: readonly VerdictName[]): VerdictName {
   for (const verdict of ['Fail', 'Attested', 'Pass'] as const) if (verdicts.includes(verdict)) return verdict;
   return 'NotApplicable';
@@ -145,7 +144,7 @@ function summaryOf(rows: readonly Row[]): ChecklistReportContent['summary'] {
   return { pass: passing, fail: failing, relaxed, attested, notApplicable };
 }
 
-/** `status.checklist` of the object that the rows are about; of a Consortium those are all rows. */
+/** Computes `status.checklist` from an object's rows. A Consortium uses all rows. */
 export function statusOf(rows: readonly Row[]): ChecklistStatus {
   const byId = Map.groupBy(rows, ({ control }) => control.id);
   const of = (wanted: VerdictName) =>
@@ -164,9 +163,9 @@ export function statusOf(rows: readonly Row[]): ChecklistStatus {
 }
 
 /**
- * Rows that wait for a first look, with the verdict of the last report in their place as long as that report's observation counts: a new
- * operator or a new pod is no news.
- * @param breachAt when a forbidden connection was last found; older verdicts that rest on network policies are not kept
+ * Replaces pending verdicts with those of the previous report until their observations expire, so that a new operator
+ * or pod changes nothing.
+ * @param breachAt time of the latest forbidden connection; older verdicts that depend on NetworkPolicies are not kept
  */
 export function withPending(
   rows: readonly Row[],
@@ -188,18 +187,24 @@ export function withPending(
   });
 }
 
-/** Attested rests on an observation, too, where people say only what could not be seen. */
+/**
+ * Whether a previous verdict is still valid. An Attested verdict can expire too, if it partly depends on an
+ * observation.
+ */
 function stillCounts({ verdict, relaxed, observedAt }: ScopeVerdict, maxAgeSeconds: number, now: Date): boolean {
   if (observedAt === undefined || (verdict === 'Fail' && !relaxed)) return false;
-  // An operator with a fast clock may have dated it in the future.
+  // An operator with a fast clock may have dated the observation in the future.
   return Math.abs(now.getTime() - Date.parse(observedAt)) / 1000 <= maxAgeSeconds;
 }
 
-/** Ends the reason of a row that nobody has ever looked at. */
+/** Suffix of the reason of a row that has never been observed. */
 const NOT_YET = ' yet';
 const BEFORE = '; before that it was ';
 
-/** A row that waits for a look again says what it was, so that its next verdict is known to be a turn and no first look. */
+/**
+ * Appends the previous outcome to the reason of a row that is pending again, so that its next verdict counts as a
+ * change and not as a first observation.
+ */
 function withLast(reason: string, last: ScopeVerdict): string {
   if (!reason.endsWith(NOT_YET) || last.reason.endsWith(NOT_YET)) return reason;
   return `${reason}${BEFORE}${last.reason.split(BEFORE)[1] ?? outcome(last)}`;
@@ -211,12 +216,12 @@ function byKey(report: ChecklistReportContent | undefined): ReadonlyMap<string, 
   );
 }
 
-/** What a row says, without times and what moves. */
+/** A row's verdict and reason, without times and evidence. */
 function claim({ verdict, relaxed, reason }: ScopeVerdict): string {
   return `${verdict} ${relaxed === true} ${reason}`;
 }
 
-/** Names a row; `kind/namespace/name` is the scope in metrics and events, too. */
+/** Identifies a row. Metrics and events use the same `kind/namespace/name` scope. */
 export function rowKey(id: string, scope: Pick<ScopeVerdict, 'kind' | 'namespace' | 'name'>): string {
   return `${id} ${scopeName(scope)}`;
 }
@@ -225,7 +230,7 @@ export function scopeName({ kind, namespace, name }: Pick<ScopeVerdict, 'kind' |
   return namespace === '' ? `${kind}/${name}` : `${kind}/${namespace}/${name}`;
 }
 
-/** Whether two reports say the same but for times, numbers in evidence and the like. */
+/** Whether two reports are equal apart from times and evidence. */
 export function saysTheSame(a: ChecklistReportContent | undefined, b: ChecklistReportContent): boolean {
   return a !== undefined && grounds(a) === grounds(b);
 }
@@ -238,7 +243,6 @@ function grounds({ controls }: ChecklistReportContent): string {
   );
 }
 
-/** A verdict that turned. */
 export interface Turn {
   readonly id: string;
   readonly from: string;
@@ -246,12 +250,12 @@ export interface Turn {
   readonly scope: ScopeVerdict;
 }
 
-/** What a row came out as, in words: a fault is something else than what the environment lets go. */
+/** A row's verdict as text, which distinguishes a relaxed Fail from a real one. */
 function outcome({ verdict, relaxed }: ScopeVerdict): string {
   return relaxed ? `relaxed ${verdict}` : verdict;
 }
 
-/** Rows that were there before and come out as something else now. A fault that is repaired and leaves what is relaxed is none. */
+/** Lists the rows whose outcome changed. A Fail that becomes a relaxed Fail does not count. */
 export function turnsOf(before: ChecklistReportContent | undefined, after: ChecklistReportContent): Turn[] {
   if (before === undefined) return [];
   const old = byKey(before);
@@ -261,7 +265,7 @@ export function turnsOf(before: ChecklistReportContent | undefined, after: Check
       if (was === undefined) return [];
       const [from, to] = [outcome(was), outcome(scope)];
       if (from === to || (scope.relaxed && was.verdict === 'Fail')) return [];
-      // Somebody looked for the first time: that is no news.
+      // A first observation is not a change.
       if (was.reason.endsWith(NOT_YET)) return [];
       return [{ id, from, to, scope }];
     }),

@@ -1,4 +1,4 @@
-/** What is concluded of a signer's keys and data where they do not show themselves. */
+/** Tests the verdicts on a signer's keys and database when the evidence is incomplete. */
 
 import type { SeparationSeen, SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import { describe, expect, it } from 'vitest';
@@ -10,7 +10,7 @@ import { reportOf, withPending } from './report.ts';
 
 const verdictOf = (seen: Seen, id: string) => evaluate(seen).find(({ control }) => control.id === id)!.verdict;
 
-/** A world in which all doors say something else of the signer. */
+/** Builds observations in which every gateway reports this change to the signer status. */
 function told(change: Partial<SignerStatus>): Seen {
   const seen = structuredClone(goodWorld());
   for (const door of seen.signers[0]!.doors) {
@@ -20,7 +20,7 @@ function told(change: Partial<SignerStatus>): Seen {
   return seen;
 }
 
-it('keys that no door has seen, since nobody has logged in, are neither good nor bad, also while a door restarts', () => {
+it('hsm.keys-in-hsm is NotApplicable before any login, and stays so while a gateway restarts', () => {
   const seen = told({ keys: [] });
   const verdict = verdictOf(seen, 'hsm.keys-in-hsm');
   expect(verdict).toMatchObject({
@@ -33,7 +33,7 @@ it('keys that no door has seen, since nobody has logged in, are neither good nor
   expect(kept?.verdict).toMatchObject({ verdict: 'NotApplicable', reason: verdict.reason });
 });
 
-it('a key that may do more than sign is named with what to do, and is no reason to fail', () => {
+it('a key that can do more than sign passes with a hint to rotate it', () => {
   const look = (signOnly: boolean | undefined) => {
     const keys = [{ id: '01', address: '0x1', attributes: { ...ATTRIBUTES, signOnly } }];
     return verdictOf(told({ keys: keys as never }), 'hsm.keys-in-hsm');
@@ -49,7 +49,7 @@ it('a key that may do more than sign is named with what to do, and is no reason 
   expect(look(undefined), 'an older sidecar does not tell').toMatchObject(plain);
 });
 
-it('the key of an account that signs no more may be gone, or do more than sign, and still must not leave the token', () => {
+it('a retired key may be missing or do more than sign, but must not be extractable', () => {
   const look = (change: object) => {
     const first = { id: '01', address: '0x1', attributes: ATTRIBUTES };
     const retired = [{ name: 'old', address: '0x2', keyId: '02' }];
@@ -61,21 +61,21 @@ it('the key of an account that signs no more may be gone, or do more than sign, 
   expect(look({ extractable: true })).toMatchObject([{ reason: expect.stringMatching(/key old.*exported/) }, plain]);
 });
 
-it('a door that does not tell its keys is no proof', () => {
+it('hsm.keys-in-hsm fails when a gateway does not report its keys', () => {
   expect(verdictOf(told({ keys: undefined as never }), 'hsm.keys-in-hsm')).toMatchObject({
     verdict: 'Fail',
     remedy: expect.stringContaining('sidecar'),
   });
 });
 
-it('doors of an older sidecar, which do not tell their database, are as good as the replicas that they see', () => {
+it('hsm.redundancy accepts the replicas of an older sidecar that does not report its database', () => {
   expect(verdictOf(told({ database: undefined as never }), 'hsm.redundancy')).toMatchObject({
     verdict: 'Pass',
     evidence: expect.stringMatching(/database.*reported/),
   });
 });
 
-it('a database whose replicas do not show is redundant as far as somebody attests it, and by that name', () => {
+it('a database without visible replicas needs an attestation that names it', () => {
   const time = goodWorld().now.toISOString();
   for (const replication of [undefined, { time, connected: 0, following: 0 }, { time, connected: 2, following: 0 }]) {
     const seen = told({ replication: replication as never });
@@ -167,7 +167,7 @@ describe('keys with backups', () => {
       /key first.*exported/,
     ],
     ['cloned with their attributes', replaced, {}, false, 'Pass', /^all keys/],
-  ])('%s', (_, token, attributes, attested, verdict, reason) => {
+  ])('are evaluated correctly when %s', (_, token, attributes, attested, verdict, reason) => {
     expect(look(token, attributes, attested)).toMatchObject({ verdict, reason: expect.stringMatching(reason) });
   });
 
@@ -178,7 +178,7 @@ describe('keys with backups', () => {
   });
 });
 
-it('hsm.trust fails while the service PIN can sign for an account, and waits for the first test', () => {
+it('hsm.trust fails while the service PIN can sign for an account, and is pending before the first test', () => {
   const trust = (separation: SeparationSeen) => verdictOf(told({ separation }), 'hsm.trust');
   expect(trust({ state: 'separate' })?.verdict).toBe('Pass');
   expect(trust({ state: 'shared', accounts: ['first'] })).toMatchObject({

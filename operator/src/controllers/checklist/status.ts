@@ -3,15 +3,15 @@ import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.t
 import { checklistReasons } from '../../domain/reasons/checklist.ts';
 import { setCondition } from '../../runtime/conditions.ts';
 
-/** Condition of the four kinds: no control fails. */
+/** Condition that is True when no control fails. */
 export const SECURE = 'Secure';
 
-/** How many failing controls a message names. */
+/** Number of failing controls that a message names. */
 const NAMED = 6;
 
 /**
- * A status with the checklist in it; all else stays.
- * @returns undefined for an object that the operator has not looked at yet, whose status is not begun here
+ * Adds the checklist and condition Secure to an object's status.
+ * @returns undefined if the object's own controller has not written a status yet
  */
 export function withChecklist(object: KubeObject, checklist: ChecklistStatus, now: Date): object | undefined {
   const observed = object.status?.observedGeneration as number | undefined;
@@ -34,7 +34,7 @@ export function withChecklist(object: KubeObject, checklist: ChecklistStatus, no
   return { ...object.status, checklist, conditions };
 }
 
-/** Faults by name, and apart from them the controls that Development does not require. */
+/** Names the real failures, and separately the controls that Development does not require. */
 function whatFails({ failing, relaxed = 0, failingIds }: ChecklistStatus): string {
   const faults = failing - relaxed;
   const named = (ids: readonly string[]) =>

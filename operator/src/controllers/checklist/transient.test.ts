@@ -1,4 +1,4 @@
-/** While a pod is replaced, what it does not say turns no row; what somebody saw does. */
+/** Tests that missing observations of a restarting pod change no verdict, while observed faults do. */
 import { describe, expect, it } from 'vitest';
 import { breakWorld } from '../../../test/checklist/broken-testing.ts';
 import { goodWorld, NOW } from '../../../test/checklist/testing.ts';
@@ -16,7 +16,9 @@ function changed(...changes: readonly Change[]) {
   return world;
 }
 
-/** Events after a look at a sound world, some seconds later: `control object`. */
+/**
+ * Returns the verdict changes, as `control object`, between a healthy report and these observations `seconds` later.
+ */
 function events(world: ReturnType<typeof changed>, seconds = 20): string[] {
   const before = reportOf(evaluate(goodWorld()), NOW);
   const now = later(seconds);
@@ -24,7 +26,7 @@ function events(world: ReturnType<typeof changed>, seconds = 20): string[] {
   return turnsOf(before, after).map(({ id, scope }) => `${id} ${scope.name}`);
 }
 
-describe('a call to which the door gave no answer', () => {
+describe('a test call without a response', () => {
   const REFUSED = 'nodes.0.evidence.door';
   const calls = [
     ['client.authorization', `${REFUSED}.withoutToken`],
@@ -38,7 +40,7 @@ describe('a call to which the door gave no answer', () => {
     changed([path, JSON.stringify({ what: 'x', status, ...(path.endsWith('Origin') ? { origin: 'https://a' } : {}) })]);
 
   it.each(calls.flatMap(([id, path]) => [-1, 0].map((status) => [id, path, status] as const)))(
-    '%s: %s with status %i is neither refused nor let through, and fails when that lasts',
+    '%s: %s with status %i is pending, and fails when that persists',
     (id, path, status) => {
       const world = silent(path, status);
       const [verdict] = evaluate(world).flatMap((row) =>
@@ -51,14 +53,14 @@ describe('a call to which the door gave no answer', () => {
     },
   );
 
-  it('hides none that was let through', () => {
+  it('does not hide a call that got through', () => {
     const [, , third] = calls;
     const world = silent(third[1], -1);
     breakWorld(world, { path: `${REFUSED}.neverExposed.0`, value: '{"what":"admin_peers","status":200}' });
     expect(events(world)).toEqual(['client.authorization alpha-validator']);
   });
 
-  it('and accounts that geth did not tell are not known either', () => {
+  it("leaves geth's accounts pending, without hiding other faults", () => {
     const world = changed([`${REFUSED}.accounts`, 'absent']);
     expect(events(world)).toEqual([]);
     expect(events(world, 61)).toEqual(['client.no-unlocked-accounts alpha-validator']);
@@ -69,7 +71,7 @@ describe('a call to which the door gave no answer', () => {
 
 describe('a node whose pod is replaced', () => {
   const ENDS: Change = ['nodes.0.pod.endsAt', time(30)];
-  /** Of its geth, which is just stopping or has not begun. */
+  /** Observations of a geth that is stopping or has not started. */
   const STOPPED: readonly Change[] = [
     ['nodes.0.status.reachable', 'false'],
     ['nodes.0.status.clientVersion', 'absent'],
@@ -78,34 +80,34 @@ describe('a node whose pod is replaced', () => {
   ];
   const OF_ALL = ['consortium.bft demo'];
 
-  it('turns no row, of its own or of the consortium, before its last answers are a minute old', () => {
+  it('changes no verdict until its last responses are a minute old', () => {
     expect(events(changed(...STOPPED))).toEqual(expect.arrayContaining(OF_ALL));
     expect(events(changed(...STOPPED, ENDS))).toEqual([]);
     expect(events(changed(...STOPPED, ENDS), 61)).toEqual(expect.arrayContaining(OF_ALL));
   });
 
-  it('turns no row of the consortium when all are replaced at once', () => {
+  it('changes no consortium verdict when all nodes are replaced at once', () => {
     const silent = changed(['nodes.*.status.reachable', 'false']);
     expect(events(silent)).toEqual(OF_ALL);
     breakWorld(silent, { path: 'nodes.*.pod.endsAt', value: time(30) });
     expect(events(silent)).toEqual([]);
   });
 
-  it('turns none either when its new door has said nothing yet', () => {
+  it('changes no verdict while its new gateway has not responded yet', () => {
     const silent = ['evidence', 'status', 'metrics'].map((field): Change => [`nodes.0.${field}`, 'absent']);
     const rows = ['consortium.bft demo', 'consortium.members-known alpha', 'consortium.sla bravo', 'logs.rates alpha'];
     expect(events(changed(...silent))).toEqual(expect.arrayContaining(rows));
     expect(events(changed(...silent, ['nodes.0.pod.createdAt', time(-8)]))).toEqual([]);
   });
 
-  it('hides no fault of others', () => {
+  it('hides no fault of other nodes', () => {
     const world = changed(...STOPPED, ENDS, ['nodes.1.status.genesisHash', '"0x02"']);
     expect(events(world)).toEqual(OF_ALL);
     const stranger = changed(...STOPPED, ENDS, ['nodes.1.status.peerIds', '+ "ffff"']);
     expect(events(stranger)).toEqual(expect.arrayContaining(['consortium.members-known bravo']));
   });
 
-  it('leaves the ledger to be observed by another one, which takes a moment', () => {
+  it('gives another gateway time to take over as ledger observer', () => {
     const world = changed(['nodes.0.metrics quorum_ledger_leader', '0']);
     const [first] = world.nodes;
     const other = { ...first!, name: 'alpha-second', pod: structuredClone(first!.pod!) };
@@ -115,7 +117,7 @@ describe('a node whose pod is replaced', () => {
     expect(events(both)).toEqual([]);
   });
 
-  it('is judged by answers from after its start, also when the pod was looked at later', () => {
+  it('counts as starting until its evidence is from well after it became Ready', () => {
     const world = (readySeconds: number) =>
       changed(
         ['nodes.0.pod.createdAt', time(-60)],
@@ -131,35 +133,35 @@ describe('a node whose pod is replaced', () => {
   });
 });
 
-describe('nodes that do not say the same', () => {
+describe('nodes that disagree', () => {
   const BFT = ['consortium.bft demo'];
   const SETTINGS = 'evidence.door.chainConfiguration';
   const OTHERS: Change = ['nodes.1.status.validators', '["0x1","0x2","0x3","0x4"]'];
 
-  it('of their validators differ for a moment after a vote, and fail when that lasts', () => {
+  it('may report different validators briefly after a vote, and fail when that persists', () => {
     expect(events(changed(OTHERS))).toEqual([]);
     expect(events(changed(OTHERS), 61)).toEqual(expect.arrayContaining(BFT));
   });
 
-  it('are not compared while one still fetches the chain', () => {
+  it('are not compared while one is still syncing', () => {
     const world = changed(OTHERS, ['nodes.1.status.blockNumber', '7']);
     expect(evaluate(world).find(({ control }) => control.id === 'consortium.bft')!.verdict.verdict).toBe('Pass');
   });
 
-  it('turn no row by what they do not tell, nor by what geth adds to its settings', () => {
+  it('change no verdict through unreported fields or settings that geth adds', () => {
     expect(events(changed([`nodes.1.${SETTINGS}`, 'absent']))).toEqual([]);
     expect(events(changed(['nodes.1.status.genesisHash', 'absent']))).toEqual([]);
     expect(events(changed([`nodes.1.${SETTINGS}.isMPS`, 'false']))).toEqual([]);
   });
 
-  it('are judged by what geth runs with, and by what it was given only where its sidecar is older', () => {
+  it("are compared by geth's running settings, and by configuration hash only with an older sidecar", () => {
     const given: Change = ['nodes.1.status.configHash', '"other"'];
     expect(events(changed(given))).toEqual([]);
     expect(events(changed(given, [`nodes.2.${SETTINGS}`, 'absent']))).toEqual(BFT);
   });
 });
 
-describe('what was seen in part, and is attested for the rest', () => {
+describe('a partly observed, partly attested verdict', () => {
   const VAULT = '{"hashicorp":{"url":"https://10.9.9.9:8200","secretEngine":"e","secretName":"s"}}';
   const TRIED = '{"what":"vault","target":"10.9.9.9","port":8200,"outcome":"filtered"}';
   const cases: readonly (readonly [id: string, attested: readonly Change[], unseen: readonly Change[], age: number])[] =
@@ -190,7 +192,7 @@ describe('what was seen in part, and is attested for the rest', () => {
       ],
     ];
 
-  it.each(cases)('%s stands while a pod is replaced, and fails when that lasts', (id, attested, unseen, age) => {
+  it.each(cases)('%s is kept while a pod is replaced, and fails when that persists', (id, attested, unseen, age) => {
     const rows = (...changes: readonly Change[]) => {
       const world = changed(...attested, ...changes);
       const { attestations = [] } = world.consortium.declared.spec;
@@ -205,7 +207,7 @@ describe('what was seen in part, and is attested for the rest', () => {
   });
 });
 
-it('a head is recent by the block period that a flag sets', () => {
+it("the head's maximum age follows a block period that is set by a flag", () => {
   const slow: Change[] = [
     ['nodes.0.evidence.door.chainConfiguration', '{"chainId":83210,"istanbul":{}}'],
     ['nodes.0.metrics quorum_node_block_timestamp_seconds', String(NOW.getTime() / 1000 - 55)],

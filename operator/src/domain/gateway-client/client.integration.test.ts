@@ -20,7 +20,7 @@ let operator: Authority;
 let server: Server;
 let target: DoorTarget;
 let credentials: IssuedCertificate;
-/** Serial numbers of the client certificates seen, in order; sockets by remote port. */
+/** Requests received, in order, with the client certificate's serial number and the socket's remote port. */
 const seen: { serial: string; socket: number | undefined; body: string; url: string | undefined }[] = [];
 
 const authority = (commonName: string) => createAuthority({ commonName, now, days: 1 });
@@ -58,7 +58,7 @@ beforeAll(async () => {
       const { method } = JSON.parse(body) as { method: string };
       if (method === 'net_peerCount') return response.end('{"result":"0x3"}');
       if (method === 'istanbul_candidates') return response.end('not json');
-      if (method === 'admin_peers') return undefined; // never answers
+      if (method === 'admin_peers') return undefined; // never responds
       return response.end('{"error":{"code":-32601,"message":"no such method"}}');
     },
   ).listen(0, '127.0.0.1');
@@ -72,8 +72,8 @@ afterAll(() => {
   server.close();
 });
 
-describe('the client of the ops port', () => {
-  it('reads status, metrics and results, and uses its connections again', async () => {
+describe('the ops port client', () => {
+  it('reads status, metrics and RPC results, and reuses connections', async () => {
     const doors = client(() => credentials);
     expect(await doors.status(target)).toEqual({ reachable: true, blockNumber: 7 });
     expect(await doors.metrics(target)).toBe('chain_head_block 7\n');
@@ -86,35 +86,35 @@ describe('the client of the ops port', () => {
   it.each([
     ['has another name in its certificate', () => ({ servername: 'bravo-validator.demo-bravo.svc' }), 'unreachable'],
     ['belongs to another organization', () => ({ caBundle: other.certificatePem }), 'unreachable'],
-    ['is not there', () => ({ port: 1 }), 'unreachable'],
-  ])('refuses a door that %s', async (_, change, kind) => {
+    ['is not listening', () => ({ port: 1 }), 'unreachable'],
+  ])('reports as unreachable a gateway that %s', async (_, change, kind) => {
     const doors = client(() => credentials);
     await expect(doors.status({ ...target, ...change() })).rejects.toMatchObject({ name: 'DoorError', kind });
     await doors.close();
   });
 
-  it('says that its certificate is refused', async () => {
+  it('reports a refused client certificate as unreachable', async () => {
     const stranger = await leaf(other, [OPERATOR_URI]);
     const doors = client(() => stranger);
     await expect(doors.status(target)).rejects.toMatchObject({ kind: 'unreachable' });
     await doors.close();
   });
 
-  it('says that there is no certificate yet', async () => {
+  it('reports a missing client certificate', async () => {
     await expect(client(() => undefined).status(target)).rejects.toMatchObject({ kind: 'credentials' });
   });
 
   it.each([
     ['a status other than 2xx', (doors: DoorClient) => doors.evidence(target), 'refused'],
-    ['an error of the node', (doors: DoorClient) => doors.consensus(target, 'istanbul_propose', ['0x1', true]), 'rpc'],
-    ['no JSON', (doors: DoorClient) => doors.consensus(target, 'istanbul_candidates'), 'answer'],
-  ])('tells apart %s', async (_, call, kind) => {
+    ['a JSON-RPC error', (doors: DoorClient) => doors.consensus(target, 'istanbul_propose', ['0x1', true]), 'rpc'],
+    ['a response that is not JSON', (doors: DoorClient) => doors.consensus(target, 'istanbul_candidates'), 'answer'],
+  ])('has a distinct error kind for %s', async (_, call, kind) => {
     const doors = client(() => credentials);
     await expect(call(doors)).rejects.toMatchObject({ kind });
     await doors.close();
   });
 
-  it('does not wait for ever for an answer', async () => {
+  it('times out without a response', async () => {
     const doors = client(() => credentials, 300);
     await expect(doors.consensus(target, 'admin_peers')).rejects.toMatchObject({ kind: 'unreachable' });
     await doors.close();
@@ -135,7 +135,7 @@ describe('the client of the ops port', () => {
 describe("the operator's certificate", () => {
   const encoded = (text: string) => Buffer.from(text).toString('base64');
 
-  it('is looked for until it exists, then kept for a minute', async () => {
+  it('is read on every call until it exists, then cached for a minute', async () => {
     let secret: object | undefined;
     let reads = 0;
     let time = 0;

@@ -8,16 +8,16 @@ import type { TesseraStatus } from '@quorum-operator/common/contracts/tessera-st
 import { Agent, request } from 'undici';
 import { DoorError } from './errors.ts';
 
-/** What a door tries for its evidence takes seconds on a busy machine. */
+/** Timeout for evidence requests. The gateway's self-tests take seconds on a busy host. */
 const EVIDENCE_MS = 15_000;
 
-/** One door: where it is, and what it must prove. */
+/** A gateway's address and the identity that it must prove. */
 export interface DoorTarget {
-  /** Address of the pod; a Service would hide pods that are not ready. */
+  /** The pod's IP address. A Service would hide pods that are not ready. */
   readonly address: string;
-  /** Name that its certificate must carry, `<node>.<namespace>.svc`. */
+  /** Name that the certificate must contain: `<node>.<namespace>.svc`. */
   readonly servername: string;
-  /** CA certificates of its organization, PEM. Other organizations' certificates are refused. */
+  /** CA certificates of the gateway's organization, PEM. Other organizations' certificates are refused. */
   readonly caBundle: string;
   /** Default 9443. */
   readonly port?: number;
@@ -30,21 +30,21 @@ export interface ClientCredentials {
 }
 
 export interface DoorClientOptions {
-  /** Asked before each call, so it should keep what it read; a new answer takes effect with the next call. */
+  /** Called before each request, so it should cache. New credentials apply from the next request. */
   readonly credentials: () => Promise<ClientCredentials | undefined> | ClientCredentials | undefined;
-  /** Milliseconds to connect, and as many to wait for the answer. Default 3000. */
+  /** Timeout to connect, and again to receive the response. Default 3000. */
   readonly timeoutMs?: number;
-  /** Largest answer taken, bytes. Default 4 MiB. */
+  /** Maximum response size. Default 4 MiB. */
   readonly maxAnswerBytes?: number;
 }
 
-/** Trust of one organization and the operator's certificate: changes with either. */
+/** Connection pool for one organization's CA bundle and the operator's certificate. Replaced when either changes. */
 interface Pool {
   readonly fingerprint: string;
   readonly agent: Agent;
 }
 
-/** Talks mutual TLS to the ops port of the sidecars of nodes and transaction managers. */
+/** Mutual TLS client for the ops port of gateways and Tessera sidecars. */
 export class DoorClient {
   readonly #options: DoorClientOptions;
   readonly #pools = new Map<string, Pool>();
@@ -57,40 +57,40 @@ export class DoorClient {
     this.#maxAnswerBytes = options.maxAnswerBytes ?? 4 * 1024 * 1024;
   }
 
-  /** What the node says of itself. @throws DoorError */
+  /** Reads the node's status. @throws GatewayError */
   async status(target: DoorTarget): Promise<NodeStatus> {
     return this.#json<NodeStatus>(target, 'GET', '/status');
   }
 
-  /** Which issuers the gateway has loaded, and whose keys it waits for. @throws DoorError */
+  /** Reads which issuers the gateway has loaded, and which still lack keys. @throws GatewayError */
   async issuers(target: DoorTarget): Promise<IssuersStatus> {
     return this.#json<IssuersStatus>(target, 'GET', '/issuers');
   }
 
-  /** What a transaction manager's companion says of it. @throws DoorError */
+  /** Reads Tessera's status from the Tessera sidecar. @throws GatewayError */
   async managerStatus(target: DoorTarget): Promise<TesseraStatus> {
     return this.#json<TesseraStatus>(target, 'GET', '/status');
   }
 
-  /** What the kernel says of the processes in the pod. @throws DoorError */
+  /** Reads the sidecar's checklist evidence, such as the pod's processes. @throws GatewayError */
   async evidence(target: DoorTarget): Promise<Evidence> {
     return this.#json<Evidence>(target, 'GET', '/evidence', undefined, EVIDENCE_MS);
   }
 
-  /** Connections that the pod itself tries; the answer takes as long as one that nobody answers. @throws DoorError */
+  /** Probes connections from the pod. Takes as long as a dropped connection needs to time out. @throws GatewayError */
   async reach(target: DoorTarget, targets: ReachRequest['targets']): Promise<readonly ReachEvidence[]> {
     return this.#json<readonly ReachEvidence[]>(target, 'POST', '/reach', { targets }, EVIDENCE_MS);
   }
 
-  /** Metrics in Prometheus' text format. @throws DoorError */
+  /** Reads metrics in Prometheus text format. @throws GatewayError */
   async metrics(target: DoorTarget): Promise<string> {
     return this.#call(target, 'GET', '/metrics');
   }
 
   /**
-   * One of the consensus and peer calls that the ops port lets through.
-   * @returns the result of the JSON-RPC call.
-   * @throws DoorError, of kind `rpc` when the node answered with an error.
+   * Calls one of the consensus and peer methods that the ops port allows.
+   * @returns the JSON-RPC result
+   * @throws GatewayError, of kind `rpc` if the node returned an error
    */
   async consensus(target: DoorTarget, method: ConsensusMethod, params: readonly unknown[] = []): Promise<unknown> {
     const answer = await this.#json<ConsensusResponse>(target, 'POST', '/consensus', { method, params });
@@ -141,7 +141,7 @@ export class DoorClient {
       answer = await request(`https://${host}:${port}${path}`, {
         method,
         dispatcher,
-        // undici takes the server name for TLS from this header, and with it the name to verify.
+        // undici uses this header as the TLS server name and for certificate verification.
         headers: { host: target.servername, ...(body === undefined ? {} : { 'content-type': 'application/json' }) },
         ...(body === undefined ? {} : { body: JSON.stringify(body) }),
         headersTimeout: Math.max(this.#timeoutMs, patienceMs / 2),
@@ -169,7 +169,7 @@ export class DoorClient {
         "the operator's client certificate does not exist yet (the Consortium controller creates it)",
       );
     }
-    // One pool an organization: a connection is only ever reused under the trust it was made with.
+    // One pool per organization, so that a connection is reused only under the CA that verified it.
     const organization = sha256(target.caBundle);
     const fingerprint = sha256(`${organization} ${credentials.certificate}`);
     const known = this.#pools.get(organization);
@@ -189,7 +189,7 @@ export class DoorClient {
       },
     });
     this.#pools.set(organization, { fingerprint, agent });
-    // Calls under way end on the old connections.
+    // Requests in flight finish on the old connections.
     if (known) void known.agent.close().catch(() => undefined);
     return agent;
   }
@@ -202,6 +202,6 @@ function sha256(text: string): string {
 function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const code = (error as NodeJS.ErrnoException).code;
-  // A DOMException, such as a timeout, has a number that means nothing to a reader.
+  // A DOMException, such as a timeout, has a numeric code that means nothing to a reader.
   return typeof code === 'string' ? `${code} ${error.message}` : error.message;
 }

@@ -3,12 +3,12 @@ import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { ClientCredentials } from './client.ts';
 
-/** How long a certificate that was read is used before the Secret is read again. It is renewed weeks before it ends. */
+/** Cache lifetime of the certificate. It is renewed weeks before it expires. */
 const KEPT_MS = 60_000;
 
 /**
- * The operator's client certificate from its Secret in the operator's own namespace, for DoorClient.
- * While the Secret does not exist it is looked for at each call, because nothing works without it.
+ * Returns a function that reads the operator's client certificate from its Secret, for GatewayClient. A missing Secret
+ * is not cached, because no request works without it.
  */
 export function operatorCredentials(
   client: Pick<KubeClient, 'get'>,

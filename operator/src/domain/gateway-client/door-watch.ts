@@ -2,10 +2,10 @@ import type { NodeStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { DoorClient, DoorTarget } from './client.ts';
 import { DoorError } from './errors.ts';
 
-/** How often a door is asked, in milliseconds: an answer that is younger is used again. */
+/** Polling intervals for a gateway. A more recent response is reused. */
 export const POLL_MS = { ready: 25_000, notReady: 1_500 } as const;
 
-/** Remembers what each node's door said last, and asks again when that is too old. */
+/** Caches the latest status of each node's gateway. */
 export class DoorWatch {
   readonly #doors: Pick<DoorClient, 'status'>;
   readonly #now: () => Date;
@@ -17,8 +17,9 @@ export class DoorWatch {
   }
 
   /**
+   * Returns the cached status, or requests it again if it is too old.
    * @param node key of the node
-   * @param podUid the pod asked; another pod's answer is never used again
+   * @param podUid a response from another pod is never reused
    * @param maxAgeMs see POLL_MS
    */
   async read(node: string, podUid: string, target: DoorTarget, maxAgeMs: number): Promise<DoorReading> {
@@ -29,7 +30,7 @@ export class DoorWatch {
     return reading;
   }
 
-  /** The last answer of that pod, however old. */
+  /** Returns the pod's latest response, however old. */
   last(node: string, podUid: string | undefined): DoorReading | undefined {
     const known = this.#readings.get(node);
     return known && known.pod === podUid ? known.reading : undefined;
@@ -50,7 +51,7 @@ export class DoorWatch {
   }
 }
 
-/** The last answer of the node's door. */
+/** The latest status response of a node's gateway. */
 export interface DoorReading {
   readonly at: Date;
   readonly status?: NodeStatus | undefined;

@@ -1,10 +1,10 @@
 /**
- * What went wrong at a door: `credentials` (the operator has no certificate yet), `unreachable` (no connection, TLS
- * refused, time out), `refused` (an HTTP status), `answer` (not what was agreed), `rpc` (geth answered with an error).
+ * Kinds of failure: `credentials` (the operator has no certificate yet), `unreachable` (connection, TLS or timeout),
+ * `refused` (HTTP error status), `answer` (malformed response), `rpc` (geth returned an error).
  */
 export type DoorErrorKind = 'credentials' | 'unreachable' | 'refused' | 'answer' | 'rpc';
 
-/** A call to a sidecar's ops port that failed. The message names the door and the reason, and holds no secret. */
+/** A failed request to a sidecar's ops port. The message names the target and the reason, and contains no secret. */
 export class DoorError extends Error {
   override readonly name = 'DoorError';
   readonly kind: DoorErrorKind;

@@ -9,7 +9,7 @@ import { frameLabels, type NodeFrame } from '../workload/node-frame.ts';
 import { daemonProcesses, type ModuleSettings, moduleFile } from './module.ts';
 import { DOORS_KEY, MEMBERS_KEY } from './peers.ts';
 
-/** Where the sidecar finds its files; the StatefulSet mounts them there. */
+/** Mount paths in the gateway's container. */
 export const doorPaths = {
   config: '/etc/quorum/door',
   tls: '/etc/quorum/tls',
@@ -36,14 +36,14 @@ export type SignerDatabase =
       readonly port: number;
       readonly database: string;
       readonly user: string;
-      /** The server's certificate comes from another authority than the organization's. */
+      /** The server's certificate is issued by a CA other than the organization's. */
       readonly ownCa: boolean;
-      /** It logs in with a password instead of a client certificate. */
+      /** The gateway logs in with a password instead of a client certificate. */
       readonly password?: boolean;
     }
   | { readonly kind: 'embedded' };
 
-/** What the door needs to know to sign. */
+/** The gateway's signing settings. */
 export interface DoorSigner {
   readonly name: string;
   readonly accounts: readonly {
@@ -59,10 +59,10 @@ export interface DoorSigner {
   /** Imported keys may be exportable under a wrapping key. */
   readonly exportable?: boolean | undefined;
   readonly replacement?: Omit<ReplacementRecord, 'accountProof'> | undefined;
-  /** The token, or user of it, whose key signs the audit log's checkpoints. */
+  /** The token or token user whose key signs the audit log's checkpoints. */
   readonly service?: { readonly label: string; readonly serial: string; readonly keyId: string } | undefined;
   readonly database: SignerDatabase;
-  /** How long users' sessions last when they do not say, and at most. */
+  /** Default and maximum lifetime of user sessions. */
   readonly sessions: { readonly defaultSeconds: number; readonly maxSeconds: number };
   readonly anchor?: { readonly account?: string | undefined; readonly everySeconds: number } | undefined;
 }
@@ -90,13 +90,13 @@ export interface DoorPlan {
   readonly transactionManager?: { readonly name: string; readonly url: string } | undefined;
 }
 
-/** Sessions of the process that signs checkpoints: one at a time, and one beside it. */
+/** Sessions of the process that signs checkpoints: one in use and one spare. */
 const SERVICE_SESSIONS = 2;
 
-/** How long blocks, transactions and events are kept in the organization's database. */
+/** Retention of blocks, transactions and events in the organization's database. */
 const LEDGER_DAYS = 400;
 
-/** Content of door.json. Secrets (PIN, token, keys) are not in it, only the files they are in. */
+/** Builds the content of door.json. It refers to PINs, tokens and keys only by file path. */
 export function doorConfig(frame: NodeFrame, plan: DoorPlan): DoorConfigInput {
   return {
     node: {
@@ -138,7 +138,7 @@ export function doorConfig(frame: NodeFrame, plan: DoorPlan): DoorConfigInput {
   };
 }
 
-/** With the certificate that geth shows to it; the door reads it again as it is renewed. */
+/** The gateway uses the same client certificate as geth, and reloads it on renewal. */
 function tesseraConfig(manager: NonNullable<DoorPlan['transactionManager']>): NonNullable<DoorConfigInput['tessera']> {
   const file = (name: string) => `${doorPaths.transactionManagerTls}/${name}`;
   return { ...manager, tls: { caFile: file('ca.crt'), certFile: file('tls.crt'), keyFile: file('tls.key') } };
@@ -175,7 +175,7 @@ function anchorConfig({ account, everySeconds }: NonNullable<DoorSigner['anchor'
   return { everySeconds, ...(account === undefined ? {} : { account }) };
 }
 
-/** The process that signs with the service token; its PIN alone is mounted. */
+/** Configures the process that signs with the service token. Only the service PIN is mounted. */
 function serviceConfig(
   module: ModuleSettings,
   { label, serial, keyId }: NonNullable<DoorSigner['service']>,
@@ -192,7 +192,7 @@ function serviceConfig(
   };
 }
 
-/** Each process has its own copy of SoftHSM's tokens, since a login rewrites them. */
+/** Each process has its own copy of the SoftHSM tokens, because a login rewrites them. */
 function hsmConfig(module: ModuleSettings, process: 'account' | 'service') {
   const { environment, signTimeoutMs, softhsm } = module;
   const directory = `${doorPaths.softhsm}/${process}`;
@@ -219,7 +219,7 @@ function databaseConfig(database: SignerDatabase): NonNullable<DoorConfigInput['
   };
 }
 
-/** Value of the label by which a node's door configurations are found, those of the past included. */
+/** Label that selects a node's gateway configuration Secrets, including old ones. */
 export const DOOR_CONFIG_LABEL = 'quorum-operator.io/config';
 
 /** The hash leaves out the issuers: gateways reload them from another Secret, so a change must not restart a pod. */
@@ -228,8 +228,8 @@ export function doorConfigName(gateway: string, config: DoorConfigInput): string
 }
 
 /**
- * Immutable Secret `<node>-door-<hash>`. Another configuration is another Secret, and so another pod template: what a pod
- * was started with never changes under it, and a roll-out is a restart in the order that the network allows.
+ * Builds the immutable Secret `<node>-door-<hash>`. A new configuration gets a new name and so changes the pod
+ * template. A running pod's configuration never changes, and the rollout restarts pods in a safe order.
  */
 export function doorConfigSecret(frame: NodeFrame, plan: DoorPlan): KubeObject {
   const config = doorConfig(frame, plan);

@@ -35,7 +35,7 @@ import { observeVolumes } from './volumes.ts';
 
 export type ObserveDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'doors' | 'now'>;
 
-/** Looks at everything of a consortium that is in this cluster. */
+/** Observes everything that belongs to a consortium in this cluster. */
 export async function observe(
   deps: ObserveDeps,
   readings: Readings,
@@ -54,7 +54,7 @@ export async function observe(
     .map(({ namespace }) => namespace)
     .filter((one) => deps.informers.isFollowing(one));
   const declaredNodes = own<QuorumNode>(QUORUMNODES);
-  // before their peers are asked: one that ends meanwhile may still be among them
+  // List these before querying peers, because a pod that exits meanwhile may still appear as a peer.
   const leaving = leavingPods(deps, name, declaredNodes);
   const [nodes, tesseras, organizations, cluster] = await Promise.all([
     eachOf(declaredNodes, (node) => observeNode(deps, readings, reaches, node)),
@@ -77,7 +77,7 @@ export async function observe(
   };
 }
 
-/** Pods that run as nodes of a consortium, and whose QuorumNode is gone or about to go. */
+/** Lists the consortium's node pods whose QuorumNode is deleted or being deleted. */
 function leavingPods(
   { informers }: Pick<ObserveDeps, 'informers'>,
   consortium: string,
@@ -96,7 +96,7 @@ function leavingPods(
     .map(({ metadata }) => metadata.name);
 }
 
-/** The cache of pods follows the API server, so what it holds is seen now. One that is replaced is away for a moment: then the last one counts. */
+/** Reads a pod from the cache, which a watch keeps current. While a pod is being replaced, its last reading is used. */
 function seePod(deps: ObserveDeps, readings: Readings, namespace: string, name: string): Promise<Reading<PodSeen>> {
   return readings.look(`pod ${namespace}/${name}`, async () => {
     const pod = deps.informers.of<KubeObject>(PODS).get({ namespace, name });
@@ -141,7 +141,7 @@ async function observeTessera(
   const { organization, segment } = declared.spec;
   const keys = await observeManagerKeys(deps, readings, declared);
   const own = {
-    // A backup holds what is in its own namespace.
+    // A backup covers only its own namespace.
     ...(segment === 'Namespace' ? { backups: await observeBackups(deps, readings, namespace, organization) } : {}),
     ...(await observeDatabase(deps, readings, consortium, declared)),
     ...(await observeCredentials(deps, readings, declared)),
@@ -155,12 +155,12 @@ async function observeTessera(
 }
 
 /**
- * Pods of a transaction manager whose companions are asked: two replicas, and as many again while they are replaced. Were there more, the rest
- * would be pods of which nothing is known.
+ * Maximum number of a Tessera's pods whose sidecars are queried: two replicas and two replacements. Further pods count
+ * as not observed.
  */
 const MOST_PODS = 4;
 
-/** Names of the pods that a transaction manager is to have, and of others that run as one of them: one may stand in during a restart. */
+/** Names the pods that a Tessera should have, and any other running ones, such as a surge pod during a restart. */
 function managerPods(
   { informers }: Pick<ObserveDeps, 'informers'>,
   { metadata: { name, namespace }, spec }: TesseraNode,
@@ -197,7 +197,7 @@ async function observeManagerPod(
   return { name: of.pod, pod, ...companion, volumes, ...reaches.of(uid) };
 }
 
-/** The signer's doors: those of the nodes that name it, or pods of its own. */
+/** Observes a signer. Its gateways are those of the nodes that refer to it, or its own pods. */
 async function observeSigner(
   deps: ObserveDeps,
   readings: Readings,

@@ -27,7 +27,7 @@ const secret = (data: Record<string, string>, labels: Record<string, string> = {
   data: encoded(data),
 });
 
-it('a plain Secret or ConfigMap with a key that is sealed now is found, however it is written there', () => {
+it('finds a now-sealed key in a Secret or ConfigMap, raw or inside a key file', () => {
   const file = JSON.stringify({ type: 'unlocked', data: { bytes: privateKey } });
   expect(holds(secret({ privateKey }), sealed)).toBe(true);
   expect(holds(secret({ 'tessera.key': file }), sealed)).toBe(true);
@@ -35,26 +35,26 @@ it('a plain Secret or ConfigMap with a key that is sealed now is found, however 
   expect(holds(map, sealed)).toBe(true);
 });
 
-it.each(Object.entries(savedAs))('a key file saved as %s is found', (_, save) => {
+it.each(Object.entries(savedAs))('finds a key file saved as %s', (_, save) => {
   const files = { 'tm.key': save(unlockedKeyFile(key.privateKey)).toString('base64') };
   expect(holds({ ...secret({}), data: files }, sealed)).toBe(true);
   expect(holds({ ...secret({}), kind: 'ConfigMap', binaryData: files }, sealed)).toBe(true);
 });
 
-it('one that is declared to be plain is not left, nor is a public key or the key of somebody else', () => {
+it('ignores a key that is declared as plain, a public key and an unrelated key', () => {
   expect(holds(secret({ privateKey }), plain)).toBe(false);
   expect(holds(secret({ publicKey: key.publicKey }), sealed)).toBe(false);
   expect(holds(secret({ privateKey }), sealed, 'OTHER')).toBe(false);
 });
 
-it('one that the operator made for a key that is listed no more is found by its public half', () => {
+it("finds a removed key in the operator's own Secret by the public key stored with it", () => {
   const labels = { 'app.kubernetes.io/instance': 'alpha-tessera', [KEY_LABEL]: 'gone' };
   const pair = { privateKey, publicKey: key.publicKey };
   expect(holds(secret(pair, labels), sealed, 'OTHER')).toBe(true);
   expect(holds(secret(pair), sealed, 'OTHER')).toBe(false);
 });
 
-it('is told of by name, without what is in it', async () => {
+it('reports a leftover key by object name only', async () => {
   const listAll = async ({ kind }: { kind: string }) => ({ items: kind === 'Secret' ? [secret({ privateKey })] : [] });
   const observe = (keys: Reading<readonly KeySeen[]>) =>
     observeLeftKeys({ client: { listAll } as never }, new Readings(() => NOW), tesseraNode({ keys: [sealed] }), keys);

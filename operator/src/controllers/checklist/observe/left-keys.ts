@@ -10,16 +10,16 @@ import { publicKeyOf } from '../../../domain/tessera/keys.ts';
 import type { Declared, KeySeen } from '../observations.ts';
 import type { Readings } from './readings.ts';
 
-/** All Secrets of a namespace are read: once a round, however often pods change. Seconds. */
+/** Minimum interval between listings of all Secrets in a namespace: once per round, however often pods change. */
 const EVERY_SECONDS = 15;
 
-/** 32 bytes in base64. */
+/** Matches 32 bytes in base64. */
 const KEY = /(?<![A-Za-z0-9+/])[A-Za-z0-9+/]{43}=(?!=)/g;
 
 /**
- * Secrets and ConfigMaps in which a private key of a transaction manager stands in the clear although `spec.keys` keeps it elsewhere, or no more.
- * All of its namespace are looked through, whoever made them. Names are told, and nothing of what is in them.
- * @param keys those that it is to have
+ * Finds Secrets and ConfigMaps with a plaintext Tessera private key that `spec.keys` now keeps elsewhere or no longer
+ * lists. Searches the whole namespace, and returns only object names.
+ * @param keys the keys that the Tessera should serve
  */
 export function observeLeftKeys(
   { client }: Pick<ControllerDeps, 'client'>,
@@ -56,12 +56,15 @@ export function holdsLeftKey(
   const found = new Set(textsOf(object).flatMap((text) => text.match(KEY) ?? []));
   return [...found].some((one) => {
     const publicKey = publicKeyOf(one);
-    // of a key that is listed no more the public half stands beside it
+    // A key that is no longer listed is recognized by the public key stored next to it.
     return known.has(publicKey) || (isOwn && isElsewhere(lineage) && found.has(publicKey));
   });
 }
 
-/** Each value as it is, and as a key file in UTF-16 would read. kubectl puts such a file in `binaryData` of a ConfigMap. */
+/**
+ * Returns each value as text, and also decoded as a UTF-16 key file. kubectl puts such a file in a ConfigMap's
+ * `binaryData`.
+ */
 function textsOf({ kind, data, binaryData }: KubeObject): string[] {
   const decode = (values: Record<string, string> | undefined, encoding: BufferEncoding): Buffer[] =>
     Object.values(values ?? {}).map((value) => Buffer.from(value, encoding));

@@ -39,7 +39,7 @@ function pair() {
   return { privateKey: privateKey.toString('base64'), publicKey };
 }
 
-it('keys are as old as the API server says, the newest first, whatever the status remembers; of a vault no age is known', async () => {
+it('takes key ages from their Secrets and not from the status, newest first, with none for a vault key', async () => {
   const [first, third] = [pair(), pair()];
   const secrets = [
     secret('plain-key', '2025-01-01T00:00:00Z', first),

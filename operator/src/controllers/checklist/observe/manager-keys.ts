@@ -5,10 +5,10 @@ import { readKeySecrets } from '../../../domain/tessera/gather-keys.ts';
 import type { KeySeen } from '../observations.ts';
 import type { Readings } from './readings.ts';
 
-/** Secrets that are not the operator's are asked for: once a round, however often pods change. Seconds. */
+/** Minimum interval between reads of uncached key Secrets: once per round, however often pods change. */
 const EVERY_SECONDS = 15;
 
-/** The keys that a transaction manager is to have, as they are in its namespace. What the operator remembers of them is left out. */
+/** Reads the keys that a Tessera should serve from their Secrets. Ignores the keys recorded in the status. */
 export function observeManagerKeys(
   deps: Pick<ControllerDeps, 'client' | 'informers'>,
   readings: Readings,

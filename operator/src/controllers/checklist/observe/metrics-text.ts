@@ -1,10 +1,10 @@
 import type { MetricsSeen } from '../observations.ts';
 
-/** Series that controls look at; a page of metrics has a thousand others. */
+/** The series that controls use. A scrape has about a thousand others. */
 const WANTED =
   /^(quorum_node_(block|block_timestamp_seconds|peers|tessera_up)|quorum_ledger_(leader|lag_blocks|block|refused_total|transactions_total|account_transactions_total|contracts_total|blocks_total)|quorum_signer_(audit_faults|audit_verified_timestamp_seconds|nonce_gap|oldest_open_seconds|database_up))(\{|$)/;
 
-/** Numbers of a page in Prometheus' text format that controls look at. */
+/** Parses the series that controls use from Prometheus text format. */
 export function metricsSeen(text: string): MetricsSeen {
   const seen = new Map<string, number>();
   for (const line of text.split('\n')) {

@@ -14,7 +14,7 @@ const object = (kind: string, rest: object) => ({
   ...rest,
 });
 
-describe('a pod', () => {
+describe('a pod observation', () => {
   const digest = `sha256:${'a'.repeat(64)}`;
   const pod = object('Pod', {
     spec: {
@@ -50,7 +50,7 @@ describe('a pod', () => {
     },
   });
 
-  it('tells since when it is there and Ready, and when it has to be gone', () => {
+  it('has the times of creation, readiness and deletion', () => {
     const [createdAt, readyAt, endsAt] = [1, 2, 3].map((minute) => `2026-06-01T12:0${minute}:00.000Z`);
     const metadata = { name: 'x', creationTimestamp: createdAt!, deletionTimestamp: endsAt! };
     const told = (status: string) => {
@@ -61,7 +61,7 @@ describe('a pod', () => {
     expect(told('False').readyAt).toBeUndefined();
   });
 
-  it('is seen as it is, whoever made it so', () => {
+  it('includes sidecars, debug containers, Secrets, PVCs and mounts', () => {
     expect(podSeen(pod)).toMatchObject({
       machine: 'machine',
       address: '10.0.0.1',
@@ -82,7 +82,7 @@ describe('a pod', () => {
   });
 });
 
-it('of a page of metrics what controls look at, and nothing else', () => {
+it('keeps only the metric series that controls use', () => {
   const text =
     '# HELP x y\nquorum_node_block 7\nquorum_ledger_blocks_total{validator="a b"} 3\nquorum_door_in_flight 1\nchain_head_block 7\nquorum_node_blocks NaN\n';
   expect([...metricsSeen(text)]).toEqual([
@@ -91,7 +91,7 @@ it('of a page of metrics what controls look at, and nothing else', () => {
   ]);
 });
 
-it('volumes: a label says the region, affinity says region or machine, and nothing says nothing', () => {
+it("reads a volume's region, host or zone from its node affinity", () => {
   const affinity = (key: string) => ({
     spec: {
       nodeAffinity: {
@@ -107,7 +107,7 @@ it('volumes: a label says the region, affinity says region or machine, and nothi
     regions: [],
     machines: ['v'],
   });
-  // the drivers of clouds
+  // Cloud drivers use their own zone label.
   expect(volumeSeen('c', object('PersistentVolume', affinity('topology.gke.io/zone')))).toMatchObject({
     regions: [],
     machines: [],
@@ -116,8 +116,8 @@ it('volumes: a label says the region, affinity says region or machine, and nothi
   expect(volumeSeen('c', undefined)).toEqual({ claim: 'c', regions: [], machines: [] });
 });
 
-describe('connections', () => {
-  it('a pod has no business with the API server, the metadata of the cloud, and doors of others', () => {
+describe('connection probes', () => {
+  it("forbid the API server, the cloud metadata service and other organizations' gateways", () => {
     const world = goodWorld();
     expect(forbidden(world.tesseras[0]!, world, '10.96.0.1').map(({ what }) => what)).toEqual([
       'API server',
@@ -127,7 +127,7 @@ describe('connections', () => {
     ]);
   });
 
-  it('a pod has business with its transaction manager, and that with the doors that open its keys', () => {
+  it('allow a node to reach its Tessera, and Tessera to reach the gateways that unseal its keys', () => {
     const world = goodWorld();
     const told = (subject: Parameters<typeof permitted>[0]) =>
       permitted(subject, world).map(({ what, port, listed }) => `${what} ${port} ${listed}`);
@@ -136,7 +136,7 @@ describe('connections', () => {
     expect(told(world.nodes[1]!)).toEqual([]);
   });
 
-  it('of an object with two pods both are tried from outside, and one by the pods of others', () => {
+  it('test ingress to both pods of a Tessera, but egress to only one', () => {
     const world = goodWorld();
     const [tessera] = world.tesseras;
     const second = structuredClone(tessera!.pods[0]!);
@@ -147,7 +147,7 @@ describe('connections', () => {
     expect(managers).toHaveLength(1);
   });
 
-  it('from outside a pod is tried when somebody listens there, and not while it starts', () => {
+  it('skip the ingress of a pod that is starting', () => {
     const world = structuredClone(goodWorld());
     const [{ pod }] = world.tesseras[0]!.pods as unknown as [{ pod: { value: object } }];
     const tried = () => targetsOf(world).some((target) => target.pod === 'uid-alpha-tessera');
@@ -156,7 +156,7 @@ describe('connections', () => {
     expect(tried()).toBe(false);
   });
 
-  it('from outside every port of every pod is tried, after one that must open', () => {
+  it('test every port of every pod, after a control connection', () => {
     const targets = targetsOf(goodWorld());
     expect(targets.filter(({ pod }) => pod === 'uid-alpha-tessera').map(({ port }) => port)).toEqual([9000, 9101]);
     const all = [{ what: 'API server', address: '10.96.0.1', port: 443 }, ...targets];
@@ -169,7 +169,7 @@ describe('connections', () => {
     });
   });
 
-  it('a vault is tried by the addresses of its name, and told of by its name', async () => {
+  it('test a vault at its resolved addresses and report it by name', async () => {
     const world = structuredClone(goodWorld());
     const vault = (url: string) => ({ name: 'k', vault: { hashicorp: { url, secretEngine: 'e', secretName: 's' } } });
     const urls = ['https://vault.example:8200', 'https://10.9.9.9', 'https://[fd00::1]:8200', 'https://nobody.example'];
@@ -192,7 +192,7 @@ describe('connections', () => {
     });
   });
 
-  it('the pod that tries them is as restricted as ledger pods, belongs to no consortium, and ends', () => {
+  it('run in a restricted, time-limited pod without the consortium label', () => {
     const job = outsiderJob({
       name: 'j',
       namespace: 'system',

@@ -3,7 +3,7 @@ import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { containerSecurityContext, podDefaults } from '../../../domain/workload/security.ts';
 
 export const OUTSIDER = 'quorum-outsider';
-/** Whose network it tries; it belongs to no consortium itself. */
+/** Label for the consortium that is probed. The probe pod must not have the consortium's own label. */
 export const OUTSIDER_OF = `${GROUP}/outsider-of`;
 
 export interface OutsiderPlan {
@@ -15,8 +15,8 @@ export interface OutsiderPlan {
 }
 
 /**
- * A pod in the operator's namespace that no policy lists: what it reaches, everybody reaches. It runs under the same restrictions as
- * ledger pods, has no token of the API server, and ends within four minutes whatever happens.
+ * Builds the ingress probe Job. Its pod runs in the operator's namespace and no policy lists it, so any pod can reach
+ * what it reaches. It is as restricted as ledger pods, has no service account token, and exits within four minutes.
  */
 export function outsiderJob({ name, namespace, image, consortium, targets }: OutsiderPlan): KubeObject {
   const own = { [labels.managedBy]: MANAGED_BY, [labels.name]: OUTSIDER, [OUTSIDER_OF]: consortium };

@@ -6,7 +6,7 @@ import { AGE } from '../control.ts';
 import type { NodeSeen, Seen } from '../observations.ts';
 import { Outsider } from './outsider.ts';
 
-/** A consortium of so many nodes, and a transaction manager with its key in a vault that comes last. */
+/** Builds a consortium with `size` nodes and one Tessera with a vault key. The Tessera is probed last. */
 function networkOf(size: number): Seen {
   const world = structuredClone(goodWorld());
   const { pod } = world.nodes[0] as NodeSeen & { pod: { value: object } };
@@ -20,7 +20,7 @@ function networkOf(size: number): Seen {
   return { ...world, nodes: nodes as NodeSeen[] };
 }
 
-/** Turns 20 s apart; a Job's pod has its findings by the second turn after it began. */
+/** Drives the probe in rounds 20 s apart. A Job has its result two rounds after it starts. */
 function turnsOf(seen: Seen) {
   let now = NOW.getTime();
   let generation = 1;
@@ -62,7 +62,7 @@ function turnsOf(seen: Seen) {
   };
 }
 
-it('a small network is tried by one Job, again after ten minutes, and at once when a policy changed', async () => {
+it('probes a small network with one Job, every ten minutes and immediately after a policy change', async () => {
   const network = turnsOf(networkOf(4));
   for (let turn = 0; turn < 29; turn += 1) await network.turn();
   expect(network.jobs).toHaveLength(1);
@@ -74,7 +74,7 @@ it('a small network is tried by one Job, again after ten minutes, and at once wh
   expect(network.jobs).toHaveLength(3);
 });
 
-it('of a large network every pod has its turn, its vault with it, and none gets older than counts', async () => {
+it('probes every pod and vault of a large network before any result expires', async () => {
   const network = turnsOf(networkOf(1_000));
   while (network.known.size < 1_001 && network.jobs.length < 20) await network.turn();
   expect(network.jobs).toHaveLength(8);
@@ -83,14 +83,14 @@ it('of a large network every pod has its turn, its vault with it, and none gets 
   let oldest = 0;
   for (let turn = 0; turn < 180; turn += 1) {
     await network.turn();
-    // somebody is always changing something
+    // Policies keep changing.
     if (turn % 10 === 0) network.changePolicy();
     oldest = Math.max(oldest, network.oldest());
   }
   expect(oldest).toBeLessThan(AGE.outsider);
 });
 
-it('policies before a vault of this cluster are looked at, too, so that a change there is tried at once', async () => {
+it('watches the NetworkPolicies in the namespace of an in-cluster vault', async () => {
   const seen = networkOf(1);
   const hashicorp = { url: 'https://vault-0.vault.secrets.svc:8200', secretEngine: 'e', secretName: 's' };
   Object.assign(seen.tesseras[0]!.declared.spec, { keys: [{ name: 'k', vault: { hashicorp } }] });
@@ -107,7 +107,7 @@ it('policies before a vault of this cluster are looked at, too, so that a change
   expect(looked).toEqual(['demo-alpha', 'secrets']);
 });
 
-it('what a quick Job finds is told in the turn that began it, and a slow one is asked for soon', async () => {
+it("returns a quick Job's result in the same round, and reports a slow Job as running", async () => {
   let message: string | undefined = '{"open":[0],"closed":[]}';
   const client = {
     create: async () => undefined,

@@ -14,19 +14,25 @@ import type { NodeSeen, OutsiderSeen, Reach, ReachSeen, Seen, TesseraSeen } from
 import { OUTSIDER, OUTSIDER_OF, outsiderJob } from './outsider-job.ts';
 import { type Target, withPods } from './reaches.ts';
 
-/** Connections that one Job tries. */
+/** Maximum number of connections per Job. */
 const MOST_TARGETS = 400;
-/** Addresses of one name that are tried. */
+/** Maximum number of addresses probed per host name. */
 const MOST_ADDRESSES = 2;
-/** Seconds after which it is tried again although nothing changed. */
+/** Interval between probes when nothing changes. */
 const EVERY_SECONDS = 600;
-/** Seconds between two Jobs, however often policies change. */
+/** Minimum interval between two Jobs, however often policies change. */
 const REST_SECONDS = 20;
-/** On a Consortium: any new value has connections tried at once, after a change that the operator cannot see. */
+/**
+ * Consortium annotation. Any new value triggers an immediate probe, for use after a change that the operator cannot
+ * see.
+ */
 export const TRY_ANNOTATION = `${GROUP}/try-connections`;
-/** Milliseconds that a turn waits for the Job that it has begun, so that a changed policy has its verdict within a minute. Longer, and what was seen before would get old. */
+/**
+ * Time that a round waits for the Job it started, so that a policy change has its verdict within a minute. A longer
+ * wait would let the round's other observations expire.
+ */
 const WAIT_MS = 15_000;
-/** Seconds after which a Job that said nothing has failed. */
+/** A Job without a result after this time has failed. */
 const PATIENCE_SECONDS = 270;
 
 type Deps = Pick<ControllerDeps, 'client' | 'config' | 'now'>;
@@ -39,7 +45,7 @@ interface Try {
   readonly targets: readonly (Target & { readonly pod?: string })[];
 }
 
-/** When a pod was tried last, and what its network looked like. */
+/** Time of a pod's last probe, and the hash of its network configuration at that time. */
 interface Tried {
   readonly at: number;
   readonly network: string;
@@ -47,15 +53,15 @@ interface Tried {
 
 interface State {
   running?: Try | undefined;
-  /** When the last Job began. */
+  /** Start time of the last Job. */
   began?: number | undefined;
-  /** By uid. */
+  /** By pod UID. */
   tried: ReadonlyMap<string, Tried>;
 }
 
 /**
- * Keeps trying connections from a pod that nobody listed: one Job at a time for each consortium. Where there are more pods than one Job can
- * try, those go first that were tried the longest ago.
+ * Probes ingress from an unlisted pod, with one Job at a time per consortium. If one Job cannot cover all pods, the
+ * least recently probed go first.
  */
 export class Outsider {
   readonly #deps: Deps;
@@ -69,7 +75,7 @@ export class Outsider {
 
   /**
    * Collects the result of the last Job and starts the next if one is due.
-   * @param changedAt when the enforcement of policies last changed, in milliseconds since 1970; pods probed before then are due
+   * @param changedAt last change in policy enforcement, in Unix milliseconds; pods probed earlier are due
    * @returns findings by pod UID, dated when their Job began
    */
   async turn(
@@ -87,17 +93,17 @@ export class Outsider {
       await this.#start(seen, namespaces, state, changedAt);
     } catch (error) {
       if (found === undefined) throw error;
-      // What was found is told all the same; the next turn starts again, and says what is wrong.
+      // Return the collected result anyway. The next round retries and reports the error.
     }
     return new Map([...(found ?? []), ...(await this.#soon(consortium, state))]);
   }
 
-  /** What the Job finds that has just begun, if it is as quick as most are. */
+  /** Waits briefly for the result of the Job that has just started. */
   async #soon(consortium: string, state: State): Promise<ReadonlyMap<string, Reading<OutsiderSeen>>> {
     const until = performance.now() + this.#waitMs;
     while (state.running !== undefined && performance.now() < until) {
       await sleep(Math.min(1_000, this.#waitMs));
-      // the next turn says what is wrong
+      // The next round reports a persistent error.
       const found = await this.#collect(consortium, state.running).catch(() => undefined);
       if (found === undefined) continue;
       state.running = undefined;
@@ -106,7 +112,7 @@ export class Outsider {
     return new Map();
   }
 
-  /** A Job is under way, whose findings the next turn takes. */
+  /** Whether a Job is running whose result has not been collected. */
   isTrying(consortium: string): boolean {
     return this.#states.get(consortium)?.running !== undefined;
   }
@@ -122,7 +128,7 @@ export class Outsider {
     const policies = await this.#policies([...new Set([...namespaces, ...vaultNamespaces(seen)])]);
     const pods = Map.groupBy([...targetsOf(seen), ...(await vaultsOf(seen))], ({ pod }) => pod);
     const networks = new Map([...pods].map(([uid, own]) => [uid, networkOf(asked, policies, own)]));
-    // A pod that is gone is tried no more.
+    // Forget pods that no longer exist.
     state.tried = new Map([...state.tried].filter(([uid]) => pods.has(uid)));
     const next = dueFirst(networks, state.tried, now, changedAt);
     if (next === undefined) return;
@@ -150,7 +156,7 @@ export class Outsider {
     ]);
   }
 
-  /** Names and versions of everything that says who may connect to whom. */
+  /** Lists the name, UID and generation of every NetworkPolicy in the namespaces. */
   async #policies(namespaces: readonly string[]): Promise<string> {
     const { client } = this.#deps;
     const lists = await Promise.all(namespaces.map((namespace) => client.list(NETWORKPOLICIES, { namespace })));
@@ -181,9 +187,9 @@ export class Outsider {
   }
 }
 
-/** By what a pod has to be tried anew: somebody asked, a policy changed, or it has other addresses. */
+/** Hashes the triggers for probing a pod again: the request annotation, the policies and the pod's targets. */
 function networkOf(asked: string, policies: string, targets: readonly Target[]): string {
-  // A name that stands for many addresses gives others each time.
+  // Use the host name, because a name with many addresses may resolve differently each time.
   const tried = new Set(targets.map(({ name, address, port }) => `${name ?? address} ${port}`));
   return createHash('sha256')
     .update([asked, policies, ...tried].join('\n'))
@@ -191,9 +197,9 @@ function networkOf(asked: string, policies: string, targets: readonly Target[]):
 }
 
 /**
- * Pods in the order in which they are to be tried, by uid: those that are due, and of all the one that was tried the longest ago. One that is
- * not due fills a Job up, so that a small network has one Job every ten minutes.
- * @returns undefined while none is due
+ * Orders pod UIDs for probing: due pods first, then the least recently probed. Pods that are not due fill up the Job,
+ * so that a small network needs one Job every ten minutes.
+ * @returns undefined if no pod is due
  */
 function dueFirst(
   networks: ReadonlyMap<string, string>,
@@ -210,7 +216,7 @@ function dueFirst(
   return pods.sort((a, b) => Number(b.due) - Number(a.due) || a.at - b.at).map(({ uid }) => uid);
 }
 
-/** As many whole groups as there is room for, the first one always: of a pod everything is tried, or nothing. */
+/** Takes as many whole groups as fit, and always the first. A pod's targets are never split across Jobs. */
 function upTo<T>(most: number, groups: readonly (readonly T[])[]): T[] {
   const taken: T[] = [];
   for (const group of groups) {
@@ -220,7 +226,7 @@ function upTo<T>(most: number, groups: readonly (readonly T[])[]): T[] {
   return taken;
 }
 
-/** What the findings say of each pod. */
+/** Groups a Job's findings by pod UID. The first target is the control connection. */
 export function told(
   targets: readonly (Target & { readonly pod?: string })[],
   { open, closed }: OutsiderFindings,
@@ -238,18 +244,18 @@ export function told(
   );
 }
 
-/** The API server: every pod reaches it that is not closed in. */
+/** The control connection goes to the API server, which every pod without an egress policy can reach. */
 function controlTarget(): Target {
   const address = process.env.KUBERNETES_SERVICE_HOST ?? '10.96.0.1';
   return { what: 'API server', address, port: Number(process.env.KUBERNETES_SERVICE_PORT ?? 443) };
 }
 
-/** Where nobody listens yet, a connection is refused whatever the policies say. */
+/** Skips starting and stopping pods, which refuse connections whatever the policies allow. */
 function listeningPods(seen: Pick<Seen, 'nodes' | 'tesseras'>) {
   return withPods(seen).filter(({ transient }) => !transient);
 }
 
-/** Ports that are nobody's business outside of what policies list. */
+/** Lists the ports that an unlisted pod must not reach. */
 export function targetsOf(seen: Pick<Seen, 'nodes' | 'tesseras'>): PodTarget[] {
   return listeningPods(seen).flatMap(({ subject, pod }) =>
     portsOf(subject).map(({ what, port }) => ({
@@ -262,8 +268,8 @@ export function targetsOf(seen: Pick<Seen, 'nodes' | 'tesseras'>): PodTarget[] {
 }
 
 /**
- * The vaults of transaction managers, by the addresses that their names have now. One whose name nobody knows is left out.
- * @param resolve gives all addresses of a name
+ * Lists the Tesseras' vaults at their current addresses. Skips a vault whose name does not resolve.
+ * @param resolve returns all addresses of a host name
  */
 export async function vaultsOf(
   seen: Pick<Seen, 'nodes' | 'tesseras'>,
@@ -287,7 +293,10 @@ export async function vaultsOf(
   return found.flat();
 }
 
-/** Namespaces of vaults in this cluster, by the names of their Services: policies there say who reaches them. */
+/**
+ * Returns the namespaces of in-cluster vaults, from their Service names. The policies there control access to the
+ * vaults.
+ */
 function vaultNamespaces({ tesseras }: Pick<Seen, 'tesseras'>): string[] {
   return tesseras
     .flatMap(({ declared }) => declared.spec.keys.flatMap(({ vault }) => (vault ? [vaultPlace(vault).url] : [])))

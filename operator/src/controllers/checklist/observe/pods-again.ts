@@ -6,8 +6,8 @@ import type { PodSeen, Seen } from '../observations.ts';
 import { podSeen } from './pods.ts';
 
 /**
- * Everything as it was seen, with the pods as they are by now. Looks take seconds, in which a pod may begin to end: then its door and geth fall
- * silent for that, and the pod as it was before them would not tell.
+ * Refreshes the pods at the end of a round. A round takes seconds, and a pod that starts terminating meanwhile stops
+ * responding. Its earlier state would make that look like a failure.
  */
 export function podsAgain({ informers, now }: Pick<ControllerDeps, 'informers' | 'now'>, seen: Seen): Seen {
   const again = <T extends { readonly pod?: Reading<PodSeen> }>(namespace: string, of: T): T => {
@@ -16,7 +16,7 @@ export function podsAgain({ informers, now }: Pick<ControllerDeps, 'informers' |
     const found = informers.of<KubeObject>(PODS).get({ namespace, name: value.name });
     const pod = found && podSeen(found);
     if (pod?.uid === value.uid) return { ...of, pod: { at: now(), value: pod } };
-    // It is gone, and another one may have its name: what was seen is of one that has ended, and is as old as it was.
+    // The pod is gone, and a successor may have its name. Keep the old observation and its time, marked as terminating.
     return { ...of, pod: { at, value: { ...value, endsAt: value.endsAt ?? at.toISOString() } } };
   };
   return {

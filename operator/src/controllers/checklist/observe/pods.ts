@@ -30,17 +30,17 @@ interface Container {
   readonly restartPolicy?: string;
 }
 
-/** A pod whose containers have all ended for good, such as one that was evicted: it stays on the list and does nothing. */
+/** Whether a pod has terminated for good, as after an eviction. Such a pod is still listed. */
 export function hasEnded({ status }: KubeObject): boolean {
   return status?.phase === 'Succeeded' || status?.phase === 'Failed';
 }
 
-/** A pod as it is now, whoever made it so. */
+/** Reduces a live pod to the fields that controls use. */
 export function podSeen(pod: KubeObject): PodSeen {
   const { spec = {}, status = {}, metadata } = pod;
   const ready = podIsReady(pod);
   const readyAt = ready ? readySince(pod)?.toISOString() : undefined;
-  // Init containers that go on running are part of the pod; others have done their work.
+  // Only native sidecars count. Other init containers have already exited.
   const sidecars = ((spec.initContainers ?? []) as Container[]).filter(
     ({ restartPolicy }) => restartPolicy === 'Always',
   );

@@ -7,21 +7,21 @@ import { isTransient, podsOf } from '../transient.ts';
 import { eachOf } from './doors.ts';
 import type { Readings } from './readings.ts';
 
-/** Connections to where it must not get that one pod is told to try in a round. */
+/** Maximum number of forbidden connections that one pod probes per round. */
 const MOST_TARGETS = 6;
 
-/** A connection to try, and what people call it. */
+/** A connection to probe. `what` describes it in reports. */
 export interface Target {
   readonly what: string;
-  /** By which the address was found, where it was. */
+  /** The host name that resolved to the address, if any. */
   readonly name?: string;
   readonly address: string;
   readonly port: number;
-  /** A policy lists it. */
+  /** A policy allows this connection. */
   readonly listed?: true;
 }
 
-/** Asks a door to try connections from its pod. */
+/** Requests egress probes from a pod's sidecar. */
 export type AskReach = (
   target: DoorTarget,
   targets: readonly { readonly address: string; readonly port: number }[],
@@ -29,7 +29,7 @@ export type AskReach = (
 
 type Reached = { egress?: Reading<readonly ReachSeen[]>; outsider?: Reading<OutsiderSeen> };
 
-/** What pods can reach, and who can reach them: looked at after everything else of a round, and told with the next. */
+/** Latest egress and ingress probe results, by pod UID. The probes run after a round's other observations. */
 export class Reaches {
   readonly #readings: Readings;
   readonly #egress = new Map<string, Reading<readonly ReachSeen[]>>();
@@ -39,14 +39,13 @@ export class Reaches {
     this.#readings = readings;
   }
 
-  /** What is known of a pod. */
   of(uid: string): Reached {
     const egress = this.#egress.get(uid);
     const outsider = this.#outsider.get(uid);
     return { ...(egress === undefined ? {} : { egress }), ...(outsider === undefined ? {} : { outsider }) };
   }
 
-  /** Connections from each pod to where it must not get, and to where it may. */
+  /** Probes each pod's egress to forbidden and to allowed destinations. */
   async lookOut(
     seen: Seen,
     ask: AskReach,
@@ -73,13 +72,14 @@ export class Reaches {
     this.#forget(new Set(subjects.map(({ pod }) => pod.uid)));
   }
 
-  /** What the pod that nobody listed found out. */
+  /** Stores the results of an ingress probe. */
   tellOutsider(found: ReadonlyMap<string, Reading<OutsiderSeen>>): void {
     for (const [uid, reading] of found) this.#outsider.set(uid, reading);
   }
 
   #forget(living: ReadonlySet<string>): void {
-    // Pods of other consortiums are kept by their own rounds; a pod that is gone is asked for by nobody.
+    // Prune only when large. Entries of other consortiums are refilled by their own rounds, and entries of deleted pods
+    // are never read.
     if (this.#egress.size < 5_000) return;
     for (const map of [this.#egress, this.#outsider])
       for (const uid of map.keys()) if (!living.has(uid)) map.delete(uid);
@@ -92,7 +92,7 @@ interface PodOf {
   readonly transient: boolean;
 }
 
-/** Every pod that has an address. */
+/** Lists the node and Tessera pods that have an IP address. */
 export function withPods(seen: Pick<Seen, 'nodes' | 'tesseras'>): PodOf[] {
   return [...seen.nodes, ...seen.tesseras].flatMap((subject) =>
     podsOf(subject).flatMap(({ pod }) =>
@@ -103,14 +103,17 @@ export function withPods(seen: Pick<Seen, 'nodes' | 'tesseras'>): PodOf[] {
   );
 }
 
-/** Where a pod of a node or transaction manager has no business: the API server, the cloud's metadata, doors and managers of others. */
+/**
+ * Lists destinations that a node or Tessera pod must not reach: the API server, the cloud metadata service, and other
+ * organizations' gateways and Tesseras.
+ */
 export function forbidden(
   subject: NodeSeen | TesseraSeen,
   seen: Pick<Seen, 'nodes' | 'tesseras'>,
   apiServer = process.env.KUBERNETES_SERVICE_HOST,
 ): Target[] {
   const elsewhere = withPods(seen).filter((one) => one.subject.organization !== subject.organization);
-  // policies are the same for all pods of an object: one of each
+  // All pods of a resource share one policy, so one pod per resource is enough.
   const others = [...new Map(elsewhere.map((one) => [one.subject, one])).values()];
   const doors = others.filter((one) => one.subject.kind === 'QuorumNode').slice(0, 2);
   const managers = others.filter((one) => one.subject.kind === 'TesseraNode').slice(0, 2);
@@ -131,8 +134,8 @@ export function forbidden(
 }
 
 /**
- * Where a pod has business, one of each kind: the others of its organization, and managers of the consortium. What comes of it shows that
- * connections which come to nothing do so by a policy.
+ * Lists one allowed destination of each kind, within the organization or among the consortium's Tesseras. Reaching them
+ * proves that a policy is what blocks the forbidden connections.
  */
 export function permitted(subject: NodeSeen | TesseraSeen, seen: Pick<Seen, 'nodes' | 'tesseras'>): Target[] {
   const ready = withPods(seen).filter((one) => one.subject !== subject && one.pod.ready && !one.transient);

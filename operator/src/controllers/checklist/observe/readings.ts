@@ -2,8 +2,8 @@ import type { Reading } from '../../../domain/backup/looks.ts';
 import { AGE } from '../control.ts';
 
 /**
- * What was read last, by name. A look that fails leaves the one before in place as long as that counts: a pod that restarts is not
- * a control that fails. After that the failure is what is known.
+ * Caches the latest reading by name. After a failed read, the previous reading is used until it expires, so that a pod
+ * restart does not fail a control. After that, the error is returned.
  */
 export class Readings {
   readonly #now: () => Date;
@@ -14,7 +14,7 @@ export class Readings {
     this.#now = now;
   }
 
-  /** Looks, and remembers. Never rejects. */
+  /** Reads and caches a value. Never rejects. */
   async look<T>(name: string, how: () => Promise<T>, keepSeconds: number = AGE.look): Promise<Reading<T>> {
     let reading: Reading<T>;
     try {
@@ -29,7 +29,7 @@ export class Readings {
     return reading;
   }
 
-  /** What was read last, if it is younger than that; else looks. */
+  /** Returns the cached value if it is younger than `seconds`, or else reads it again. */
   async atMost<T>(name: string, seconds: number, how: () => Promise<T>): Promise<Reading<T>> {
     const known = this.#kept.get(name);
     if (known !== undefined && 'value' in known.reading && this.#age(known.reading.at) < seconds) {
@@ -39,7 +39,7 @@ export class Readings {
     return this.look(name, how);
   }
 
-  /** Ends a round; what nobody asked for in the last ten is forgotten. */
+  /** Ends a round, and drops readings that were not used in the last ten. */
   endRound(): void {
     this.#round += 1;
     for (const [name, { used }] of this.#kept) if (this.#round - used > 10) this.#kept.delete(name);

@@ -14,7 +14,7 @@ import { observeCredentials } from './vault-credentials.ts';
 const informers = { of: () => ({ get: () => undefined }) };
 const readings = () => new Readings(() => NOW);
 
-it('the pod that the operator makes shows which keys it has in the clear, whatever is declared', () => {
+it("observes a Tessera pod's plaintext keys from its volumes", () => {
   const podOf = (keys: ReturnType<typeof observe>['keys'], key: object) => {
     const observation = observe({ keys, tessera: tesseraNode({ keys: [key] }) });
     const plan = podPlanOf(observation, planOf(observation), { name: 'config', files: [] }, 'f');
@@ -27,7 +27,7 @@ it('the pod that the operator makes shows which keys it has in the clear, whatev
   expect(podOf([sealed], { name: 'default', hsmSealed }).plainKeys).toEqual([]);
 });
 
-describe('the database that keeps its payloads', () => {
+describe('the payload database', () => {
   const pod = (name: string, phase: string): KubeObject => ({
     apiVersion: 'v1',
     kind: 'Pod',
@@ -51,7 +51,7 @@ describe('the database that keeps its payloads', () => {
   const server = (host: string, podLabels?: object) =>
     look({ postgres: { host, name: 'd', user: 'u', certificate: {}, podLabels } });
 
-  it('is seen by its pods that run, and where their volumes are', async () => {
+  it('is observed through the running pods and volumes of its CloudNativePG Cluster', async () => {
     const seen = await look({ clusterRef: { name: 'payloads' } });
     expect(asked).toEqual([[PODS, { namespace: 'demo-alpha-tessera', labelSelector: 'cnpg.io/cluster=payloads' }]]);
     expect(seen.database).toMatchObject({
@@ -59,13 +59,13 @@ describe('the database that keeps its payloads', () => {
     });
   });
 
-  it('is seen by the labels that are declared of a server in a namespace of the organization', async () => {
+  it('is observed through its declared labels in a namespace of the organization', async () => {
     const seen = await server('db.demo-alpha.svc', { app: 'postgres', tier: 'data' });
     expect(asked).toEqual([[PODS, { namespace: 'demo-alpha', labelSelector: 'app=postgres,tier=data' }]]);
     expect(seen.database).toMatchObject({ value: [{ pod: { machine: 'machine-of-payloads-1' } }] });
   });
 
-  it('is not looked for in the namespace of anybody else, nor without labels', async () => {
+  it('is not observed in a foreign namespace or without labels', async () => {
     expect(await server('db.data.svc', { app: 'postgres' })).toEqual({});
     expect(await server('db.demo-bravo.svc', { app: 'postgres' })).toEqual({});
     expect(await server('db.demo-alpha.svc')).toEqual({});
@@ -73,7 +73,7 @@ describe('the database that keeps its payloads', () => {
   });
 });
 
-describe('credentials of a vault', () => {
+describe('vault credentials', () => {
   const look = async (data: Record<string, string> | undefined, url = 'https://vault.example') => {
     const credentialsSecretRef = { name: 'login' };
     const hashicorp = { url, secretEngine: 'kv', secretName: 's', credentialsSecretRef };
@@ -87,7 +87,7 @@ describe('credentials of a vault', () => {
     return seen && 'value' in seen ? seen.value.map(({ fingerprint }) => fingerprint) : [];
   };
 
-  it('are compared part by part, and their values are nowhere', async () => {
+  it('are fingerprinted per field and never exposed', async () => {
     const [role, secret] = await fingerprints({ roleId: 'a-role', secretId: 'a-secret' });
     expect(await fingerprints({ roleId: 'a-role\n', secretId: 'another' })).toEqual([
       role,
@@ -100,7 +100,7 @@ describe('credentials of a vault', () => {
     expect(told).not.toMatch(/a-role|a-secret/);
   });
 
-  it('that are not there are no pass', async () => {
+  it('give an error when the Secret or a key is missing', async () => {
     expect(await look(undefined)).toMatchObject({ error: expect.stringMatching(/demo-alpha\/login.*roleId/) });
     expect(await look({ roleId: 'a-role' })).toMatchObject({
       error: expect.stringMatching(/demo-alpha\/login.*secretId/),

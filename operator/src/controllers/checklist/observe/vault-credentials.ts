@@ -9,13 +9,13 @@ import { vaultCredentials, vaultKind } from '../../../domain/tessera/vaults.ts';
 import type { CredentialSeen } from '../observations.ts';
 import type { Readings } from './readings.ts';
 
-/** Each look asks for Secrets: once a round, however often pods change. Seconds. */
+/** Minimum interval between reads of the Secrets, in seconds: once per round, however often pods change. */
 const EVERY = 15;
 
-/** Of this process alone: who sees a fingerprint can try no password against it. */
+/** A per-process HMAC key, so that a fingerprint cannot be used to guess a password. */
 const KEY = randomBytes(32);
 
-/** Fingerprints of what a transaction manager logs in to its vaults with. Values are in nothing that is kept. */
+/** Fingerprints a Tessera's vault credentials. The values are not kept. */
 export async function observeCredentials(
   deps: Pick<ControllerDeps, 'client' | 'informers'>,
   readings: Readings,
@@ -30,12 +30,12 @@ export async function observeCredentials(
         const of = vaultKind(vault).credentials;
         const secret = await readSecret(deps, namespace, of);
         const { host } = new URL(vaultPlace(vault).url);
-        // Organizations may well have one tenant of a cloud.
+        // Organizations may legitimately share a cloud tenant.
         const own = vaultCredentials(vault).filter((key) => key !== 'tenantId');
         return own.map((key) => {
           const value = secretText(secret, key)?.trim();
           if (!value) throw new Error(`Secret ${namespace}/${of} has no key ${key}`);
-          // A role may be called the same in another vault.
+          // Different vaults may use the same role ID.
           const text = key === 'roleId' ? `${host} ${value}` : value;
           const fingerprint = createHmac('sha256', KEY).update(text).digest('hex');
           return { what: `${key} of Secret ${namespace}/${of}`, fingerprint };

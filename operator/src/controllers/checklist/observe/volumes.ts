@@ -13,15 +13,15 @@ const PERSISTENTVOLUMES: ResourceType = {
   namespaced: false,
 };
 
-/** A volume does not move, so it is read this often, seconds. */
+/** Interval between reads, in seconds. A volume does not move. */
 const EVERY = 50;
 
 const REGION = 'topology.kubernetes.io/region';
 const HOST = 'kubernetes.io/hostname';
-/** Each driver has a name of its own for it, `topology.gke.io/zone` say; its values are those of the machines' zones. */
+/** Each driver has its own zone key, such as `topology.gke.io/zone`. The values match the zones of Kubernetes nodes. */
 const ZONE = /\/zone$/;
 
-/** Where the volumes of a pod are. */
+/** Observes the location of a pod's volumes. */
 export function observeVolumes(
   { client, informers }: Pick<ControllerDeps, 'client' | 'informers'>,
   readings: Readings,
@@ -49,7 +49,7 @@ interface Term {
   }[];
 }
 
-/** Regions, zones and machines that a volume is bound to, by its labels and its affinity. */
+/** Reads the regions, zones and hosts that a volume is bound to from its labels and node affinity. */
 export function volumeSeen(claim: string, volume: KubeObject | undefined): VolumeSeen {
   if (volume === undefined) return { claim, regions: [], machines: [] };
   const terms = (volume.spec?.nodeAffinity?.required?.nodeSelectorTerms ?? []) as Term[];
