@@ -1,4 +1,7 @@
-/** A signing gateway in its container's memory limit, while 50 users ask real GoQuorum for the most that is allowed. */
+/**
+ * Runs a signing gateway within its container's memory limit while 50 users send the largest allowed requests to real
+ * GoQuorum.
+ */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { request } from 'node:https';
@@ -22,13 +25,13 @@ const JSON_TYPE = { 'content-type': 'application/json' };
 const CALLERS = 50;
 /** The gateway's limit in Development. Production has 512 MiB. */
 const GATEWAY_MIB = 384;
-/** GoQuorum's limit in Production. It also keeps a regression from exhausting the test's machine. */
+/** GoQuorum's limit in Production. It also keeps a regression from exhausting the test host's memory. */
 const NODE_MIB = 4096;
 const RECEIVER = `0x${'44'.repeat(20)}`;
-/** Deploys a contract that takes two words, a size and a count, and emits so many logs of that size. */
+/** Init code of a contract that takes two words, a size and a count, and emits that many logs of that size. */
 const EMITTER = '0x601380600b6000396000f36020355b6000356000a0600190038060035700';
 const LARGEST_BODY = Buffer.from(JSON.stringify(rpc('web3_sha3', [`0x${'ab'.repeat(2.49 * MIB)}`])));
-/** Accepted refusals. Numbers are close codes of a WebSocket. */
+/** Acceptable refusal reasons. The numbers are WebSocket close codes. */
 const REFUSALS = [
   'memory_exhausted',
   'answer_too_large',
@@ -40,19 +43,20 @@ const REFUSALS = [
   'aborted',
 ];
 
-/** A range of blocks, and its first transaction. */
+/** A block range and its first transaction. */
 type Emitted = { transactionHash: string; fromBlock: string; toBlock: string };
-/** One caller's request. @returns `ok` or the reason of each of its answers */
+/** One caller's request. Resolves to `ok` or the refusal reason for each response. */
 type Load = (token: string) => Promise<string[]>;
 
 /**
- * Passes requests to GoQuorum and replays its large answers. GoQuorum takes seconds for each, which would spare the gateway.
+ * A proxy that caches GoQuorum's large responses. GoQuorum needs seconds for each, which would lower the load on the
+ * gateway.
  */
 class Replay {
   enabled = true;
   readonly #answers = new Map<string, Promise<Buffer>>();
 
-  /** @returns the URL */
+  /** Starts the proxy in front of GoQuorum's `port`, and returns its URL. */
   async listen(stage: Stage, port: number): Promise<string> {
     const server = createServer(async (incoming, response) => {
       const body = await text(incoming).catch(() => '');
@@ -142,7 +146,7 @@ describe.skipIf(!isPossible)(
     afterAll(() => stage.disposeAsync(), 120_000);
 
     const blockOf = ({ fromBlock, toBlock }: Emitted) => ({ fromBlock, toBlock });
-    /** With such an id, a careless gateway holds the whole answer with two bytes per character. */
+    /** A non-Latin-1 ID makes V8 use two bytes per character if the gateway holds the response as one string. */
     const logsOf = (emitted: Emitted) => rpc('eth_getLogs', [blockOf(emitted)], '€');
     const ask = (token: string, body: unknown, path = '/') => post(gateway.port, gateway.pki, body, { token, path });
     const outcomes = (body: Reply['body']): string[] =>
@@ -150,7 +154,7 @@ describe.skipIf(!isPossible)(
         if (error === undefined) return 'ok';
         return error.data?.reason ?? /\[(\w+)\]$/.exec(error.message)?.[1] ?? error.message;
       });
-    /** On a busy machine, this process can pause long enough to be disconnected as a slow client. */
+    /** On a busy host, this process can pause long enough to be disconnected as a slow client. */
     const http = (token: string, body: unknown, path?: string) =>
       ask(token, body, path).then(
         (reply) => outcomes(reply.body),
@@ -182,12 +186,12 @@ describe.skipIf(!isPossible)(
       return next(socket).finally(() => socket.terminate());
     }
 
-    /** Connections whose clients read nothing. They stay open until the end of a test. */
+    /** Close functions of connections that read nothing. They stay open until the end of a test. */
     const stalled: (() => void)[] = [];
     let emitting: Promise<unknown> | undefined;
 
     const loads: Record<string, Load> = {
-      'the largest answer': (token) => http(token, logsOf(many!)),
+      'the largest response': (token) => http(token, logsOf(many!)),
       'four huge logs in a batch at /geth': (token) => http(token, [logsOf(huge!)], '/geth'),
       'a batch with a send and 20 steps of 8 MiB': async (token) => {
         const steps = Array.from({ length: 20 }, () => [logsOf(quarter!), rpc('eth_accounts')]).flat();
@@ -195,7 +199,7 @@ describe.skipIf(!isPossible)(
         expect(send).toBe('node');
         return rest.filter((_, at) => at % 2 === 0);
       },
-      'the largest answer in a batch over a WebSocket': (token) => overWebSocket(token, [logsOf(many!)]),
+      'the largest response in a batch over a WebSocket': (token) => overWebSocket(token, [logsOf(many!)]),
       'the logs of a filter': async (token) => {
         const { body } = await ask(token, rpc('eth_newFilter', [blockOf(many!)]));
         return body.error ? outcomes(body) : overWebSocket(token, rpc('eth_getFilterLogs', [body.result], '€'));
@@ -211,13 +215,13 @@ describe.skipIf(!isPossible)(
         const subscribed = await next(socket);
         if (subscribed[0] !== 'ok') return subscribed;
         const outcome = next(socket);
-        // A transaction that is on its way may have been mined before the subscription.
+        // A transaction in flight may have been mined before the subscription.
         await emitting;
         emitting ??= emit(3.5 * MIB, 1).finally(() => (emitting = undefined));
         await emitting;
         return outcome.finally(() => socket.terminate());
       },
-      'answers that are never read': async (token) => {
+      'responses that are never read': async (token) => {
         const { port, pki } = gateway;
         const headers = { authorization: `Bearer ${token}` };
         const ca = pki.organization.certificatePem;
@@ -231,7 +235,7 @@ describe.skipIf(!isPossible)(
     const kinds = Object.values(loads);
     loads['all of these at once'] = (token) => kinds[tokens.indexOf(token) % kinds.length]!(token);
 
-    /** Another user's small read and signed send, again and again until `done`. */
+    /** Repeats another user's small read and signed send until `done` is aborted. */
     async function payments(done: AbortSignal): Promise<string[]> {
       const send = rpc('eth_sendTransaction', [{ from: gateway.address, to: RECEIVER, data: '0xa9059cbb' }]);
       const options = { token: gateway.bearer, headers: { 'quorum-session': gateway.session } };
@@ -260,14 +264,14 @@ describe.skipIf(!isPossible)(
       expect([...new Set(seen.flat())].filter((outcome) => !REFUSALS.includes(outcome))).toEqual(['ok']);
     }
 
-    test.each(Object.entries(loads))('50 users ask for %s, and payments go on', endure);
+    test.each(Object.entries(loads))('payments continue while 50 users request %s', endure);
 
-    test('50 users make GoQuorum build each of the largest answers, and payments go on', async () => {
+    test('payments continue while 50 users request the largest response from GoQuorum uncached', async () => {
       replay.enabled = false;
-      await endure('without replay', loads['the largest answer']!);
+      await endure('without replay', loads['the largest response']!);
     });
 
-    test('afterwards the largest answer is served', async () => {
+    test('serves the largest response after the load', async () => {
       await until(async () => (await ask(tokens[0]!, logsOf(many!))).text.length > 31 * MIB);
     });
   },

@@ -7,7 +7,7 @@ export const VALIDATOR_KEY = '11'.repeat(32);
 const { address } = nodeIdentity(VALIDATOR_KEY);
 const OTHER = `0x${'Ab'.repeat(20)}`;
 
-/** A contract that answers every call with the list of the one validator. */
+/** A contract that returns the single validator's address list for every call. */
 const CONTRACT = { [OTHER]: { balance: '0', code: `0x6020600052600160205273${address.slice(2)}60405260606000f3` } };
 const BY_CONTRACT = { validatorcontractaddress: OTHER, validatorselectionmode: 'contract' };
 const NO_VALIDATORS = { QBFT: `0xe5a0${'00'.repeat(32)}c0c080c0`, IBFT: `0x${'00'.repeat(32)}c3c080c0` };
@@ -173,7 +173,7 @@ const MISTAKES: readonly { header?: Fields; config?: Fields; transition?: Fields
   })),
 ];
 
-/** The ways to select a consensus algorithm, each with the format of its extraData. */
+/** Ways to select a consensus algorithm, each with its extraData format. */
 const ENGINES: readonly ((section: Fields) => ['QBFT' | 'IBFT', Fields, Fields?])[] = [
   (qbft) => ['QBFT', { qbft }],
   (QBFT) => ['QBFT', { qbft: { ...QBFT, validators: [address] } }],
@@ -189,7 +189,7 @@ const ENGINES: readonly ((section: Fields) => ['QBFT' | 'IBFT', Fields, Fields?]
 
 const FORKS = ['homestead', 'eip150', 'eip155', 'eip158', 'byzantium', 'constantinople', 'petersburg', 'istanbul'];
 
-/** The same seed gives the same files. */
+/** Generates genesis files deterministically from the seed. */
 export function generateGenesisFiles(seed: number): string[] {
   const parts = fc.record({
     engine: fc.constantFrom(...ENGINES),

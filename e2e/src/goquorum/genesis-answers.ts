@@ -1,4 +1,4 @@
-/** Asks a real GoQuorum what it does with a genesis file. */
+/** Determines how a real GoQuorum behaves with a genesis file. */
 
 import type { JsonObject } from '@quorum-operator/common/ethereum/json-members.ts';
 import type { DataReport } from '@quorum-operator/operator/domain/chain-data/report.ts';
@@ -15,9 +15,9 @@ interface Failure {
 
 export interface Sealing {
   readonly outcome: 'seals';
-  /** The format of the headers of block 1 and of `SEALED_BLOCK`. */
+  /** Header formats of block 1 and of `SEALED_BLOCK`. */
   readonly algorithms: readonly ('QBFT' | 'IBFT')[];
-  /** At block 0. */
+  /** Validators at block 0. */
   readonly validators: readonly string[];
   readonly epochLength: number;
   readonly gasLimit: string;

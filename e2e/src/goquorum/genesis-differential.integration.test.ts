@@ -1,10 +1,10 @@
 /**
- * Compares the operator's reading of generated genesis files with the behaviour of GoQuorum.
+ * Compares the operator's parsing of generated genesis files with GoQuorum's behaviour.
  *
- * - By default, GoQuorum's answers come from genesis-answers.jsonl.
- * - With GOQUORUM_BIN, the binary is asked too, and must agree with the recording.
+ * - By default, GoQuorum's results come from genesis-answers.jsonl.
+ * - With GOQUORUM_BIN, the binary also runs and must agree with the recording.
  * - With GOQUORUM_BIN and GENESIS_RECORD=1, the recording is rewritten. Do that after a change to the generator.
- * - With GOQUORUM_BIN and GENESIS_SEED=<integer>, the binary is asked about other files.
+ * - With GOQUORUM_BIN and GENESIS_SEED=<integer>, the binary runs on other files.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { effectiveConfiguration } from '@quorum-operator/common/ethereum/effective-configuration.ts';
@@ -60,8 +60,10 @@ function expectAgreement(file: string, answer: GenesisAnswer): void {
   if (!answer.initializesAgain) expect(effective.initializesOnce, context).toBe(true);
 }
 
-describe.skipIf(recording)("the operator reads a genesis as GoQuorum's recorded answers say", () => {
-  test.each(cases(RECORDED_SEED))('file $index', ({ file }) => expectAgreement(file, recorded(file)));
+describe.skipIf(recording)("genesis parsing compared with GoQuorum's recorded behaviour", () => {
+  test.each(cases(RECORDED_SEED))('agrees on generated file $index', ({ file }) =>
+    expectAgreement(file, recorded(file)),
+  );
 
   test('the recording has every outcome', () => {
     const outcomes = new Set(generateGenesisFiles(RECORDED_SEED).map((file) => recorded(file).outcome));
@@ -69,13 +71,13 @@ describe.skipIf(recording)("the operator reads a genesis as GoQuorum's recorded 
   });
 });
 
-describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): the operator reads a genesis as it does', () => {
+describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): genesis parsing compared with the binary', () => {
   const lines: string[] = [];
   afterAll(() => {
     if (recording) writeFileSync(RECORDING, lines.join(''));
   });
 
-  test.concurrent.each(cases(seed))(`seed ${seed}, file $index`, async ({ file, index }) => {
+  test.concurrent.each(cases(seed))(`agrees on seed ${seed}, file $index`, async ({ file, index }) => {
     const answer = await askGoQuorum(binary!, file);
     lines[index] = `${JSON.stringify([digest(file), answer])}\n`;
     expectAgreement(file, answer);

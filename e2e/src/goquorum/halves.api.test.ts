@@ -20,7 +20,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 const unique = Date.now().toString(36);
 const binary = process.env.GOQUORUM_BIN;
 
-/** One half: a Consortium that hosts one of two organizations and knows the other by its declaration. */
+/** One half of the network: a Consortium that hosts one organization and declares the other as remote. */
 interface Half {
   readonly name: string;
   readonly organization: string;
@@ -33,7 +33,7 @@ const half = (side: string, organization: string, other: string): Half => {
 };
 const [west, east] = [half('w', 'alpha', 'bravo'), half('e', 'bravo', 'alpha')];
 const nodes = ['one', 'two'];
-/** Bravo had its keys before it joined: its addresses and enodes are in the genesis that alpha makes. */
+/** Bravo generated its keys before joining, so that alpha can put its addresses into the genesis. */
 const eastKeys = new Map(nodes.map((node) => [node, generateNodeKey()]));
 
 let client: KubeClient;
@@ -83,7 +83,7 @@ async function declareNodes({ name, namespace, organization }: Half): Promise<vo
   }
 }
 
-/** Keys of a half, out of its Secrets. */
+/** Reads a half's node keys from its Secrets. */
 async function keysOf({ namespace }: Half): Promise<NodeKey[]> {
   return Promise.all(
     nodes.map(async (node) => {
@@ -104,7 +104,7 @@ afterAll(async () => {
 });
 
 describe('two halves of a network, each with its own Consortium', () => {
-  test('the first makes the genesis with the validators of the other in it', async () => {
+  test('the first half creates a genesis that includes the remote validators', async () => {
     const seats = [...eastKeys.values()].map(({ address, publicKey }, index) =>
       seat('bravo', address, publicKey, `192.0.2.${index + 1}`),
     );
@@ -113,7 +113,7 @@ describe('two halves of a network, each with its own Consortium', () => {
     await declareNodes(west);
   });
 
-  test('the second takes over genesis and member list, and runs on the same, with keys of its own', async () => {
+  test('the second half imports that genesis unchanged and uses its own keys', async () => {
     const { 'genesis.json': genesis } = (await genesisOf(west))!;
     const seats = (await keysOf(west)).map(({ address, publicKey }, index) =>
       seat('alpha', address, publicKey, `192.0.2.${index + 101}`),
@@ -128,7 +128,7 @@ describe('two halves of a network, each with its own Consortium', () => {
     expect(other).toMatchObject({ 'genesis.json': genesis, configHash: (await genesisOf(west))!.configHash });
   }, 120_000);
 
-  test('each lets in all four, and dials the other half', async () => {
+  test('every node permits all four validators and dials the other three', async () => {
     const all = [...(await keysOf(west)), ...(await keysOf(east))].map(({ publicKey }) => publicKey).sort();
     for (const of of [west, east]) {
       for (const node of nodes) {
@@ -147,7 +147,7 @@ describe('two halves of a network, each with its own Consortium', () => {
   }, 120_000);
 
   test.skipIf(binary === undefined)(
-    'real GoQuorum (GOQUORUM_BIN): with these keys, genesis and lists the halves are one chain',
+    'real GoQuorum (GOQUORUM_BIN): the halves form one chain with the generated keys, genesis and peer lists',
     async () => {
       const keys = [...(await keysOf(west)), ...(await keysOf(east))];
       const sides = [west, west, east, east];
@@ -164,7 +164,7 @@ describe('two halves of a network, each with its own Consortium', () => {
         },
       });
       try {
-        // Three of four seal a block, so both halves have to.
+        // A block needs three of four validators, so both halves must take part.
         await network.until('block 6 at every node', 180, async () => {
           const heads = await Promise.all(network.nodes.map((node) => network.blockNumber(node)));
           return heads.every((head) => head >= 6);

@@ -15,7 +15,10 @@ import { describe, expect, test } from 'vitest';
 const binary = process.env.GOQUORUM_BIN;
 const BLOCKS = 8;
 
-/** What the Job does that tries a snapshot, with a copy of the files: what a kill leaves is what a snapshot of a running node holds. */
+/**
+ * Runs the snapshot restore test's script on a copy of the data. The data of a killed node equals a snapshot of a
+ * running one.
+ */
 function trySnapshot(data: string) {
   const folder = mkdtempSync(join(tmpdir(), 'goquorum-snapshot-'));
   const [bin, copy, report] = ['bin', 'data', 'report'].map((name) => join(folder, name)) as [string, string, string];
@@ -36,24 +39,24 @@ function trySnapshot(data: string) {
 }
 
 interface Killed {
-  /** Block that it had when it was killed. */
+  /** The node's head block when it was killed. */
   readonly before: number;
   readonly snapshot: ReturnType<typeof trySnapshot>;
   readonly status: () => Promise<NodeStatus>;
-  /** Ends geth in time, and starts it again. */
+  /** Stops geth gracefully and starts it again. */
   readonly restart: () => Promise<unknown>;
-  /** `there`, or with which words geth refuses. */
+  /** Resolves to `there` if geth has the block's state, or else to geth's error message. */
   readonly stateOf: (block: number) => Promise<string>;
   readonly until: (holds: () => Promise<boolean>) => Promise<void>;
 }
 
-/** A network with transactions in its blocks, whose last validator is killed while it seals, and started again. */
+/** Runs a network under load, kills and restarts its last validator, and then calls `check`. */
 async function afterKill(gcMode: 'Archive' | 'Full', look: (seen: Killed) => Promise<void>): Promise<void> {
   const network = await LocalNetwork.start(binary as string, { validators: 4, gcMode });
   const load = new Load(network, 4);
   const node = network.nodes[3]!;
   const chain = new Upstream(`http://127.0.0.1:${node.httpPort}`);
-  // a new one each time: it remembers its answer for two seconds
+  // Use a new poller each time, because it caches its result for two seconds.
   const status = () => new StatusPoller(chain, 'hash', () => undefined).get();
   const until: Killed['until'] = (holds) => network.until('the node is back', 120, holds);
   const answers = async () => (await status()).reachable;
@@ -85,7 +88,7 @@ async function afterKill(gcMode: 'Archive' | 'Full', look: (seen: Killed) => Pro
 }
 
 describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): a validator that is killed while it seals', () => {
-  test('in archive mode has its blocks and their state at once, and so has a snapshot of it', async () => {
+  test('in archive mode, the node and its snapshot keep all blocks and their state', async () => {
     await afterKill('Archive', async ({ before, snapshot, status, stateOf }) => {
       const { blockNumber, headState, genesisHash } = await status();
       expect(blockNumber).toBeGreaterThanOrEqual(before);
@@ -100,7 +103,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): a validator
     });
   }, 400_000);
 
-  test('in full mode has lost blocks and gets them again; a state that geth lacks is told', async () => {
+  test('in full mode, the node loses blocks and resyncs them, and lacks old state after a restart', async () => {
     await afterKill('Full', async ({ before, snapshot, status, restart, stateOf, until }) => {
       expect(snapshot.head).toBeLessThan(before);
       const node = { spec: { gcMode: 'Full' }, status: {} } as never;

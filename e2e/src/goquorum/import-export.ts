@@ -2,7 +2,10 @@ import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Runs a real geth to its end. @throws Error with the end of what it said */
+/**
+ * Runs a geth command and returns its standard output.
+ * @throws Error with the tail of its standard error
+ */
 export function geth(binary: string, ...args: readonly string[]): string {
   const { status, stdout, stderr, error } = spawnSync(binary, args, {
     env: { PRIVATE_CONFIG: 'ignore', PATH: process.env.PATH },
@@ -14,8 +17,8 @@ export function geth(binary: string, ...args: readonly string[]): string {
 }
 
 /**
- * Makes the chain of an export in a data directory that is not there yet, as docs/export.md says.
- * @returns hash of its last block
+ * Imports an export into a new data directory, as described in docs/export.md.
+ * @returns the hash of the last block
  */
 export function importExport(binary: string, folder: string, datadir: string): string {
   const small = ['--datadir', datadir, '--cache', '128'];

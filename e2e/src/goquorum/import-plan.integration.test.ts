@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { PlainNode } from './plain-node.ts';
 
 const binary = process.env.GOQUORUM_BIN;
-/** Only written to manifests. */
+/** Only written to manifests, never dialled. */
 const PEER_HOST = '192.0.2.10';
 const FORKS = ['homestead', 'eip150', 'eip155', 'eip158', 'byzantium', 'constantinople'];
 const forks = Object.fromEntries(FORKS.map((fork) => [`${fork}Block`, 0]));
@@ -18,7 +18,7 @@ const header = { difficulty: '0x1', gasLimit: '0x47b760', mixHash: ISTANBUL_MIX_
 const reaches = (node: PlainNode, block: number): Promise<boolean> =>
   vi.waitUntil(async () => (await node.head()) >= block, { timeout: 120_000, interval: 200 });
 
-/** Starts nodes for the tests of one `describe`. Each node dials those before it. */
+/** Starts nodes for the tests of one `describe`. Each node dials the ones started before it. */
 function network(
   count: number,
   genesis: (addresses: string[]) => object,
@@ -55,7 +55,7 @@ function commandLineOf(node: PlainNode): string[] {
   return ['--command-line', file];
 }
 
-/** The genesis in the manifests passes the adoption proof, and `geth init` accepts it on the existing data. */
+/** Checks that the planned genesis passes the adoption check and that `geth init` accepts it on the existing data. */
 async function expectAdoption(node: PlainNode): Promise<void> {
   const { genesis } = readManifests(outOf(node), '00-network.yaml');
   const file = join(node.folder, 'planned-genesis.json');
@@ -92,7 +92,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): import plan
       3,
     );
 
-    test('the validators move one per file, and the member stays connected', async () => {
+    test('plans one manifest file per moved validator and keeps the member as a remote peer', async () => {
       const [member, first, ...others] = nodes as [PlainNode, PlainNode, ...PlainNode[]];
       const report = await plan(
         first,
@@ -131,7 +131,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): import plan
       }
     });
 
-    test('a genesis that is rebuilt from RPC, with its accounts, is adopted', async () => {
+    test('a genesis rebuilt from RPC, with its accounts, passes adoption', async () => {
       const last = nodes[4]!;
       const report = await plan(last, '--peer-host', PEER_HOST);
       expect(report.blockers).toEqual([]);
@@ -160,7 +160,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): import plan
     );
     const limits = { blockPeriodSeconds: 1, gasTarget: '10000000', gasLimit: '10000000' };
 
-    test('flags become fields of the Consortium', async () => {
+    test('translates geth flags into Consortium fields', async () => {
       const node = nodes[0]!;
       const report = await plan(node, '--genesis', node.genesisFile, ...commandLineOf(node));
       expect(report).toMatchObject({ code: 0, blockers: [], unseen: [{ code: 'offline-peers' }] });
@@ -178,7 +178,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): import plan
       });
     });
 
-    test('without the admin and istanbul APIs, the files and the block headers are enough', async () => {
+    test('plans from files and block headers when the admin and istanbul APIs are off', async () => {
       const node = nodes[0]!;
       const flags = node.args.slice(node.args.indexOf('--networkid'));
       const restart = async (...more: string[]) => {
@@ -194,7 +194,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): import plan
       await restart();
     });
 
-    test('RPC alone shows the block period, the gas limit and the genesis', async () => {
+    test('derives the block period, gas limit and genesis from RPC alone', async () => {
       const node = nodes[0]!;
       const report = await plan(node);
       expect(codes(report.unseen)).toEqual([
@@ -217,7 +217,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): import plan
       ['--networkid', '10', '--mine=false', '--raft'],
       0,
     );
-    test('is blocked', async () => {
+    test('reports Raft as a blocker and writes no files', async () => {
       expect(await plan(nodes[0]!)).toMatchObject({ code: 1, blockers: [{ code: 'raft' }], files: [] });
     });
   });
@@ -234,7 +234,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): import plan
       ['--networkid', '10', '--mine=false'],
       0,
     );
-    test('is blocked', async () => {
+    test('reports Clique as a blocker and writes no files', async () => {
       expect(await plan(nodes[0]!)).toMatchObject({ code: 1, blockers: [{ code: 'clique' }], files: [] });
     });
   });

@@ -24,7 +24,7 @@ const PASSWORD = 'keystore password';
 const RECEIVER = `0x${'cc'.repeat(20)}`;
 const ERC20 = ['function balanceOf(address) view returns (uint256)', 'function transfer(address, uint256)'];
 
-/** @returns the path of a new keystore file */
+/** Creates an account with geth and returns the path of its keystore file. */
 function gethAccount(bench: ImportBench): string {
   const keystore = join(bench.folder, 'keystore');
   const flags = ['--keystore', keystore, '--lightkdf', '--password', bench.file('password', PASSWORD)];
@@ -40,7 +40,7 @@ function documentedConversion(keystoreFile: string): string {
   return execFileSync(process.execPath, args, { input: `${PASSWORD}\n`, cwd: repository, stdio: 'pipe' }).toString();
 }
 
-/** A signing gateway on the bench's token, and a client with an open session. */
+/** Starts a signing gateway on the bench's token, and returns a client with an open session. */
 async function gateway(bench: ImportBench, http: string): Promise<JsonRpcProvider> {
   const [pki, issuer] = await Promise.all([TestPki.create(), makeIssuer()]);
   onTestFinished(() => pki.remove());

@@ -8,11 +8,11 @@ import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
 import { managerCertificate } from '../../fixtures/tessera/certificate.ts';
 import { type RunningTessera, runTessera } from '../../fixtures/tessera/run.ts';
 
-/** The stand-in for Tessera on loopback, with mutual TLS, as the transaction manager of one organization. */
+/** One organization's Tessera stand-in on loopback, with mutual TLS. */
 export class LocalTessera {
   readonly folder = mkdtempSync(join(tmpdir(), 'tessera-'));
   readonly name: string;
-  /** Q2T. */
+  /** URL of the Q2T server. */
   url = '';
   /** Base64. */
   publicKey = '';
@@ -25,10 +25,10 @@ export class LocalTessera {
     this.#privacyEnhancements = privacyEnhancements;
   }
 
-  /** P2P. */
+  /** URL of the P2P server. */
   peerUrl = '';
 
-  /** Two transaction managers of two organizations that know and trust each other. */
+  /** Starts the Tesseras of two organizations as peers, and waits until they know each other's keys. */
   static async pair(
     names: readonly [string, string],
     { privacyEnhancements = false }: { readonly privacyEnhancements?: boolean } = {},
@@ -65,7 +65,7 @@ export class LocalTessera {
     return join(this.folder, name);
   }
 
-  /** Of a client: geth, or the door. */
+  /** TLS files for a client (geth or the gateway). */
   get tls(): { caFile: string; certFile: string; keyFile: string } {
     return { caFile: this.file('ca.crt'), certFile: this.file('tls.crt'), keyFile: this.file('tls.key') };
   }
@@ -85,8 +85,8 @@ export class LocalTessera {
 
   /**
    * Restarts on the same database.
-   * @param keys names of the keys to load; the first key is named `tm`
-   * @param q2tSocket where Q2T listens from now on, in place of `url`
+   * @param keys names of the keys to load. The initial key is named `tm`.
+   * @param q2tSocket Unix socket on which Q2T listens instead of `url`
    */
   async restart(keys: readonly string[], q2tSocket?: string): Promise<void> {
     this.stop();
@@ -111,7 +111,7 @@ export class LocalTessera {
     rmSync(this.folder, { recursive: true, force: true });
   }
 
-  /** Each authority has a name of its own: of two with one name Tessera trusts the last alone. */
+  /** Each CA needs a unique name, because Tessera trusts only the last of two CAs with the same name. */
   async #makeCertificates(): Promise<void> {
     const authority = await createAuthority({ commonName: this.name, now: new Date(), days: 1 });
     const issued = await managerCertificate(authority, 'alpha');

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 const binary = process.env.GOQUORUM_BIN;
 
-describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN) with our genesis and arguments', () => {
+describe.skipIf(binary === undefined)("real GoQuorum (GOQUORUM_BIN) with the operator's genesis and flags", () => {
   let network: LocalNetwork;
   let nodes: [LocalNode, LocalNode, LocalNode, LocalNode];
 
@@ -14,7 +14,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN) with our gen
 
   afterAll(() => network?.remove());
 
-  test('four validators seal blocks, and agree on who they are', async () => {
+  test('four validators seal blocks and report the expected validator set', async () => {
     const [first] = nodes;
     await network.until('block 3 at every validator', 60, async () => {
       const heads = await Promise.all(nodes.map((node) => network.blockNumber(node)));
@@ -27,13 +27,13 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN) with our gen
     expect(id).toBe(first.key.nodeId);
   });
 
-  test('no account exists on loopback, and no way to make one', async () => {
+  test('geth has no accounts and cannot create one', async () => {
     const [first] = nodes;
     expect(await network.call(first, 'eth_accounts')).toEqual([]);
     await expect(network.call(first, 'personal_newAccount', ['x'])).rejects.toThrow(/does not exist/);
   });
 
-  test('with one validator killed the chain goes on, and it catches up after its return', async () => {
+  test('the chain continues while one validator is killed, and the validator catches up afterwards', async () => {
     const [first, , , last] = nodes;
     await network.stop(last, 'SIGKILL');
     const before = await network.blockNumber(first);
@@ -49,7 +49,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN) with our gen
     });
   }, 200_000);
 
-  test('a stop by SIGTERM is clean', async () => {
+  test('geth exits with code 0 on SIGTERM', async () => {
     expect(await network.stop(nodes[3], 'SIGTERM')).toBe(0);
   });
 });

@@ -11,7 +11,7 @@ import { ADOPTION_SCRIPT } from '@quorum-operator/operator/domain/chain-data/scr
 
 const run = promisify(execFile);
 
-/** A real GoQuorum process as a user runs it without the operator: it has none of the operator's flags. */
+/** A real GoQuorum process with none of the operator's flags, as in a user's existing network. */
 export class PlainNode {
   readonly folder = mkdtempSync(join(tmpdir(), 'goquorum-plain-'));
   readonly dataDirectory = join(this.folder, 'data');
@@ -91,7 +91,7 @@ export class PlainNode {
     return result;
   }
 
-  /** The latest block number; -1 while the node does not answer. */
+  /** The latest block number, or -1 while the node does not respond. */
   head(): Promise<number> {
     return this.call('eth_blockNumber').then(Number, () => -1);
   }

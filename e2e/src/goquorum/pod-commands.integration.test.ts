@@ -113,9 +113,9 @@ describe.skipIf(!binary)("the commands of a node's pod, with real GoQuorum (GOQU
     expect(await node.call('eth_getBlockByNumber', 'latest', false)).toMatchObject({
       gasLimit: `0x${(4_698_000).toString(16)}`,
     });
-    // Returns the gas that is left.
+    // This code returns the remaining gas.
     expect(Number(await node.call('eth_call', { data: '0x5a60005260206000f3' }, 'latest'))).toBeLessThan(60_000);
-    // Reverts with the byte 0x2a.
+    // This code reverts with the byte 0x2a.
     const reverting = { data: '0x602a60005360016000fd', gasLimit: 100_000, gasPrice: 0, type: 0, chainId: 1337 };
     const hash = await node.call('eth_sendRawTransaction', await Wallet.createRandom().signTransaction(reverting));
     await expect
@@ -136,7 +136,7 @@ describe.skipIf(!binary)("the commands of a node's pod, with real GoQuorum (GOQU
     await expect.poll(() => node.head(), PATIENCE).toBeGreaterThan(head + 1);
   });
 
-  it('a member that lacks the block period of its network is diagnosed, and follows once it is declared', async () => {
+  it("diagnose a member that lacks the network's block period, and sync once it is declared", async () => {
     const [validator, member] = [await plainNode(), await plainNode()];
     const genesis = genesisOf(validator);
     await validator.init(genesis);

@@ -1,4 +1,7 @@
-/** Privacy flags through the signer: real GoQuorum, two members with a stand-in for Tessera each, and a validator without one. */
+/**
+ * Tests privacy flags through the signer, with real GoQuorum, two members that each have a Tessera stand-in, and a
+ * validator without Tessera.
+ */
 
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
 import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
@@ -31,7 +34,7 @@ interface Receipt {
   blockNumber: string;
 }
 
-describe.skipIf(binary === undefined)('privacy enhancements at a real GoQuorum (GOQUORUM_BIN)', () => {
+describe.skipIf(binary === undefined)('privacy enhancements with real GoQuorum (GOQUORUM_BIN)', () => {
   const hsm = new MemoryHsm(90_211);
   const { address, keyId } = hsm.account;
   let tesseras: [LocalTessera, LocalTessera];
@@ -96,7 +99,7 @@ describe.skipIf(binary === undefined)('privacy enhancements at a real GoQuorum (
   });
 
   test.each([0, 1, 2, 3])(
-    'privacyFlag %i: both parties execute a contract, and the validator seals the blocks without seeing it',
+    'privacyFlag %i: both parties execute a contract that the validator cannot see',
     async (privacyFlag) => {
       const privacy = { privacyFlag, ...(privacyFlag === 2 && { mandatoryFor: [tesseras[1].publicKey] }) };
       const { contractAddress: to } = await succeeds({ data: REGISTER, ...privacy });
@@ -116,7 +119,7 @@ describe.skipIf(binary === undefined)('privacy enhancements at a real GoQuorum (
     120_000,
   );
 
-  test('a call that breaks the rules of its contract is refused with the cause, and uses no nonce', async () => {
+  test("refuses a call that violates its contract's privacy rules, names the cause and uses no nonce", async () => {
     const { contractAddress: to } = await succeeds({ data: REGISTER, privacyFlag: 3 });
     const { contractAddress: reverter } = await succeeds({ data: REVERTER, privacyFlag: 1 });
     const nonce = async () => Number(await network.call(validator, 'eth_getTransactionCount', [address, 'latest']));

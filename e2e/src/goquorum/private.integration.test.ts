@@ -1,4 +1,4 @@
-/** Private payloads: what a real GoQuorum does with them, and that the door lets none of it happen. */
+/** Shows how real GoQuorum leaks private payloads, and tests that the gateway prevents each leak. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -31,13 +31,13 @@ const receiver = `0x${'cc'.repeat(20)}`;
 /** Stores 42 at slot 0 when created; returns slot 0. */
 const CONTRACT = '0x602a6000556014601160003960146000f336600f5760005460005260206000f35b600080fd';
 
-describe.skipIf(binary === undefined)('private payloads at a real GoQuorum (GOQUORUM_BIN)', () => {
+describe.skipIf(binary === undefined)('private payloads with real GoQuorum (GOQUORUM_BIN)', () => {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-private-'));
   const hsm = new MemoryHsm(90_210);
   const { address } = hsm.account;
   const wallet = new Wallet(`0x${'5e'.repeat(32)}`);
   let tessera: LocalTessera;
-  /** Of another organization. */
+  /** Another organization's Tessera. */
   let recipient: LocalTessera;
   let network: LocalNetwork;
   let node: LocalNode;
@@ -110,7 +110,7 @@ describe.skipIf(binary === undefined)('private payloads at a real GoQuorum (GOQU
     return (await found()) as never;
   }
 
-  /** Everything that anybody who has the chain can read. */
+  /** All blocks with their transactions, as lowercase JSON. */
   async function chainText(): Promise<string> {
     const head = await network.blockNumber(node);
     const blocks = [];
@@ -120,7 +120,7 @@ describe.skipIf(binary === undefined)('private payloads at a real GoQuorum (GOQU
     return JSON.stringify(blocks).toLowerCase();
   }
 
-  test('the leak, at geth itself: a payload in `input`, or in both fields, is on the chain in plain text', async () => {
+  test('geth itself puts a payload in `input`, or in both fields, on the chain in plaintext', async () => {
     const send = (fields: object) =>
       network.call<string>(node, 'eth_sendTransaction', [
         { from: wallet.address, to: receiver, gas: '0x186a0', gasPrice: '0x0', privateFor: [], ...fields },
@@ -152,7 +152,7 @@ describe.skipIf(binary === undefined)('private payloads at a real GoQuorum (GOQU
     ['input', (payload: string) => ({ data: undefined, input: payload })],
     ['both fields', (payload: string) => ({ data: payload, input: payload })],
   ])(
-    'through the door: a payload in %s stays with its parties',
+    'the gateway keeps a payload in %s off the chain and out of its database',
     async (where, fields) => {
       const secret = `secret through the door in ${where}`;
       const { result, error } = await ask('eth_sendTransaction', [
@@ -175,7 +175,7 @@ describe.skipIf(binary === undefined)('private payloads at a real GoQuorum (GOQU
     60_000,
   );
 
-  test('no other way in: nothing of a payload reaches geth', async () => {
+  test('the gateway refuses every other method that would pass a payload to geth', async () => {
     const secret = `0x${hex('a secret that must not pass')}`;
     const fields = {
       from: wallet.address,
@@ -211,7 +211,7 @@ describe.skipIf(binary === undefined)('private payloads at a real GoQuorum (GOQU
       const { result, error } = await ask(method, [...params]);
       expect([method, result, error?.data?.action]).toEqual([method, undefined, expect.any(String)]);
     }
-    // 64 bytes that look like a digest, and are none
+    // 64 bytes of data that only look like a Tessera digest.
     const plain = Transaction.from({
       to: receiver,
       data: `0x${hex('p'.repeat(64))}`,
@@ -228,7 +228,7 @@ describe.skipIf(binary === undefined)('private payloads at a real GoQuorum (GOQU
     expect(JSON.stringify(await network.call(node, 'txpool_content'))).not.toContain(hex('p'.repeat(64)));
   });
 
-  test('a private contract: deployed without gas given, and its state is read by its party', async () => {
+  test('deploys a private contract without a gas limit, and its party reads the state', async () => {
     const { result, error } = await ask('eth_sendTransaction', [{ from: address, data: CONTRACT, privateFor: [] }]);
     expect(error).toBeUndefined();
     await mined(result);
@@ -243,7 +243,7 @@ describe.skipIf(binary === undefined)('private payloads at a real GoQuorum (GOQU
     expect(view.transaction.history.map(({ state }) => state)).toEqual(['accepted', 'signed', 'sent', 'mined']);
   });
 
-  test('the same Idempotency-Key: the same payload is the same transaction, another one a conflict', async () => {
+  test('a repeated Idempotency-Key returns the same transaction, or a conflict for another payload', async () => {
     const send = async (data: string) =>
       (
         await post(door.ports.door, pki, rpc('eth_sendTransaction', [call(data, { privateFor: [] })]), {
@@ -257,7 +257,7 @@ describe.skipIf(binary === undefined)('private payloads at a real GoQuorum (GOQU
     await mined(first.result);
   });
 
-  test('given out but not in the pool, as a crash leaves it: the bytes are brought in all the same, once', async () => {
+  test('submits a transaction whose payload was already distributed before a crash', async () => {
     const nonce = await network.call<string>(node, 'eth_getTransactionCount', [address, 'pending']);
     const fields = call(`0x${hex('half way')}`, { nonce, privateFor: [], gasPrice: '0x0' });
     const raw = (await ask('eth_signTransaction', [fields])).result as string;
@@ -271,7 +271,7 @@ describe.skipIf(binary === undefined)('private payloads at a real GoQuorum (GOQU
     expect(await chainText()).not.toContain(hex('half way'));
   });
 
-  test('to another organization: it has the payload; down, a clear error and no nonce used; back, it has the next one', async () => {
+  test('refuses a send while the recipient is down without using a nonce, and delivers once it is back', async () => {
     const send = (text: string) =>
       ask('eth_sendTransaction', [call(`0x${hex(text)}`, { privateFor: [recipient.publicKey] })]);
     const received = async (digest: string) => {
@@ -304,7 +304,7 @@ describe.skipIf(binary === undefined)('private payloads at a real GoQuorum (GOQU
     expect(await chainText()).not.toContain(hex('bravo'));
   });
 
-  test('privacyFlag without privacy enhancements: the error says how to enable them, and no nonce is used', async () => {
+  test('refuses privacyFlag without privacy enhancements, explains the fix and uses no nonce', async () => {
     const nonce = await network.call<string>(node, 'eth_getTransactionCount', [address, 'pending']);
     const fields = { from: address, data: CONTRACT, privateFor: [] };
     const raw = (await ask('eth_signTransaction', [{ ...fields, nonce }])).result;
@@ -320,7 +320,7 @@ describe.skipIf(binary === undefined)('private payloads at a real GoQuorum (GOQU
     expect((await mined((await ask('eth_sendTransaction', [fields])).result)).nonce).toBe(nonce);
   });
 
-  test("GoQuorum's own words are understood", async () => {
+  test("classifies GoQuorum's real transaction pool errors", async () => {
     const upstream = new Upstream(`http://127.0.0.1:${node.httpPort}`);
     const other = Wallet.createRandom();
     const raw = (nonce: number, more: object = {}) =>

@@ -20,7 +20,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): restarts', 
 
   afterAll(() => network?.remove());
 
-  test('a node reports the configuration of its genesis, and no other one', async () => {
+  test("admin_nodeInfo matches the node's genesis configuration and differs from another", async () => {
     const node = network.nodes[0]!;
     const info = await network.call<{ protocols: { eth: { config: Record<string, never> } } }>(node, 'admin_nodeInfo');
     const { config } = JSON.parse(readFileSync(join(node.folder, 'genesis.json'), 'utf8'));
@@ -29,7 +29,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): restarts', 
     expect(configurationDifferences(other, info.protocols.eth.config)).toEqual(['qbft.blockperiodseconds']);
   });
 
-  test('of all nodes, one at a time and under load: no transaction is lost, and no gap is longer than allowed', async () => {
+  test('a rollout under load loses no transaction and keeps block gaps within the limit', async () => {
     const node = network.nodes[0]!;
     const load = new Load(network, 5);
     load.start();
@@ -44,18 +44,18 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): restarts', 
       ['validator 4', 0],
     ]);
     expect(await load.lost()).toEqual([]);
-    // Where a validator is away at its turn, a round ends by its time-out. Once in a few dozen times GoQuorum loses the next one as
-    // well: docs/consensus-safety.md. More than these two in a row would be a second validator away.
+    // If the proposer is down, its round times out. In one of a few dozen cases GoQuorum also loses the next round
+    // (docs/consensus-safety.md). A longer gap would mean that a second validator was down.
     const first = consensusDefaults.requestTimeoutSeconds;
     const gap = await longestGap(network, node, from, await network.blockNumber(node));
     expect(gap).toBeLessThanOrEqual(first + 2 * first + 1);
   }, 400_000);
 
-  test('end a halt after which a quorum is back, by one validator at a time', async () => {
+  test('restarting one validator at a time ends a halt once a quorum is back', async () => {
     const { seconds, restarts } = await haltAndRecover(binary as string, {
       network: { validators: 4, maxRequestTimeoutSeconds: 'uncapped' },
       perSecond: 1,
-      haltSeconds: 100, // by themselves they would meet 190 s after the last block, when the sixth round ends
+      haltSeconds: 100, // Unaided, they would agree only when the sixth round ends, 190 s after the last block.
       remedy: 'operator',
       patienceSeconds: 150,
     });

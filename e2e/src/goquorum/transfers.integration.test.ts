@@ -1,4 +1,4 @@
-/** Transfers on a real GoQuorum: its errors, its receipts, its blocks. */
+/** Tests the transfer API against real GoQuorum's errors, receipts and blocks. */
 
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
 import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
@@ -60,7 +60,7 @@ describe.skipIf(binary === undefined)('transfers on a real GoQuorum (GOQUORUM_BI
   const send = (body: object): Promise<Reply> =>
     post(door.ports.door, pki, { receiver, wait: 30, ...body }, { path: '/v1/transfers', token: bearer });
 
-  /** A transaction of somebody else's, waited for. */
+  /** Sends a transaction from another account and waits for its receipt. Returns the address of a created contract. */
   async function strangers(to: string | undefined, data: string): Promise<string> {
     const fields = { nonce, data, chainId: CHAIN_ID, gasLimit: 3_000_000, gasPrice: 0, type: 0 };
     nonce += 1;
@@ -76,7 +76,7 @@ describe.skipIf(binary === undefined)('transfers on a real GoQuorum (GOQUORUM_BI
   const newToken = async (supply: bigint) =>
     (await strangers(undefined, tokenCreation(hsm.account.address, supply))).toLowerCase();
 
-  test('many at once never overspend, and use the token up', async () => {
+  test('concurrent transfers spend the whole balance and never more', async () => {
     const token = await newToken(100n);
     const replies = await Promise.all(Array.from({ length: 14 }, () => send({ amount: '10', token })));
     expect(replies.filter(({ status }) => status === 200)).toHaveLength(10);
@@ -92,7 +92,7 @@ describe.skipIf(binary === undefined)('transfers on a real GoQuorum (GOQUORUM_BI
     ['custom', { kind: 'custom', data: expect.stringMatching(/2a$/) }],
     ['silent', { kind: 'silent' }],
   ] as const)(
-    'a revert is decoded, before and after it is in a block: %s',
+    'decodes a revert in the simulation and in a mined block: %s',
     async (mode, revert) => {
       const token = await newToken(100n);
       const pause = functions.encodeFunctionData('setMode', [tokenModes[mode]]);
@@ -111,7 +111,7 @@ describe.skipIf(binary === undefined)('transfers on a real GoQuorum (GOQUORUM_BI
     60_000,
   );
 
-  test('too little, and no token', async () => {
+  test('refuses insufficient funds and a non-token address without signing', async () => {
     const signed = hsm.signed;
     expect((await send({ amount: '1' })).body.reason).toBe('insufficient_funds');
     expect((await send({ amount: '1', token: `0x${'99'.repeat(20)}` })).body.reason).toBe('not_a_token');

@@ -27,8 +27,8 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): geth init w
   });
   afterAll(() => network?.remove());
 
-  // In this order: each works on what the one before left.
-  test('takes the same genesis, and future transitions, which may be changed and taken back but for the last', () => {
+  // These tests depend on their order: each uses the database that the previous one left.
+  test('accepts adding, changing and removing future transitions, but not removing all transitions', () => {
     expect(network.initialise(node, genesis)).toBeUndefined();
     expect(given(fork(3), fork(1000))).toBeUndefined();
     expect(given(fork(3), fork(900, { blockPeriodSeconds: 2 }))).toBeUndefined();
@@ -36,12 +36,12 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): geth init w
     expect(network.initialise(node, genesis)).toMatch(/missing transitions information/);
   });
 
-  test('does not mind one of the past where there was none, which is why the operator does', () => {
-    // Block 3 was made without it, see above: nothing was refused.
+  test('accepts a first transition in the past, so the operator must refuse it', () => {
+    // Block 3 was sealed without this transition, yet the previous test's init accepted it.
     expect(given(fork(3))).toBeUndefined();
   });
 
-  test('guards some settings of a passed one, and not all', () => {
+  test('refuses changes to only some settings of a passed transition', () => {
     expect(given(fork(3, { blockPeriodSeconds: 3 }))).toMatch(/BlockPeriodSeconds historical data does not match/);
     expect(given(fork(3, { requestTimeoutSeconds: 6 }))).toMatch(
       /RequestTimeoutSeconds historical data does not match/,
@@ -52,14 +52,14 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): geth init w
     expect(given(fork(3, { emptyBlockPeriodSeconds: 2 }))).toBeUndefined();
   });
 
-  test('does not mind other settings in the genesis itself, which is why data is compared before it is adopted', () => {
+  test('accepts changed consensus settings in the genesis, so adoption must compare them', () => {
     const other = withForks(genesis.replace('"blockperiodseconds":2', '"blockperiodseconds":9'), [fork(3)]);
     expect(other.text).toContain('"blockperiodseconds":9');
     expect(network.initialise(node, other.text)).toBeUndefined();
   });
 });
 
-describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): an IBFT network becomes a QBFT one', () => {
+describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): migration from IBFT to QBFT', () => {
   let network: LocalNetwork;
   let genesis: string;
   let first: LocalNode;
@@ -87,31 +87,39 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): an IBFT net
   }, 180_000);
   afterAll(() => network?.remove());
 
-  test('node by node, each reports what it was given, and one that has it not yet does not pass for ready', async () => {
+  test('restarted nodes report the transition, and a node without it reports a difference', async () => {
     for (const node of network.nodes.slice(0, 3)) {
       await restart(node);
       const head = await network.blockNumber(late);
-      await network.until('it follows again', 90, async () => (await network.blockNumber(node)) >= head + 2);
+      await network.until(
+        'the restarted node to follow the chain',
+        90,
+        async () => (await network.blockNumber(node)) >= head + 2,
+      );
       expect(configurationDifferences(settings(target()), await reported(node))).toEqual([]);
     }
     expect(await network.blockNumber(first)).toBeLessThan(at);
     expect(configurationDifferences(settings(target()), await reported(late))).toEqual(['transitions']);
   }, 240_000);
 
-  test('the chain goes on by the new rules without the one that misses it', async () => {
-    await network.until('six blocks after it', 240, async () => (await network.blockNumber(first)) >= at + 6);
+  test('the chain switches to QBFT and leaves behind the node without the transition', async () => {
+    await network.until(
+      'six blocks after the transition',
+      240,
+      async () => (await network.blockNumber(first)) >= at + 6,
+    );
     expect(await network.blockNumber(late)).toBe(at - 1);
     const block = (number: number) =>
       network.call<{ extraData: string }>(first, 'eth_getBlockByNumber', [`0x${number.toString(16)}`, false]);
-    // IBFT's extraData begins with 32 bytes of vanity, QBFT's is a list.
+    // IBFT's extraData begins with 32 vanity bytes. QBFT's is an RLP list.
     expect((await block(at - 1)).extraData).toMatch(/^0x[0-9a-e]/);
     expect((await block(at)).extraData).toMatch(/^0xf9/);
   }, 300_000);
 
-  test('which takes it at its restart, and catches up', async () => {
+  test('the stuck node catches up after a restart with the transition', async () => {
     await restart(late);
     const head = await network.blockNumber(first);
-    await network.until('it has caught up', 120, async () => (await network.blockNumber(late)) >= head);
+    await network.until('the stuck node to catch up', 120, async () => (await network.blockNumber(late)) >= head);
     const hash = async (node: LocalNode) =>
       (await network.call<{ hash: string }>(node, 'eth_getBlockByNumber', [`0x${head.toString(16)}`, false])).hash;
     expect(await hash(late)).toBe(await hash(first));

@@ -11,19 +11,19 @@ const keysOf = (numbers: readonly number[]) =>
     const nodekey = number.toString(16).padStart(64, '0');
     return { nodekey, ...nodeIdentity(nodekey) };
   });
-/** Keys whose addresses GoQuorum sorts otherwise once a validator was restarted: 0xA561…, 0xc396…, 0xd41c…, 0xDbc2…. */
+/** Keys whose addresses GoQuorum sorts differently after a validator restart: 0xA561…, 0xc396…, 0xd41c…, 0xDbc2…. */
 const keys = keysOf([30, 26, 7, 12]);
-/** Others: 0x2B5A…, 0x7E5F…, 0xc396…, 0xDbc2…. */
+/** A second such set: 0x2B5A…, 0x7E5F…, 0xc396…, 0xDbc2…. */
 const otherKeys = keysOf([2, 1, 26, 12]);
 
 describe.skipIf(binary === undefined)(
-  'real GoQuorum (GOQUORUM_BIN): validators whose turns change with a restart',
+  'real GoQuorum (GOQUORUM_BIN): validators whose proposer order changes after a restart',
   () => {
     let network: LocalNetwork;
 
     afterEach(() => network?.remove());
 
-    /** The last ones, the newest first. */
+    /** Proposer and time of the last `count` blocks, newest first. */
     const blocks = async (count: number) => {
       const head = await network.blockNumber(network.nodes[0]!);
       const numbers = Array.from({ length: count }, (_, index) => head - index);
@@ -42,7 +42,7 @@ describe.skipIf(binary === undefined)(
     const allPropose = () =>
       network.until('each validator proposes', 120, async () => new Set(await proposers(4)).size === keys.length);
 
-    it('a first run before the first start gives them the turns of later ones', { timeout: 300_000 }, async () => {
+    it('a preliminary run of geth keeps the proposer order stable across restarts', { timeout: 300_000 }, async () => {
       expect(turnsAlike(keys.map(({ address }) => address))).toBe(false);
       network = await LocalNetwork.start(binary!, { validators: keys.length, keys, firstRun: true });
       await network.until(
@@ -50,7 +50,7 @@ describe.skipIf(binary === undefined)(
         60,
         async () => (await network.blockNumber(network.nodes[0]!)) > keys.length,
       );
-      // Without the first run this one proposes nothing from here on.
+      // Without the preliminary run, this validator would never propose again.
       const restarted = network.nodes[1]!;
       await network.stop(restarted, 'SIGTERM');
       const stopped = await network.blockNumber(network.nodes[0]!);
@@ -61,7 +61,7 @@ describe.skipIf(binary === undefined)(
       await allPropose();
     });
 
-    /** The table of docs/consensus-safety.md: what the chain did from each stop of a validator to the next. */
+    /** Renders the table in docs/consensus-safety.md: blocks, proposers and gaps between validator stops. */
     const table = async (began: number, steps: readonly Step[]) => {
       const stops: number[] = [];
       let end = began;
@@ -89,7 +89,7 @@ describe.skipIf(binary === undefined)(
       ['A', keys],
       ['B', otherKeys],
     ])(
-      'a roll-out of validators that lack it goes on, and ends the disagreement: set %s',
+      'without the preliminary run, a rollout completes and all validators propose again: set %s',
       {
         timeout: 600_000,
       },

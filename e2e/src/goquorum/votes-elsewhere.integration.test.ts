@@ -14,7 +14,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): two cluster
   let west: VotingCluster;
   let east: VotingCluster;
 
-  /** In the place of the doors: the same calls, straight to the nodes' loopback ports. */
+  /** Replaces the gateways by calling the nodes' loopback ports directly. */
   const doors = {
     consensus: ({ servername }: DoorTarget, method: string, params: readonly unknown[] = []) => {
       const index = organizations.findIndex((name) => servername === `validator.demo-${name}.svc`);
@@ -29,12 +29,12 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): two cluster
   const lists = ({ directory }: VotingCluster) =>
     allNodes(directory).some(({ publicKey }) => publicKey === fifth().publicKey);
 
-  /** Both operators look every two seconds, as long as it takes. */
+  /** Reconciles both clusters every two seconds until the condition holds, for at most 90 rounds. */
   async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
     for (let round = 0; round < 90; round++) {
       await Promise.all([west.look(), east.look()]);
       if (await holds()) return;
-      await sleep(2_000); // a block period: proposals travel in blocks
+      await sleep(2_000); // One block period, because votes are cast in blocks.
     }
     throw new Error(`${what}: not yet; ${west.condition?.message}\n${await network.standing()}`);
   }
@@ -53,9 +53,9 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): two cluster
 
   afterAll(() => network?.remove());
 
-  test('a fifth, declared in one, waits for the votes of the other, and is voted in once both declare it', async () => {
+  test('votes a fifth validator in only after both clusters declare it', async () => {
     west.declare(parties);
-    await until('the votes of one cluster stand in blocks', async () => {
+    await until("one cluster's votes to be in blocks", async () => {
       const { tally } = await network.call<{ tally: Record<string, { votes: number }> }>(
         network.nodes[2]!,
         'istanbul_getSnapshot',
@@ -71,20 +71,20 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): two cluster
     expect(east.condition).toBeUndefined();
     expect(await seated()).toHaveLength(4);
     east.declare(parties);
-    await until('voted in, and nobody holds a proposal', async () => {
+    await until('the validator to be voted in and all proposals withdrawn', async () => {
       return (await seated()).length === 5 && (await proposals()).every((one) => Object.keys(one).length === 0);
     });
     expect(west.condition).toBeUndefined();
     expect(west.events.map(({ reason }) => reason)).toContain('VotedIn');
   }, 300_000);
 
-  test('it is lost, and goes when both declare it no longer; until then it may come back', async () => {
+  test('keeps a dead validator in the directory until both clusters remove it and vote it out', async () => {
     await network.stop(network.nodes[4]!, 'SIGKILL');
     west.declare(parties.slice(0, 4));
     await until('the first cluster votes', async () => west.condition?.reason === 'VotesMissing');
     expect(lists(west)).toBe(true);
     east.declare(parties.slice(0, 4));
-    await until('voted out, and nobody holds a proposal', async () => {
+    await until('the validator to be voted out and all proposals withdrawn', async () => {
       return (await seated()).length === 4 && (await proposals()).every((one) => Object.keys(one).length === 0);
     });
     await until('out of both directories', async () => !lists(west) && !lists(east));

@@ -9,11 +9,11 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 const binary = process.env.GOQUORUM_BIN;
 const log = pino({ level: 'silent' });
 
-describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): votes about five validators', () => {
+describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): votes among five validators', () => {
   let network: LocalNetwork;
   let nodes: [LocalNode, LocalNode, LocalNode, LocalNode, LocalNode];
 
-  /** In the place of the doors: the same calls, straight to the nodes' loopback ports. */
+  /** Replaces the gateways by calling the nodes' loopback ports directly. */
   const doors = {
     consensus: (target: DoorTarget, method: string, params: readonly unknown[] = []) =>
       network.call<unknown>(nodes.find(({ httpPort }) => httpPort === target.port)!, method, params),
@@ -28,7 +28,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): votes about
       target: { address: '127.0.0.1', port: node.httpPort, servername: `validator-${index}`, caBundle: '' },
     }));
 
-  /** As the operator does: decides every two seconds until nothing is left to do, or something stands in the way. */
+  /** Calls takeVote every two seconds, as the operator does, until the vote is done or blocked. */
   async function drive(
     subject: LocalNode,
     goal: 'in' | 'out',
@@ -41,7 +41,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): votes about
       const last = await takeVote(doors, request, log);
       if (kinds.at(-1) !== last.kind) kinds.push(last.kind);
       if (last.kind === 'done' || last.kind === 'blocked') return { last, kinds };
-      await sleep(2_000); // a block period: proposals travel in blocks
+      await sleep(2_000); // One block period, because votes are cast in blocks.
     }
     throw new Error(`the vote did not end: ${kinds.join(', ')}\n${await network.standing()}`);
   }
@@ -64,7 +64,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): votes about
 
   afterAll(() => network?.remove());
 
-  test('one is voted out, all proposals are taken back, and the other four go on without it', async () => {
+  test('votes one validator out and withdraws all proposals, and the other four continue', async () => {
     const fifth = nodes[4];
     const { last, kinds } = await drive(fifth, 'out');
     expect(kinds).toEqual(['vote', 'settle', 'done']);
@@ -79,13 +79,13 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): votes about
     await moves(5);
   }, 240_000);
 
-  test('the next one, which would leave three, is refused without a word, and no node is asked for anything', async () => {
+  test('blocks an unconfirmed removal that would leave three validators, and proposes nothing', async () => {
     const { last } = await drive(nodes[3], 'out');
     expect(last).toMatchObject({ kind: 'blocked', why: 'below-four' });
     expect((await proposals().catch(() => [])).flatMap(Object.keys)).toEqual([]);
   });
 
-  test('it comes back with the same key, is voted in again, also when a voter forgets its proposal by a restart', async () => {
+  test("votes the validator back in even when a restart erases a voter's proposal", async () => {
     const [first, second, third, fourth, fifth] = nodes;
     await network.run(fifth);
     await network.until('the returned node at the head', 90, async () => {
@@ -93,7 +93,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): votes about
       return own >= head - 1;
     });
     expect(await network.call(fifth, 'istanbul_isValidator')).toBe(false);
-    // Two of three votes: it stays pending whatever time passes.
+    // With two of the three required votes, the change stays pending.
     const request = { subject: fifth.key.address, goal: 'in' as const, confirmed: false };
     const pending = await takeVote(doors, { ...request, voters: voters([third, fourth]) }, log);
     expect(pending).toMatchObject({ kind: 'vote', progress: { needed: 3 } });

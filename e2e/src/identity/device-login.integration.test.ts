@@ -1,4 +1,6 @@
-/** `kubectl quorum proxy` logs in at npm's oidc-provider, and a real gateway checks the tokens. */
+/**
+ * Tests `kubectl quorum proxy`'s device login against npm's oidc-provider, with a real gateway verifying the tokens.
+ */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -77,7 +79,7 @@ async function approve(provider: Provider, userCode: string) {
   return grant;
 }
 
-test('a device login gives tokens, refreshes them, and starts again when the grant is revoked', async () => {
+test('a device login obtains and refreshes tokens, and restarts when the grant is revoked', async () => {
   // oidc-provider warns about its in-memory store.
   const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
   onTestFinished(() => warn.mockRestore());

@@ -58,7 +58,7 @@ export class GatewayRig {
     await this.applyConfigMap('issuer-ca', { 'ca.crt': issuerCa });
   }
 
-  /** Stops the running operator first. */
+  /** Starts the operator, stopping a running one first. */
   async startOperator(allowedHosts: string[]): Promise<void> {
     await this.operator?.stop();
     const port = this.#ports.ops;
@@ -88,7 +88,7 @@ export class GatewayRig {
     await this.client.apply(CONFIGMAPS, configMap, { fieldManager: 'test' });
   }
 
-  /** Creates or changes the node. */
+  /** Creates or updates the QuorumNode with these issuers. */
   async declare(...issuers: object[]): Promise<void> {
     const limits = { requestsPerSecond: 10_000, burst: 10_000 };
     const node = testMember(this.consortium, 'QuorumNode', NODE, { role: 'Validator', rpc: { issuers, limits } });
@@ -146,7 +146,7 @@ export class GatewayRig {
     }
   }
 
-  /** With the operator's configuration, but for paths and ports. */
+  /** Starts the gateway with the operator's configuration, changing only paths and ports. */
   async #runGateway({ args, env }: { args: string[]; env: { name: string; value: string }[] }): Promise<void> {
     this.#chain = await TestChain.start('istanbul');
     const rooted = (text: string) => text.replaceAll('/etc/quorum/', `${this.#root}/etc/quorum/`);
@@ -166,7 +166,7 @@ export class GatewayRig {
     await eventually(() => this.call('none').catch(() => undefined), 'the gateway listens');
   }
 
-  /** @returns `ok`, or the reason of the refusal */
+  /** Calls a JSON-RPC method. Returns `ok` or the refusal reason. */
   async call(token: string, method = 'eth_chainId'): Promise<string> {
     const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
     const sent = request({ host: '127.0.0.1', port: this.#ports.door, method: 'POST', headers, agent: this.#agent });
@@ -175,7 +175,7 @@ export class GatewayRig {
     return error === undefined ? 'ok' : (error.data?.reason ?? error.message);
   }
 
-  /** Whether the first gateway process still runs, and the operator has seen no reason to replace its pod. */
+  /** Whether the original gateway process still runs and the pod template is unchanged. */
   async neverRestarted(): Promise<boolean> {
     const { spec } = await this.existing(STATEFULSETS, NODE);
     const runs = this.#gateway?.exitCode === null && this.#gateway.signalCode === null;

@@ -1,4 +1,4 @@
-/** The operator follows real Keycloak, and a gateway process grants scopes by its realm roles. */
+/** Tests that the operator fetches real Keycloak's keys and that a gateway grants scopes by realm role. */
 import { findProgram } from '@quorum-operator/common/test/programs/process.ts';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { GatewayRig } from './gateway-rig.ts';
@@ -74,7 +74,7 @@ describe.skipIf(!canRun)('real Keycloak (QUORUM_NIGHTLY=1)', { timeout: 300_000 
     expect(await rig.call(await tokenOf('intern'))).toBe('missing_scope');
   });
 
-  test('a new key that signs at once fails no call under load, and tokens of the old key stay valid', async () => {
+  test('an immediately active new key fails no call under load, and tokens of the old key stay valid', async () => {
     const before = await tokenOf('payments');
     const answers = await rotateUnderLoad(
       rig,
@@ -95,7 +95,7 @@ describe.skipIf(!canRun)('real Keycloak (QUORUM_NIGHTLY=1)', { timeout: 300_000 
     expect(Object.keys(answers)).toEqual(['RS256 ok', 'PS256 ok']);
   });
 
-  test('a deleted key is refused after the next periodic fetch, and nothing has restarted', async () => {
+  test('refuses a deleted key after the next periodic fetch, without a restart', async () => {
     const token = await tokenOf('payments');
     expect(await rig.call(token)).toBe('ok');
     const [{ id }] = await keycloak.admin('/ledger/components?name=third');

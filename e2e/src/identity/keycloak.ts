@@ -20,7 +20,7 @@ export interface Keycloak {
   readonly host: string;
   /** Calls the Admin REST API below `/admin/realms`. */
   admin(path: string, call?: ProviderCall): ReturnType<typeof callProvider>;
-  /** Asks a realm's token endpoint for an access token. */
+  /** Requests an access token from a realm's token endpoint. */
   token(realm: string, form: Record<string, string>): Promise<string>;
   stop(): Promise<void>;
 }
@@ -56,7 +56,7 @@ export async function startKeycloak(tls: ProviderTls): Promise<Keycloak> {
     KC_BOOTSTRAP_ADMIN_PASSWORD: administrator.password,
     JAVA_OPTS_APPEND: '-XX:TieredStopAtLevel=1',
   };
-  // In a group of its own, because the script first runs a JVM as its child.
+  // Use a separate process group, because the script first runs a JVM as its child.
   const child = spawn('sh', [join(folder, `keycloak-${VERSION}/bin/kc.sh`), 'start-dev', ...flags], {
     env,
     detached: true,

@@ -1,4 +1,7 @@
-/** The operator follows npm's oidc-provider and the API server, and a gateway process reloads their keys. */
+/**
+ * Tests that the operator fetches keys from npm's oidc-provider and the API server, and that a gateway process reloads
+ * them.
+ */
 import { once } from 'node:events';
 import type { RequestListener } from 'node:http';
 import { createServer, type Server } from 'node:https';
@@ -26,7 +29,10 @@ async function signingKey(alg: 'RS256' | 'ES384'): Promise<JWK> {
   return { ...(await exportJWK((await generateKeyPair(alg, { extractable: true })).privateKey)), alg };
 }
 
-/** oidc-provider rotates by a restart with other keys. It publishes all of them and signs with the first. */
+/**
+ * Recreates the provider with these keys, which is how oidc-provider rotates. It publishes all and signs with the
+ * first.
+ */
 function configure(...keys: JWK[]): void {
   const alg = keys[0]!.alg as 'RS256';
   const getResourceServerInfo = () =>
@@ -94,7 +100,7 @@ test('a rotation under load fails no call and restarts nothing', async () => {
   expect(await rig.neverRestarted()).toBe(true);
 }, 120_000);
 
-test('the last good keys outlast an outage of the issuer and a restart of the operator, and the failure is reported', async () => {
+test('keeps the last good keys through an issuer outage and an operator restart, and reports the failure', async () => {
   const unused = await newToken();
   provider = (_, response) => response.writeHead(503).end();
   await rig.startOperator([host]);
@@ -124,7 +130,7 @@ test('a jwksUri replaces discovery without a restart, and a key that the issuer 
   expect(await rig.neverRestarted()).toBe(true);
 });
 
-test("the cluster's service account issuer needs no allowed host, and a wrong name is corrected", async () => {
+test("the cluster's ServiceAccount issuer needs no allowed host, and a wrong issuer name is reported with the right one", async () => {
   const issuer = 'https://kubernetes.default.svc.cluster.local';
   const grants = [{ subjects: [`system:serviceaccount:${rig.namespace}:default`], scopes: ['rpc://eth_chainId'] }];
   await rig.declare({ issuer, kubernetes: {}, grants }, { issuer: 'https://kubernetes.example', kubernetes: {} });
@@ -155,7 +161,7 @@ test('an edit of jwks or of the ConfigMap reaches the running gateway', async ()
   expect(await rig.neverRestarted()).toBe(true);
 }, 120_000);
 
-test('a signer with placement Deployment gets the keys in a Secret of its own', async () => {
+test('a signer with placement Deployment gets the keys in its own Secret', async () => {
   const spec = { placement: 'Deployment', database: { provision: {} }, issuers: [byUri()] };
   await rig.client.create(HSMSIGNERS, testMember(rig.consortium, 'HsmSigner', 'pen', spec));
   const stored = async () => atob((await rig.existing(SECRETS, 'pen-issuers')).data['issuers.json']);

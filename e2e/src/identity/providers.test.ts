@@ -1,4 +1,4 @@
-/** The snippets of docs/identity.md, with tokens that this test signs in each provider's format. */
+/** Tests the snippets of docs/identity.md with locally signed tokens in each provider's format. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { issuers } from '@quorum-operator/common/api/issuer.ts';
@@ -45,7 +45,9 @@ const serviceAccount = (namespace: string, name: string) => ({
   'kubernetes.io': { namespace, serviceaccount: { name } },
 });
 
-/** `user` is a valid token without permissions, and `permitted` what the provider adds to it for a user who may send. */
+/**
+ * `user` has the claims of a valid token without permissions. `permitted` has the extra claims of a user who may send.
+ */
 const cases = [
   {
     name: 'Keycloak, realm role',
@@ -102,7 +104,7 @@ test('every snippet has a case', () => {
 });
 
 describe.each(cases)('$name', ({ user, permitted, expected }) => {
-  test('a permitted user gets scopes and roles, and no more', async () => {
+  test('a permitted user gets exactly the granted scopes and roles', async () => {
     const identity = await verify({ ...user, ...permitted });
     expect(identity).toMatchObject(expected);
     expect(identity.scopes.allows('eth_sendTransaction')).toBe(true);
@@ -110,7 +112,7 @@ describe.each(cases)('$name', ({ user, permitted, expected }) => {
     expect(identity.scopes.has('signer:admin')).toBe(false);
   });
 
-  test('another user of the provider gets nothing', async () => {
+  test('another user of the provider gets no scopes', async () => {
     expect((await verify(user)).scopes.rpc()).toEqual([]);
   });
 

@@ -1,4 +1,4 @@
-/** What the tests of key rotation share: a certificate for the provider, HTTPS calls to it, and load on the gateway. */
+/** Helpers for the key rotation tests: a certificate for the provider, HTTPS calls to it, and load on the gateway. */
 import { once } from 'node:events';
 import { request } from 'node:https';
 import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
@@ -27,8 +27,8 @@ export interface ProviderCall {
   readonly body?: URLSearchParams | object;
 }
 
-/** @returns the parsed answer, if there is one */
-// biome-ignore lint/suspicious/noExplicitAny: the answers of providers have many forms
+/** Sends an HTTPS request to the provider and returns the parsed JSON body, if any. */
+// biome-ignore lint/suspicious/noExplicitAny: provider responses have many shapes
 export async function callProvider(url: string, { ca }: ProviderTls, call: ProviderCall = {}): Promise<any> {
   const { body, token, method = body ? 'POST' : 'GET' } = call;
   const isForm = body instanceof URLSearchParams;
@@ -47,8 +47,9 @@ const CLIENTS = 4;
 const CALLS_PER_TOKEN = 10;
 
 /**
- * Clients call the gateway without retries, and often get a new token. `rotate` runs once `calls` have been answered.
- * @returns the number of answers by `<alg> <result>`, after as many calls with another key
+ * Calls the gateway from several clients, without retries and with frequent new tokens. Runs `rotate` after `calls`
+ * responses, and stops after as many with the new key.
+ * @returns the number of responses by `<alg> <result>`
  */
 export async function rotateUnderLoad(
   rig: GatewayRig,

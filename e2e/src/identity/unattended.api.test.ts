@@ -52,7 +52,7 @@ const kubectl = async (...args: string[]) => (await clusterCommands(apiServer(),
 const serviceToken = (duration: string, name = 'payments', audience = [`--audience=${AUDIENCE}`]) =>
   kubectl('create', 'token', name, '-n', NAMESPACE, `--duration=${duration}`, ...audience);
 
-/** Replaces a file in one step, as the kubelet does. */
+/** Replaces a file atomically, as the kubelet does. */
 function project(name: string, text: string): void {
   writeFileSync(join(mount, 'next'), text);
   renameSync(join(mount, 'next'), join(mount, name));
@@ -110,7 +110,7 @@ afterAll(async () => {
   await kubectl('delete', '-f', join(EXAMPLE, 'backend.yaml'), '--ignore-not-found');
 });
 
-test('neither the token alone, nor another service account, nor a token for the API server signs', async () => {
+test("refuses to sign with only the token, another ServiceAccount's token or a token for the API server", async () => {
   const send = rpc('eth_sendTransaction', [{ from: hsm.record.keys[0]!.address, to: policyFields.receivers[0] }]);
   const reason = async (token: string, headers = {}) =>
     (await post(door.ports.door, pki, send, { token, headers })).body.error.data.reason;
@@ -121,7 +121,7 @@ test('neither the token alone, nor another service account, nor a token for the 
   expect(await reason(await serviceToken('10m', 'payments', []), password)).toBe('invalid_token');
 });
 
-test('the backend signs through expired tokens and sessions, a new PIN and a new password, until it is disabled', async () => {
+test('the backend keeps signing across token and session expiry and PIN and password changes, until it is disabled', async () => {
   project('token', await serviceToken('10m'));
   project('password', `${PASSWORD}\n`);
   project('ca.crt', pki.organization.certificatePem);
@@ -135,7 +135,7 @@ test('the backend signs through expired tokens and sessions, a new PIN and a new
   createInterface({ input: backend.stdout! }).on('line', (line) => lines.push(JSON.parse(line)));
   await after(() => {}, 'sent');
 
-  // The API server's clock stays, so the token for day 90 is one with a long life.
+  // The API server's clock is not shifted, so the token for day 90 needs a long lifetime.
   const later = await serviceToken(`${91 * 24}h`);
   await after(() => (daysAhead = 90), 'invalid_token');
   await after(() => project('token', later), 'sent');

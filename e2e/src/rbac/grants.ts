@@ -1,18 +1,20 @@
 import type { AuditEntry } from '@quorum-operator/common/test/api-server/audit.ts';
 
-/** One verb on one resource that a role gives, and where. */
+/** One verb on one resource that an RBAC role grants, with its scope. */
 export interface Grant {
-  /** `cluster`: everywhere; `organizations`: where the operator bound the role itself; else one namespace. */
+  /**
+   * `cluster` for all namespaces, `organizations` for those where the operator bound the role, or else one namespace.
+   */
   readonly where: 'cluster' | 'organizations' | { readonly namespace: string };
   readonly group: string;
-  /** With subresource, as `quorumnodes/status`. */
+  /** Includes the subresource, as in `quorumnodes/status`. */
   readonly resource: string;
   readonly verb: string;
-  /** Only these objects; absent: all. */
+  /** The rule's resourceNames. Absent means all objects. */
   readonly names?: readonly string[];
 }
 
-/** What a request did, in the words of a role. */
+/** A request, in the terms of an RBAC rule. */
 export type Use = Pick<AuditEntry, 'group' | 'resource' | 'verb' | 'namespace' | 'name'>;
 
 interface Rule {
@@ -31,8 +33,8 @@ interface RbacManifest {
 }
 
 /**
- * All that rendered manifests give to a ServiceAccount by their bindings, and by a ClusterRole that they hold without binding it:
- * that one is bound later, in namespaces of organizations.
+ * Lists everything that rendered manifests grant to a ServiceAccount. Includes `organizationRole`, which the operator
+ * later binds in organization namespaces.
  */
 export function grantsOf(
   manifests: readonly RbacManifest[],
@@ -72,8 +74,8 @@ function flatten(rules: readonly Rule[], where: Grant['where']): Grant[] {
 }
 
 /**
- * What an answered request needed. A server-side apply is a `patch`; one that made the object (201) also needed `create`.
- * Refused ones used nothing.
+ * The permissions that the requests used, ignoring denied ones. A server-side apply is a `patch`, and also needs
+ * `create` if it created the object (201).
  */
 export function usesOf(entries: readonly AuditEntry[]): Use[] {
   return entries
@@ -83,7 +85,7 @@ export function usesOf(entries: readonly AuditEntry[]): Use[] {
     );
 }
 
-/** Whether a role with this grant alone would have let the request through. */
+/** Whether this grant alone authorizes the request. */
 export function covers(grant: Grant, use: Use, organizations: ReadonlySet<string>): boolean {
   if (grant.verb !== use.verb || grant.group !== use.group || grant.resource !== use.resource) return false;
   if (grant.names && (use.name === undefined || !grant.names.includes(use.name))) return false;
@@ -93,8 +95,8 @@ export function covers(grant: Grant, use: Use, organizations: ReadonlySet<string
 }
 
 /**
- * Grants that no request needed. One in the whole cluster is needed by what lies outside of all narrower ones: what the operator does in namespaces of
- * organizations is no reason for it.
+ * Finds grants that no request needed. A cluster-wide grant counts as used only by requests that no narrower grant
+ * covers.
  */
 export function unusedOf(grants: readonly Grant[], uses: readonly Use[], organizations: ReadonlySet<string>): Grant[] {
   const isUsed = (grant: Grant, by: readonly Use[]) => by.some((use) => covers(grant, use, organizations));
@@ -103,7 +105,7 @@ export function unusedOf(grants: readonly Grant[], uses: readonly Use[], organiz
   return grants.filter((grant) => !isUsed(grant, grant.where === 'cluster' ? beyond : uses));
 }
 
-/** A grant in one line, as the list of exceptions names it. */
+/** Formats a grant as a key of the exceptions list. */
 export function grantName({ where, verb, resource, group, names }: Grant): string {
   const place = typeof where === 'string' ? where : where.namespace;
   const objects = names ? ` ${names.join(',')}` : '';

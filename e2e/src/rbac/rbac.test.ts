@@ -35,7 +35,7 @@ const entry = (change: Partial<AuditEntry>): AuditEntry => ({
 describe('grants', () => {
   const grants = grantsOf(manifests, account, 'later');
 
-  test('are those of bound roles, and of the one that is bound in organizations later', () => {
+  test('come from bound roles and from the role that is bound in organization namespaces', () => {
     expect(grants.map(grantName)).toEqual([
       'cluster: list namespaces',
       'system: get secrets ca',
@@ -45,21 +45,21 @@ describe('grants', () => {
   });
 
   test.each([
-    ['in its namespace and of its name', { namespace: 'system', name: 'ca' }, ['system: get secrets ca']],
-    ['of another name', { namespace: 'system', name: 'other' }, []],
-    ['in an organization', { namespace: 'org', name: 'ca' }, ['organizations: get secrets']],
-    ['elsewhere', { namespace: 'kube-system', name: 'ca' }, []],
+    ['in their namespace only for a listed name', { namespace: 'system', name: 'ca' }, ['system: get secrets ca']],
+    ['for no unlisted name', { namespace: 'system', name: 'other' }, []],
+    ["in an organization's namespace", { namespace: 'org', name: 'ca' }, ['organizations: get secrets']],
+    ['in no other namespace', { namespace: 'kube-system', name: 'ca' }, []],
   ])('cover a request %s', (_, use, expected) => {
     const covering = grants.filter((grant: Grant) => covers(grant, entry(use), new Set(['org'])));
     expect(covering.map(grantName)).toEqual(expected);
   });
 
-  test('are used by requests that were let through; an apply that made the object used two', () => {
+  test('are used only by admitted requests, and an apply that creates uses patch and create', () => {
     const uses = usesOf([entry({ verb: 'patch', code: 201 }), entry({ verb: 'patch' }), entry({ code: 403 })]);
     expect(uses.map(({ verb }) => verb)).toEqual(['patch', 'create', 'patch']);
   });
 
-  test('in the whole cluster are not used where a narrower one is enough', () => {
+  test('that are cluster-wide count as unused if a narrower grant covers the request', () => {
     const everywhere: Grant = { where: 'cluster', group: '', resource: 'secrets', verb: 'get' };
     const unused = (...uses: Partial<AuditEntry>[]) =>
       unusedOf([everywhere, ...grants], uses.map(entry), new Set(['org'])).map(grantName);
@@ -69,19 +69,19 @@ describe('grants', () => {
   });
 });
 
-describe('a refusal', () => {
+describe('a denied request', () => {
   const refused = entry({ code: 403, namespace: 'org', time: '2026-01-01T00:01:00Z' });
   const bound = entry({ verb: 'patch', resource: 'rolebindings', name: 'ours', namespace: 'org' });
   const unexplained = (...others: AuditEntry[]) => unexplainedRefusals([...others, refused], 'operator', 'ours');
 
-  test('has no excuse when rights stood', () => {
+  test('is unexplained while permissions are stable', () => {
     expect(unexplained()).toEqual([refused]);
     expect(unexplained(bound)).toEqual([refused]);
     expect(unexplained({ ...bound, namespace: 'other', time: refused.time })).toEqual([refused]);
     expect(unexplained({ ...bound, code: 403, user: 'anybody', time: refused.time })).toEqual([refused]);
   });
 
-  test('is excused while rights change', () => {
+  test('is explained while the RoleBinding changes or the namespace terminates', () => {
     expect(unexplained({ ...bound, time: '2026-01-01T00:00:59Z' })).toEqual([]);
     const going = entry({ verb: 'delete', resource: 'namespaces', name: 'org' });
     const gone = entry({ verb: 'update', resource: 'namespaces/finalize', name: 'org', time: '2026-01-01T00:00:20Z' });
@@ -90,19 +90,19 @@ describe('a refusal', () => {
     expect(unexplained(going, { ...gone, time: '2026-01-01T00:00:45Z' })).toEqual([]);
   });
 
-  test('is excused in a new namespace until rights were given there for the first time', () => {
+  test('is explained in a new namespace until the first RoleBinding', () => {
     const made = entry({ verb: 'patch', resource: 'namespaces', name: 'org', code: 201 });
     expect(unexplained(made)).toEqual([]);
     expect(unexplained(made, bound)).toEqual([refused]);
     expect(unexplained(made, { ...bound, time: '2026-01-01T00:00:45Z' })).toEqual([]);
   });
 
-  test('of somebody else is not our matter', () => {
+  test('is ignored if another user made it', () => {
     expect(unexplainedRefusals([{ ...refused, user: 'anybody' }], 'operator', 'ours')).toEqual([]);
   });
 });
 
-test('what the checklist asks for, at a name that nobody has, is refused and no matter', () => {
+test('a denied checklist probe is ignored, but a denied exec on a real pod is not', () => {
   const asked = { verb: 'get', resource: 'pods/exec', namespace: 'org', code: 403 };
   const probe = entry({ ...asked, name: 'checklist-probe.quorum-operator.io' });
   const other = entry({ ...asked, name: 'alpha-validator-0' });

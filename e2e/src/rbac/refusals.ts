@@ -1,10 +1,10 @@
 import type { AuditEntry } from '@quorum-operator/common/test/api-server/audit.ts';
 import { NOBODY } from '@quorum-operator/operator/controllers/checklist/observe/cluster.ts';
 
-/** Rights in a namespace settle within this time after the binding there was made or taken away. */
+/** Time for permissions in a namespace to settle after its RoleBinding is created or deleted. */
 const SETTLING_MS = 30_000;
 
-/** A span of time, ms; one that is open ends by an event. */
+/** A time span in Unix milliseconds. An open span is closed by the event `endsBy`. */
 interface Span {
   from: number;
   to: number;
@@ -12,9 +12,9 @@ interface Span {
 }
 
 /**
- * Requests of the operator that were refused (403) although its rights were not just changing: not within half a minute of a
- * change of the RoleBinding by which it has rights in the namespace, nor before the first one in a new namespace, nor while the namespace
- * was being deleted, in which nobody may create anything.
+ * Finds the operator's denied requests (403) that a permission change does not explain. A denial is expected within 30
+ * s of a change to the namespace's RoleBinding, before the first RoleBinding in a new namespace, and while the
+ * namespace is terminating.
  */
 export function unexplainedRefusals(entries: readonly AuditEntry[], user: string, binding: string): AuditEntry[] {
   const spans = new Map<string, Span[]>();
@@ -31,7 +31,7 @@ export function unexplainedRefusals(entries: readonly AuditEntry[], user: string
     else if (!open) known.push({ from: time - SETTLING_MS, to: time + SETTLING_MS });
   }
   return entries.filter(({ code, user: who, namespace, name, time }) => {
-    // What the checklist asks for must be refused.
+    // The checklist's probes are meant to be denied.
     if (code !== 403 || who !== user || name === NOBODY) return false;
     const moment = Date.parse(time);
     return !(spans.get(namespace ?? '') ?? []).some(({ from, to }) => from < moment && moment < to);
@@ -40,7 +40,10 @@ export function unexplainedRefusals(entries: readonly AuditEntry[], user: string
 
 type RightsEvent = 'new' | 'bound' | 'changed' | 'going' | 'gone';
 
-/** The namespace whose rights a request changed: its binding was written, or it came, was told to go, or went. */
+/**
+ * Classifies a request that affects the operator's permissions in a namespace: a write to its RoleBinding, or the
+ * namespace's creation, update, deletion or finalization.
+ */
 function rightsEvent(
   { verb, resource, name, namespace, code }: AuditEntry,
   binding: string,

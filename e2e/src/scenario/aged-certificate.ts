@@ -9,21 +9,20 @@ const DAY_MS = 86_400_000;
 
 export interface AgedCertificate {
   readonly pem: string;
-  /** When the operator replaces it by age, ms since 1970. */
+  /** Unix time in milliseconds at which the operator renews the certificate. */
   readonly due: number;
 }
 
 interface Place {
   readonly namespace: string;
   readonly name: string;
-  /** Secret of the authority that issues it, in the same namespace. */
+  /** Name of the issuing CA's Secret, in the same namespace. */
   readonly authority: string;
 }
 
 /**
- * Puts a certificate into a Secret that differs from the one there by its age alone: its authority issues it as if that had been so long ago that the operator
- * replaces it soon.
- * @param dueInMs time until then
+ * Replaces the certificate in a Secret with a backdated copy from the same CA, so that its renewal is due soon.
+ * @param dueInMs time until the renewal is due
  */
 export async function ageCertificate(cluster: Cluster, place: Place, dueInMs: number): Promise<AgedCertificate> {
   const pem = await issueEarlier(cluster, place, (facts) => Date.now() + dueInMs - renewalTime(facts).getTime());
@@ -31,14 +30,14 @@ export async function ageCertificate(cluster: Cluster, place: Place, dueInMs: nu
 }
 
 /**
- * The same, of such an age that it ends soon. An operator that runs replaces it at once.
- * @returns when it ends
+ * Replaces the certificate with a backdated copy that expires in `inMs`. A running operator renews it at once.
+ * @returns the expiry
  */
 export async function endCertificate(cluster: Cluster, place: Place, inMs: number): Promise<Date> {
   return inspect(await issueEarlier(cluster, place, ({ notAfter }) => Date.now() + inMs - notAfter.getTime())).notAfter;
 }
 
-/** @param shiftOf ms by which its life is moved */
+/** @param shiftOf returns the milliseconds by which to move the validity period */
 async function issueEarlier(
   cluster: Cluster,
   { namespace, name, authority }: Place,
@@ -47,7 +46,7 @@ async function issueEarlier(
   const [own, issuer] = await Promise.all([name, authority].map((one) => secretTexts(cluster, one, namespace)));
   const facts = inspect(own!('tls.crt'));
   const end = facts.notAfter.getTime();
-  // beginning a few minutes before its issue, it lives a little longer than that
+  // Round down, because notBefore is a few minutes before the time of issue.
   const days = Math.floor((end - facts.notBefore.getTime()) / DAY_MS);
   const { certificatePem: pem, keyPem } = await issueCertificate({
     ...facts,

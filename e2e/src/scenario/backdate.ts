@@ -3,7 +3,7 @@ import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { localStatus } from '@quorum-operator/tools/cluster/local/cluster.ts';
 import { NETWORK } from '@quorum-operator/tools/cluster/local/layout.ts';
 
-/** Puts what it reads into etcd, from inside the cluster's network. */
+/** Script that writes its standard input to etcd. Runs in the cluster's network namespace. */
 const PROGRAM = `
   const body = await new Response(process.stdin).text();
   const reply = await fetch('http://127.0.0.1:' + process.argv[1] + '/v3/kv/put', { method: 'POST', body });
@@ -11,8 +11,8 @@ const PROGRAM = `
 `;
 
 /**
- * Makes a Secret look as if it had been created that many days ago. The API server lets nobody say when an object was created, so this goes past it,
- * to where it keeps them. Local clusters only.
+ * Backdates a Secret's creationTimestamp by `days`. Writes to etcd directly, because the API server does not allow
+ * setting that field. Local clusters only.
  */
 export async function backdateSecret(cluster: Cluster, namespace: string, name: string, days: number): Promise<void> {
   const status = await localStatus(cluster.name);

@@ -26,8 +26,8 @@ interface Backup {
 }
 
 /**
- * The volume of an organization's backups, the identity that opens them, and a folder on this machine, which outlives the organization. Local
- * clusters only: the volume is read as whoever has the storage reads it.
+ * An organization's backup volume, the age identity that decrypts its backups, and a host directory that outlives the
+ * organization. Local clusters only, because the volume is read directly on the host.
  */
 export class BackupPlace {
   readonly folder: string;
@@ -53,7 +53,7 @@ export class BackupPlace {
     return place;
   }
 
-  /** Makes a QuorumBackup, which makes its first backup at once, and waits until a restore of that was tried. */
+  /** Creates a QuorumBackup, which starts its first backup at once, and waits for the restore test to pass. */
   async make(name: string, timeoutSeconds: number, spec: object = {}): Promise<{ name: string; contents: string[] }> {
     const namespace = organizationNamespace(this.#organization);
     await applyManifests(this.#cluster, [
@@ -83,7 +83,10 @@ export class BackupPlace {
     return last!.lastBackup!;
   }
 
-  /** Copies what a QuorumBackup stored out of the cluster. @returns the folder, for `kubectl quorum restore --from` */
+  /**
+   * Copies a QuorumBackup's files out of the cluster.
+   * @returns the directory, for `kubectl quorum restore --from`
+   */
   async bringOut(name: string): Promise<string> {
     const path = 'jsonpath={.spec.volumeName}';
     const namespace = organizationNamespace(this.#organization);
@@ -96,12 +99,15 @@ export class BackupPlace {
     return outside;
   }
 
-  /** `kubectl quorum restore last`. @throws Error with what it said, when it fails */
+  /**
+   * Runs `kubectl quorum restore last`.
+   * @throws Error with its output if it fails
+   */
   restore(from: string, ...args: string[]): Promise<string> {
     return this.restoreIn(this.#cluster, from, ...args);
   }
 
-  /** The same in another cluster than that of the backup. */
+  /** Like `restore`, but against another cluster. */
   async restoreIn(cluster: Cluster, from: string, ...args: string[]): Promise<string> {
     const asked = ['restore', 'last', '--from', from, '--identity', this.identity, ...args];
     const { code, stdout, stderr } = await quorum(cluster, ...asked);

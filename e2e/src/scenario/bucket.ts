@@ -10,16 +10,16 @@ import { applyManifests, namespace } from '@quorum-operator/tools/demo/install.t
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { quorumInside } from './kubectl-quorum.ts';
 
-/** Of somebody else's storage. */
+/** Namespace of the S3 server, which stands for third-party storage. */
 const STORAGE_NAMESPACE = 'backup-storage';
 const NAME = 's3';
 const HOST = `${NAME}.${STORAGE_NAMESPACE}.svc`;
 const PORT = 7070;
 const BUCKET = 'backups';
-/** Secret and ConfigMap beside the QuorumBackup. */
+/** Secret and ConfigMap in the QuorumBackup's namespace. */
 const [LOGIN, TRUST] = ['bucket-login', 'bucket-ca'];
 
-/** A bucket of a real S3-compatible server that runs in a local cluster. What is in it is a folder of this machine. */
+/** A bucket on a real S3-compatible server in a local cluster, backed by a host directory. */
 export class Bucket {
   /** `spec.destination` of a QuorumBackup. */
   readonly destination = {
@@ -30,13 +30,13 @@ export class Bucket {
       caBundle: { configMapName: TRUST },
     },
   };
-  /** What is in the bucket, as folders and files. */
+  /** Host directory with the bucket's objects. */
   readonly folder: string;
   readonly #cluster: Cluster;
   /** Namespace of the QuorumBackup. */
   readonly #beside: string;
   readonly #place: string;
-  /** Of the server's Service; this machine knows no names of the cluster. */
+  /** Cluster IP of the server's Service. The host cannot resolve cluster DNS names. */
   readonly #address: string;
 
   private constructor(cluster: Cluster, beside: string, place: string, address: string) {
@@ -47,7 +47,10 @@ export class Bucket {
     this.folder = join(place, 'buckets', BUCKET);
   }
 
-  /** Starts the server. What is left of an earlier run is removed. @param beside namespace of the QuorumBackup */
+  /**
+   * Starts the server, after removing any left by an earlier run.
+   * @param backupNamespace namespace of the QuorumBackup
+   */
   static async open(cluster: Cluster, beside: string): Promise<Bucket> {
     const { versitygw: program } = await ensurePrograms(['versitygw'], consoleOutput().line);
     await removeServer(cluster);
@@ -85,7 +88,10 @@ export class Bucket {
     await this.#cluster.kubectl(ready, { timeoutMs: 150_000 });
   }
 
-  /** `kubectl quorum restore` from what a QuorumBackup stored there. @param path of its folder in the bucket */
+  /**
+   * Runs `kubectl quorum restore` against the bucket.
+   * @param path the QuorumBackup's folder in the bucket
+   */
   restore(path: string, ...args: readonly string[]) {
     const from = `https://${this.#address}:${PORT}/${BUCKET}/${path}`;
     const access = ['--credentials', this.#place, '--ca', join(this.#place, 'ca.crt')];
@@ -100,9 +106,9 @@ export class Bucket {
   }
 }
 
-/** @returns its address, which the server's certificate names */
+/** Creates the Service and returns its cluster IP, which the server's certificate must include. */
 async function startService(cluster: Cluster): Promise<string> {
-  // The server's program and its data are on the machine, which a restricted pod may not mount.
+  // The server's binary and data are hostPath volumes, which a restricted pod may not mount.
   await applyManifests(cluster, [
     namespace(STORAGE_NAMESPACE, { 'pod-security.kubernetes.io/enforce': 'privileged' }),
     {
@@ -112,7 +118,7 @@ async function startService(cluster: Cluster): Promise<string> {
       spec: { selector: { app: NAME }, ports: [{ port: PORT }] },
     },
   ]);
-  // No pod is made before it.
+  // Pods cannot be created until the default ServiceAccount exists.
   await cluster.kubectl(['wait', 'serviceaccount/default', '-n', STORAGE_NAMESPACE, '--for=create', '--timeout=25s']);
   const path = 'jsonpath={.spec.clusterIP}';
   return (await cluster.kubectl(['get', 'service', NAME, '-n', STORAGE_NAMESPACE, '-o', path])).stdout;

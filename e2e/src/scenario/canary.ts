@@ -4,13 +4,13 @@ import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { type Found, searchBytes } from '@quorum-operator/signer-sidecar/test/credentials/canary-fixture.ts';
 import { processesOf } from './evidence.ts';
 
-/** What was looked through, and where a secret stood. */
+/** The matches of a search, and counts of what was searched. */
 export interface Search {
   readonly found: readonly Found[];
   readonly logs: number;
   readonly processes: number;
   readonly files: number;
-  /** Files of Postgres among them: tables, indices and the log from which it would restore them. */
+  /** Postgres data and WAL files among `files`. */
   readonly databaseFiles: number;
 }
 
@@ -21,12 +21,12 @@ interface PodList {
   }[];
 }
 
-/** File systems that hold nothing of a program's own. */
+/** Kernel file systems, which hold no application data. */
 const kernel = /^(proc|sysfs|cgroup2?|mqueue|devpts|devtmpfs|securityfs|debugfs|bpf)$/;
 
 /**
- * Looks for secrets, in any form, in what pods of a namespace have: logs of all containers, environment and arguments of all
- * processes, and every file of every volume, as root of the machine sees them. Local clusters only.
+ * Searches a namespace's pods for secrets in any encoding: container logs, process environments and arguments, and all
+ * volume files. Reads as root on the host, so local clusters only.
  */
 export async function searchPods(cluster: Cluster, namespace: string, secrets: readonly string[]): Promise<Search> {
   const { stdout } = await cluster.kubectl(['get', 'pods', '-n', namespace, '-o', 'json']);
@@ -65,7 +65,7 @@ function ofProcess(place: string, pid: string, secrets: readonly string[]): Foun
   });
 }
 
-/** Undefined for what has gone meanwhile, or is read by nobody. */
+/** The file's content, or undefined if it has disappeared or is unreadable. */
 function contentOf(file: string): Buffer | undefined {
   try {
     return readFileSync(file);
@@ -74,7 +74,7 @@ function contentOf(file: string): Buffer | undefined {
   }
 }
 
-/** Files of all volumes that a process sees: everything that is mounted but the image and the kernel's own. */
+/** Lists the files on all of a process's mounts, except the image's root and kernel file systems. */
 function filesOf(pid: string): string[] {
   const mounts = (contentOf(`/proc/${pid}/mountinfo`) ?? Buffer.alloc(0)).toString().split('\n').filter(Boolean);
   return mounts.flatMap((line) => {
@@ -85,13 +85,13 @@ function filesOf(pid: string): string[] {
   });
 }
 
-/** Links are not followed: what they lead to is looked at where it is. */
+/** Lists files recursively. Skips symlinks, whose targets are found under their own paths. */
 function below(path: string): string[] {
   try {
     const seen = lstatSync(path);
     if (seen.isFile()) return [path];
     return seen.isDirectory() ? readdirSync(path).flatMap((name) => below(join(path, name))) : [];
   } catch {
-    return []; // gone meanwhile
+    return []; // Deleted in the meantime.
   }
 }

@@ -9,13 +9,13 @@ const object = (kind: string, name: string, instance: string, labels: Record<str
 const key = (instance: string) => object('Secret', `${instance}-key`, instance, { [KEY_LABEL]: 'default' });
 const names = (lines: string[]) => lines.map((line) => JSON.parse(line).name);
 
-test('of a transaction manager that is gone its keys are left out, and nothing else', () => {
+test('omits the keys of a deleted TesseraNode, and nothing else', () => {
   const children = [key('here'), key('gone'), object('Service', 'gone', 'gone'), object('Secret', 'gone-tls', 'gone')];
   const managers = [object('TesseraNode', 'here', '')];
   expect(names(comparable(children, managers, 'demo'))).toEqual(['gone-tls', 'here-key', 'gone']);
 });
 
-test('two networks are the same but for their names, keys, digests and addresses', () => {
+test('treats networks as equal if only their names, keys and digests differ', () => {
   const digest = 'a'.repeat(64);
   const of = (consortium: string, more: string) =>
     comparable([object('ConfigMap', `${consortium}-genesis`, more)], [], consortium);

@@ -24,7 +24,10 @@ export interface Child {
   data?: Record<string, unknown>;
 }
 
-/** Digests in names and annotations, public keys, cluster IPs and times differ between two networks that are otherwise the same. */
+/**
+ * Masks the values that differ between otherwise identical networks: public keys, the consortium name, digests and
+ * cluster IPs.
+ */
 function withoutIdentity(text: string, consortium: string): string {
   return text
     .replaceAll(/[A-Za-z0-9+/]{43}=/g, 'KEY')
@@ -35,8 +38,8 @@ function withoutIdentity(text: string, consortium: string): string {
 }
 
 /**
- * All that the operator made for a consortium, in a form in which two networks can be compared: kind, namespace, name,
- * labels, keys of the data, and the pod template of each StatefulSet; each once.
+ * Lists the objects that the operator created for a consortium, normalized so that two networks can be compared. Each
+ * distinct line has the kind, namespace, name, labels, data keys and pod template.
  */
 export async function childrenOf(cluster: Cluster, consortium: string): Promise<string[]> {
   const list = async (...what: string[]) => {
@@ -48,8 +51,8 @@ export async function childrenOf(cluster: Cluster, consortium: string): Promise<
 }
 
 /**
- * Keys of transaction managers outlive them, because old payloads are read with them alone: a network that has lost a manager has
- * keys that one made anew lacks. Those are left out, and nothing else.
+ * Normalizes child objects. Omits the keys of deleted TesseraNodes: they are kept to decrypt old payloads, so a new
+ * network lacks them.
  */
 export function comparable(children: readonly Child[], managers: readonly Child[], consortium: string): string[] {
   const present = new Set(managers.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
@@ -59,8 +62,8 @@ export function comparable(children: readonly Child[], managers: readonly Child[
     .filter((child) => !outlived(child))
     .map(({ kind, metadata, spec, data }) => {
       const { name, namespace, labels } = metadata;
-      // Of configurations of before, which a ControllerRevision still names, only that there are some can be compared: the authorities
-      // of members that they hold come and go.
+      // Ignore the data keys of configuration Secrets. Old ones, kept for a ControllerRevision, contain the CAs of
+      // former members.
       const keys = labels?.['quorum-operator.io/config'] === undefined ? Object.keys(data ?? {}) : [];
       return withoutIdentity(
         JSON.stringify({ kind, namespace, name, labels, keys, template: spec?.template }),

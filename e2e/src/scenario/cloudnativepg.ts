@@ -13,16 +13,19 @@ const NAMESPACE = 'cnpg-system';
 const MANAGER = 'cnpg-controller-manager';
 const IMAGE = /ghcr\.io\/cloudnative-pg\/cloudnative-pg:[\d.]+/g;
 
-/** What examples/tessera-cloudnativepg.yaml says that the chart needs. */
+/** The Helm value that examples/tessera-cloudnativepg.yaml requires. */
 const WORKLOADS = 'admissionPolicies.workloads.allowedUsers';
 const MANAGER_ACCOUNT = `system:serviceaccount:${NAMESPACE}:cnpg-manager`;
 
-/** True where CloudNativePG is built, or may be: that takes minutes the first time. */
+/** Whether CloudNativePG is already built, or may be built in this run. The first build takes minutes. */
 export function hasCloudNativePg(): boolean {
   return existsSync(programPath('cloudnative-pg')) || process.env.QUORUM_NIGHTLY === '1';
 }
 
-/** Installs CloudNativePG as it is released, with an image around the program that is built here, and lets it into organizations' namespaces. */
+/**
+ * Installs CloudNativePG's released manifest with a locally built image, and allows it to create workloads in
+ * organization namespaces.
+ */
 export async function installCloudNativePg(cluster: Cluster, log: (line: string) => void): Promise<void> {
   const { 'cloudnative-pg': program } = await ensurePrograms(['cloudnative-pg'], log);
   const [built] = await buildImages({ targets: ['fixture-cloudnative-pg'], cloudNativePgBinary: program, log });
@@ -31,7 +34,7 @@ export async function installCloudNativePg(cluster: Cluster, log: (line: string)
   const input = released
     .replace(IMAGE, built!.image)
     .replace('imagePullPolicy: Always', 'imagePullPolicy: IfNotPresent')
-    // a tenth of a core is too little for its start where everything else starts as well
+    // A limit of 100m CPU is too little to start while everything else starts too.
     .replace(/(limits:\n\s+cpu: )100m/, '$1"1"');
   await cluster.kubectl(['apply', '--server-side', '--force-conflicts', '-f', '-'], { input });
   await installChart(cluster, ['--reuse-values', '--set', `${WORKLOADS}={${MANAGER_ACCOUNT}}`]);
@@ -41,12 +44,15 @@ export async function installCloudNativePg(cluster: Cluster, log: (line: string)
 }
 
 interface ExampleOptions {
-  /** Of the Postgres servers: the distribution's, of major version 15. */
+  /** Image of the Postgres servers: the distribution's build of major version 15. */
   readonly postgres: string;
   readonly driver: string;
 }
 
-/** Applies examples/tessera-cloudnativepg.yaml with what is at hand here: other images, two servers instead of three, one pod of Tessera, in Development. */
+/**
+ * Applies examples/tessera-cloudnativepg.yaml, adapted to local images, two servers instead of three, one Tessera pod
+ * and Development.
+ */
 export async function applyDatabaseExample(cluster: Cluster, { postgres, driver }: ExampleOptions): Promise<void> {
   const { stdout } = await cluster.kubectl(['get', 'endpoints', 'kubernetes', '-n', 'default', '-o', 'json']);
   const [{ addresses, ports }] = JSON.parse(stdout).subsets;
@@ -60,7 +66,7 @@ export async function applyDatabaseExample(cluster: Cluster, { postgres, driver 
     metadata: { name: 'distribution', namespace },
     spec: { images: [{ major: 15, image: postgres }] },
   };
-  // the tag of an image that is built here is no version of Postgres
+  // Use an ImageCatalog, because the local image's tag is not a Postgres version.
   delete database.spec.imageName;
   const imageCatalogRef = { apiGroup: 'postgresql.cnpg.io', kind: 'ImageCatalog', name: 'distribution', major: 15 };
   Object.assign(database.spec, {
@@ -78,11 +84,11 @@ export async function applyDatabaseExample(cluster: Cluster, { postgres, driver 
   await applyManifests(cluster, [catalog, database, role, policy, tessera]);
 }
 
-/** Takes CloudNativePG and all its databases away. */
+/** Uninstalls CloudNativePG and deletes all its databases. */
 export async function removeCloudNativePg(cluster: Cluster): Promise<void> {
   const kinds = ['databaseroles', 'clusters', 'imagecatalogs'].map((kind) => `${kind}.postgresql.cnpg.io`).join(',');
   await cluster.kubectl(['delete', kinds, '--all', '--all-namespaces', '--timeout=120s'], { timeoutMs: 150_000 });
-  // Its servers may take half an hour to stop, and their namespace cannot be deleted until then.
+  // Postgres pods may take 30 minutes to stop, which would block the deletion of their namespace.
   const pods = ['pods', '--all-namespaces', '-l', 'cnpg.io/cluster'];
   await cluster.kubectl(['delete', ...pods, '--grace-period=1', '--timeout=120s'], { timeoutMs: 150_000 });
   await cluster.kubectl(['delete', '--ignore-not-found', '--wait=false', '-f', await cloudNativePgManifest()]);

@@ -10,11 +10,13 @@ import { findEngine, run } from '@quorum-operator/tools/images/engine.ts';
 import type { CloudsSetup } from '../../fixtures/clouds/run.ts';
 import { restrictedContainer, restrictedPod } from './restricted-pod.ts';
 
-/** The vaults of AWS and Azure, played by one pod in a namespace of somebody else's. */
+/** Namespace of the pod that stands in for the AWS and Azure vaults. */
 const CLOUDS_NAMESPACE = 'payload-clouds';
 const NAME = 'clouds';
 const HOST = `${NAME}.${CLOUDS_NAMESPACE}.svc`;
-/** Each has its own, so that a policy for one does not lead to the other. Azure's login is beside its vault. */
+/**
+ * Separate ports, so that a NetworkPolicy for one cloud does not open the other. Azure's login shares its vault's port.
+ */
 const PORTS = { aws: 8443, azure: 8444 };
 const addressOf = (cloud: keyof typeof PORTS) => `https://${HOST}:${PORTS[cloud]}`;
 const PROGRAM = ['main.ts', 'run.ts', 'signature.ts'];
@@ -29,8 +31,8 @@ function newPair() {
 }
 
 /**
- * Starts them with a key in each, and waits for them.
- * @param image any with Node
+ * Starts both vault stand-ins with one key each, and waits until they are ready.
+ * @param image any image with Node.js
  */
 export async function startClouds(cluster: Cluster, image: string, log: (line: string) => void) {
   const now = new Date();
@@ -56,7 +58,7 @@ export async function startClouds(cluster: Cluster, image: string, log: (line: s
     azure: {
       ...logins.azure,
       port: PORTS.azure,
-      // of the private key there is a newer version, which is not asked for
+      // The private key also has a newer version, which Tessera must not use.
       secrets: {
         [`payloads-key/${keyVersion}`]: inAzure.privateKey,
         [`payloads-pub/${pubVersion}`]: inAzure.publicKey,
@@ -86,22 +88,22 @@ export async function startClouds(cluster: Cluster, image: string, log: (line: s
     credentialsSecretRef: { name: 'azure-login' },
   };
   return {
-    /** `spec.image` of a TesseraNode that reaches them. */
+    /** `spec.image` for a TesseraNode that uses these vaults. */
     tessera,
-    /** `spec.keys[]`. */
+    /** `spec.keys` for that TesseraNode. */
     keys: [
       { name: 'in-aws', vault: { publicKey: inAws.publicKey, aws } },
       { name: 'in-azure', vault: { publicKey: inAzure.publicKey, azure } },
     ],
-    /** What is to be in the Secrets with the credentials, `<cloud>-login`. */
+    /** Contents of the credentials Secrets `<cloud>-login`. */
     logins,
   };
 }
 
 /**
- * Makes and loads the stand-in for Tessera as somebody would make an image of it whose vaults have an authority of their own, and Azure's login another host: a
- * TesseraNode has no fields for either.
- * @returns its name
+ * Builds and loads a Tessera stand-in image that trusts the vaults' CA and uses the local Azure login host. A
+ * TesseraNode has no field for either.
+ * @returns the image name
  */
 async function loadTessera(cluster: Cluster, authority: string, log: (line: string) => void): Promise<string> {
   const [built] = await buildImages({ targets: ['fixture-tessera'], log });

@@ -5,7 +5,7 @@ import { processesIn } from './evidence.ts';
 
 const run = promisify(execFile);
 
-/** Sends calls to loopback of the network namespace that it runs in, and prints the results. */
+/** Script that sends a JSON-RPC batch to loopback in its network namespace and prints the results. */
 const PROGRAM = `
   const [port, calls] = process.argv.slice(1);
   const body = JSON.parse(calls).map(({ method, params }, id) => ({ jsonrpc: '2.0', id, method, params }));
@@ -23,7 +23,7 @@ export interface Call {
 }
 
 /**
- * Asks a geth in the network of a process, in one request.
+ * Sends a batch of calls to geth in the network namespace of a process.
  * @returns the results in the order of the calls
  */
 export async function askInside<T>(pid: number | string, port: number, calls: readonly Call[]): Promise<T[]> {
@@ -36,8 +36,8 @@ export async function askInside<T>(pid: number | string, port: number, calls: re
 }
 
 /**
- * Asks geth itself, from inside its pod's network, as root of the machine may: past door and operator, an independent
- * witness. Local clusters only.
+ * Calls geth directly inside its pod's network namespace, independently of the gateway and the operator. Needs root on
+ * the host, so local clusters only.
  */
 export async function askGeth<T>(
   cluster: Cluster,
@@ -49,7 +49,7 @@ export async function askGeth<T>(
   return (await askGethAll<T>(cluster, namespace, pod, [{ method, params }]))[0]!;
 }
 
-/** Several questions at once. */
+/** Like `callGeth`, for a batch of calls. */
 export async function askGethAll<T>(
   cluster: Cluster,
   namespace: string,

@@ -2,7 +2,7 @@ import { CONFIRM_DELETION } from '@quorum-operator/common/api/marks.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 
 /**
- * Consents to the deletion of an object that is in use.
+ * Annotates a protected object to confirm its deletion.
  * @param object as `<kind>/<name>`
  */
 export async function confirmDeletion(cluster: Cluster, object: string, namespace?: string): Promise<void> {

@@ -5,17 +5,17 @@ import { organizationCa, organizationNamespace } from '@quorum-operator/tools/de
 import { DATABASE_NAMESPACE, serverFiles, serverPod } from './payload-database.ts';
 
 const NAME = 'payloads';
-/** By which CloudNativePG marks each pod of a Cluster. */
+/** The label that CloudNativePG puts on each pod of a Cluster. */
 const OF_CLUSTER = { 'cnpg.io/cluster': NAME };
-/** Owner of the database that CloudNativePG makes where nothing is said, and its name. */
+/** CloudNativePG's default database name and owner. */
 const OWNER = 'app';
 
-/** `spec.database.clusterRef` of a TesseraNode that uses it. */
+/** `spec.database.clusterRef` for a TesseraNode that uses this database. */
 export const CLUSTER_REF = { name: NAME } as const;
 
 /**
- * A Postgres in an organization's namespace, on one machine, with all that a transaction manager sees of a Cluster of CloudNativePG: the pod's label, the
- * Service for writing, and the Secrets with authority and password. CloudNativePG itself is not needed for that.
+ * Starts a Postgres in an organization's namespace, on the given Kubernetes node, that imitates a CloudNativePG
+ * Cluster: the pod label, the read-write Service, and the CA and password Secrets. CloudNativePG is not needed.
  */
 export async function startDatabaseBeside(cluster: Cluster, organization: string, machine: string): Promise<void> {
   const namespace = organizationNamespace(organization);
@@ -28,7 +28,7 @@ export async function startDatabaseBeside(cluster: Cluster, organization: string
     metadata: { name, namespace },
     ...content,
   });
-  // Who else may make pods there makes them as a client of the ledger.
+  // Admission requires the client label on pods that the operator does not create.
   const labels = { ...OF_CLUSTER, 'quorum-operator.io/client': 'true' };
   const managers = [{ podSelector: { matchLabels: { 'quorum-operator.io/component': 'tessera' } } }];
   await applyManifests(cluster, [
@@ -56,7 +56,7 @@ export async function startDatabaseBeside(cluster: Cluster, organization: string
   await cluster.kubectl(['wait', `pod/${NAME}-1`, '-n', namespace, '--for=condition=Ready', '--timeout=120s']);
 }
 
-/** The same as that of the server of somebody else's. */
+/** Reuses the image of the external database server. */
 async function imageOfServer(cluster: Cluster): Promise<string> {
   const path = 'jsonpath={.items[0].spec.template.spec.containers[0].image}';
   return (await cluster.kubectl(['get', 'deployments', '-n', DATABASE_NAMESPACE, '-o', path])).stdout;

@@ -17,14 +17,14 @@ import { quorum } from './kubectl-quorum.ts';
 const RELAY = join(REPOSITORY, 'examples', 'door-relay.yaml');
 const POD = ['pod/door-relay', '-n', CLIENT_NAMESPACE];
 
-/** Calls `kubectl quorum export` as docs/export.md says: from a workstation with a kubeconfig and a user's token. */
+/** Runs `kubectl quorum export` as in docs/export.md: from a workstation with a kubeconfig and a user's token. */
 export class Desk {
-  /** Of the export. */
+  /** Output directory of the export. */
   readonly folder: string;
   readonly #place: string;
   readonly #cluster: Cluster;
   readonly #node: string;
-  /** The options with the namespace and the token. */
+  /** CLI options with the organization's namespace and the token file. */
   readonly organization: readonly string[];
 
   private constructor(cluster: Cluster, place: string, node: string, organization: readonly string[]) {
@@ -43,12 +43,18 @@ export class Desk {
     return new Desk(cluster, place, node, ['-n', namespace, '--token-file', tokenFile]);
   }
 
-  /** `kubectl quorum export`. @throws Error with what it said, when it fails */
+  /**
+   * Runs `kubectl quorum export`.
+   * @throws Error with its output if it fails
+   */
   export(...more: readonly string[]): Promise<void> {
     return this.#quorum('export', this.folder, '--node', this.#node, ...this.organization, ...more);
   }
 
-  /** `kubectl quorum export verify`. @throws Error with what is wrong */
+  /**
+   * Runs `kubectl quorum export verify`.
+   * @throws Error with its output if it fails
+   */
   verify(): Promise<void> {
     return this.#quorum('export', 'verify', this.folder);
   }
@@ -72,7 +78,7 @@ export class Desk {
   }
 }
 
-/** The permanent relay of examples/door-relay.yaml. */
+/** Starts the permanent relay pod of examples/door-relay.yaml. */
 export async function startRelay(cluster: Cluster, door: string): Promise<void> {
   const built = await buildImages({ targets: ['cli'], log: consoleOutput().line });
   await cluster.loadImages(built.map(({ image, file }) => ({ name: image, file })));
@@ -84,14 +90,14 @@ export async function startRelay(cluster: Cluster, door: string): Promise<void> 
   await cluster.kubectl(['wait', '--for=condition=Ready', ...POD, '--timeout=120s'], { timeoutMs: 150_000 });
 }
 
-/** To any free port, so that nobody's 8443 is in the way. */
+/** Forwards a free local port to the relay, since 8443 may be in use. */
 export async function portForward(cluster: Cluster): Promise<{ port: number; stop: () => void }> {
   const { kubectl } = await ensurePrograms(['kubectl'], consoleOutput().line);
   const child = spawn(kubectl, [...targetFlags(cluster, '--context'), 'port-forward', ...POD, ':8443'], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   const said = new Promise<number>((resolve, reject) => {
-    // Read to the end: a full pipe would stop it.
+    // Keep reading, because a full pipe would block kubectl.
     createInterface({ input: child.stdout }).on('line', (line) => {
       const [, port] = /^Forwarding from 127\.0\.0\.1:(\d+)/.exec(line) ?? [];
       if (port !== undefined) resolve(Number(port));

@@ -5,16 +5,16 @@ import { CLIENT_NAMESPACE, doorUrl, organizationCa } from '@quorum-operator/tool
 import { type Issuer, USER_SCOPE } from '@quorum-operator/tools/demo/users.ts';
 import type { LoadReport } from '../../fixtures/client/load.ts';
 
-/** An application that asks a door without pause until it is stopped. */
+/** A client that sends requests to a gateway continuously until it is stopped. */
 export interface DoorLoad {
-  /** What it has counted so far; undefined before its first report. */
+  /** The client's counters so far, or undefined before its first report. */
   report(): Promise<LoadReport | undefined>;
-  /** Gives it the authorities that the organization tells its applications now, as a platform's distribution of trust does. */
+  /** Updates the client's trust bundle to the organization's current CAs, as a platform's trust distribution would. */
   follow(): Promise<void>;
   stop(): Promise<void>;
 }
 
-/** Starts the application in the namespace of clients, with a user's token. */
+/** Starts the client in the client namespace, with a user's token. */
 export async function startDoorLoad(cluster: Cluster, images: Images, issuer: Issuer, node: string): Promise<DoorLoad> {
   const token = await issuer.token('steady', USER_SCOPE);
   let trusted = await organizationCa(cluster, issuer.organization);

@@ -3,8 +3,8 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 
 /**
- * Facts about the processes of containers, read by root on the machine from the kernel: an independent witness, which
- * shares no code with the evidence that the sidecars serve.
+ * Security facts about a container's process, read from /proc on the host. Shares no code with the evidence that the
+ * sidecars serve, so it is an independent check.
  */
 export interface ContainerFacts {
   readonly container: string;
@@ -18,7 +18,7 @@ export interface ContainerFacts {
   readonly coreSoftLimit: string;
   readonly coreHardLimit: string;
   readonly coredumpFilter: string;
-  /** Whether a file could be made in `/` with the container's own user and mounts. */
+  /** Whether a file could be created in the container's `/`. */
   readonly rootWritable: boolean;
 }
 
@@ -29,7 +29,7 @@ interface PodStatus {
 
 const read = (pid: string, file: string) => readFileSync(`/proc/${pid}/${file}`, 'utf8');
 
-/** Process ids by container id, from the cgroup paths that the kubelet and containerd make. */
+/** Finds a container's process IDs by its ID in their cgroup paths. */
 export function processesOf(containerId: string): string[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
@@ -37,12 +37,12 @@ export function processesOf(containerId: string): string[] {
       try {
         return read(pid, 'cgroup').includes(containerId);
       } catch {
-        return false; // ended meanwhile
+        return false; // The process has exited.
       }
     });
 }
 
-/** Process ids of a container of a pod; none while it does not run. Local clusters only. */
+/** Process IDs of a pod's container, or none while it is not running. Local clusters only. */
 export async function processesIn(
   cluster: Cluster,
   namespace: string,
@@ -79,14 +79,14 @@ function facts(container: string, pid: string): ContainerFacts {
   };
 }
 
-/** Really tries: root of the machine, who could, writes through the process's own root folder unless it is mounted read-only. */
+/** Tries to create a file through the process's root directory. As root, this fails only on a read-only mount. */
 function tryWrite(pid: string): boolean {
   const { status } = spawnSync('touch', [`/proc/${pid}/root/written-by-a-test`], { stdio: 'ignore' });
   if (status === 0) execFileSync('rm', ['-f', `/proc/${pid}/root/written-by-a-test`]);
   return status === 0;
 }
 
-/** Facts of the main process of each container of a pod `<name>-0`. Local clusters only: processes are the machine's. */
+/** Facts about the processes of each container of a pod. Local clusters only, because it reads the host's /proc. */
 export async function podFacts(cluster: Cluster, namespace: string, pod: string): Promise<ContainerFacts[]> {
   const { stdout } = await cluster.kubectl(['get', 'pod', pod, '-n', namespace, '-o', 'json']);
   const { status } = JSON.parse(stdout) as PodStatus;
@@ -98,7 +98,7 @@ export async function podFacts(cluster: Cluster, namespace: string, pod: string)
       try {
         return [facts(name, pid)];
       } catch (error) {
-        // a database's workers come and go
+        // Postgres workers may exit during the read.
         if (existsSync(`/proc/${pid}`)) throw error;
         return [];
       }

@@ -18,7 +18,7 @@ export interface NetworkShape {
 
 const BATCH = 5;
 
-/** Four validators and one member. The member takes the load and observes the chain. */
+/** Four validators and one member. The member receives the load and observes the chain. */
 export class ExistingNetwork {
   readonly folder: string;
   readonly validators: readonly PlainNode[];
@@ -53,7 +53,7 @@ export class ExistingNetwork {
     return askInside<T>(this.#outside.pid, node.httpPort, calls);
   }
 
-  /** The latest block number at the member; -1 while it does not answer. */
+  /** The member's latest block number, or -1 while it does not respond. */
   head(): Promise<number> {
     return this.ask([{ method: 'eth_blockNumber' }]).then(
       ([number]) => Number(number),
@@ -61,7 +61,10 @@ export class ExistingNetwork {
     );
   }
 
-  /** Sends about five transactions per second, each only once. @returns a function that stops the load and gives their hashes */
+  /**
+   * Sends about five transactions per second, without retries.
+   * @returns a function that stops the load and returns the hashes
+   */
   load(chainId: number): () => Promise<string[]> {
     const wallet = Wallet.createRandom();
     const transfer = { to: wallet.address, gasLimit: 21_000n, gasPrice: 0n, type: 0, chainId };

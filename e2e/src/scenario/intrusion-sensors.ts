@@ -1,6 +1,6 @@
 /**
- * AIDE on every machine, as an intrusion detection of the host that needs no driver in its kernel: it tells which files of the machine's were
- * changed since it looked before.
+ * Runs AIDE on every Kubernetes node as a host intrusion sensor that needs no kernel driver. It logs the files that
+ * changed since its previous scan.
  */
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
@@ -16,11 +16,11 @@ export const SENSORS: Watchers = {
   selector: 'app.kubernetes.io/name=aide',
 };
 
-/** Folders of the machine. Machines of a local cluster share the first one; the kubelet's certificates each has for itself. */
+/** Watched host directories. The nodes of a local cluster share /etc, but each has its own kubelet certificates. */
 const WATCHED = ['/etc', '/var/lib/kubelet/pki'];
 const seenAt = (folder: string) => `/host${folder}`;
 
-/** No hashes: nine sensors share two cores, and who changes a file cannot set the time of the change (c). */
+/** No hashes, because nine sensors share two cores. A modification cannot hide its ctime (c). */
 const CONFIG = `
 database_in=file:/state/seen
 database_out=file:/state/now
@@ -32,7 +32,9 @@ WATCHED=ftype+p+u+g+l+n+s+i+m+c
 ${WATCHED.map((folder) => `${seenAt(folder)} WATCHED`).join('\n')}
 `;
 
-/** Each change is told once. Up to 7 the exit status says what was found, above that what went wrong. */
+/**
+ * Scans every 30 s and logs each change once. AIDE's exit codes up to 7 describe findings, and higher ones are errors.
+ */
 const LOOK = `
 aide="aide --config=/etc/aide/aide.conf"
 [ -e /state/seen ] || { $aide --init && mv /state/now /state/seen; } || exit 1
@@ -53,7 +55,7 @@ export async function startSensors(cluster: Cluster, image: string): Promise<voi
       runAsUser: 0,
       allowPrivilegeEscalation: false,
       readOnlyRootFilesystem: true,
-      // folders that are closed to others than their owner
+      // Needed to read directories that only their owner may access.
       capabilities: { drop: ['ALL'], add: ['DAC_READ_SEARCH'] },
       seccompProfile: { type: 'RuntimeDefault' },
     },
@@ -65,13 +67,13 @@ export async function startSensors(cluster: Cluster, image: string): Promise<voi
   };
   const spec = {
     automountServiceAccountToken: false,
-    // the shell does not end when it is asked to
+    // The shell ignores SIGTERM.
     terminationGracePeriodSeconds: 1,
     tolerations: [{ operator: 'Exists' }],
     containers: [container],
     volumes: [{ name: 'config', configMap: { name: METADATA.name } }, { name: 'state', emptyDir: {} }, ...volumes],
   };
-  // its pods see folders of the machine
+  // The pods mount host directories.
   const privileged = { 'pod-security.kubernetes.io/enforce': 'privileged' };
   await applyManifests(cluster, [
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE, labels: privileged } },

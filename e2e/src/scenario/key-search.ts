@@ -5,13 +5,13 @@ import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { processesIn } from './evidence.ts';
 
 /**
- * Looks for private keys of a running transaction manager wherever they must not be. Root on the machine of a local cluster takes
- * them from the memory volume of the running pod; nobody else could.
+ * Directory of Tessera's private keys, a memory volume. Only root on the host of a local cluster can read it from
+ * outside the pod.
  */
 
 const KEYS = 'run/tessera-keys';
 
-/** The private keys in the pod's memory volume, base64, and the kind of file system they are on. */
+/** Reads the private keys (base64) from the pod's memory volume, with the volume's file system type. */
 export async function keysInMemory(
   cluster: Cluster,
   namespace: string,
@@ -26,16 +26,16 @@ export async function keysInMemory(
   return { keys, fileSystem };
 }
 
-/** Each form in which 32 bytes may be written. */
+/** The keys in base64, hex and base64url. */
 function formsOf(keys: readonly string[]): string[] {
   return keys.flatMap((key) => {
     const bytes = Buffer.from(key, 'base64');
-    // without padding base64 in base64 would differ by what stands before it, so data is decoded before it is searched
+    // Nested base64 depends on alignment, so Secret data is decoded before the search instead.
     return [key, bytes.toString('hex'), bytes.toString('base64url')];
   });
 }
 
-/** Where one of the keys was found, in words; empty when nowhere. */
+/** Searches API objects, logs, processes and volumes for the keys, and returns a description of each match. */
 export async function findKeys(
   cluster: Cluster,
   keys: readonly string[],
@@ -100,17 +100,17 @@ function readProcess(pid: string, file: string): Buffer {
   try {
     return readFileSync(`/proc/${pid}/${file}`);
   } catch {
-    return Buffer.alloc(0); // ended meanwhile
+    return Buffer.alloc(0); // The process has exited.
   }
 }
 
-/** Persistent volumes of a local cluster are folders of its own. */
+/** Searches the persistent volumes, which are host directories in a local cluster. */
 function inVolumes(cluster: Cluster, forms: readonly string[]): string[] {
   const folder = join(dirname(cluster.kubeconfig), 'volumes');
   if (!existsSync(folder) || readdirSync(folder).length === 0) throw new Error(`nothing to search in: ${folder}`);
   const patterns = forms.flatMap((form) => ['-e', form]);
   const { status, stdout, stderr } = spawnSync('grep', ['-rlaF', ...patterns, folder], { encoding: 'utf8' });
-  const trouble = stderr.split('\n').filter((line) => line !== '' && !line.endsWith('No such file or directory')); // gone meanwhile
+  const trouble = stderr.split('\n').filter((line) => line !== '' && !line.endsWith('No such file or directory')); // Files may be deleted during the search.
   if (status === null || status > 2 || trouble.length > 0) throw new Error(`${folder} cannot be searched: ${trouble}`);
   return stdout.split('\n').filter(Boolean);
 }

@@ -13,28 +13,28 @@ export async function getPod(cluster: Cluster, namespace: string, name: string):
   return stdout.trim() === '' ? undefined : (JSON.parse(stdout) as Pod);
 }
 
-/** Another pod than the one of before has its name, and is Ready. */
+/** Whether `pod` is Ready and has another UID than `before`. */
 export function isReplaced(pod: Pod | undefined, before: Pod | undefined): boolean {
   const ready = pod?.status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
   return ready && pod?.metadata.uid !== before?.metadata.uid;
 }
 
 /**
- * Ends all containers of a pod by SIGKILL, and takes the pod away. A forced deletion alone sends SIGTERM and leaves them two seconds, in which geth writes what it
- * holds; elsewhere than on a local cluster it has to do.
+ * Sends SIGKILL to all of a pod's containers and deletes the pod. A forced deletion alone sends SIGTERM and allows two
+ * seconds, enough for geth to flush. Only that is possible on a non-local cluster.
  */
 export async function killPod(cluster: Cluster, namespace: string, name: string): Promise<void> {
   if (isLocal()) {
     const ids = ['containerStatuses', 'initContainerStatuses'].map((list) => `{.status.${list}[*].containerID}`);
     const { stdout } = await cluster.kubectl(['get', 'pod', name, '-n', namespace, '-o', `jsonpath=${ids.join(' ')}`]);
-    // Whole ids only: an empty one is part of every process's path.
+    // Match full IDs only. An empty ID would match every process.
     const containers = stdout.match(/\b[0-9a-f]{64}\b/g) ?? [];
     for (const pid of containers.flatMap(processesOf)) signal(Number(pid), 'SIGKILL');
   }
   await cluster.kubectl(['delete', 'pod', name, '-n', namespace, '--grace-period=0', '--force']);
 }
 
-/** Kills a pod. @returns after how many seconds its successor is Ready */
+/** Kills a pod and returns the seconds until its replacement is Ready. */
 export async function killUntilReplaced(cluster: Cluster, namespace: string, name: string): Promise<number> {
   const before = await getPod(cluster, namespace, name);
   const killed = performance.now();
@@ -47,7 +47,7 @@ export async function killUntilReplaced(cluster: Cluster, namespace: string, nam
   return (performance.now() - killed) / 1000;
 }
 
-/** Kills all pods that have a label. @returns after how many seconds as many others are Ready */
+/** Kills all pods with a label and returns the seconds until as many replacements are Ready. */
 export async function killAllUntilReplaced(cluster: Cluster, namespace: string, label: string): Promise<number> {
   const labelled = async () => {
     const { stdout } = await cluster.kubectl(['get', 'pods', '-n', namespace, '-l', label, '-o', 'json']);
@@ -65,7 +65,7 @@ export async function killAllUntilReplaced(cluster: Cluster, namespace: string, 
   return (performance.now() - killed) / 1000;
 }
 
-/** Sends a signal to a process, which may have ended meanwhile. */
+/** Sends a signal to a process, ignoring one that has already exited. */
 export function signal(pid: number, name: NodeJS.Signals): void {
   try {
     process.kill(pid, name);

@@ -12,17 +12,17 @@ import { longestGapBetween } from './roll-out.ts';
 export interface KillResult {
   readonly sent: number;
   readonly mined: number;
-  /** Blocks between a kill and the return of the pod. */
+  /** Blocks mined between a kill and the pod's return. */
   readonly blocksWhileDown: number;
-  /** After each kill. */
+  /** Whether the pod returned after every kill. */
   readonly podCameBack: boolean;
   /** Seconds from the last kill until the pod was Ready again. */
   readonly seconds: number;
-  /** Longest time between two blocks since the last kill, seconds. */
+  /** Longest time between two blocks since the last kill, in seconds. */
   readonly gap: number;
 }
 
-/** A pod that is soon back may have been away only in the time that a missed turn takes, in which there is no block. */
+/** A pod may return within one round timeout, during which no block is mined. The kill is then repeated. */
 const MOST_KILLS = 4;
 
 async function loadRuns(cluster: Cluster): Promise<boolean> {
@@ -31,8 +31,8 @@ async function loadRuns(cluster: Cluster): Promise<boolean> {
 }
 
 /**
- * Kills a validator's pod (SIGKILL for geth) while a user sends one transaction a second, and follows
- * the chain until the pod is Ready again; once more, while there was no block meanwhile. Local clusters only.
+ * Kills a validator's pod with SIGKILL while a user sends one transaction per second, and watches the chain until the
+ * pod is Ready. Repeats if no block was mined in between. Local clusters only.
  */
 export async function killValidatorUnderLoad(
   cluster: Cluster,
@@ -48,9 +48,9 @@ export async function killValidatorUnderLoad(
   const load = sendTransactions(cluster, images, issuer, [
     { user: 'steady', node: 'alpha-member', count, everyMs: 1000, timeoutSeconds: 300 },
   ]);
-  // Users are enrolled before the first of them sends.
+  // The load's pod starts only after its user is enrolled.
   await until(() => loadRuns(cluster), { timeoutMs: 120_000, what: 'the load' });
-  await sleep(5_000); // nothing observable marks the middle of a stream
+  await sleep(5_000); // No observable event marks the middle of the load.
   let podCameBack = true;
   let blocksWhileDown = 0;
   let last = 0;
@@ -63,7 +63,7 @@ export async function killValidatorUnderLoad(
     podCameBack = false;
     while (!podCameBack && Date.now() - killed < 180_000) {
       await sleep(500);
-      // asked first: what is mined after the pod is back does not count
+      // Read the head before the pod, so that blocks mined after its return do not count.
       const now = await blockNumber();
       const pod = await getPod(cluster, namespace, name);
       podCameBack = isReplaced(pod, before);

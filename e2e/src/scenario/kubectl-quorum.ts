@@ -8,7 +8,7 @@ import { REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
 
 export const PROGRAM = join(REPOSITORY, 'cli', 'src', 'main.ts');
 
-/** `kubectl quorum` in the network of a local cluster, where doors have addresses. */
+/** Runs `kubectl quorum` in a local cluster's network namespace, where gateway addresses are reachable. */
 export async function quorumInside(cluster: Cluster, directory: string, ...args: string[]) {
   const status = await localStatus(cluster.name);
   if (status.kind !== 'running') throw new Error(`${cluster.name} does not run`);
@@ -19,12 +19,12 @@ export async function quorumInside(cluster: Cluster, directory: string, ...args:
   return runQuorum('nsenter', [...enter, PROGRAM, ...args, '--kubeconfig', kubeconfig]);
 }
 
-/** `kubectl quorum` without a cluster, in the network of a process. */
+/** Runs `kubectl quorum` without a cluster, in the network namespace of a process. */
 export function quorumBeside(pid: number, ...args: string[]) {
   return runQuorum('nsenter', ['--target', `${pid}`, '--net', '--', process.execPath, PROGRAM, ...args]);
 }
 
-/** `kubectl quorum`; without a cluster it finds none. */
+/** Runs `kubectl quorum`. Without `cluster` it has no kubeconfig. */
 export async function quorum(cluster: Cluster | undefined, ...args: string[]) {
   const access = cluster === undefined ? [] : ['--kubeconfig', cluster.kubeconfig];
   const context = cluster?.context === undefined ? [] : ['--context', cluster.context];

@@ -11,7 +11,7 @@ interface Manifest {
   metadata: { name: string; namespace?: string };
 }
 
-/** What users own and a deletion must leave: namespaces, node keys, authorities, tokens, volumes. With their uids. */
+/** Lists the objects that must survive a deletion, with their UIDs: node keys, CAs, tokens, PINs and PVCs. */
 export async function survivors(cluster: Cluster): Promise<string[]> {
   const { stdout } = await cluster.kubectl(['get', 'secrets,persistentvolumeclaims', '-A', '-o', 'json']);
   const { items } = JSON.parse(stdout) as {
@@ -26,8 +26,8 @@ export async function survivors(cluster: Cluster): Promise<string[]> {
 }
 
 /**
- * Deletes all resources of the four kinds and waits until their pods are gone. The Consortium goes first: while it is
- * there, a deleted validator waits until the others have voted it out.
+ * Deletes all resources of the four kinds and waits until their pods are gone. Deletes the Consortium first, because
+ * otherwise each validator would wait to be voted out.
  */
 export async function deleteConsortium(cluster: Cluster): Promise<void> {
   for (const kind of KINDS.split(',')) {
@@ -43,7 +43,7 @@ async function podsGone(cluster: Cluster, selector: string): Promise<void> {
   await cluster.kubectl(wait, { timeoutMs: 330_000, allowFailure: true });
 }
 
-/** What only a person decides: removes the namespaces with all that is in them. */
+/** Deletes a consortium's namespaces with their contents, which the operator never does. */
 export async function deleteNamespaces(cluster: Cluster, consortium: string): Promise<void> {
   const selector = `quorum-operator.io/consortium=${consortium}`;
   const namespaces = ['namespace', '-l', selector];
@@ -55,8 +55,8 @@ export async function deleteNamespaces(cluster: Cluster, consortium: string): Pr
 }
 
 /**
- * Applies the example under another consortium's name, one manifest at a time, last first. Between two of them the
- * operator has a moment to look. Returns the reasons that the resources gave while something was missing.
+ * Applies the example under another consortium name, one manifest at a time in reverse order, with a pause for the
+ * operator after each. Returns the reasons that the resources reported in the meantime.
  */
 export async function applyInReverse(cluster: Cluster, from: string, to: string, issuer: Issuer): Promise<string> {
   const text = (await readFile(EXAMPLE, 'utf8')).replaceAll(new RegExp(`\\b${from}\\b`, 'g'), to);
@@ -65,11 +65,11 @@ export async function applyInReverse(cluster: Cluster, from: string, to: string,
     .filter((manifest): manifest is Manifest => manifest !== null);
   const namespaces = manifests.filter(({ kind }) => kind === 'Namespace');
   const others = manifests.filter(({ kind }) => kind !== 'Namespace').reverse();
-  await applyManifests(cluster, namespaces); // objects cannot exist before their namespace, whatever the operator does
+  await applyManifests(cluster, namespaces); // Namespaces must exist before their objects.
   const reasons = new Set<string>();
   for (const manifest of others) {
     await applyManifests(cluster, [manifest]);
-    await sleep(1_000); // the order is the point: each one is seen alone before the next comes
+    await sleep(1_000); // Let the operator reconcile each manifest before the next arrives.
     for (const { name, why } of await readiness(cluster)) reasons.add(`${name}: ${why}`);
   }
   for (const organization of ORGANIZATIONS) {

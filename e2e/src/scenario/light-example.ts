@@ -14,8 +14,8 @@ interface Manifest {
 }
 
 /**
- * A new network of the example's four validators, with one member, signer and transaction manager instead of two: for scenarios that wait for blocks, which come
- * late on a machine that is busy with the rest.
+ * Starts a new example network with only one member, signer and Tessera. For scenarios that wait for blocks, which a
+ * busy host delays.
  */
 export async function lightExample(cluster: Cluster): Promise<Map<string, Issuer>> {
   await removeNetworks(cluster);
@@ -32,7 +32,7 @@ export function lighter(example: string): Manifest[] {
     .map((manifest) => {
       const { signerRef, ...spec } = manifest.spec ?? {};
       if (signerRef === undefined || spec.role !== 'Validator') return manifest;
-      // Its door serves users without a signer, as those of charlie and delta do.
+      // Give the gateway its own issuers, since it has no signer, like those of charlie and delta.
       const issuer = `https://login.${spec.organization}.example`;
       const issuers = [{ issuer, jwksConfigMapRef: { name: 'users-jwks', key: 'jwks.json' } }];
       return { ...manifest, spec: { ...spec, rpc: { ...spec.rpc, issuers } } };

@@ -1,29 +1,28 @@
 import type { ChecklistReport, ScopeVerdict } from '@quorum-operator/common/api/checklist-report.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 
-/** What a row of the report has to say. */
+/** Expected verdict of a row in the checklist report. */
 export interface Wanted {
   readonly id: string;
-  /** Name of the object; all rows of the control where it is absent. */
+  /** Name of the object. If absent, all rows of the control must match. */
   readonly name?: string;
   readonly verdict: 'Pass' | 'Attested' | 'Fail';
   readonly reason?: RegExp;
 }
 
-/** A row of a report that fails. */
 export interface FailingRow {
   readonly id: string;
   readonly name: string;
   readonly reason: string;
 }
 
-/** The report of a consortium as the cluster has it now; undefined while there is none. */
+/** The consortium's current ChecklistReport, or undefined if there is none. */
 export async function liveReport(cluster: Cluster, consortium: string): Promise<ChecklistReport | undefined> {
   const { stdout } = await cluster.kubectl(['get', 'checklistreport', consortium, '--ignore-not-found', '-o', 'json']);
   return stdout.trim() === '' ? undefined : (JSON.parse(stdout) as ChecklistReport);
 }
 
-/** Names by control and reason of all rows that fail: `id: reason` to names, in order. */
+/** Groups failing rows into sorted object names, keyed by `id: reason`. */
 export function failingRows(rows: readonly FailingRow[]): Record<string, string[]> {
   const by = Map.groupBy(rows, ({ id, reason }) => `${id}: ${reason}`);
   return Object.fromEntries(
@@ -31,7 +30,7 @@ export function failingRows(rows: readonly FailingRow[]): Record<string, string[
   );
 }
 
-/** Rows of a report that fail: those that environment Development lets go, the others, or both. */
+/** The report's failing rows, optionally only those that Development relaxes or only the others. */
 export function failingOf(report: ChecklistReport | undefined, wanted?: { readonly relaxed: boolean }): FailingRow[] {
   return (report?.controls ?? []).flatMap(({ id, scopes }) =>
     scopes
@@ -41,13 +40,13 @@ export function failingOf(report: ChecklistReport | undefined, wanted?: { readon
   );
 }
 
-/** Seconds from a fault to the verdict that a user is promised. */
+/** Promised maximum time from a fault to its verdict. */
 const PROMISED_SECONDS = 60;
 
 /**
- * Rows that say what is wanted and said it too late, by the time that the operator wrote down: how long it takes to read the report does not
- * count.
- * @param since when the fault was there, milliseconds since 1970
+ * Describes the rows that reached the expected verdict too late. Uses the operator's timestamps, so the time to read
+ * the report does not count.
+ * @param since Unix time of the fault, in milliseconds
  */
 export function late(report: ChecklistReport | undefined, wanted: readonly Wanted[], since: number): string[] {
   return wanted.flatMap(({ id, name, verdict, reason }) =>
@@ -60,7 +59,7 @@ export function late(report: ChecklistReport | undefined, wanted: readonly Wante
   );
 }
 
-/** What is wanted and not so, in words; empty when all is so. */
+/** Describes the expectations that the report does not meet. Empty if it meets all. */
 export function unmet(report: ChecklistReport | undefined, wanted: readonly Wanted[]): string[] {
   if (report === undefined) return ['there is no report'];
   return wanted.flatMap(({ id, name, verdict, reason }) => {

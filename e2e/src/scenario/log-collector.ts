@@ -14,13 +14,15 @@ export const COLLECTORS: Watchers = {
   selector: 'app.kubernetes.io/name=opentelemetry-collector',
 };
 
-/** Does what examples/log-collector.yaml says, with another image; the chart brings the configuration that its pods wait for. */
+/**
+ * Applies examples/log-collector.yaml with another image. Its pods wait for a configuration that the chart installs.
+ */
 export async function startCollectors(cluster: Cluster, image: string): Promise<void> {
   const input = (await readFile(EXAMPLE, 'utf8')).replace(OFFICIAL, image);
   await cluster.kubectl(['apply', '-f', '-'], { input });
 }
 
-/** The sink files on the machines of a local cluster. */
+/** Paths of the collectors' output files on the nodes of a local cluster. */
 export function collectedFiles(cluster: string, machines: number): string[] {
   const first = layout(cluster);
   return [first, ...furtherNodes(first, machines - 1)].map(({ node, varLog }) =>

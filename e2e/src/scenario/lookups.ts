@@ -6,8 +6,8 @@ import { NETWORK } from '@quorum-operator/tools/cluster/local/layout.ts';
 import { processesIn } from './evidence.ts';
 
 /**
- * Asks the cluster's DNS for a name, a question every 2 ms and each from a port of its own as programs do, until its input ends. Prints how many were
- * asked, and how many had no answer 2 s later.
+ * Script that queries the cluster's DNS every 2 ms, each time from a new port, until its input ends. Prints the number
+ * of queries, and how many were unanswered 2 s later.
  */
 const PROGRAM = `
   import { createSocket } from 'node:dgram';
@@ -30,7 +30,7 @@ const PROGRAM = `
 `;
 
 /**
- * What becomes of DNS questions that a pod asks while `work` goes on. Local clusters only.
+ * Counts DNS queries and lost responses in a pod's network namespace while `work` runs. Local clusters only.
  * @param container name of a container of the pod
  */
 export async function lookupsDuring(

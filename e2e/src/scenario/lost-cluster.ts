@@ -17,12 +17,12 @@ import type { Parts } from '@quorum-operator/tools/demo/parts.ts';
 
 const NAMESPACE = organizationNamespace('alpha');
 const OLD_CHAIN = join(REPOSITORY, 'examples', 'old-chain.yaml');
-/** What makes the data that the example writes that of a node. */
+/** `spec.adopt` for the volume that examples/old-chain.yaml creates. */
 export const ADOPTED = { claimName: 'old-chain', path: 'data' };
 
 /**
- * Another local cluster with nothing but the chart. Passwords and login keys come over from the one before, as the heads and login services do that they stand
- * for. What is left of an earlier run is removed.
+ * Starts a second local cluster with only the chart, replacing any left by an earlier run. Copies passwords and login
+ * keys from the first, because users and identity providers outlive a cluster.
  */
 export async function openAnother(before: Cluster, name: string, images: Images, parts: Parts): Promise<Cluster> {
   const { stdout } = await before.kubectl(['get', 'secrets', '-n', CLIENT_NAMESPACE, '-o', 'json']);
@@ -45,7 +45,10 @@ export async function openAnother(before: Cluster, name: string, images: Images,
   return cluster;
 }
 
-/** Does what examples/old-chain.yaml says: a data directory of geth gets onto a volume in alpha's namespace, which has no labels yet. */
+/**
+ * Follows examples/old-chain.yaml: copies a geth data directory to a volume in alpha's namespace, which must not be
+ * labelled yet.
+ */
 export async function bringChain(cluster: Cluster, images: Images, folder: string): Promise<void> {
   await cluster.kubectl(['wait', 'serviceaccount/default', '-n', NAMESPACE, '--for=create', '--timeout=60s']);
   const input = (await readFile(OLD_CHAIN, 'utf8')).replaceAll('QUORUM_IMAGE', imageOf(images, 'fixture-goquorum'));

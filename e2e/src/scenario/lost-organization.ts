@@ -11,8 +11,8 @@ const NAMESPACE = organizationNamespace('alpha');
 const LOAD = join(REPOSITORY, 'examples', 'load-database.yaml');
 
 /**
- * Deletes an organization's namespace with all that is in it. Returns when the operator has made an empty one in its place.
- * @param validator the one in it, if there is any
+ * Deletes an organization's namespace, and waits until the operator has created an empty one.
+ * @param validator name of the validator in the namespace, if any
  */
 export async function loseNamespace(cluster: Cluster, namespace: string, validator?: string): Promise<void> {
   const uid = async () =>
@@ -22,7 +22,7 @@ export async function loseNamespace(cluster: Cluster, namespace: string, validat
   await confirmDeletion(cluster, `namespace/${namespace}`);
   await cluster.kubectl(['delete', 'namespace', namespace, '--wait=false']);
   if (validator !== undefined) {
-    // Nobody votes it out: the others wait for its return.
+    // Force the removal, so that the validator stays in the set and can return.
     const word = 'quorum-operator.io/confirm-removal=force';
     await cluster.kubectl(['annotate', 'quorumnode', validator, '-n', namespace, word]);
   }
@@ -30,7 +30,7 @@ export async function loseNamespace(cluster: Cluster, namespace: string, validat
   await until(again, { timeoutMs: 300_000, everyMs: 1_000, what: `another namespace ${namespace}` });
 }
 
-/** Names of the volumes that hold, or held, what claims of a namespace asked for. */
+/** Names of the PersistentVolumes that are or were bound to PVCs of a namespace. */
 export async function volumesOf(cluster: Cluster, namespace: string): Promise<string[]> {
   const { stdout } = await cluster.kubectl(['get', 'pv', '-o', 'json']);
   const { items } = JSON.parse(stdout) as {
@@ -46,8 +46,8 @@ interface Restored {
 }
 
 /**
- * Applies what `kubectl quorum restore --to` wrote of the organization's resources, those that are wanted.
- * @param more fields of spec for those of this name
+ * Applies selected resources from the output of `kubectl quorum restore --to`.
+ * @param more extra spec fields, by resource name
  */
 export async function applyRestored(
   cluster: Cluster,
@@ -74,7 +74,7 @@ interface Known {
   };
 }
 
-/** By what others know the nodes, transaction managers and signers of an organization, and its authority. */
+/** The public identities of an organization's nodes, Tesseras and signers, and its CA. */
 export async function identityOf(cluster: Cluster, organization: string) {
   const kinds = 'quorumnodes,tesseranodes,hsmsigners';
   const { stdout } = await cluster.kubectl(['get', kinds, '-n', organizationNamespace(organization), '-o', 'json']);
@@ -88,10 +88,13 @@ export async function identityOf(cluster: Cluster, organization: string) {
   return { members: Object.fromEntries(members), authority: await organizationCa(cluster, organization) };
 }
 
-/** Does what examples/load-database.yaml says: the dump goes into the empty database of alpha's signer. Needs a declared emergency. */
+/**
+ * Follows examples/load-database.yaml: loads the dump into the empty database of alpha's signer. Needs a declared
+ * emergency.
+ */
 export async function loadSignerDatabase(cluster: Cluster, images: Images, restored: string): Promise<void> {
   const dump = join(restored, 'databases', 'signer-alpha-signer.ndjson');
-  // A pod that comes before its Secrets asks for them ever more rarely.
+  // Wait for the Secret first, because the kubelet backs off exponentially when a mount fails.
   const tls = ['secret/alpha-signer-database-tls', '-n', NAMESPACE];
   await cluster.kubectl(['wait', ...tls, '--for=create', '--timeout=120s'], { timeoutMs: 150_000 });
   const secret = ['secret', 'generic', 'load-database', '-n', NAMESPACE, `--from-file=dump.ndjson=${dump}`];

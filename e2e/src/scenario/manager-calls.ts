@@ -11,14 +11,14 @@ import { BREAK_GLASS, declareEmergency, endEmergency } from './break-glass.ts';
 /** kube-proxy writes its rules once a second. */
 const KUBE_PROXY_MS = 2_000;
 
-/** Whose labels a pod borrows, so that policies let it through and certificates decide. */
+/** The pod whose labels a test pod imitates, so that NetworkPolicies admit it and only its certificate is tested. */
 export interface Caller {
   readonly instance: string;
   readonly component: 'node' | 'tessera';
   readonly organization: string;
 }
 
-/** Calls transaction managers with certificates out of `files`. */
+/** Builds a Job that calls Tessera with the certificates in `files`. */
 export function callsAs(
   images: Images,
   { instance, component, organization }: Caller,
@@ -42,13 +42,13 @@ export function callsAs(
   };
 }
 
-/** Name of the Secret with the certificate that a node's pod shows to its transaction manager. */
+/** Name of the Secret with a node's client certificate for Tessera. */
 export async function shownToManager(cluster: Cluster, node: string, namespace: string): Promise<string> {
   const path = '{.spec.volumes[?(@.name=="ptm-tls")].secret.secretName}';
   return (await cluster.kubectl(['get', 'pod', `${node}-0`, '-n', namespace, '-o', `jsonpath=${path}`])).stdout;
 }
 
-/** Texts of a Secret by their keys. */
+/** Reads a Secret and returns a function that decodes the value of a key. */
 export async function secretTexts(cluster: Cluster, name: string, namespace: string): Promise<(key: string) => string> {
   const { stdout } = await cluster.kubectl(['get', 'secret', name, '-n', namespace, '-o', 'json']);
   const { data } = JSON.parse(stdout) as { data: Record<string, string> };
@@ -56,8 +56,9 @@ export async function secretTexts(cluster: Cluster, name: string, namespace: str
 }
 
 /**
- * Asks a manager `/upcheck` at Q2T twice a second while something happens, as one of its nodes, each time by a new connection.
- * @returns status code or error of each call, in their order
+ * Calls Tessera's Q2T `/upcheck` as one of its nodes twice per second while `action` runs, on a new connection each
+ * time.
+ * @returns the status code or error of each call, in order
  */
 export async function upchecksDuring(
   cluster: Cluster,
@@ -91,7 +92,10 @@ export async function upchecksDuring(
   }
 }
 
-/** A pod with borrowed labels is one of the node's Service, too: waits until requests to the node's door go to the node alone again. */
+/**
+ * Waits until the node's Service routes only to the node's pod again. A pod that imitates its labels is also an
+ * endpoint.
+ */
 async function onlyOwnPods(cluster: Cluster, node: string, namespace: string): Promise<void> {
   const slices = ['get', 'endpointslices', '-n', namespace, '-l', `kubernetes.io/service-name=${node}`, '-o'];
   const names = async () =>

@@ -3,10 +3,13 @@ import { BREAK_GLASS, declareEmergency, endEmergency } from './break-glass.ts';
 import type { Manager } from './managers.ts';
 
 const CONFIG = '/run/tessera-keys/config.json';
-/** Everything that is mounted for it, and its processes' arguments and environment; of neighbours' processes only what they show. */
+/** Prints Tessera's mounted files, and the arguments and environments of all processes that it can read. */
 const SCRIPT = `cat ${CONFIG} && echo && cat /config/* /tls/* /run/tessera-keys/* /vault/*/* /proc/[0-9]*/cmdline /proc/[0-9]*/environ 2>/dev/null; true`;
 
-/** What Tessera reads when it starts with a password, looked at from inside its container, which only an emergency permits. */
+/**
+ * Reads everything available to Tessera inside its container, including the database password field. Declares an
+ * emergency, which exec requires.
+ */
 export async function readByTessera(
   cluster: Cluster,
   { name, namespace }: Manager,

@@ -4,15 +4,15 @@ import { CONSORTIUM, organizationNamespace } from '@quorum-operator/tools/demo/n
 import { databaseSpec, passwordSpec } from './payload-database.ts';
 import type { Vault } from './vault.ts';
 
-/** The two transaction managers of the scenario, and where they are. */
+/** Namespaces of the scenarios' two Tesseras. */
 export const ALPHA = organizationNamespace('alpha');
 export const BRAVO = organizationNamespace('bravo');
-/** Bravo's is in a namespace of its own. */
+/** Separate namespace for bravo's Tessera. */
 export const SEGMENT = `${BRAVO}-tessera`;
 export const ALPHA_NAME = 'alpha-payloads';
 export const BRAVO_NAME = 'bravo-payloads';
 
-/** Sealed keys, a Postgres of somebody else's with its driver from an image, two pods. */
+/** A TesseraNode with sealed keys, an external Postgres, a JDBC driver image and two pods. */
 export const alphaManager = (driver: string) => ({
   apiVersion: 'quorum-operator.io/v1alpha1',
   kind: 'TesseraNode',
@@ -28,7 +28,7 @@ export const alphaManager = (driver: string) => ({
   },
 });
 
-/** A key in a vault where there is one, a Postgres by password, one pod. */
+/** A TesseraNode with a key in Vault (sealed if there is no Vault), password authentication to Postgres and one pod. */
 export const bravoManager = (driver: string, vault: Vault | undefined, namespace: typeof BRAVO | typeof SEGMENT) => ({
   apiVersion: 'quorum-operator.io/v1alpha1',
   kind: 'TesseraNode',
@@ -49,7 +49,7 @@ export const bravoManager = (driver: string, vault: Vault | undefined, namespace
   },
 });
 
-/** A member with a transaction manager in the third organization, which is no party to what the other two send each other. */
+/** A member and a Tessera for charlie, which is not a party to the payloads between alpha and bravo. */
 export const thirdMember = () => {
   const namespace = organizationNamespace('charlie');
   const spec = {
@@ -79,7 +79,7 @@ export const thirdMember = () => {
   ];
 };
 
-/** A TesseraNode. */
+/** Name and namespace of a TesseraNode. */
 export interface Manager {
   readonly name: string;
   readonly namespace: string;
@@ -90,13 +90,13 @@ export async function statusOf(cluster: Cluster, { name, namespace }: Manager): 
   return JSON.parse(stdout).status ?? {};
 }
 
-/** A condition in one line: `False DatabaseUnreachable: …`. */
+/** Formats a condition as one line, such as `False DatabaseUnreachable: …`. */
 export async function conditionOf(cluster: Cluster, manager: Manager, type: string): Promise<string> {
   const condition = (await statusOf(cluster, manager)).conditions?.find((one) => one.type === type);
   return condition ? `${condition.status} ${condition.reason}: ${condition.message}` : 'not told';
 }
 
-/** What events say of the manager's restarts since a time (ms), a line each. */
+/** The messages of the TesseraNode's restart events since a Unix time in milliseconds, one per line. */
 export async function restartsOf(cluster: Cluster, { name, namespace }: Manager, since: number): Promise<string> {
   const { stdout } = await cluster.kubectl(['get', 'events.v1.events.k8s.io', '-n', namespace, '-o', 'json']);
   const { items } = JSON.parse(stdout) as {
@@ -109,7 +109,7 @@ export async function restartsOf(cluster: Cluster, { name, namespace }: Manager,
     .join('\n');
 }
 
-/** When the manager's first pod was made, and when it became Ready: ms, by the second. */
+/** Creation and Ready times of the TesseraNode's first pod, in Unix milliseconds with a resolution of one second. */
 export async function startOf(
   cluster: Cluster,
   { name, namespace }: Manager,

@@ -6,7 +6,7 @@ import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
 import type { LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { bringKey, namespaceOf, type SmallNetwork } from './small-network.ts';
 
-/** The folder of a node that ran on this machine becomes a volume, and its key a Secret, as docs/import.md says. */
+/** Turns a host node's data directory into a volume and its key into a Secret, as in docs/import.md. */
 export async function bringData(
   cluster: Cluster,
   of: SmallNetwork,
@@ -17,7 +17,7 @@ export async function bringData(
   await bringVolume(cluster, of, { volume: `${of.name}-${name}`, claimName: `old-${name}` }, folder, dirname(folder));
 }
 
-/** Creates a claim for `root` on this host, which is the data directory or contains it. */
+/** Creates a PV and PVC for the host directory `root`, which is the data directory or contains it. */
 export async function bringVolume(
   cluster: Cluster,
   of: SmallNetwork,

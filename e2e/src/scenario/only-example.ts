@@ -5,9 +5,7 @@ import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { confirmDeletion } from './consent.ts';
 import { deleteNamespaces } from './lifecycle.ts';
 
-/**
- * The example and no other network, all of it Ready, whatever the scenario before left behind.
- */
+/** Removes other networks left by earlier scenarios, applies the example and waits until it is Ready. */
 export async function onlyExample(cluster: Cluster): Promise<Map<string, Issuer>> {
   await removeNetworks(cluster, CONSORTIUM);
   const issuers = await applyExample(cluster);
@@ -16,8 +14,8 @@ export async function onlyExample(cluster: Cluster): Promise<Map<string, Issuer>
 }
 
 /**
- * Removes all networks with their keys and data, but for the one that is named. Each Consortium goes first and its namespaces after it, so that nobody
- * votes on its validators one by one.
+ * Removes all networks except the named one, with their keys and data. Deletes each Consortium before its namespaces,
+ * so that its validators are not voted out one by one.
  */
 export async function removeNetworks(cluster: Cluster, butFor?: string): Promise<void> {
   const consortiums = await names(cluster, 'consortiums', '{.items[*].metadata.name}');
@@ -26,7 +24,7 @@ export async function removeNetworks(cluster: Cluster, butFor?: string): Promise
     await cluster.kubectl(['delete', 'consortium', name, '--ignore-not-found', '--wait=true', '--timeout=120s'], {
       timeoutMs: 150_000,
     });
-    // Its nodes are still there, and go with their namespaces.
+    // The nodes still exist, and are deleted with their namespaces.
     const selector = `quorum-operator.io/consortium=${name}`;
     const { stdout } = await cluster.kubectl(['get', 'namespaces', '-l', selector, '-o', 'name']);
     for (const namespace of stdout.split('\n').filter(Boolean)) await confirmDeletion(cluster, namespace);

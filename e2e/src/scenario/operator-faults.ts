@@ -4,12 +4,12 @@ import { OPERATOR_NAMESPACE } from '@quorum-operator/tools/demo/install.ts';
 import { processesIn } from './evidence.ts';
 import { killPod, signal } from './kill-pod.ts';
 
-/** Kills all processes of the operator. */
+/** Kills all operator pods. */
 export async function killOperator(cluster: Cluster): Promise<void> {
   await Promise.all((await operatorPods(cluster)).map((name) => killPod(cluster, OPERATOR_NAMESPACE, name)));
 }
 
-/** Kills all processes of the operator. @returns after how many seconds another one leads */
+/** Kills all operator pods and returns the seconds until a new process holds the leader Lease. */
 export async function killOperatorUntilLed(cluster: Cluster): Promise<number> {
   const before = await leader(cluster);
   const killed = performance.now();
@@ -18,14 +18,15 @@ export async function killOperatorUntilLed(cluster: Cluster): Promise<number> {
 }
 
 /**
- * Takes the way to the API server from the operator, and from nobody else, for some time. Local clusters only.
- * @returns how many seconds after its return another process leads: the one that did has given up
+ * Blocks only the operator's route to the API server for some seconds. The leader then gives up its Lease. Local
+ * clusters only.
+ * @returns the seconds from the route's return until another process leads
  */
 export async function cutOffOperator(cluster: Cluster, seconds: number): Promise<number> {
   const before = await leader(cluster);
   const path = 'jsonpath={.spec.clusterIP}';
   const { stdout: address } = await cluster.kubectl(['get', 'service', 'kubernetes', '-n', 'default', '-o', path]);
-  // One command, since the container may have ended by the time of the second half.
+  // Use a single command, because the container may exit before the route is restored.
   const commands = 'ip route add unreachable "$0"; sleep "$1"; ip route del unreachable "$0"';
   const pids = await Promise.all((await operatorPods(cluster)).map((pod) => processOf(cluster, pod)));
   await Promise.all(
@@ -37,12 +38,13 @@ export async function cutOffOperator(cluster: Cluster, seconds: number): Promise
 }
 
 /**
- * Freezes the process that leads until another one has taken over, and lets it go on: both believe then to be the one. Local clusters only.
- * @returns after how many seconds one of them is left
+ * Freezes the leader until another process takes over, then resumes it, so that both believe they lead. Local clusters
+ * only.
+ * @returns the seconds until the former leader exits
  */
 export async function wakeFormerLeader(cluster: Cluster): Promise<number> {
   const before = await leader(cluster);
-  // Its identity begins with the name of its pod.
+  // The Lease's holder identity begins with the pod name.
   const pid = await processOf(cluster, before.split('_')[0]!);
   const frozen = identify(pid);
   signal(pid, 'SIGSTOP');
@@ -57,7 +59,10 @@ export async function wakeFormerLeader(cluster: Cluster): Promise<number> {
   return (performance.now() - woken) / 1000;
 }
 
-/** Takes all processes of the operator away. @returns brings them back, and waits until one leads */
+/**
+ * Scales the operator to zero.
+ * @returns a function that scales it back up and waits for a leader
+ */
 export async function stopOperator(cluster: Cluster): Promise<() => Promise<void>> {
   const deployment = ['deployment/quorum-operator', '-n', OPERATOR_NAMESPACE];
   const { stdout: replicas } = await cluster.kubectl(['get', ...deployment, '-o', 'jsonpath={.spec.replicas}']);
@@ -73,7 +78,7 @@ export async function stopOperator(cluster: Cluster): Promise<() => Promise<void
 
 async function operatorPods(cluster: Cluster): Promise<string[]> {
   const path = 'jsonpath={.items[*].metadata.name}';
-  // its Jobs are there as well
+  // The label excludes the pods of the operator's Jobs.
   const own = ['-n', OPERATOR_NAMESPACE, '-l', 'app.kubernetes.io/component=operator'];
   const { stdout } = await cluster.kubectl(['get', 'pods', ...own, '-o', path]);
   return stdout.split(' ').filter((name) => name !== '');
@@ -85,13 +90,13 @@ async function processOf(cluster: Cluster, pod: string): Promise<number> {
   return Number(pid);
 }
 
-/** Identity of the process that leads; empty while none does. */
+/** Holder identity of the leader Lease, or empty while there is no leader. */
 async function leader(cluster: Cluster): Promise<string> {
   const path = 'jsonpath={.spec.holderIdentity}';
   return (await cluster.kubectl(['get', 'lease', 'quorum-operator', '-n', OPERATOR_NAMESPACE, '-o', path])).stdout;
 }
 
-/** @returns seconds from a moment until another process leads */
+/** Waits for a leader other than `before`, and returns the seconds since `since`. */
 async function anotherLeads(cluster: Cluster, before: string, since: number): Promise<number> {
   await until(async () => !['', before].includes(await leader(cluster)), {
     timeoutMs: 180_000,

@@ -1,7 +1,8 @@
 /**
- * A host outside the cluster: runs in a network namespace of its own, takes connections on the ports of its arguments, and
- * connects where its standard input says, a JSON line `{"id", "from", "host", "port", "timeoutMs", "tls"?}` each; it prints
- * `{"id", "connected", "error"?}`, and with `tls` what `/upcheck` is answered there: `{"id", "status"?, "error"?}`. Before that, one line when it is there.
+ * A host outside the cluster, run in its own network namespace. Listens on the ports in its arguments and prints one
+ * line when ready.
+ * For each JSON line `{"id", "from", "host", "port", "timeoutMs", "tls"?}` on standard input, it connects and prints
+ * `{"id", "connected", "error"?}`. With `tls` it requests `/upcheck` and prints `{"id", "status"?, "error"?}`.
  */
 import { get } from 'node:https';
 import { connect, createServer } from 'node:net';

@@ -6,14 +6,14 @@ import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { localStatus } from '@quorum-operator/tools/cluster/local/cluster.ts';
 
-/** Addresses of documentation (RFC 5737): nobody else's, and no route leads to them but the one made here. */
+/** Documentation addresses (RFC 5737). Only the route created here leads to them. */
 const GATEWAY = '192.0.2.1';
 export const OUTSIDE = {
-  /** A machine of a remote member. */
+  /** A remote member's host. */
   member: '192.0.2.10',
-  /** The range of that member. */
+  /** The remote member's address range. */
   memberRange: '192.0.2.8/29',
-  /** Anybody else in the world. */
+  /** An unrelated host. */
   anybody: '192.0.2.100',
 } as const;
 
@@ -22,33 +22,33 @@ export interface Reached {
   readonly error?: string;
 }
 
-/** What a caller shows and believes, PEM. Without certificate and key it shows nothing. */
+/** A client's TLS settings, in PEM. Without `cert` and `key` it presents no certificate. */
 export interface ClientTls {
-  /** By which the server goes. */
+  /** Expected server name. */
   readonly name: string;
   readonly ca: string;
   readonly cert?: string;
   readonly key?: string;
 }
 
-/** Status code of the answer, or why there is none: `timeout`, or a system's or OpenSSL's code. */
+/** The response's status code, or an error: `timeout`, or a system or OpenSSL error code. */
 export type Answered = { readonly status: number } | { readonly error: string };
 
-/** A network outside a local cluster, with hosts that are neither pods nor machines of the cluster. */
+/** A network outside a local cluster, whose hosts are neither pods nor Kubernetes nodes. */
 export interface Outside {
-  /** Of a process in it, for others that are to run there. */
+  /** A process in the network's namespace, for `nsenter`. */
   readonly pid: number;
-  /** Connects from one of its addresses. */
+  /** Opens a TCP connection from one of the network's addresses. */
   reach(from: string, host: string, port: number, timeoutMs?: number): Promise<Reached>;
-  /** Asks for `/upcheck` over TLS from one of its addresses. */
+  /** Requests `/upcheck` over TLS from one of the network's addresses. */
   ask(from: string, host: string, port: number, tls: ClientTls): Promise<Answered>;
   close(): Promise<void>;
 }
 
 /**
- * Joins a new network namespace to the cluster's own by a pair of interfaces, as a router would. What goes between is forwarded, so the
- * network policies see it. Its hosts take connections on `ports`. It is gone when its process ends.
- * @throws when the cluster is not a local one that runs
+ * Connects a new network namespace to the cluster's with a veth pair. Traffic is routed, so NetworkPolicies apply. Its
+ * hosts listen on `ports`. The namespace disappears when its process exits.
+ * @throws if the cluster is not a running local one
  */
 export async function openOutside(cluster: Cluster, ports: readonly number[]): Promise<Outside> {
   const status = await localStatus(cluster.name);
@@ -59,7 +59,7 @@ export async function openOutside(cluster: Cluster, ports: readonly number[]): P
   });
   const lines = createInterface({ input: child.stdout });
   try {
-    await once(lines, 'line', { signal: AbortSignal.timeout(20_000) }); // unshare has become the program, in its namespace
+    await once(lines, 'line', { signal: AbortSignal.timeout(20_000) }); // The first line shows that the program runs in its new namespace.
     await connectNetworks(status.state.anchor.pid, child.pid!);
   } catch (error) {
     child.kill('SIGKILL');

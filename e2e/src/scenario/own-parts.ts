@@ -24,11 +24,11 @@ import {
 
 const ORGANIZATION = 'bravo';
 const NAMESPACE = organizationNamespace(ORGANIZATION);
-/** Database of the signer, and its user there, who has a certificate. */
+/** Name of the signer's database and of its user, who authenticates by certificate. */
 const SIGNER = 'signer';
 const [TOKENS, PINS] = ['hsm-client', 'hsm-pins'];
 
-/** Of the example: one organization validates, and bravo has a member with signer and transaction manager. */
+/** The example's resources to keep: one validator, and bravo's member, signer and Tessera. */
 const NODES = ['charlie-validator', 'bravo-member', 'bravo-signer', 'bravo-tessera'];
 
 interface Manifest {
@@ -38,8 +38,8 @@ interface Manifest {
 }
 
 /**
- * What bravo has outside of the cluster's reach, and brings itself: a remote HSM with its keys, and a Postgres server. Its signer logs in there by certificate, its
- * transaction manager with a password.
+ * Bravo's external services: a remote HSM with its keys, and a Postgres server. The signer logs in to Postgres by
+ * certificate, and Tessera by password.
  */
 export class OwnParts {
   readonly #cluster: Cluster;
@@ -58,7 +58,7 @@ export class OwnParts {
     return this.#hsm.address;
   }
 
-  /** Applies the network around them. @returns bravo's login service besides */
+  /** Starts the services and applies a network that uses them. Also returns bravo's token issuer. */
   static async start(cluster: Cluster, images: Images): Promise<{ parts: OwnParts; issuer: Issuer }> {
     const hsm = await remoteHsmImage();
     const built = await buildImages({ targets: ['fixture-jdbc-driver'], log: consoleOutput().line });
@@ -83,7 +83,10 @@ export class OwnParts {
     return { parts, issuer };
   }
 
-  /** All that is not the operator's and in no backup: who logs in, how the HSM and the databases are reached; and the server, empty where there is none. */
+  /**
+   * Creates the inputs that are in no backup: the users' JWK Set, the HSM and database credentials, and an empty
+   * database server if there is none.
+   */
   async bring(issuer: Issuer): Promise<void> {
     const secret = (name: string, content: object) => ({
       apiVersion: 'v1',
@@ -105,14 +108,14 @@ export class OwnParts {
     await addDatabase(this.#cluster, SIGNER);
   }
 
-  /** The server with both databases is gone, as the organization is. */
+  /** Deletes the server with both databases. */
   async loseDatabases(): Promise<void> {
     await removePayloadDatabase(this.#cluster);
     const gone = ['wait', `namespace/${DATABASE_NAMESPACE}`, '--for=delete', '--timeout=120s'];
     await this.#cluster.kubectl(gone, { timeoutMs: 150_000 });
   }
 
-  /** Does what docs/RESTORE.md says of a Postgres of your own, from a pod that reaches it. */
+  /** Follows the steps of docs/RESTORE.md for an external Postgres, from a pod that can reach it. */
   async loadDatabases(restored: string): Promise<void> {
     const tls = ['secret/bravo-signer-database-tls', '-n', NAMESPACE];
     await this.#cluster.kubectl(['wait', ...tls, '--for=create', '--timeout=120s'], { timeoutMs: 150_000 });

@@ -1,6 +1,6 @@
 import { CLIENT_NAMESPACE, CONSORTIUM, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 
-/** A second signer of organization alpha, in pods of its own. */
+/** A second signer of organization alpha, with placement Deployment. */
 export const OWN_SIGNER = 'alpha-desk';
 
 export const ownSigner = {

@@ -3,7 +3,7 @@ import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests, namespace } from '@quorum-operator/tools/demo/install.ts';
 import { restrictedContainer, restrictedPod } from './restricted-pod.ts';
 
-/** A Postgres server of somebody else's, outside the organization's namespace: a server certificate of its own authority, clients by certificate only. */
+/** Namespace of an external Postgres server. It has its own CA, and by default authenticates clients by certificate. */
 export const DATABASE_NAMESPACE = 'payload-database';
 export const DATABASE_HOST = `payloads.${DATABASE_NAMESPACE}.svc`;
 /** User `postgres` of the image. initdb and the clients need a uid that has a passwd entry. */
@@ -12,10 +12,13 @@ const NAME = 'payloads';
 const USER = 'tessera';
 /** A small disk, empty until `setDiskFull` moves payloads there. */
 const DISK = '/disk';
-/** The CAs of the clients. It is a copy, so that `trustClients` can add to it. */
+/** CAs for client certificates. A writable copy, so that `trustClients` can append to it. */
 const CLIENT_CAS = '/data/clients.crt';
 
-/** `spec.database.postgres` of a TesseraNode that uses it; its authority is in a ConfigMap `payloads-ca` beside the TesseraNode. */
+/**
+ * `spec.database.postgres` for a TesseraNode that uses the server. The server's CA is in ConfigMap `payloads-ca` in the
+ * TesseraNode's namespace.
+ */
 export const databaseSpec = {
   host: DATABASE_HOST,
   name: 'postgres',
@@ -24,10 +27,10 @@ export const databaseSpec = {
   caConfigMapRef: { name: 'payloads-ca', key: 'ca.crt' },
 } as const;
 
-/** The same with the labels of its pods. */
+/** `databaseSpec` with the server's pod labels. */
 export const labelledSpec = { ...databaseSpec, podLabels: { app: NAME } } as const;
 
-/** Another database there, whose user has a password and no certificate. */
+/** Password Secret for a second database on the server, whose user has no certificate. */
 export const LOGIN_SECRET = 'payloads-login';
 export const passwordSpec = {
   host: DATABASE_HOST,
@@ -42,7 +45,7 @@ const byPassword = (user: string) => `hostssl ${user} ${user} all scram-sha-256`
 const makeUser = (user: string) =>
   `printf "CREATE ROLE ${user} LOGIN PASSWORD '%s'\\nCREATE DATABASE ${user} OWNER ${user}\\n" "$(cat /tls/password)" | postgres --single -D /data/pg postgres >/dev/null`;
 
-/** How the server starts. */
+/** Shell command that initializes and starts the server. */
 const start = (withPassword: string | undefined) => {
   const lines = ['local all all trust', ...(withPassword ? [byPassword(withPassword)] : []), byCertificate];
   return [
@@ -56,10 +59,10 @@ const start = (withPassword: string | undefined) => {
 };
 
 /**
- * Starts the server and waits for it.
- * @param clients authority of the clients' certificates, PEM; absent: the server's own
- * @param password of the user of `passwordSpec`; absent: there is none
- * @param beside namespaces that get the ConfigMap with the server's authority
+ * Starts the server and waits until it is ready.
+ * @param clients CA of the client certificates, in PEM. Defaults to the server's CA.
+ * @param password password of the `passwordSpec` user. If absent, that user is not created.
+ * @param beside namespaces that get the ConfigMap with the server's CA
  */
 export async function startPayloadDatabase(
   cluster: Cluster,
@@ -104,7 +107,10 @@ export async function startPayloadDatabase(
   });
 }
 
-/** What the server reads, in a Secret, and the authority of its certificate, PEM. @param of.clients authority of the clients' certificates, PEM */
+/**
+ * Generates the files for the server's Secret, and returns them with the server's CA in PEM. `clients` is the CA of the
+ * client certificates.
+ */
 export async function serverFiles(
   host: string,
   { clients, password }: { readonly clients?: string | undefined; readonly password?: string | undefined },
@@ -118,8 +124,8 @@ export async function serverFiles(
 }
 
 /**
- * The server, with its files in a Secret `payloads` beside it.
- * @param withPassword a user with a database of that name and a password; all others have certificates
+ * Pod spec of the server, which mounts its files from Secret `payloads`.
+ * @param withPassword a user who gets a password and a database of the same name. All others use certificates.
  */
 export function serverPod(image: string, withPassword: string | undefined): object {
   return {
@@ -157,7 +163,10 @@ export async function trustClients(cluster: Cluster, ca: string): Promise<void> 
   await cluster.kubectl(exec, { input: `\n${ca}\n` });
 }
 
-/** A database of that name with an owner of that name, who connects with a certificate that carries it; nothing happens when it is there. */
+/**
+ * Creates a database and an owner of the same name, unless they exist. The owner authenticates with a certificate for
+ * that name.
+ */
 export async function addDatabase(cluster: Cluster, name: string): Promise<void> {
   const psql = ['exec', '-i', `deployment/${NAME}`, '-n', DATABASE_NAMESPACE, '--', 'psql', '-h', '/data', '-U', USER];
   const input = [
@@ -167,7 +176,7 @@ export async function addDatabase(cluster: Cluster, name: string): Promise<void>
   await cluster.kubectl([...psql, '-v', 'ON_ERROR_STOP=1', 'postgres'], { input: `${input.join('\n')}\n` });
 }
 
-/** Ends all connections to a database and lets nobody connect, or lets them in again. */
+/** Terminates all connections to a database, and refuses (`closed`) or allows new ones. */
 export async function closeDatabase(cluster: Cluster, name: string, closed: boolean): Promise<void> {
   const psql = ['exec', '-i', `deployment/${NAME}`, '-n', DATABASE_NAMESPACE, '--', 'psql', '-h', '/data', '-U', USER];
   const input = [
@@ -177,7 +186,7 @@ export async function closeDatabase(cluster: Cluster, name: string, closed: bool
   await cluster.kubectl([...psql, '-v', 'ON_ERROR_STOP=1', 'postgres'], { input: `${input.join('\n')}\n` });
 }
 
-/** All that the server keeps, as text; bytes are hex. */
+/** Dumps the `postgres` database as SQL, with binary values in hex. */
 export async function dumpPayloads(cluster: Cluster): Promise<string> {
   const dump = ['pg_dump', '-h', '/data', '-U', USER, 'postgres'];
   const { stdout } = await cluster.kubectl(['exec', `deployment/${NAME}`, '-n', DATABASE_NAMESPACE, '--', ...dump]);
@@ -185,13 +194,13 @@ export async function dumpPayloads(cluster: Cluster): Promise<string> {
 }
 
 /**
- * Fills the disk under the payloads of `databaseSpec`, once, or makes room there again. It is a disk of their own, to which they are moved before, so that the
- * server has room for its log as ever: what it refuses is what would make a table grow.
+ * Fills the disk under the payload tables of `databaseSpec` (only once per server), or frees it again. The tables move
+ * to a separate disk first, so that the WAL still has room and only table growth fails.
  */
 export async function setDiskFull(cluster: Cluster, full: boolean): Promise<void> {
   const commands = ['encrypted_transaction', 'encrypted_raw_transaction'].flatMap((table) => [
     `ALTER TABLE ${table} SET TABLESPACE disk`,
-    // a page for each row, so that none finds room in one that is there
+    // Forces a new page for each row, so that no insert fits into an existing page.
     `ALTER TABLE ${table} SET (fillfactor = 10)`,
   ]);
   const sql = [`CREATE TABLESPACE disk LOCATION '${DISK}/tables'`, ...commands].map((command) => `-c "${command}"`);

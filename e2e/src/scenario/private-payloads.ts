@@ -8,7 +8,7 @@ import { type Issuer, USER_SCOPE } from '@quorum-operator/tools/demo/users.ts';
 export interface SentPayload {
   readonly sent: string;
   readonly hash: string;
-  /** What stands for the payload on the chain. */
+  /** Tessera's digest, which replaces the payload on the chain. */
   readonly digest: string;
 }
 
@@ -24,11 +24,14 @@ interface Who {
   readonly images: Images;
   readonly issuer: Issuer;
   readonly user: string;
-  /** QuorumNode whose door is used. */
+  /** QuorumNode whose gateway is used. */
   readonly node: string;
 }
 
-/** A user's Job with ethers. @param session the user signs, so a session is opened first */
+/**
+ * Builds the Job of a user's ethers client.
+ * @param session whether the user signs and therefore needs a session
+ */
 async function clientJob(who: Who, env: Record<string, string>, session: boolean): Promise<ClientJob> {
   const { cluster, images, issuer, user, node } = who;
   const password = session ? (await enrolUsers(cluster, images, issuer, node, [user])).get(user) : undefined;
@@ -62,7 +65,7 @@ async function run(who: Who, env: Record<string, string>, session: boolean): Pro
   return lines.slice(0, -1);
 }
 
-/** Private transactions from the organization's account, signed in its HSM, and what is on the chain for them. */
+/** Sends private transactions from the organization's HSM account, and returns their hashes and digests. */
 export async function sendPayloads(
   who: Who,
   payloads: readonly string[],
@@ -72,7 +75,7 @@ export async function sendPayloads(
   return (await run(who, env, true)) as unknown as SentPayload[];
 }
 
-/** What the door answers to a payload that cannot be given out. */
+/** Sends a payload that cannot be distributed, and returns the gateway's error. */
 export async function refusedPayload(
   who: Who,
   payload: string,
@@ -82,7 +85,7 @@ export async function refusedPayload(
   return (await run(who, env, true))[0] as unknown as RefusedPayload;
 }
 
-/** Payloads as the node's transaction manager gives them; an empty text where it is no party. */
+/** Reads payloads from the node's Tessera. A payload is an empty string if that Tessera is not a party. */
 export async function readPayloads(who: Who, digests: readonly string[]): Promise<string[]> {
   const lines = await run(who, { DIGESTS: digests.join() }, false);
   return lines.map(({ payload, error }) => (typeof payload === 'string' ? payload : `error: ${error}`));

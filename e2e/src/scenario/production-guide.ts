@@ -1,4 +1,4 @@
-/** Follows docs/production.md: runs the page's commands, and does by hand what its text asks for. */
+/** Follows docs/production.md: runs the page's commands and performs its manual steps. */
 import { cp, mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { clusterDirectory } from '@quorum-operator/common/test/programs/cache.ts';
@@ -57,7 +57,7 @@ function runCommands(cluster: Cluster, script: string): Promise<string> {
   return shell(script, { HOME, PATH, KUBECONFIG: cluster.kubeconfig });
 }
 
-/** An empty home directory with kubectl, Helm and the plugin. */
+/** Creates an empty home directory with kubectl, Helm and the plugin. */
 async function prepareHome(home: string): Promise<void> {
   const bin = join(home, 'bin');
   await rm(home, { recursive: true, force: true });

@@ -31,10 +31,10 @@ const TARGETS = [
   'fixture-aide',
 ] as const satisfies readonly ImageTarget[];
 
-/** Names of images by digest. */
+/** Image references, pinned by digest. */
 type Images = Readonly<Record<(typeof TARGETS)[number] | 'hsm' | 'collector', string>>;
 
-/** What an organization is given. */
+/** The credentials and settings that an organization receives. */
 interface Handover extends OrganizationFacts {
   readonly name: string;
   /** Holds its PINs, HSM client files, database CA and JWK Set, under the names that the guide uses. */
@@ -56,7 +56,7 @@ export async function openPlatform(name: string, goquorumBinary: string, output:
   const files = await imageFiles(goquorumBinary, output);
   const all = Object.values(files);
   const cluster = await openCluster({ name, prefer: 'local', nodes: MACHINES, images: all, log: output.line });
-  await cluster.loadImages(all); // a kept cluster lacks what changed since
+  await cluster.loadImages(all); // A reused cluster lacks images that have changed since.
   const images = await byDigest(cluster.name, files);
   await applyManifests(cluster, [...PROMETHEUS_KINDS, namespace(MONITORING_NAMESPACE), namespace(CLIENT_NAMESPACE)]);
   const kinds = PROMETHEUS_KINDS.map(({ metadata }) => metadata.name);
@@ -91,7 +91,7 @@ async function imageFiles(goquorumBinary: string, { line }: Output): Promise<Rec
   };
 }
 
-/** Names the images as a registry would. */
+/** Pins the images by digest, as if pulled from a registry. */
 async function byDigest(cluster: string, files: Record<keyof Images, ImageFile>): Promise<Images> {
   const status = await localStatus(cluster);
   if (status.kind !== 'running') throw new Error(`cluster ${cluster} does not run`);
@@ -102,7 +102,10 @@ async function byDigest(cluster: string, files: Record<keyof Images, ImageFile>)
   return Object.fromEntries(Object.entries(files).map(([of, { name }]) => [of, pinned.get(name)!])) as Images;
 }
 
-/** One server stands in for those of all organizations. It has no database for them yet. @returns the CA of its certificate, PEM */
+/**
+ * Starts one server that stands in for those of all organizations. It has none of their databases yet.
+ * @returns the server's CA, in PEM
+ */
 async function ensureDatabaseServer(cluster: Cluster, image: string): Promise<string> {
   const place = ['-n', DATABASE_NAMESPACE, '--ignore-not-found'];
   if ((await cluster.kubectl(['get', 'deployments', ...place, '-o', 'name'])).stdout === '') {
@@ -112,7 +115,9 @@ async function ensureDatabaseServer(cluster: Cluster, image: string): Promise<st
   return (await cluster.kubectl(['get', ...ca, ...place])).stdout;
 }
 
-/** Tokens are created once per cluster, because new tokens would hold other accounts. */
+/**
+ * Writes an organization's files. Tokens are created once per cluster, because new tokens would hold other accounts.
+ */
 async function handOver(cluster: Cluster, name: string, databaseCa: string): Promise<Handover> {
   const directory = join(clusterDirectory(cluster.name), 'handover', name);
   const write = async (file: string, content: string | Buffer) => {

@@ -1,4 +1,7 @@
-/** examples/production, filled as in the Production scenario, against the CRDs on a real API server and the chart's schema. */
+/**
+ * Validates examples/production, filled in as in the Production scenario, against the CRDs on a real API server and the
+ * chart's schema.
+ */
 import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -64,7 +67,7 @@ describe.skipIf((await findProgram('envsubst')) === undefined)('examples/product
     expect(all.filter(({ kind }) => kind === 'QuorumNode' || kind === 'TesseraNode')).toHaveLength(APART);
   });
 
-  test('they are also valid with a database outside the cluster and the default resources', async () => {
+  test('the resources are also valid with a database outside the cluster and default resource limits', async () => {
     const settings = [
       '. ./alpha.env',
       "DATABASE_HOST=postgres.example DATABASE_POD_LABELS=null DATABASE_CIDRS='[10.0.16.0/23]'",

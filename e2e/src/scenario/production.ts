@@ -23,12 +23,12 @@ export const MACHINES = APART + SIGNERS_APART.length;
 
 export const MONITORING_NAMESPACE = 'monitoring';
 
-/** By digest. */
+/** Image references, pinned by digest. */
 export type ProductionImages = Readonly<
   Record<'operator' | 'sidecar' | 'goquorum' | 'tessera' | 'driver' | 'hsm', string>
 >;
 
-/** What an organization learns from its HSM administrator and its identity provider. */
+/** Settings that an organization gets from its HSM administrator and its identity provider. */
 export interface OrganizationFacts {
   readonly serials: Readonly<Record<'accounts' | 'service', string>>;
   readonly issuer: string;
@@ -89,7 +89,7 @@ function networkSettings(images: ProductionImages): Settings {
     COLLECTOR_SELECTOR: COLLECTORS.selector,
     COLLECTOR_KIND: 'OpenTelemetry',
     GETH_RESOURCES: { requests: small, limits: small },
-    // Small enough to fit beside its QuorumNode, where a test moves it.
+    // Small enough to share a Kubernetes node with its QuorumNode, as one test requires.
     TESSERA_RESOURCES: { requests: { ...small, cpu: '100m' }, limits: { memory: small.memory } },
     CHAIN_VOLUME_SIZE: '1Gi',
     BACKUP_VOLUME_SIZE: '1Gi',
@@ -112,7 +112,10 @@ function attestations(now: number): Settings {
   };
 }
 
-/** Edits the file as a user does. Lists and objects are written as JSON, which is YAML. @throws if the file lacks a setting */
+/**
+ * Sets values in an env file. Lists and objects are written as JSON, which is valid YAML.
+ * @throws if the file lacks a setting
+ */
 async function fillIn(file: string, settings: Settings): Promise<void> {
   let text = await readFile(file, 'utf8');
   for (const [name, value] of Object.entries(settings)) {

@@ -2,29 +2,31 @@ import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { jsonLines, removeJobs, runJobs } from '@quorum-operator/tools/demo/jobs.ts';
 import { BREAK_GLASS, declareEmergency, endEmergency } from './break-glass.ts';
 
-/** A pod that connects to all targets: where it stands, and as what. */
+/** A pod that tries to connect to all targets. */
 export interface Prober {
   readonly name: string;
   readonly namespace: string;
-  /** Labels of the class of pods that it imitates. It is never Ready, so no Service leads to it. */
+  /** Labels of the pods that it imitates. It is never Ready, so no Service routes to it. */
   readonly labels?: Record<string, string>;
   /** Names of the targets that it may reach. */
   readonly allowed: readonly string[];
 }
 
-/** `connected`, or why not: `timeout`, a system's code such as ECONNREFUSED, or what its Job printed in place of an answer. */
+/**
+ * Outcomes by prober and target: `connected`, `timeout`, an error code such as ECONNREFUSED, or the Job's log if it
+ * printed no result.
+ */
 export type Answers = Record<string, Record<string, string>>;
 
-/** Name to host:port. */
+/** `host:port` by target name. */
 type Targets = Readonly<Record<string, string>>;
 
-/** How often an allowed connection that was not made is tried again: on a busy machine packets wait long for a verdict. */
+/** Attempts for an allowed connection. On a busy host, NetworkPolicy verdicts can be slow. */
 const ROUNDS = 3;
 
 /**
- * Runs one Job a prober, all at once, each connecting to all targets at once. What is allowed and was not reached is tried again;
- * what is forbidden and was reached once stays reached.
- * @returns by prober and by target what came of it
+ * Runs one Job per prober, each connecting to all targets concurrently. Retries only allowed connections that failed,
+ * so a forbidden connection that succeeded once is always reported.
  */
 export async function probeAll(
   cluster: Cluster,
@@ -66,12 +68,12 @@ async function probe(cluster: Cluster, image: string, wishes: readonly Wish[], t
     namespace,
     image,
     args: ['reach'],
-    // Policies are enforced by programs that learn of a pod a moment after it has started.
+    // Policy enforcement learns of a pod shortly after it starts.
     env: { TARGETS: Object.values(targets).join(), TIMEOUT_MS: `${timeoutMs}`, DELAY_MS: '3000' },
     ready: false,
     ...(labels ? { labels } : {}),
   }));
-  // with the labels of the ledger's own pods nobody starts any, but in an emergency
+  // Admission refuses pods with the operator's labels, except in an emergency.
   const emergency = await declareEmergency(cluster, 'reach of pods with borrowed labels');
   const results = await runJobs(cluster, jobs, 240, BREAK_GLASS);
   await endEmergency(cluster, emergency);
@@ -90,7 +92,7 @@ async function probe(cluster: Cluster, image: string, wishes: readonly Wish[], t
   );
 }
 
-/** Every prober reaches what is allowed for it; everything else times out. */
+/** Expected outcomes: every prober reaches its allowed targets, and all other connections time out. */
 export function expectedAnswers(probers: readonly Prober[], targets: object): Answers {
   const names = Object.keys(targets);
   return Object.fromEntries(

@@ -28,7 +28,7 @@ export async function buildRelease(repository: string): Promise<Release> {
   if (!existsSync(checkout)) await extract(repository, checkout);
   // The release cannot start today's Postgres fixture, which is as strict as the official image.
   const targets = ['operator', 'signer-sidecar', 'fixture-postgres'] as const;
-  // The Node that started npm has headers beside it, which the launcher uses to compile native modules offline.
+  // The Node.js that started npm has its headers installed, which the launcher needs to compile native modules offline.
   const node = process.env.npm_node_execpath ?? process.execPath;
   const { stdout } = await run(node, [LAUNCHER, IMAGE_BUILD, ...targets], { cwd: checkout });
   const images = targets.map((name) => {

@@ -4,24 +4,24 @@ import { until } from '@quorum-operator/common/test/programs/process.ts';
 import { CONSORTIUM, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { OUTSIDE } from './outside.ts';
 
-/** The member that runs elsewhere. */
+/** Name of the organization outside the cluster. */
 const REMOTE = 'echo';
 const ORGANIZATION = 'charlie';
 const NODE = 'charlie-outside';
 const NAMESPACE = organizationNamespace(ORGANIZATION);
-/** Fields of this scenario alone: the example's are left as they are. */
+/** A separate field manager, so that the example's fields stay untouched. */
 const FIELD_MANAGER = 'remote-member';
 
-/** A node that peers outside the cluster reach. */
+/** A node that is reachable from outside the cluster. */
 export interface ExposedNode {
   readonly node: string;
-  /** Its `status.externalEnode`, and what stands in it. */
+  /** The node's `status.externalEnode`. `host` and `port` are its parts. */
   readonly enode: string;
   readonly host: string;
   readonly port: number;
 }
 
-/** Each in a document of its own: of a List kubectl expects whole objects. */
+/** Applies separate YAML documents, because kubectl requires complete objects in a List. */
 const apply = (cluster: Cluster, ...manifests: object[]) =>
   cluster.kubectl(['apply', '--server-side', `--field-manager=${FIELD_MANAGER}`, '-f', '-'], {
     input: manifests.map((manifest) => JSON.stringify(manifest)).join('\n---\n'),
@@ -50,8 +50,8 @@ const consortium = (organizations: object[]) => ({
 });
 
 /**
- * An organization that runs elsewhere joins the example's network, and charlie gets a member exposed by a node port of the
- * machine with this address. Returns when that member serves.
+ * Adds a remote organization to the example's network, and gives charlie a member with a NodePort on this Kubernetes
+ * node address. Waits until the member is Ready.
  */
 export async function join(cluster: Cluster, machine: string): Promise<ExposedNode> {
   const enode = `enode://${'e'.repeat(128)}@${OUTSIDE.member}:30303?discport=0`;
@@ -70,12 +70,12 @@ export async function join(cluster: Cluster, machine: string): Promise<ExposedNo
   };
 }
 
-/** Address of documentation (RFC 5737) that a load balancer gives; the machines of the cluster take what is sent to it. */
+/** Documentation address (RFC 5737) for the simulated load balancer. The Kubernetes nodes accept traffic sent to it. */
 const BALANCER = '203.0.113.50';
 
 /**
- * The node is exposed by a load balancer instead. The part of the cloud is played here: it writes the address that it gave into the Service's status,
- * and traffic for that address arrives at the machine. Returns when the node serves at it.
+ * Switches the node's exposure to LoadBalancer. Simulates the cloud controller by writing the address into the
+ * Service's status. Waits until the node is Ready at that address.
  */
 export async function balance(cluster: Cluster): Promise<ExposedNode> {
   await apply(cluster, node({ type: 'LoadBalancer' }));
@@ -96,7 +96,10 @@ export async function balance(cluster: Cluster): Promise<ExposedNode> {
   return serving(cluster, BALANCER, 30303);
 }
 
-/** A port of the machine that a platform team leads to the node itself; the operator is told the address and makes nothing. */
+/**
+ * Switches the node's exposure to Address, for which the operator creates no Service, and creates the NodePort Service
+ * as a platform team would.
+ */
 export async function lead(cluster: Cluster, machine: string, port: number): Promise<ExposedNode> {
   await apply(cluster, node({ type: 'Address', address: `${machine}:${port}` }));
   await apply(cluster, {
@@ -117,7 +120,7 @@ const OWN_WAY = 'own-way-in';
 
 async function serving(cluster: Cluster, host: string, port: number): Promise<ExposedNode> {
   const enode = await become(cluster, 'quorumnode', NODE, '{.status.externalEnode}', `@${host}:${port}?discport=0`);
-  // The address is told to geth, which starts again with it.
+  // geth restarts to advertise the new address.
   await become(cluster, 'quorumnode', NODE, '{.status.conditions[?(@.type=="Ready")].status}', 'True');
   return { node: NODE, enode, host, port };
 }
@@ -133,7 +136,7 @@ async function become(cluster: Cluster, kind: string, name: string, path: string
   return text;
 }
 
-/** The node is no longer to be reached from outside. Returns when the way in is closed. */
+/** Switches the node's exposure to None, and waits until its external Service is deleted. */
 export async function hide(cluster: Cluster): Promise<void> {
   await apply(cluster, node({ type: 'None' }));
   await cluster.kubectl(['wait', `service/${NODE}-p2p-external`, '-n', NAMESPACE, '--for=delete', '--timeout=60s'], {
@@ -141,22 +144,22 @@ export async function hide(cluster: Cluster): Promise<void> {
   });
 }
 
-/** A transaction manager of the example, and its name for everybody. */
+/** The example's Tessera that gets exposed. */
 const MANAGER = { name: 'alpha-tessera', namespace: organizationNamespace('alpha') } as const;
 export const MANAGER_HOST = 'tm.alpha.example';
-/** Port of the remote member's own one. */
+/** Port of the remote member's Tessera. */
 export const REMOTE_MANAGER_PORT = 8443;
 
-/** At once, so that the managers restart once for both. */
+/** Applies both changes together, so that the Tesseras restart only once. */
 const applyBoth = (cluster: Cluster, organizations: object[], spec: object) => {
   const manager = { apiVersion: 'quorum-operator.io/v1alpha1', kind: 'TesseraNode', metadata: MANAGER, spec };
   return apply(cluster, consortium(organizations), manager);
 };
 
 /**
- * An organization that runs elsewhere joins with a transaction manager, and alpha's is exposed by a node port. All managers restart for that, one after the
- * other.
- * @returns the node port, and the certificate of the remote manager
+ * Adds a remote organization with a Tessera, and exposes alpha's Tessera by NodePort. All Tesseras then restart, one at
+ * a time.
+ * @returns the node port and the remote Tessera's certificate
  */
 export async function joinWithManager(cluster: Cluster): Promise<{ port: number; certificate: IssuedCertificate }> {
   const now = new Date();
@@ -176,7 +179,7 @@ export async function joinWithManager(cluster: Cluster): Promise<{ port: number;
   return { port: Number(new URL(await urlOfManager(cluster)).port), certificate };
 }
 
-/** It is as it was before. Returns when the manager goes by its name within the cluster again; the restarts go on. */
+/** Undoes `joinWithTessera`. Returns when the Tessera has its in-cluster URL again, while restarts may continue. */
 export async function leaveWithManager(cluster: Cluster): Promise<void> {
   await applyBoth(cluster, [], {});
   const isBack = async () => !(await urlOfManager(cluster)).includes(MANAGER_HOST);
@@ -188,7 +191,7 @@ async function urlOfManager(cluster: Cluster): Promise<string> {
   return (await cluster.kubectl(['get', 'tesseranode', name, '-n', namespace, '-o', 'jsonpath={.status.url}'])).stdout;
 }
 
-/** Takes both away again, with all that a node leaves behind for its return. */
+/** Removes the remote organization and the exposed member, including the member's key, Service and volume. */
 export async function leave(cluster: Cluster): Promise<void> {
   const remove = (...what: string[]) =>
     cluster.kubectl(['delete', ...what, '-n', NAMESPACE, '--ignore-not-found', '--wait=true', '--timeout=120s'], {

@@ -1,4 +1,4 @@
-/** What Pod Security `restricted` asks of a pod, for servers that scenarios run: fields of its `spec`. */
+/** Pod spec fields that Pod Security `restricted` requires, for servers that the scenarios run. */
 export const restrictedPod = (uid: number) => ({
   automountServiceAccountToken: false,
   securityContext: {
@@ -10,7 +10,7 @@ export const restrictedPod = (uid: number) => ({
   },
 });
 
-/** `securityContext` of its containers. */
+/** Container `securityContext` that Pod Security `restricted` requires. */
 export const restrictedContainer = {
   allowPrivilegeEscalation: false,
   readOnlyRootFilesystem: true,
