@@ -6,7 +6,7 @@ import { Spool } from './spool.ts';
 
 const decoder = new TextDecoder('utf-8', { fatal: true });
 
-/** Roughly what the objects of a chunk take. A chunked body can consist of single bytes. */
+/** Approximate memory overhead per chunk. A chunked body can consist of single bytes. */
 const CHUNK_BYTES = 256;
 
 /** Includes the three types that geth accepts (rpc/http.go). A browser sends none of them without a preflight. */
@@ -14,8 +14,8 @@ const JSON_TYPE = /^application\/(json|json-rpc|jsonrequest|[a-z.-]+\+json)\s*(;
 
 /**
  * Reads a JSON body.
- * @param charge takes the bytes while they are read
- * @throws RpcError: 415 not JSON or compressed, 413 too large (found before or while reading), 400 not UTF-8, 503 no room
+ * @param charge accounts for the bytes as they are read
+ * @throws RpcError with status 415 (not JSON, or compressed), 413 (too large), 400 (not UTF-8) or 503 (out of memory)
  */
 export async function readBody(request: IncomingMessage, maxBytes: number, charge?: Charge): Promise<string> {
   const { 'content-type': type, 'content-encoding': encoding, 'content-length': length } = request.headers;
@@ -34,8 +34,9 @@ export async function readBody(request: IncomingMessage, maxBytes: number, charg
 }
 
 /**
- * All of a body. By events: an iterator takes a twenty-fifth of all that a request costs.
- * @throws RpcError `too_large`, with the rest unread; `memory_exhausted`, with the rest discarded so that the client gets the refusal
+ * Collects a whole body. Uses events, because an async iterator adds 4% to the cost of a request.
+ * @throws RpcError `too_large`, with the rest unread; `memory_exhausted`, with the rest discarded so that the client
+ * gets the error
  */
 export function collect(body: Readable, maxBytes: number, charge?: Charge): Promise<Spool> {
   // The client may have left while its token was verified, and a destroyed stream emits nothing more.
@@ -63,7 +64,7 @@ export function collect(body: Readable, maxBytes: number, charge?: Charge): Prom
       }
     });
     body.on('end', () => (discarded ? reject(memoryExhausted()) : resolve(spool)));
-    // also when the other side hangs up in the middle
+    // Also emitted when the client disconnects mid-body.
     body.on('error', (error) => {
       if (!body.readableEnded) discard();
       reject(error);

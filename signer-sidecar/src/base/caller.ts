@@ -1,33 +1,33 @@
-/** Who asks for something to be signed, and what opens the organization's credential for it. */
+/** The caller of a signing request, and the proof that unlocks the organization's credential. */
 import type { IncomingMessage } from 'node:http';
 import { isWebSocketHandshake } from '@quorum-operator/common/base/http-upgrade.ts';
 import { invalidRequest } from './errors.ts';
 import type { Identity } from './identity.ts';
 import type { Turn } from './turns.ts';
 
-/** What opens the credential of the account's token. Never logged, never stored, never in an error. */
+/** A secret that unlocks the account token's credential. It must never be logged, stored or put in an error. */
 export type AccessProof = { kind: 'session'; secret: string } | { kind: 'password'; password: string };
 
 export interface Caller {
   identity: Identity;
-  /** What allowed the call so far, in words for the audit log, e.g. `scope rpc://eth_sendTransaction`. */
+  /** The rules that have allowed the call so far, for the audit log, such as `scope rpc://eth_sendTransaction`. */
   rules: readonly string[];
-  /** The request may come again with the same key: it is done once. */
+  /** Requests with the same key are executed only once. */
   idempotencyKey?: string | undefined;
   access?: AccessProof | undefined;
-  /** Its place among the transactions of one batch or WebSocket. */
+  /** The request's position among the transactions of one batch or WebSocket. */
   turn?: Turn | undefined;
-  /** Address of the client, as the connection shows it. */
+  /** The client's address, taken from the socket. */
   remoteAddress?: string | undefined;
-  /** Aborted when the gateway is about to exit. A request that waits for a receipt then answers without it. */
+  /** Aborted when the gateway is about to exit. A request that waits for a receipt then responds without it. */
   stopWaiting?: AbortSignal | undefined;
 }
 
 const MAX_PASSWORD_BYTES = 1024;
 
 /**
- * The proof in the headers `Quorum-Session` or `Quorum-Password` (UTF-8, percent-encoded where it is not visible ASCII), or in a
- * WebSocket's sub-protocol `session.<secret>`, since browsers cannot set headers there.
+ * Reads the proof from the header `Quorum-Session` or `Quorum-Password` (percent-encoded UTF-8), or from the WebSocket
+ * subprotocol `session.<secret>`, since browsers cannot set headers there.
  * @throws RpcError 400 when both are given or one is malformed
  */
 export function accessProof(request: IncomingMessage): AccessProof | undefined {
@@ -55,7 +55,7 @@ function decoded(value: string): string {
     const password = decodeURIComponent(value);
     if (password !== '' && Buffer.byteLength(password) <= MAX_PASSWORD_BYTES) return password;
   } catch {
-    // falls through to the refusal, which must not repeat the value
+    // Fall through to the error below, which must not repeat the value.
   }
   throw invalidRequest(`Quorum-Password must be 1 to ${MAX_PASSWORD_BYTES} bytes of percent-encoded UTF-8`);
 }

@@ -1,4 +1,4 @@
-/** Client certificates: which CA vouches for one, and what role its URI SAN gives it. */
+/** Verifies client certificates against the trusted CAs and reads their role from the URI SAN. */
 import { X509Certificate } from 'node:crypto';
 import { badCertificate, type RpcError } from './errors.ts';
 
@@ -41,10 +41,10 @@ function vouchedBy(leaf: X509Certificate, authorities: X509Certificate[], now: n
 }
 
 /**
- * Which role a presented certificate has, and whether the right authority gave it: `operator` by the operator's CA
- * alone, all others by the organization's CA and for this organization. (Both CAs are trusted by the TLS layer, so
- * without this check an organization's CA could make an operator.) Does not rely on state of the TLS session, which a
- * resumed session may lack.
+ * Identifies a client certificate and checks that the right CA issued its role. `operator` requires the operator's CA.
+ * Certificates from the organization's CA must name this organization. TLS trusts both CAs, so without this check an
+ * organization's CA could issue an operator certificate. Does not use TLS session state, which a resumed session may
+ * lack.
  * @param raw DER
  */
 export function identifyCertificate(

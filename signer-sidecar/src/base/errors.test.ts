@@ -1,4 +1,4 @@
-/** Every kind of refusal that a client can meet: its code, its HTTP status, and that it says what to do. */
+/** Tests the code, HTTP status and suggested action of every error that a client can receive. */
 import { describe, expect, test } from 'vitest';
 import { HsmError } from '../adapters/hsm/errors.ts';
 import { CredentialError } from '../adapters/sealing/types.ts';
@@ -15,7 +15,7 @@ const credential = (code: ConstructorParameters<typeof CredentialError>[0]) =>
 
 type Row = [name: string, error: RpcError, code: number, http: number, rest: number, reason: string, retry: boolean];
 
-/** By the name of the function that makes it; `rest` is the status under /v1. */
+/** Named after the function that creates the error. `rest` is the status under /v1. */
 const rows: Row[] = [
   ['missingToken', errors.missingToken(), -32001, 401, 401, 'missing_token', false],
   ['badToken', errors.badToken('it has expired', 'Get another one.'), -32001, 401, 401, 'invalid_token', false],
@@ -88,7 +88,7 @@ const rows: Row[] = [
   ['databaseUnavailable', errors.databaseUnavailable(cause), -32603, 503, 503, 'database_unavailable', true],
   ['auditUnavailable', errors.auditUnavailable(cause), -32603, 503, 503, 'audit_unavailable', true],
   ['databaseError', errors.databaseError(cause), -32603, 500, 500, 'internal', true],
-  // a blind repetition could send twice: not -32603, and not to be retried
+  // A blind retry could send twice, so these are not -32603 and not retryable.
   ['outcomeUnknown', errors.outcomeUnknown('id', cause), -32000, 200, 500, 'outcome_unknown', false],
   ['earlierNotSettled', errors.earlierNotSettled('id', '0x01'), -32000, 200, 500, 'outcome_unknown', false],
   ['givenUp', errors.givenUp('id', '0x01', 'refused'), -32000, 200, 500, 'outcome_unknown', false],
@@ -206,7 +206,7 @@ const rows: Row[] = [
   ['toRefusal', toRefusal(new HsmError('HSM_TIMEOUT', 'late')), -32603, 503, 503, 'hsm_unavailable', true],
 ];
 
-test('none that there is was left out', () => {
+test('covers every exported error function', () => {
   const made = [errors, credentials].flatMap((module) =>
     Object.entries(module).flatMap(([name, value]) =>
       typeof value === 'function' && value !== RpcError ? [name] : [],
@@ -223,7 +223,7 @@ describe.each(rows)('%s', (_, error, code, http, rest, reason, retryable) => {
     expect(error.httpStatus).toBe(http);
     const { status, body } = problem(error);
     expect({ status, body }).toMatchObject({ status: rest, body: { status: rest, code, reason, retryable } });
-    // a sentence for people, in both forms, and nothing of what was behind it
+    // Both forms have a readable action, and neither leaks the cause.
     for (const data of [(said as { error: { data: { action: string } } }).error.data, body as { action: string }]) {
       expect(data.action).toMatch(/^[A-Z"].{5,}[.?]$/s);
     }

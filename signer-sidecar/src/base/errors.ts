@@ -1,6 +1,6 @@
 /**
- * Every error that a client of the door can meet, in one place. Each says what is wrong (`message`) and what to do
- * (`data.action`); `data.reason` is a stable word for programs.
+ * Every error that a gateway client can receive. `message` states the problem, `data.action` the remedy, and
+ * `data.reason` is a stable identifier for programs.
  */
 export * from './errors/behind.ts';
 export * from './errors/methods.ts';

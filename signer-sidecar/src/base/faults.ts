@@ -1,4 +1,4 @@
-/** What a schema found, in words for whoever sent it. */
+/** Rewords schema validation issues for clients. */
 import type { z } from 'zod';
 
 const kinds: Record<string, string> = {
@@ -12,7 +12,7 @@ const kinds: Record<string, string> = {
   null: 'null',
 };
 
-/** Values are not repeated: they may be secrets. */
+/** Never repeats a value, which may be a secret. */
 export function faultText({ message }: Pick<z.core.$ZodIssue, 'message'>): string {
   const wrongType = /^Invalid input: expected (\w+), received (\w+)$/.exec(message);
   if (wrongType === null) return message;

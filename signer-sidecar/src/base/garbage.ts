@@ -1,6 +1,6 @@
 /**
- * Collects garbage early while large messages pass. V8 paces itself by its heap limit and knows nothing of the container's, so the
- * copies of a few finished answers would exceed that (ADR 0042).
+ * Collects garbage early while large messages pass. V8 paces itself by its heap limit and ignores the container's, so
+ * the leftover copies of a few responses would exceed the container's memory (ADR 0042).
  */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
@@ -10,7 +10,7 @@ const MIB = 1024 * 1024;
 /** Bytes of large messages between two checks. */
 const CHECK_BYTES = 4 * MIB;
 
-/** Heap and buffers above which a check collects. An idle gateway has about half of it. */
+/** Size of heap plus buffers above which a check collects. An idle gateway uses about half of this. */
 const COLLECT_BYTES = 96 * MIB;
 
 /** Resident memory above which a collection also compacts the heap and returns its free pages, which takes longer. */
@@ -21,7 +21,7 @@ type Collect = (options?: { type: 'major'; execution: 'sync'; flavor: 'last-reso
 let collect: Collect | undefined;
 let sinceCheck = 0;
 
-/** Only for the gateway's own process. */
+/** Enables early collection. Call it only in the gateway process. */
 export function enableEarlyCollection(): void {
   setFlagsFromString('--expose-gc');
   collect = runInNewContext('gc') as Collect;

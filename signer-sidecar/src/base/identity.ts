@@ -1,27 +1,32 @@
 import type { Scopes } from './scopes.ts';
 
-/** Who is asking. `issuer` and `subject` together name a user; limits, idempotency keys and audit go by both. */
+/**
+ * An authenticated caller. `issuer` and `subject` together identify a user for limits, idempotency keys and auditing.
+ */
 export interface Identity {
-  /** `ticket`: of somebody with a token, for reading alone. */
+  /** A `ticket` is a read-only WebSocket credential issued to a token holder. */
   kind: 'token' | 'certificate' | 'ticket';
   issuer: string;
   subject: string;
   scopes: Scopes;
   /** Roles as signing policies name them: from the issuer's role claims, with its `rolePrefix`. */
   roles?: readonly string[];
-  /** The issuer left the user's groups out of the token, although grants or policies depend on them. */
+  /** Set if the issuer omitted the user's groups from the token, although grants or policies depend on them. */
   groupsOmitted?: true;
   /** Aborted when the key that verified the token is no longer trusted, or its issuer's rules have changed. */
   withdrawn?: AbortSignal;
-  /** When it ends, milliseconds since 1970. */
+  /** Expiry in milliseconds since 1970. */
   expiresAt: number;
-  /** Hash of the ticket, where it came by one. */
+  /** Hash of the ticket, if the caller used one. */
   ticket?: string;
-  /** Another door of the organization: it has counted its users' requests, and is answered by this pod's node alone. */
+  /**
+   * Set for another gateway of the organization. It has already rate-limited its users, and only this pod's node serves
+   * it.
+   */
   isNode?: true;
 }
 
-/** One string for one user, unambiguous whatever the two parts contain. */
+/** Returns an unambiguous key for a user, whatever characters issuer and subject contain. */
 export function identityKey(identity: Pick<Identity, 'issuer' | 'subject'>): string {
   return JSON.stringify([identity.issuer, identity.subject]);
 }

@@ -1,4 +1,4 @@
-/** What a caller asks to have signed, as policies and the audit log see it. */
+/** Signing requests as policies and the audit log see them. */
 
 export interface AccessListEntry {
   address: string;
@@ -8,22 +8,22 @@ export interface AccessListEntry {
 interface Common {
   chainId: number;
   gas: bigint;
-  /** Absent: creates a contract. */
+  /** Absent for a contract creation. */
   to?: string;
   value: bigint;
-  /** 0x and hex. */
+  /** Hex with 0x. */
   data: string;
 }
 
-/** All of a transaction but its nonce and signature. */
+/** A transaction without its nonce and signature. */
 export type TransactionBody = Common &
   (
     | {
         type: 0;
         gasPrice: bigint;
         /**
-         * GoQuorum's private transaction: `data` is the transaction manager's digest of the payload (64 bytes). It is signed
-         * without chain id, so it could be replayed on another chain: an account's key belongs to one chain.
+         * Marks a GoQuorum private transaction, whose `data` is Tessera's 64-byte payload digest. It is signed without
+         * a chain ID and could be replayed on another chain, so an account's key is bound to one chain.
          */
         private?: true;
       }
@@ -33,19 +33,19 @@ export type TransactionBody = Common &
 
 export type SignaturePurpose = 'transaction' | 'sign-transaction' | 'message' | 'typed-data';
 
-/** What a caller wants signed, as far as permission depends on it. */
+/** The parts of a signing request that authorization depends on. */
 export type Intent =
   | {
       kind: 'transaction';
-      /** As in JSON-RPC; REST transfers say `eth_sendTransaction`. */
+      /** The JSON-RPC method. REST transfers use `eth_sendTransaction`. */
       method: string;
-      /** Lower case; absent: creates a contract. */
+      /** Lower case. Absent for a contract creation. */
       to?: string | undefined;
       /** Wei. */
       value: bigint;
-      /** Wei that it takes from the account at most, gas included; absent until gas and its price are chosen. */
+      /** Maximum cost in wei, including gas. Absent until the gas limit and price are chosen. */
       cost?: bigint | undefined;
-      /** 0x and hex, of a private transaction the plain payload. */
+      /** Hex with 0x. For a private transaction, the plaintext payload. */
       data: string;
       private: boolean;
     }

@@ -8,7 +8,7 @@ test.each<[string, unknown]>([
   ['empty values', [{}, [], null, '', undefined, { absent: undefined }]],
   ['a value with toJSON', { at: new Date(0) }],
   ['a batch of several parts', [{ id: '€', result: logs }, { result: { logs, text: 'x'.repeat(600_000) } }]],
-])('%s: the parts are those of JSON.stringify, and a spool joins them', (_, value) => {
+])('the joined parts equal JSON.stringify for %s', (_, value) => {
   const spool = new Spool();
   for (const part of jsonParts(value, (text) => text)) spool.add(part);
   expect(spool.take(String) === JSON.stringify(value)).toBe(true);

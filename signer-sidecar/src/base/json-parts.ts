@@ -1,6 +1,6 @@
 /** Serializes a large value piece by piece. `JSON.stringify` would hold it twice in the heap, and twice again if one character is not Latin-1. */
 
-/** Reaches each log of a receipt, and each step of a trace, in a batch. */
+/** Deep enough to split a batch at each log of a receipt and each step of a trace. */
 const DEPTH = 4;
 
 const PART_CHARACTERS = 256 * 1024;

@@ -11,7 +11,7 @@ const refused = (text: string): string => {
   }
 };
 
-describe('a key that stands twice', () => {
+describe('duplicate keys', () => {
   test.each([
     '{"a":1,"a":2}',
     '{"a":1,"b":{"c":[{"d":1 , "d" :2}]}}',
@@ -20,7 +20,7 @@ describe('a key that stands twice', () => {
     '{"a":1,"\\u0061":2}',
     '{"\\"":1,"\\"":2}',
     '{"x\\\\":1,"x\\\\":2}',
-  ])('%s', (text) => expect(refused(text)).toContain('duplicate key'));
+  ])('refuses %s', (text) => expect(refused(text)).toContain('duplicate key'));
 
   test.each([
     '{"a":"a","b":"a"}',
@@ -28,7 +28,7 @@ describe('a key that stands twice', () => {
     '[{"a":1},{"a":2}]',
     '{"a":["a","a"],"b":"{\\"a\\":1,\\"a\\":2}"}',
     '{"a\\\\":1,"a\\"":2}',
-  ])('none in %s', (text) => expect(refused(text)).toBe(''));
+  ])('accepts %s', (text) => expect(refused(text)).toBe(''));
 });
 
 test.each([
@@ -39,11 +39,11 @@ test.each([
   [`{"a":-${'9'.repeat(400)}}`, 'number'],
   ['[1.5, 2e10, -0.25E-3]', ''],
   [`"${'9'.repeat(100)}"`, ''],
-])('numbers: %s', (text, part) =>
+])('checks that the numbers in %s are exact', (text, part) =>
   expect(refused(text).includes(part) && (refused(text) === '') === (part === '')).toBe(true),
 );
 
-/** How many characters checkJson examines, singly or by searching. */
+/** Counts the characters that checkJson reads, singly or by searching. */
 function charactersRead(text: string): number {
   let read = 0;
   const counting = Object.assign(Object(text) as object, {
@@ -61,7 +61,7 @@ function charactersRead(text: string): number {
   return read;
 }
 
-test('depth is bounded, in time that is linear', () => {
+test('limits the nesting depth and runs in linear time', () => {
   const nested = (depth: number) => `${'['.repeat(depth)}${']'.repeat(depth)}`;
   expect(refused(nested(64))).toBe('');
   expect(refused(nested(65))).toContain('64 levels');
@@ -73,11 +73,11 @@ test('depth is bounded, in time that is linear', () => {
   }
 });
 
-test('what JSON.stringify writes passes, and any text ends', () => {
+test('accepts the output of JSON.stringify and terminates on any input', () => {
   fc.assert(
     fc.property(fc.json({ maxDepth: 6 }), (text) => {
       const value = JSON.parse(text) as unknown;
-      // numbers beyond 2^53 are refused, wherever they stand
+      // Numbers beyond 2^53 are refused in any position.
       const large = JSON.stringify(value).match(/(?<![\w"\\])-?[0-9]{16,}/) !== null;
       return large || refused(JSON.stringify(value)) === '';
     }),

@@ -1,6 +1,6 @@
 /**
- * What must be known of JSON before it is parsed: how deep it is, before it costs anybody a stack; that no key stands twice, of which
- * another reader may take the other one; that no number changes its value when it is read.
+ * Checks JSON before it is parsed: for nesting that could overflow a stack, for duplicate keys that parsers resolve
+ * differently, and for numbers that would lose precision.
  */
 import { parseError, type RpcError } from './errors.ts';
 
@@ -17,12 +17,13 @@ const NINE = code('9');
 const [BRACE, BRACE_END, BRACKET, BRACKET_END] = ['{', '}', '[', ']'].map(code);
 
 /**
- * One pass over a text that may be JSON; what is none is left to JSON.parse.
- * @param onLargeId told where the id of a JSON-RPC call is a number beyond 2^53; absent: it is refused like any such number
+ * Checks the text in one pass. Syntax errors are left to JSON.parse.
+ * @param onLargeId called with the position of a JSON-RPC id beyond 2^53. Without it, such an id is refused like any
+ * other.
  * @throws RpcError
  */
 export function checkJson(text: string, onLargeId?: (start: number, end: number) => void): void {
-  /** Keys of the objects that are open, null for arrays. */
+  /** The keys of each open object, or null for an array. */
   const open: (Set<string> | null)[] = [];
   let keyNext = false;
   let key: string | undefined;
@@ -73,7 +74,7 @@ function addKey(keys: Set<string>, text: string, start: number, end: number): st
     try {
       key = JSON.parse(text.slice(start, end + 1)) as string;
     } catch {
-      return undefined; // no JSON: found when it is parsed
+      return undefined; // invalid JSON, which JSON.parse will report
     }
   }
   if (keys.has(key)) throw parseError('an object has a duplicate key');

@@ -12,7 +12,7 @@ const codeOf = (text: string): number => {
 };
 
 describe('JSON-RPC bodies', () => {
-  test('a single call and a batch', () => {
+  test('parses a single call and a batch', () => {
     expect(parseBody('{"jsonrpc":"2.0","id":1,"method":"eth_call"}', 3)).toEqual({
       batch: false,
       calls: [{ id: 1, method: 'eth_call', params: [] }],
@@ -47,13 +47,13 @@ describe('JSON-RPC bodies', () => {
     ['['.repeat(1_000_000), -32700],
     [`{"jsonrpc":"2.0","id":1,"method":"m","params":${'['.repeat(100)}${']'.repeat(100)}}`, -32700],
     [`{"jsonrpc":"2.0","id":1,"method":"m","params":["${'['.repeat(1000)}\\"["]}`, 0],
-  ])('%.60s: %i', (text, code) => {
+  ])('returns for %.60s the error code %i', (text, code) => {
     expect(codeOf(text)).toBe(code);
   });
 });
 
 test.each(['9007199254740992', '9007199254740993', '18446744073709551615', '-9007199254740993', '1e+21', '1.5E400'])(
-  'the id %s is answered as it was written, and the same digits as a string stay a string',
+  'echoes the id %s exactly, and keeps the same digits in quotes a string',
   (id) => {
     const parsed = parseBody(
       `[{"jsonrpc":"2.0","params":[{"a":1}],"id" : ${id},"method":"m"},{"jsonrpc":"2.0","id":"${id}","method":"m"},{"id":${id}}]`,

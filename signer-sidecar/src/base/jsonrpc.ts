@@ -1,4 +1,4 @@
-/** JSON-RPC 2.0: what comes in, strictly; what goes out. */
+/** Strict parsing of JSON-RPC 2.0 requests, and construction of responses. */
 import { randomUUID } from 'node:crypto';
 import { batchTooLarge, invalidRequest, parseError, type RpcError } from './errors.ts';
 import { checkJson } from './json-text.ts';
@@ -18,9 +18,9 @@ export type RpcResponse = { jsonrpc: '2.0'; id: RpcId } & (
 
 export interface ParsedBody {
   batch: boolean;
-  /** In order of the request; what was no valid call is its error. */
+  /** In request order. An invalid call is represented by its error. */
   calls: (RpcCall | { id: RpcId; error: RpcError })[];
-  /** Some ids are numbers beyond 2^53: pass the answer through `exactIds`. */
+  /** Set if some ids are numbers beyond 2^53. Pass the response through `exactIds`. */
   largeIds?: true;
 }
 
@@ -34,15 +34,15 @@ const MAX_ID_LENGTH = 256;
 const LARGE_ID = `${randomUUID()}:`;
 const largeIdPattern = new RegExp(`"${LARGE_ID}([-+.0-9eE]+)"`, 'g');
 
-/** The text of an answer with the large ids of its request as the client wrote them. */
+/** Restores the request's large ids in a response text, exactly as the client wrote them. */
 export function exactIds({ largeIds }: ParsedBody, answer: string): string {
   return largeIds ? answer.replace(largeIdPattern, '$1') : answer;
 }
 
 /**
- * Parses a body. What is passed on later is made from this result, never from the text, so that a duplicate key or
- * an odd encoding cannot show geth another request than the one that was checked.
- * @throws RpcError when there is nothing that could be answered call by call
+ * Parses a body. Forwarded requests are built from this result and never from the text, so that a duplicate key or odd
+ * encoding cannot make geth see a different request than the one checked.
+ * @throws RpcError if the body as a whole is invalid
  */
 export function parseBody(text: string, maxBatch: number): ParsedBody {
   let quoted = '';

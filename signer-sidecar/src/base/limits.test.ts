@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { InFlight, RateLimiter } from './limits.ts';
 
-test('a burst, then the sustained rate, each subject for itself', () => {
+test('allows a burst and then the sustained rate, per subject', () => {
   let now = 0;
   const limiter = new RateLimiter({ perSecond: 10, burst: 3, now: () => now });
   expect([1, 2, 3, 4].map(() => limiter.take('a'))).toEqual([0, 0, 0, 1]);
@@ -13,7 +13,7 @@ test('a burst, then the sustained rate, each subject for itself', () => {
   expect([1, 2, 3, 4].map(() => limiter.take('a'))).toEqual([0, 0, 0, 1]);
 });
 
-test('a batch costs its length; one above the burst needs a full bucket', () => {
+test('charges a batch by its length, capped at a full bucket', () => {
   let now = 0;
   const limiter = new RateLimiter({ perSecond: 1, burst: 5, now: () => now });
   expect(limiter.take('a', 4)).toBe(0);
@@ -23,7 +23,7 @@ test('a batch costs its length; one above the burst needs a full bucket', () => 
   expect(limiter.take('a')).toBe(1);
 });
 
-test('memory is bounded; a refund is not more than the burst', () => {
+test('bounds the number of buckets and caps refunds at the burst', () => {
   const limiter = new RateLimiter({ perSecond: 1, burst: 1, maxKeys: 100, now: () => 0 });
   for (let key = 0; key < 1000; key += 1) limiter.take(`${key}`);
   expect(limiter.size).toBe(100);
@@ -33,7 +33,7 @@ test('memory is bounded; a refund is not more than the burst', () => {
   expect(limiter.take('999')).toBe(1);
 });
 
-test('in flight: one user leaves a quarter to others, and several leave something to the next', () => {
+test('InFlight limits a user to three quarters and leaves room for each further user', () => {
   const inFlight = new InFlight(100);
   const fill = (user: string) => {
     let entered = 0;
@@ -48,7 +48,7 @@ test('in flight: one user leaves a quarter to others, and several leave somethin
   expect(fill('a')).toBeGreaterThan(50);
 });
 
-test('in flight: whoever has nothing there any more is forgotten, and nobody else', () => {
+test('InFlight forgets only users without requests', () => {
   const inFlight = new InFlight(4);
   for (let turn = 0; turn < 3; turn += 1) inFlight.enter('stays');
   for (let user = 0; user < 1_000; user += 1) {
@@ -59,7 +59,7 @@ test('in flight: whoever has nothing there any more is forgotten, and nobody els
   expect(inFlight.count).toBe(3);
 });
 
-test('in flight: full, left, idle', async () => {
+test('InFlight refuses when full and resolves idle() after the last leave()', async () => {
   const inFlight = new InFlight(1);
   expect(inFlight.enter()).toBe(true);
   expect(inFlight.enter()).toBe(false);

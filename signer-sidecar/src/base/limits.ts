@@ -1,4 +1,4 @@
-/** Token buckets and a count of requests in flight. Memory is bounded: the bucket unused for longest is forgotten. */
+/** Token buckets and a count of requests in flight. Memory is bounded by evicting the least recently used bucket. */
 
 interface Bucket {
   tokens: number;
@@ -10,7 +10,7 @@ export class RateLimiter {
   readonly #burst: number;
   readonly #maxKeys: number;
   readonly #now: () => number;
-  /** In order of last use, the oldest first. */
+  /** Least recently used first. */
   readonly #buckets = new Map<string, Bucket>();
 
   /** @param options.now milliseconds, monotonic */
@@ -22,8 +22,8 @@ export class RateLimiter {
   }
 
   /**
-   * Takes `cost` tokens of `key`. A cost above the burst is taken as the whole burst, so that it can pass at all.
-   * @returns 0 when taken, else the seconds to wait (at least 1, rounded up), with nothing taken
+   * Takes `cost` tokens from the bucket of `key`. The cost is capped at the burst, so that any request can pass.
+   * @returns 0 on success, otherwise the whole seconds to wait (at least 1), with nothing taken
    */
   take(key: string, cost = 1): number {
     const now = this.#now();
@@ -31,7 +31,7 @@ export class RateLimiter {
     const bucket = this.#buckets.get(key) ?? { tokens: this.#burst, at: now };
     bucket.tokens = Math.min(this.#burst, bucket.tokens + ((now - bucket.at) / 1000) * this.#perSecond);
     bucket.at = now;
-    // each move leaves garbage that only a full collection finds: none before there is anything to forget soon
+    // Reordering leaves garbage that only a full collection frees, so do it only when eviction is near.
     if (this.#buckets.size > this.#maxKeys / 2) this.#buckets.delete(key);
     this.#buckets.set(key, bucket);
     this.#forget();
@@ -40,7 +40,7 @@ export class RateLimiter {
     return 0;
   }
 
-  /** Gives one token back: what was taken turned out not to count. */
+  /** Returns one token to the bucket. */
   refund(key: string): void {
     const bucket = this.#buckets.get(key);
     if (bucket !== undefined) bucket.tokens = Math.min(this.#burst, bucket.tokens + 1);
@@ -57,17 +57,17 @@ export class RateLimiter {
   }
 }
 
-/** Nobody gets a further place who has so many times what is free. */
+/** A user who holds this many times the number of free slots gets no more. */
 const SHARE = 3;
 
 /**
- * Counts what is in flight, up to a limit. One user alone can have three quarters of it; the more users want much, the less
- * each can have, and there is always something left for the next one.
+ * Counts work in flight, up to a limit. A single user can hold three quarters of it. Shares shrink as more users
+ * compete, so that some room is left for the next user.
  */
 export class InFlight {
   readonly limit: number;
   #count = 0;
-  /** By user. Who has nothing in flight any more stays in for a while: a map that grows and shrinks leaves garbage. */
+  /** Slots per user. Entries at zero are kept for a while, because a Map that grows and shrinks leaves garbage. */
   readonly #held = new Map<string, number>();
   #idle: (() => void)[] = [];
 
@@ -80,8 +80,9 @@ export class InFlight {
   }
 
   /**
-   * False when full, or when `user` has his share. Every true must be followed by one leave().
-   * @param user absent: has no share, only the limit
+   * Takes a slot. Each success must be followed by one `leave`.
+   * @param user if absent, only the total limit applies
+   * @returns false if the limit or the user's share is reached
    */
   enter(user?: string): boolean {
     const free = this.limit - this.#count;

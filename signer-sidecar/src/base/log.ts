@@ -1,6 +1,6 @@
 import { type DestinationStream, type Logger, pino } from 'pino';
 
-/** Fields that must never be in a log, at the top and one or two levels down. */
+/** Fields to redact, at the top level and up to two levels below. */
 const secret = [
   'authorization',
   'cookie',
@@ -16,7 +16,7 @@ const secret = [
 ];
 const paths = secret.flatMap((name) => [`["${name}"]`, `*["${name}"]`, `*.*["${name}"]`]);
 
-/** JSON lines on standard output, with secrets taken out. */
+/** Creates a logger that writes JSON lines to standard output, with secrets redacted. */
 export function createLogger(level: string, name: string, destination?: DestinationStream): Logger {
   const options = {
     level,

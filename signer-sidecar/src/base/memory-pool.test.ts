@@ -28,7 +28,7 @@ test('a full pool refuses large charges and admits small ones until the reserve 
   expect([admitted, pool.bytes]).toEqual([128, 80 * MIB]);
 });
 
-test('one user gets three quarters, and another gateway gets all', () => {
+test('one user gets three quarters of the pool, and another gateway gets all of it', () => {
   const { pool, hold } = setUp();
   const first = hold('a', 48);
   expect([pool.open('a').take(MIB), pool.open('a').take(SMALL_BYTES)]).toEqual([false, true]);
@@ -36,7 +36,7 @@ test('one user gets three quarters, and another gateway gets all', () => {
   expect(pool.open(undefined).take(63 * MIB)).toBe(true);
 });
 
-test('the oldest read grows at the expense of the newest, and not the reverse', () => {
+test('the oldest read can evict the newest, but not the reverse', () => {
   const { read } = setUp();
   const [oldest, middle, newest] = [read('a', 20), read('b', 20), read('c', 20)];
   expect(newest.take(5 * MIB)).toBe(false);
@@ -44,7 +44,7 @@ test('the oldest read grows at the expense of the newest, and not the reverse', 
   expect(mibOf(oldest, middle, newest)).toEqual([25, 20, 0]);
 });
 
-test('a user with several reads gives way to a newer read of another user', () => {
+test("a user with several reads loses one to another user's newer read", () => {
   const { read } = setUp();
   const [first, second] = [read('a', 24), read('a', 24)];
   expect(mibOf(read('b', 30), first, second)).toEqual([30, 24, 0]);

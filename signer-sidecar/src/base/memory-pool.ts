@@ -4,16 +4,18 @@ import { noteLargeMessage } from './garbage.ts';
 /** A charge up to this size may use the pool's reserve. */
 export const SMALL_BYTES = 128 * 1024;
 
-/** How long a client may take to send a message, or may pause in reading one, before its room can go to another user. */
+/**
+ * Time that a client may take to send a message, or may pause in reading one, before its memory can go to another user.
+ */
 export const CLIENT_GRACE_MS = 10_000;
 
-/** How the pool takes a charge's bytes back. */
+/** Describes how the pool can reclaim a charge's bytes. */
 export interface Eviction {
-  /** Ends the work and returns its bytes. */
+  /** Aborts the work and releases its bytes. */
   evict(): void;
   /** The bytes are still being read, so eviction costs only a retryable error. */
   growing?: true;
-  /** From this time on, in the pool's clock, the client counts as too slow. */
+  /** Time on the pool's clock after which the client counts as too slow. */
   overdueAt?(): number;
 }
 
@@ -90,7 +92,10 @@ export class MemoryPool {
     return this.#bytes + bytes > limit ? 'pool' : undefined;
   }
 
-  /** The largest charge of another user's slow client. Sparing the taker's own keeps a user from renewing stalled requests for ever. */
+  /**
+   * Finds the largest overdue charge of another user. Skipping the taker's own keeps a user from renewing stalled
+   * requests forever.
+   */
   #overdue({ user }: Charge): Charge | undefined {
     const now = this.#now();
     let largest: Charge | undefined;
@@ -103,7 +108,10 @@ export class MemoryPool {
     return largest;
   }
 
-  /** The newest large read of the user who has the most of them. The oldest read always finishes, and no user can crowd out another. */
+  /**
+   * Finds the newest large read of the user who has the most. The oldest read always finishes, and no user can crowd
+   * out another.
+   */
   #lastInLine(taker: Charge, shortage: 'share' | 'pool', small: boolean): Charge | undefined {
     const reads: Charge[] = [];
     for (const [charge, { growing }] of this.#evictions) {
@@ -116,7 +124,7 @@ export class MemoryPool {
   }
 }
 
-/** The bytes that one request or connection holds in a pool. Must end with `release`. */
+/** The bytes that one request or connection holds in a pool. The owner must call `release`. */
 export class Charge {
   readonly user: string | undefined;
   /** Higher for newer charges. */
@@ -153,7 +161,7 @@ export class Charge {
     this.force(-Math.min(bytes, this.#bytes));
   }
 
-  /** @param eviction undefined: the charge cannot be evicted */
+  /** @param eviction undefined if the charge cannot be evicted */
   setEviction(eviction: Eviction | undefined): void {
     this.#pool.setEviction(this, eviction);
   }

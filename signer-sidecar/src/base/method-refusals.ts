@@ -1,4 +1,4 @@
-/** Why the gateway refuses a method of GoQuorum 24.4.1 or of a wallet, and what to do instead. */
+/** Reasons and alternatives for the GoQuorum 24.4.1 and wallet methods that the gateway refuses. */
 
 interface Refusal {
   /** The first match in `REFUSALS` applies. */

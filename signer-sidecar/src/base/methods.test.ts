@@ -41,14 +41,14 @@ describe('methods', () => {
   });
 
   test.each(['eth_accounts', 'eth_sendTransaction', 'eth_signTransaction', 'eth_sign', 'personal_sign'])(
-    '%s is answered by the door',
+    '%s is handled by the gateway',
     (method) => {
       expect(methodKind(method).kind).toBe('local');
     },
   );
 
   test.each(['eth_call', 'net_version', 'web3_clientVersion', 'istanbul_getValidators', 'eth_sendRawTransaction'])(
-    '%s is passed',
+    '%s is passed to geth',
     (method) => {
       expect(methodKind(method).kind).toBe('passed');
     },

@@ -13,14 +13,14 @@ import pkcs11, { type RsaOAEP } from 'pkcs11js';
 import { fromPkcs11, HsmError } from './errors.ts';
 import { findObjects, readAttribute, TEMPLATE_REFUSED } from './keys.ts';
 
-/** Label of the RSA key pair whose public half seals keys of transaction managers. */
+/** Label of the RSA key pair whose public key seals Tessera keys. */
 export const SEALING_LABEL = 'tessera-seal';
 const MODULUS_BITS = 3072;
 
 /**
- * Makes the key pair on the token. Its private half decrypts and does nothing else, and no call returns it.
- * @param exportable the token may export it under a wrapping key (CKA_EXTRACTABLE)
- * @throws HsmError, also when the token makes no RSA keys of this length
+ * Generates the sealing key pair on the token. The private key is sensitive and can only decrypt.
+ * @param exportable whether the token may export the key under a wrapping key (CKA_EXTRACTABLE)
+ * @throws HsmError, also if the token does not support RSA keys of this length
  */
 export function generateSealingKey(session: Session, id: Buffer, exportable = false): void {
   const common: ITemplate = { token: true, label: SEALING_LABEL, id, keyType: KeyType.RSA };
@@ -54,7 +54,7 @@ export function generateSealingKey(session: Session, id: Buffer, exportable = fa
 }
 
 /**
- * The sealing key of the token; undefined where there is none.
+ * Finds the token's sealing key, if any.
  * @throws HsmError KEY_AMBIGUOUS
  */
 export function findSealingKey(session: Session): SealingKey | undefined {
@@ -111,16 +111,16 @@ const parameter: RsaOAEP = {
 const OAEP = { mechanism: MechanismEnum.RSA_PKCS_OAEP, parameter };
 
 /**
- * Decrypts with the private half.
- * @param session of its own: an error may leave an operation active on it, so it must be closed afterwards
- * @returns the wrapped key; whoever has it overwrites it
- * @throws HsmError KEY_NOT_FOUND; what a module says to a ciphertext that is not for this key differs
+ * Decrypts with the sealing key.
+ * @param session a dedicated session. Close it afterwards, because an error can leave an operation active.
+ * @returns the plaintext key, which the caller must wipe
+ * @throws HsmError KEY_NOT_FOUND. The error for another key's ciphertext differs between modules.
  */
 export async function unwrap(session: Session, wrapped: Buffer): Promise<Buffer> {
   const key = findPrivateHalf(session);
   if (key === undefined) throw new HsmError('KEY_NOT_FOUND', `The token has no key ${SEALING_LABEL}.`);
   const { lib } = session;
-  // the native side keeps raw pointers to both without a reference: this frame holds them until it has answered
+  // The binding keeps only raw pointers to both buffers, so this frame keeps them alive until the call completes.
   const input = Buffer.allocUnsafeSlow(wrapped.length);
   wrapped.copy(input);
   const output = Buffer.allocUnsafeSlow(512);

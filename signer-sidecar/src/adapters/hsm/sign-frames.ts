@@ -1,7 +1,7 @@
 import type { HsmSignature } from './types.ts';
 import { FRAME_SIGN, RecordBatch, SIGN_RECORD, SIGNED_RECORD } from './wire.ts';
 
-/** Digests on their way to the HSM process: those of one turn of the event loop go together. */
+/** Batches the digests of one event loop iteration into one frame for the HSM process. */
 export class SignFrames {
   readonly #records = new RecordBatch(FRAME_SIGN, SIGN_RECORD);
   readonly #write: (frame: Buffer) => void;
@@ -11,7 +11,10 @@ export class SignFrames {
     this.#write = write;
   }
 
-  /** @param keyIndex of the key among those that the process has named; @param digest 32 bytes */
+  /**
+   * @param keyIndex index into the keys of the process's last `ready` message
+   * @param digest 32 bytes
+   */
   add(id: number, keyIndex: number, digest: Uint8Array): void {
     const { buffer, offset } = this.#records.add();
     buffer.writeUInt32BE(id, offset);
@@ -25,18 +28,18 @@ export class SignFrames {
     });
   }
 
-  /** To a process that has logged out meanwhile, too: it says no to each. */
+  /** Sends the batch even if the process has logged out. The process then rejects each request. */
   flush(): void {
     if (this.#records.count > 0) this.#write(this.#records.take());
   }
 
-  /** What was not sent is for a process that has ended. */
+  /** Discards unsent records after the process has exited. */
   forget(): void {
     this.#records.take();
   }
 }
 
-/** Reads a frame of signatures that the HSM process has made. */
+/** Parses a frame of signatures from the HSM process. */
 export function readSigned(payload: Buffer, signed: (id: number, signature: HsmSignature) => void): void {
   for (let offset = 0; offset + SIGNED_RECORD <= payload.length; offset += SIGNED_RECORD) {
     const hex = payload.toString('hex', offset + 4, offset + 68);

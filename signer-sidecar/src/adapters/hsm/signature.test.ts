@@ -10,7 +10,7 @@ const numberOf = (bytes: Uint8Array) => BigInt(`0x${Buffer.from(bytes).toString(
 const secret = createHash('sha256').update('key').digest();
 const publicKey = Buffer.from(secp256k1.publicKeyCreate(secret, false));
 
-/** As an HSM gives it: with the greater s half of the time. */
+/** Signs like an HSM, with a high s half of the time. */
 function signed(digest: Uint8Array, key = secret): { raw: Buffer; low: Buffer; parity: number } {
   const { signature, recid } = secp256k1.ecdsaSign(digest, key);
   const low = Buffer.from(signature);
@@ -20,7 +20,7 @@ function signed(digest: Uint8Array, key = secret): { raw: Buffer; low: Buffer; p
 
 const finish = (signature: Buffer, digest: Uint8Array) => finishSignature(signature, digest, publicKey);
 
-it('signatures are made low-s, with the parity that recovers the key', () => {
+it('normalizes signatures to low-s and returns the parity that recovers the key', () => {
   for (let index = 0; index < 1_000; index++) {
     const digest = createHash('sha256').update(`${index}`).digest();
     const { raw, low, parity } = signed(digest);
@@ -29,7 +29,7 @@ it('signatures are made low-s, with the parity that recovers the key', () => {
   }
 });
 
-it('digests at the edges are no exception', () => {
+it('handles boundary digest values', () => {
   for (const value of [0n, 1n, ORDER - 1n, ORDER, ORDER + 1n, (1n << 256n) - 1n]) {
     const digest = bytesOf(value);
     const { raw, parity } = signed(digest);
@@ -37,7 +37,7 @@ it('digests at the edges are no exception', () => {
   }
 });
 
-it('one of another digest, another key or another r or s is none', () => {
+it('rejects a signature with a different digest, key, r or s', () => {
   for (let index = 0; index < 200; index++) {
     const digest = randomBytes(32);
     const other = Buffer.from(digest);
@@ -54,7 +54,7 @@ it('one of another digest, another key or another r or s is none', () => {
   }
 });
 
-it('values that no signature has are refused', () => {
+it('rejects out-of-range values and wrong lengths', () => {
   const digest = randomBytes(32);
   const { low } = signed(digest);
   const with_ = (at: number, value: bigint) => {

@@ -4,13 +4,13 @@ import { HsmError } from './errors.ts';
 const scratch = Buffer.allocUnsafeSlow(65);
 
 /**
- * Makes a raw PKCS#11 ECDSA signature (r‖s, 64 bytes) into what Ethereum takes: low-s, with its recovery id found by
- * recovery. The check against the known key is also what catches a signature over another digest, which a native
- * module can produce when memory moves under it.
- * @param signature normalised in place
+ * Converts a raw PKCS#11 ECDSA signature (r‖s, 64 bytes) to Ethereum's form: low-s, with a recovery id. Comparing the
+ * recovered key also catches a signature over the wrong digest, which a native module can produce if its input buffer
+ * is freed.
+ * @param signature normalized in place
  * @param publicKey 65 bytes, uncompressed
  * @returns parity of R's y coordinate
- * @throws HsmError SIGNATURE_WRONG when the signature is not one by this key over this digest
+ * @throws HsmError SIGNATURE_WRONG if the signature does not match the key and digest
  */
 export function finishSignature(signature: Buffer, digest: Uint8Array, publicKey: Buffer): 0 | 1 {
   if (signature.length !== 64) {

@@ -6,18 +6,18 @@ import { findPrivateKey } from './keys.ts';
 import { closeQuietly, openSession } from './module.ts';
 
 /**
- * One session and the memory it signs with. The native binding keeps raw pointers to both buffers without a reference,
- * so they live as long as the session does, outside Buffer's shared slabs.
+ * A session and its signing buffers. The native binding keeps only raw pointers to the buffers, so they live as long as
+ * the session and are allocated outside Buffer's shared pool.
  */
 export interface SigningSession {
   readonly session: Session;
-  /** By key index; found on first use. Some modules, such as CloudHSM's, give each session its own handles. */
+  /** Key handles by key index, found on first use. Some modules, such as CloudHSM's, have per-session handles. */
   readonly handles: (Handle | undefined)[];
   readonly input: Buffer;
   readonly output: Buffer;
-  /** `performance.now()` of the signature under way. */
+  /** Start time of the running signature, from `performance.now()`. */
   startedAt: number;
-  /** Its signature takes too long, so it does not count against the limit. */
+  /** Whether the session hangs and no longer counts against the limit. */
   replaced: boolean;
 }
 
@@ -25,21 +25,21 @@ export interface SigningSession {
 const REFUSED_MS = 10_000;
 /** Sessions left to others on a device that has run out: a process needs one to log in and one to sign. */
 const RESERVE = 2;
-/** Preparations may follow each other without a pause until they and their pauses add up to this. */
+/** Time budget within which preparations may run back to back. The skipped pauses count against it. */
 const BURST_MS = 10;
 
 /**
  * The sessions of a signing pool, opened on demand up to a limit.
  *
- * Opening a session and finding a key block the thread. Each such preparation is therefore followed by an equally long pause, in which
- * prepared sessions sign and the process answers its watchdog.
+ * Preparing a session (opening it and finding a key) blocks the thread. Each preparation is therefore followed by an
+ * equally long pause, in which prepared sessions sign and the process responds to pings.
  */
 export class SigningSessions {
   readonly #slot: Slot;
   readonly #keys: readonly HsmKey[];
   readonly #size: number;
   readonly #onLimit: (limit: number, error: HsmError) => void;
-  /** The most recently used one is last. */
+  /** Least recently used first. */
   readonly #idle: SigningSession[] = [];
   /** Idle and running sessions, without replaced ones. */
   #count = 0;
@@ -56,12 +56,12 @@ export class SigningSessions {
     this.#onLimit = onLimit;
   }
 
-  /** Sessions whose signature hangs. */
+  /** Number of sessions whose signature hangs. */
   get replaced(): number {
     return this.#replaced;
   }
 
-  /** How long the last preparation took. */
+  /** Duration of the last preparation. */
   get preparationMs(): number {
     return this.#preparationMs;
   }
@@ -81,7 +81,7 @@ export class SigningSessions {
     return this.#lowered?.limit ?? this.#size;
   }
 
-  /** An idle session that has the key's handle. It does not call the module. */
+  /** Takes an idle session that already has the key's handle, without calling the module. */
   takePrepared(keyIndex: number): SigningSession | undefined {
     if (this.#idle.at(-1)?.handles[keyIndex] !== undefined) return this.#idle.pop();
     const index = this.#idle.findLastIndex(({ handles }) => handles[keyIndex] !== undefined);
@@ -113,7 +113,7 @@ export class SigningSessions {
     }
   }
 
-  /** A session outside the limit. @throws HsmError */
+  /** Opens a session that does not count against the limit. @throws HsmError */
   open(): SigningSession {
     const [input, output] = [Buffer.allocUnsafeSlow(32), Buffer.allocUnsafeSlow(128)];
     return { session: openSession(this.#slot), handles: [], input, output, startedAt: 0, replaced: false };
@@ -142,14 +142,14 @@ export class SigningSessions {
     }
   }
 
-  /** Frees the place of a session whose signature hangs. */
+  /** Stops counting a hung session against the limit. */
   replace(signing: SigningSession): void {
     signing.replaced = true;
     this.#count--;
     this.#replaced++;
   }
 
-  /** Takes back a session that has signed; one too many is closed. */
+  /** Returns a session to the idle list, or closes it if the pool is over its limit. */
   release(signing: SigningSession): void {
     if (signing.replaced) {
       signing.replaced = false;

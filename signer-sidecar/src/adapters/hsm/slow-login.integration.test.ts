@@ -1,4 +1,4 @@
-/** Slow, hung and session-limited devices: a real HSM process at the stand-in module. */
+/** Tests slow, hung and session-limited devices, with a real HSM process and the stand-in module. */
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import pino from 'pino';
@@ -36,7 +36,7 @@ async function start(count: number, changes: Partial<HsmOptions>, tuning: Partia
   return ids;
 }
 
-/** The account token: it is idle, and therefore pinged, before somebody logs in. */
+/** Starts the account token's process, which is idle, and therefore pinged, before any login. */
 async function startIdle(count: number, sessions: number, tuning: Partial<HsmTuning> = {}): Promise<string[]> {
   const ids = await start(count, { sessions, pinFile: undefined as never }, tuning);
   await until(() => expect(hsm.idle()).toBe(true));
@@ -67,18 +67,19 @@ const burst = (ids: string[], length: number) =>
 it.each([
   { keys: 2, searchMs: 60 },
   { keys: 20, searchMs: 5 },
-])('64 sessions with $keys keys at $searchMs ms a search log in and sign', async ({ keys, searchMs }) => {
+])('logs in and signs with 64 sessions, $keys keys and $searchMs ms per search', async ({ keys, searchMs }) => {
   device.control({ search_us: searchMs * 1_000, latency_us: 2_000 });
   const ids = await startIdle(keys, 64);
   const pid = hsm.pid();
   await openSession();
-  // both halves of each key, and the health check's handle; twice if the bootstrap's login ended before the session began
+  // Each login searches twice per key and once for the health check. There are two logins if the bootstrap's ended
+  // before the session began.
   expect(count('search')).toBeLessThanOrEqual(count('login') * (2 * keys + 1));
   await burst(ids, 128);
   expect(hsm.pid()).toBe(pid);
 });
 
-it('a C_Login that takes longer than a ping may take is not killed', async () => {
+it('a C_Login that is slower than the ping timeout is not killed', async () => {
   device.control({ login_ms: 2_500 });
   const ids = await startIdle(1, 4, { pingIntervalMs: 50, pingTimeoutMs: 2_000 });
   const pid = hsm.pid();

@@ -3,7 +3,7 @@ import { basename, join } from 'node:path';
 import { HsmError } from './errors.ts';
 import { unpack, unpackTo } from './tar.ts';
 
-/** Where SoftHSM finds its settings, given the folder it is unpacked into; set as SOFTHSM2_CONF. */
+/** Returns the path to set as SOFTHSM2_CONF for tokens unpacked in `directory`. */
 export function softHsmConfigFile(directory: string): string {
   return join(directory, 'softhsm2.conf');
 }
@@ -25,12 +25,12 @@ export function writeSoftHsmConfig(directory: string): string {
 }
 
 /**
- * Unpacks the token afresh. Done at every start of the HSM process, since a login rewrites the token's file and a crash
- * in that moment leaves it empty.
+ * Unpacks a fresh copy of the token. This runs at every start of the HSM process, because a login rewrites the token's
+ * file and a crash at that moment leaves it empty.
  *
  * The keys always come from `archiveFile`, to which the token Job adds. A PIN only wraps the token's master key, in
  * `token.object` (Token::setUserPIN in SoftHSM), so that file from a copy with another PIN opens the newer keys too.
- * @param rotated a packed copy of the token from after a PIN rotation
+ * @param rotated an archive of the token from after a PIN rotation
  * @throws HsmError ARCHIVE_INVALID
  */
 export async function unpackSoftHsm(archiveFile: string, directory: string, rotated?: Buffer): Promise<void> {

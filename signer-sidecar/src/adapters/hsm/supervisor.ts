@@ -29,21 +29,21 @@ import {
   type Unwrapped,
 } from './wire.ts';
 
-/** What the sidecar writes down about its token, and remembers. */
+/** The gateway's records about its token: PIN attempts, audit entries and configured keys. */
 export interface HsmRecords {
-  /** Refused PINs; absent: remembered for this process alone. */
+  /** Refused PINs. Default: kept in memory by this process. */
   readonly pins?: PinMemory;
-  /** Lets the PIN of `pinFile` log in again when `pins` cannot be asked. */
+  /** Allows a login with the PIN in `pinFile` while `pins` is unavailable. */
   readonly goodPin?: GoodPin;
-  /** Absent: no signature is made but those that are asked for, so that a token may fail without being noticed. */
+  /** Without this, no test signatures are made, so a token failure can go unnoticed. */
   readonly testEntry?: TestEntry;
-  /** The only keys that are read and used. Absent: those of `testKeyIds`, or without them all secp256k1 keys of the token. */
+  /** The only keys that are read and used. Default: `testKeyIds`, or else all secp256k1 keys on the token. */
   readonly keys?: readonly ConfiguredKey[];
   /** CKA_IDs of the keys to test at each login. Only the first that the token has can fail the health check. */
   readonly testKeyIds?: readonly string[];
 }
 
-/** Keeps one HSM process running, and speaks with it. */
+/** Keeps one HSM process running and exchanges messages with it. */
 export class Supervisor implements AccountHsm, ServiceHsm {
   readonly #options: HsmOptions;
   readonly #log: Logger;
@@ -56,18 +56,18 @@ export class Supervisor implements AccountHsm, ServiceHsm {
   readonly #goodPin: GoodPin | undefined;
   readonly #tests: TestDigests;
   readonly #keyTests: KeyTests;
-  /** Ends when the last login was tested. */
+  /** Resolves when the last login's test signature has finished. */
   #tested: Promise<void> = Promise.resolve();
   #child: HsmChild | undefined;
   #keys: readonly HsmKey[] = [];
-  /** As the token told them last. */
+  /** The keys from the most recent read of the token. */
   #seenKeys: readonly HsmKey[] = [];
   #index = new Map<string, number>();
   #ready = false;
   #idle = false;
   #epoch = 1;
   #error: { code: HsmErrorCode; message: string } | undefined;
-  /** Why the present process ends, once it or we have said so. */
+  /** Why the current process is exiting, as reported by the process or set by `#kill`. */
   #reason: { code: HsmErrorCode; message: string } | undefined;
   #pinVersion = '';
   #archiveVersion = '';
@@ -136,7 +136,6 @@ export class Supervisor implements AccountHsm, ServiceHsm {
     return this.#idle;
   }
 
-  /** Of the HSM process, while there is one. */
   pid(): number | undefined {
     return this.#child?.process.pid;
   }
@@ -173,7 +172,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
     if (child === undefined || !(this.#ready || this.#idle)) return Promise.reject(this.#unavailable());
     return this.#credentials.add((id) => {
       const frame = encodeControl({ type: 'credential', id, request: request as CredentialRequest });
-      // it holds a password or a secret
+      // The frame contains a password or secret.
       child.channel.write(frame, () => frame.fill(0));
     });
   }
@@ -205,7 +204,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
       .access;
   }
 
-  /** SoftHSM: a key was added to the packed token since it was unpacked; the next process has it. */
+  /** SoftHSM only: restarts the process if the archive changed after unpacking, for example because a key was added. */
   #freshToken(child: HsmChild): void {
     if (this.#child !== child || fileVersion(this.#options.softhsm?.archiveFile) === this.#archiveVersion) return;
     this.#kill('had an outdated copy of the token');
@@ -213,7 +212,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
 
   release(hold: string): void {
     if (!this.#ready) return;
-    // what was asked for before goes before
+    // Send earlier signing requests before the release.
     this.#signs.flush();
     this.#child?.channel.write(encodeControl({ type: 'release', hold }));
   }
@@ -300,14 +299,14 @@ export class Supervisor implements AccountHsm, ServiceHsm {
     } else if (message.type === 'failed') {
       this.#reason = { code: message.code as HsmErrorCode, message: message.message };
     } else if (message.type === 'credential-done') {
-      // whoever opened a session finds the token ready
+      // Wait for the test signature, so that the token is ready when the session opens.
       void this.#tested.then(() => this.#credentials.resolve(message.id, message.result));
     } else if (message.type === 'credential-failed') {
       this.#credentials.reject(message.id, message.error);
     }
   }
 
-  /** A key that the login lacked can only be used after another login. */
+  /** Handles a reread of the keys. A key that was missing at login can be used only after a new login. */
   #sawKeys(keys: readonly HsmKey[]): void {
     this.#seenKeys = keys;
     if (!this.#ready) return;
@@ -330,9 +329,9 @@ export class Supervisor implements AccountHsm, ServiceHsm {
   }
 
   /**
-   * Has the token sign what means nothing: nothing else tells a living one from one whose files or device have gone. When it does not sign
-   * its process is replaced.
-   * @returns `untested` when there is no audit entry for it, or the HSM is busy; `gone` when this login has ended
+   * Signs a test digest, the only way to detect a token whose files or device are gone. On failure, the process is
+   * replaced.
+   * @returns `untested` if no audit entry can be written or the HSM is busy, `gone` if this login has ended
    */
   async #test(keys: readonly HsmKey[]): Promise<'signs' | 'untested' | 'gone'> {
     const signing = keys.filter(({ attributes }) => attributes.sign);
@@ -369,7 +368,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
     this.#liveness.watch();
   }
 
-  /** Logged out, or not yet in. Signatures that were asked for and not begun end here, those begun come before this. */
+  /** Enters the logged-out state. Queued signatures fail, and running ones have already finished. */
   #becomeIdle(why: string): void {
     this.#epoch += 1;
     this.#ready = false;
@@ -419,8 +418,8 @@ export class Supervisor implements AccountHsm, ServiceHsm {
   }
 
   /**
-   * Tokens lock after a few wrong PINs, so nothing is tried again until somebody has written another one. One that is locked has no attempts to
-   * lose, and nobody writes a PIN anew that was right: it is asked now and then whether it was unlocked.
+   * Waits for the PIN file to change, because tokens lock after a few wrong PINs. A locked token is also retried
+   * periodically: it has no attempts left to lose, and the file does not change when a correct PIN is unlocked.
    */
   #awaitPin(locked: boolean): void {
     const askAt = locked ? performance.now() + this.#tuning.lockedMs : Number.POSITIVE_INFINITY;

@@ -21,7 +21,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-/** Makes an archive with the system's tar, as an independent writer of the format. */
+/** Creates an archive with the system's tar, as an independent implementation of the format. */
 function systemTar(...args: string[]): Buffer {
   return execFileSync('tar', ['--format=ustar', '-czf', '-', ...args], {
     cwd: folder,
@@ -30,7 +30,7 @@ function systemTar(...args: string[]): Buffer {
 }
 
 describe('packing', () => {
-  it('brings a folder back as it was, readable by its owner only', async () => {
+  it('round-trips a folder with owner-only permissions', async () => {
     mkdirSync(join(folder, 'from/token/empty'), { recursive: true });
     writeFileSync(join(folder, 'from/token/token.object'), Buffer.alloc(1500, 7));
     writeFileSync(join(folder, 'from/token/lock'), '');
@@ -42,13 +42,13 @@ describe('packing', () => {
     expect(await packDirectory(join(folder, 'to'))).toEqual(archive);
   });
 
-  it('is read by the system tar', async () => {
+  it('writes archives that the system tar reads', async () => {
     const archive = await pack([{ path: 'a/b', kind: 'file', content: Buffer.from('text') }]);
     const read = execFileSync('tar', ['-xzOf', '-', 'a/b'], { input: archive, encoding: 'utf8' });
     expect(read).toBe('text');
   });
 
-  it('reads what the system tar wrote', async () => {
+  it('reads archives that the system tar writes', async () => {
     mkdirSync(join(folder, 'x'));
     writeFileSync(join(folder, 'x/y'), 'why');
     expect((await unpack(systemTar('./x'))).map(({ path, kind }) => [path, kind])).toEqual([
@@ -58,8 +58,8 @@ describe('packing', () => {
   });
 });
 
-describe('what is refused', () => {
-  it('paths outside the root', async () => {
+describe('invalid archives', () => {
+  it('refuses paths outside the root', async () => {
     writeFileSync(join(folder, 'file'), 'x');
     await expect(unpack(systemTar('-P', '--transform=s,^,../,', 'file'))).rejects.toThrow(/"\.\.\/file" .*path/);
     await expect(unpack(systemTar('-P', '--transform=s,^,/tmp/,', 'file'))).rejects.toThrow(/"\/tmp\/file" .*path/);
@@ -68,14 +68,14 @@ describe('what is refused', () => {
     );
   });
 
-  it('links', async () => {
+  it('refuses links', async () => {
     symlinkSync('/etc/passwd', join(folder, 'link'));
     const archive = systemTar('link');
     await expect(unpackTo(archive, join(folder, 'to'))).rejects.toThrow(/directory \(\w*link\)/i);
     expect(existsSync(join(folder, 'to/link'))).toBe(false);
   });
 
-  it('damage', async () => {
+  it('refuses truncated or corrupted data', async () => {
     const archive = await pack([{ path: 'file', kind: 'file', content: Buffer.alloc(2000, 1) }]);
     const plain = gunzipSync(archive);
     await expect(unpack(archive.subarray(0, 40))).rejects.toThrow(/gzip/);
@@ -85,7 +85,7 @@ describe('what is refused', () => {
     await expect(unpack(gzipSync(plain))).rejects.toThrow(/checksum/);
   });
 
-  it('more bytes than a token can have', async () => {
+  it('refuses more than 16 MiB of unpacked data', async () => {
     await expect(unpack(gzipSync(Buffer.alloc(17 * 1024 * 1024)))).rejects.toThrow(/\b16777216 bytes/);
   });
 });

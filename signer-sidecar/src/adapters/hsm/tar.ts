@@ -15,7 +15,7 @@ export interface ArchiveEntry {
   readonly content: Buffer;
 }
 
-/** Packs the content of a folder (not the folder itself), sorted by path, with no times and no owners: same in, same out. */
+/** Packs a folder's contents reproducibly: sorted by path, without timestamps or owners. */
 export function packDirectory(directory: string): Promise<Buffer> {
   const entries: ArchiveEntry[] = [];
   const walk = (relative: string): void => {

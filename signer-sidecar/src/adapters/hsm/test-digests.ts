@@ -3,13 +3,13 @@ import type { Logger } from 'pino';
 import type { HsmErrorCode } from './errors.ts';
 
 /**
- * Writes an audit entry that tells the digests of signatures that will test a key.
- * @returns the digests; each may be signed once, with this key
- * @throws when it cannot be written now
+ * Writes an audit entry that determines the digests of a key's upcoming test signatures.
+ * @returns the digests, each of which may be signed once with this key
+ * @throws if the entry cannot be written now
  */
 export type TestEntry = (key: HsmKey) => Promise<Buffer[]>;
 
-/** What a token is given to sign for a test: nothing that no audit entry has told before. */
+/** Supplies digests for test signatures. Each is recorded in the audit log before it is signed. */
 export class TestDigests {
   readonly #begin: TestEntry | undefined;
   readonly #log: Logger;
@@ -18,18 +18,18 @@ export class TestDigests {
   #beginning: Promise<void> | undefined;
   #problem: { code: HsmErrorCode; message: string } | undefined;
 
-  /** @param begin absent: there never is one */
+  /** @param begin undefined disables test signatures */
   constructor(begin: TestEntry | undefined, log: Logger) {
     this.#begin = begin;
     this.#log = log;
   }
 
-  /** Why the token is not tested, when it should be. */
+  /** The reason why test signatures are being skipped, if any. */
   get problem(): { code: HsmErrorCode; message: string } | undefined {
     return this.#problem;
   }
 
-  /** @returns undefined while no entry can be written: then nothing may be signed */
+  /** @returns undefined while no audit entry can be written, in which case nothing may be signed */
   async next(key: HsmKey): Promise<Buffer | undefined> {
     if (this.#begin === undefined) return undefined;
     try {

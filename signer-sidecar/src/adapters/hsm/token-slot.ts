@@ -4,7 +4,7 @@ import { findSlot, openModule, reinitialize } from './module.ts';
 import { unpackSoftHsm } from './softhsm.ts';
 import type { HsmOptions } from './types.ts';
 
-/** How often a token that is not seen is looked for before the process gives up (the parent starts another later). */
+/** Searches for the token before the process gives up. The supervisor starts another process later. */
 const TOKEN_ATTEMPTS = 6;
 
 /** The initialised module of the HSM process, and the slot of its token. */
@@ -47,7 +47,7 @@ export class TokenSlot {
     this.#slot = await findSlot(this.#module!, this.token, TOKEN_ATTEMPTS);
   }
 
-  /** Whether the token is still there. @throws HsmError */
+  /** Checks that the token is still present. @throws HsmError */
   look(): void {
     try {
       this.#slot?.getToken();

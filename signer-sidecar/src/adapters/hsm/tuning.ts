@@ -1,28 +1,27 @@
 import { ITERATIONS } from '../sealing/kdf.ts';
 
-/** Times in milliseconds; tests shorten them. No configuration reaches any of this. */
+/** Timing in milliseconds, and limits. Tests override them, but users cannot configure them. */
 export interface HsmTuning {
-  /** The HSM process must have found its token this long after it was started. */
+  /** Deadline for a new HSM process to find its token. */
   readonly startTimeoutMs: number;
   /** Deadline of each step of a login, logout or PIN change. The other deadlines are suspended meanwhile. */
   readonly loginTimeoutMs: number;
-  /** How often the claim on a PIN is renewed during a login; see PinMemory. */
+  /** Renewal interval of the claim on a PIN during a login. See PinMemory. */
   readonly loginRenewMs: number;
-  /** How often the HSM process is asked whether its event loop turns. */
   readonly pingIntervalMs: number;
-  /** No answer for this long: it hangs, and is killed. */
+  /** The HSM process is killed if a ping gets no response for this long. */
   readonly pingTimeoutMs: number;
   readonly restartFirstMs: number;
   readonly restartMaxMs: number;
-  /** Ready for this long: the count of failures starts again. */
+  /** The failure count is reset after the process has been ready for this long. */
   readonly stableAfterMs: number;
   readonly pinPollMs: number;
-  /** A token whose PIN is locked is asked again after so long. */
+  /** Retry interval for a token whose PIN is locked. */
   readonly lockedMs: number;
   readonly healthIntervalMs: number;
-  /** Signatures waited for at once; more are refused at once. */
+  /** Limit of pending signatures. Further requests are refused immediately. */
   readonly maxPending: number;
-  /** Of PBKDF2, for keys that are wrapped from now on. */
+  /** PBKDF2 iterations for newly wrapped keys. */
   readonly passwordIterations: number;
 }
 
@@ -42,10 +41,13 @@ export const defaultTuning: HsmTuning = {
   passwordIterations: ITERATIONS,
 };
 
-/** Of the time to start: four minutes at most. */
+/** Caps the start timeout at four minutes. */
 const MAX_DOUBLINGS = 3;
 
-/** Each time twice as long: on a machine with too much to do, processes that are killed as they start keep it so. */
+/**
+ * Returns the start timeout, which doubles with each failure. On an overloaded host, killing slow starts would only add
+ * load.
+ */
 export function startPatienceMs({ startTimeoutMs }: HsmTuning, failures: number): number {
   return startTimeoutMs * 2 ** Math.min(failures, MAX_DOUBLINGS);
 }

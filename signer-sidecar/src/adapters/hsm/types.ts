@@ -2,7 +2,9 @@ import type { HsmKey } from '@quorum-operator/common/contracts/hsm-keys.ts';
 import type { CredentialOp, CredentialRequest, CredentialResults } from '../sealing/types.ts';
 import type { KeyAccess, KeyName } from './key-access.ts';
 
-/** How to reach a token and its keys through a PKCS#11 module. Everything here is safe to log: it names files, not secrets. */
+/**
+ * Options for reaching a token through a PKCS#11 module. They contain file names but no secrets, and are safe to log.
+ */
 export interface HsmOptions {
   /** Absolute path of the PKCS#11 shared library. */
   readonly modulePath: string;
@@ -12,17 +14,17 @@ export interface HsmOptions {
   /** Serials of the tokens that this one replaces. Credentials that were sealed for them are accepted. */
   readonly earlierSerials?: readonly string[];
   /**
-   * File that holds the user PIN; read in the child process only, which logs in with it at once and stays so (the service
-   * token). Absent: the PIN comes with the sessions of users, and without one nobody is logged in (the account token).
+   * File with the user PIN, for the service token. Only the HSM process reads it, and it logs in at startup and stays
+   * logged in. Absent for the account token, which is logged in only while a user session is open.
    */
   readonly pinFile?: string;
-  /** The most signatures made at once. Each needs a read-write session, which is opened on first use. */
+  /** Limit of concurrent signatures. Each needs a read-write session, which is opened on first use. */
   readonly sessions: number;
   /** Deadline for one signature in milliseconds, queueing included. */
   readonly signTimeoutMs: number;
-  /** SoftHSM only: where the packed token is, and the folder of a memory volume it is unpacked into. */
+  /** SoftHSM only: the token archive, and the folder on a memory volume to unpack it into. */
   readonly softhsm?: { readonly archiveFile: string; readonly directory: string };
-  /** Variables that the module reads, such as the place of its configuration; nothing secret. */
+  /** Environment variables for the module, such as its configuration path. They must not be secret. */
   readonly environment?: Readonly<Record<string, string>>;
 }
 
@@ -40,15 +42,17 @@ export type KeyTestResult = { readonly kind: 'signs' } | { readonly kind: 'fails
 export interface HsmClient {
   /** The configured keys that the last login found; empty before the first. */
   keys(): readonly HsmKey[];
-  /** The same as the token has told them last: they are read every half minute while somebody is logged in. Absent: as at the last login. */
+  /**
+   * The keys from the most recent read of the token, which repeats every 30 s while logged in. If absent, use `keys`.
+   */
   seenKeys?(): readonly HsmKey[];
   /** The latest test of the key with that CKA_ID. Keys are tested at each login. */
   keyTest?(keyId: string): KeyTestResult | undefined;
-  /** True while signatures can be had. */
+  /** Whether the token can sign now. */
   ready(): boolean;
-  /** True while nothing is missing but somebody's session: the token is there, and nobody is logged in. */
+  /** Whether the token is present but logged out, waiting for a user session. */
   idle?(): boolean;
-  /** Why `ready()` is false, or the last thing that went wrong, or why the token is not tested; names codes and files, never a PIN. */
+  /** Why the token is not ready or not tested, or the last failure. Never contains a PIN. */
   lastError(): { readonly code: string; readonly message: string } | undefined;
   /**
    * Signs 32 bytes with the key of that CKA_ID (hex). The signature is low-s, and the key recovered from it has been
@@ -56,35 +60,35 @@ export interface HsmClient {
    * @throws HsmError
    */
   sign(keyId: string, digest: Uint8Array): Promise<HsmSignature>;
-  /** Lets signatures in flight end (bounded by the deadline), then ends the child process. */
+  /** Waits for pending signatures until their deadline, then stops the HSM process. */
   stop(): Promise<void>;
 }
 
-/** The process of the service token, which also opens what was sealed for it. */
+/** The service token's client, which also decrypts data sealed for that token. */
 export interface ServiceHsm extends HsmClient {
   /**
    * Decrypts a wrapped key with the token's sealing key (RSA-OAEP).
-   * @returns what was wrapped; the caller overwrites it
-   * @throws HsmError BAD_REQUEST when it was not wrapped for this token, KEY_NOT_FOUND when the token has no such key
+   * @returns the plaintext, which the caller must wipe
+   * @throws HsmError BAD_REQUEST if it was not wrapped for this token, KEY_NOT_FOUND if the token has no sealing key
    */
   unwrap(wrapped: Uint8Array): Promise<Buffer>;
   /**
-   * What this login can do with a key that is not configured for it. The signature is discarded in the HSM process.
-   * @param digest absent: only look for the key
+   * Tests this login's access to a key that is not configured for it. The HSM process discards the signature.
+   * @param digest if absent, only searches for the key
    * @throws HsmError
    */
   keyAccess(key: KeyName, digest?: Uint8Array): Promise<KeyAccess>;
 }
 
-/** The process of the account token: the PIN comes out of sealed credentials. */
+/** The account token's client. Its PIN comes from sealed credentials. */
 export interface AccountHsm extends HsmClient {
   idle(): boolean;
-  /** Of the HSM process, while there is one. */
+  /** PID of the HSM process, if one is running. */
   pid(): number | undefined;
-  /** Another number after every logout and every end of the process: what was opened before has to be opened again. */
+  /** A counter that changes at every logout and process exit. Credentials opened before must be opened again. */
   epoch(): number;
   /** @throws CredentialError, HsmError */
   credential<Op extends CredentialOp>(request: CredentialRequest<Op>): Promise<CredentialResults[Op]>;
-  /** A session has ended; with the last one the process logs out. */
+  /** Releases a closed session's hold. The process logs out after the last one. */
   release(hold: string): void;
 }

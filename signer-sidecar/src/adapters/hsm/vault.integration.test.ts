@@ -1,4 +1,4 @@
-/** The vault by itself, with a token that only remembers what it was asked. */
+/** Tests the vault in isolation, with a token that only records its logins. */
 import { randomUUID } from 'node:crypto';
 import { afterAll, expect, it } from 'vitest';
 import { ITERATIONS, KdfThread } from '../sealing/kdf.ts';
@@ -38,7 +38,7 @@ async function begun(iterations: number) {
 const open = (vault: Vault, wrap: WrapRow, credentials: CredentialRow[]) =>
   vault.handle({ op: 'open', proof: { kind: 'password', user, wrap, password: PASSWORD }, credentials, hold });
 
-it('a count of iterations that has risen is taken up at the next opening', async () => {
+it('rewraps the key at the next login after the iteration count is raised', async () => {
   const { token, credential, wrap } = await begun(1_000);
   expect(wrap).toMatchObject({ iterations: 1_000, version: 1 });
   const now = new Vault(token, kdf, { iterations: 2_000 });
@@ -49,7 +49,7 @@ it('a count of iterations that has risen is taken up at the next opening', async
   expect(token.pins).toEqual(['1234', '1234', '1234']);
 });
 
-it('nobody lowers the count, changes the salt or takes somebody else’s row', async () => {
+it('rejects a row with a changed iteration count, version, salt or ciphertext', async () => {
   const { token, credential, wrap } = await begun(1_000);
   const vault = new Vault(token, kdf, { iterations: 1_000 });
   const other = await begun(1_000);
@@ -66,7 +66,7 @@ it('nobody lowers the count, changes the salt or takes somebody else’s row', a
   expect(token.pins).toEqual(['1234']);
 });
 
-it('a wrong password costs what a right one costs, and what somebody costs whom nobody knows', async () => {
+it('does the same work for a correct password, a wrong password and an unknown user', async () => {
   const { token, credential, wrap } = await begun(1_000);
   const asked: { iterations: number; salt: number }[] = [];
   const counting = {
@@ -90,7 +90,7 @@ it('a wrong password costs what a right one costs, and what somebody costs whom 
   expect(token.pins).toEqual(['1234', '1234']);
 });
 
-it('a wrong password costs the same for a row of fewer iterations, and is wrong also when there is no room for the rest', async () => {
+it("pads a wrong password's work to the current iteration count, and still rejects it when the queue is full", async () => {
   const { token, credential, wrap } = await begun(1_000);
   let spent = 0;
   let room = true;
@@ -114,7 +114,7 @@ it('a wrong password costs the same for a row of fewer iterations, and is wrong 
   expect(await cost(wrap)).toBe(1_000);
 });
 
-it('a new PIN is random, as long as the token takes, and keeps the user of "user:password"', async () => {
+it('generates a random PIN of the token\'s maximum length and keeps the user of "user:password"', async () => {
   const token = new RememberingToken();
   const vault = new Vault(token, kdf, { iterations: 1_000 });
   const asked = { op: 'bootstrap' as const, user, pin: 'cu:old', password: PASSWORD, keyVersion: 1, version: 1 };
@@ -125,7 +125,7 @@ it('a new PIN is random, as long as the token takes, and keeps the user of "user
   expect(token.pins.at(-1)).toMatch(/^cu:[A-Za-z0-9]{9}$/);
 });
 
-it('what users’ rows are made with is OWASP’s count', async () => {
+it("wraps keys with OWASP's iteration count by default", async () => {
   const vault = new Vault(new RememberingToken(), kdf);
   const asked = { op: 'bootstrap' as const, user, pin: '1234', password: PASSWORD, keyVersion: 1, version: 1 };
   expect((await vault.handle(asked)).wrap.iterations).toBe(ITERATIONS);

@@ -1,4 +1,7 @@
-/** What the HSM process does with passwords, sessions and sealed rows. The only place where a PIN is in clear. */
+/**
+ * Handles passwords, sessions and sealed rows in the HSM process. This is the only place where a sealed PIN is
+ * decrypted.
+ */
 import { randomBytes } from 'node:crypto';
 import { ITERATIONS, type Kdf } from '../sealing/kdf.ts';
 import {
@@ -29,7 +32,7 @@ import {
 } from '../sealing/types.ts';
 import { type Opened, Opener, type VaultToken } from './opener.ts';
 
-/** Who works at the token without a session of his own keeps it logged in only so long. */
+/** Duration of the login for an operation without a user session, such as a bootstrap or PIN change. */
 const WORK_HOLD_MS = 5_000;
 
 type Request<Op extends CredentialOp> = CredentialRequest<Op>;
@@ -39,7 +42,7 @@ export class Vault {
   readonly #opener: Opener;
   readonly #now: () => number;
 
-  /** @param options.iterations of new wrapped keys; tests of other things lower it */
+  /** @param options.iterations PBKDF2 iterations for newly wrapped keys. Tests lower it for speed. */
   constructor(token: VaultToken, kdf: Kdf, options: { now?: () => number; iterations?: number } = {}) {
     this.#token = token;
     this.#now = options.now ?? Date.now;
@@ -104,7 +107,7 @@ export class Vault {
     };
     const organizationKey = randomBytes(KEY_BYTES);
     try {
-      // a PIN that is not the token's must not be sealed
+      // Verify the PIN before sealing it.
       await this.#token.login({ ...credential, brought }, version, this.#workHold('bootstrap'));
       const bound = context.credential(user.organization, keyVersion, version);
       const sealed = sealCredential(organizationKey, bound, credential);
@@ -196,7 +199,7 @@ export class Vault {
       if (current === undefined || next === undefined)
         throw new CredentialError('TAMPERED', 'A credential is missing.');
       try {
-        // all that can fail comes before the token is asked
+        // Do everything that can fail before changing the token's PIN.
         const after = sessions.flatMap((session) => resealed(session, key, next.version, next.credential));
         const packed = await this.#change({ ...opened, credentials: [current] }, next, request);
         const archive =
@@ -227,7 +230,7 @@ export class Vault {
       await this.#token.login({ ...credential, brought }, version, hold);
       return undefined;
     } catch (error) {
-      // the others go on with the PIN that is in force
+      // Log in again with the current PIN, so that other sessions continue.
       await this.#opener.login(opened, hold).catch(() => undefined);
       throw error;
     }
@@ -254,8 +257,8 @@ function sealedSession(key: Buffer, row: OpenSession, credential: Credential, or
 }
 
 /**
- * The session with another credential in it; its secret stays the same, and is not needed. None when its row is not as it was
- * sealed: it would not have opened, either.
+ * Reseals a session with another credential. The session's secret is unchanged and not needed. A tampered row is
+ * skipped, since it could not be opened anyway.
  */
 function resealed(session: SessionRow, organizationKey: Buffer, version: number, credential: Credential): SessionRow[] {
   let key: Buffer | undefined;
@@ -270,7 +273,7 @@ function resealed(session: SessionRow, organizationKey: Buffer, version: number,
   }
 }
 
-/** A random PIN as long as the token takes, at most 32 characters; of `user:password` the user stays. */
+/** Generates a random PIN of the token's maximum length, up to 32 characters. Keeps the user of `user:password`. */
 function newPin(old: Buffer, { max }: { min: number; max: number }): Buffer {
   const colon = old.indexOf(':');
   const user = colon === -1 ? Buffer.alloc(0) : old.subarray(0, colon + 1);

@@ -1,7 +1,7 @@
 /**
- * The messages between the sidecar and its HSM process: frames of `u32 length, u8 type, payload` (big endian) over a
- * socket pair. Signatures travel as fixed-size records, many to a frame, because they are what there are many of; all
- * else is JSON.
+ * The protocol between the gateway and its HSM process: frames of `u32 length, u8 type, payload` (big endian) over a
+ * socket pair. Signatures are the bulk of the traffic and travel as fixed-size records, many per frame. All else is
+ * JSON.
  */
 
 import type { HsmKey } from '@quorum-operator/common/contracts/hsm-keys.ts';
@@ -16,9 +16,9 @@ export type ControlToWorker =
       readonly healthIntervalMs: number;
       readonly passwordIterations: number;
     }
-  /** Answer to `may-log-in`. */
+  /** Response to `may-log-in`. */
   | { readonly type: 'log-in'; readonly may: MayLogIn }
-  /** The sidecar has seen this login: signatures asked for from here on mean its keys. */
+  /** Acknowledges a login. Key indexes in later signing requests refer to that login's keys. */
   | { readonly type: 'seen'; readonly login: number }
   /** Carries secrets: the frame is overwritten once it is sent. */
   | {
@@ -26,21 +26,23 @@ export type ControlToWorker =
       readonly id: number;
       readonly request: import('../sealing/types.ts').CredentialRequest;
     }
-  /** A key that was wrapped for the token (base64) is asked for; the answer is `credential-done`, and secret. */
+  /** Decrypts `wrapped` (base64) with the sealing key. The response is `credential-done` and contains a secret. */
   | { readonly type: 'unwrap'; readonly id: number; readonly wrapped: string }
-  /** The answer is `credential-done`. `digest` is base64. */
+  /** The response is `credential-done`. `digest` is base64. */
   | { readonly type: 'key-access'; readonly id: number; readonly key: KeyName; readonly digest?: string | undefined }
-  /** A session has ended. */
+  /** A user session was closed. */
   | { readonly type: 'release'; readonly hold: string }
   | { readonly type: 'ping' }
-  /** What the token says of its keys now is to be told. */
+  /** Rereads the token's keys. The response is `keys`. */
   | { readonly type: 'look-at-keys' }
   | { readonly type: 'stop' };
 
 /**
- * `unknown`: nobody can say now whether the token has refused this PIN before. `good-before`: nor that, but it has logged in from this pod,
- * and may be shown unless the token itself tells of a wrong one. `unanswered`: the last login with it never returned, so it is not shown.
- * `good-unanswered`: the same for a PIN that has logged in before; it is treated like `good-before`.
+ * - `unknown`: the record of refused PINs is unavailable.
+ * - `good-before`: as `unknown`, but the PIN has logged in from this pod. Try it unless the token reports a wrong
+ *   attempt.
+ * - `unanswered`: the last login with this PIN never returned. Do not try it.
+ * - `good-unanswered`: as `unanswered`, but the PIN has logged in before. Treated like `good-before`.
  */
 export type MayLogIn = 'yes' | 'no' | 'unknown' | 'good-before' | 'unanswered' | 'good-unanswered';
 
@@ -53,15 +55,15 @@ export type Unwrapped = { readonly unwrapped: string };
 export type KeyTested = { readonly access: KeyAccess };
 
 export type ControlToParent =
-  /** Logged in, for the `login`th time of this process. */
+  /** Logged in. `login` counts this process's logins. */
   | { readonly type: 'ready'; readonly keys: readonly HsmKey[]; readonly login: number }
-  /** The token is there, and nobody is logged in. */
+  /** The token is present but logged out. */
   | { readonly type: 'idle'; readonly why: string }
-  /** A login is wanted; one at a time. See PinMemory. */
+  /** Requests permission to log in. At most one request is pending. See PinMemory. */
   | { readonly type: 'may-log-in'; readonly pin: string; readonly brought: boolean }
-  /** The step begins now; absent: the last one has ended. */
+  /** A login step begins. An absent `step` means that the last one has finished. */
   | { readonly type: 'login-step'; readonly step?: LoginStep | undefined }
-  /** What came of it. */
+  /** The result of C_Login. */
   | { readonly type: 'login-tried'; readonly pin: string; readonly refused: boolean }
   | {
       readonly type: 'credential-done';
@@ -84,12 +86,12 @@ export type ControlToParent =
         | { readonly of: 'hsm'; readonly code: string; readonly message: string; readonly retryable: boolean };
     }
   | { readonly type: 'pong' }
-  /** The keys as they are now. Signatures are asked for by those of the last `ready`. */
+  /** The token's current keys. Signing requests still index the keys of the last `ready`. */
   | { readonly type: 'keys'; readonly keys: readonly HsmKey[] }
   | { readonly type: 'log'; readonly level: 'debug' | 'info' | 'warn' | 'error'; readonly message: string }
-  /** The worker cannot go on; it ends after this. */
+  /** A fatal error. The worker exits after this message. */
   | { readonly type: 'failed'; readonly code: string; readonly message: string }
-  /** One signature failed; errors are rare, so they may cost more. */
+  /** One signature failed. Failures are rare, so they can use JSON. */
   | {
       readonly type: 'sign-failed';
       readonly id: number;
@@ -108,7 +110,7 @@ export const SIGN_RECORD = 4 + 2 + 32;
 export const SIGNED_RECORD = 4 + 64 + 1;
 
 const HEADER = 5;
-/** Larger than any honest frame, so that a confused peer cannot make us allocate without bound. */
+/** Larger than any valid frame. Bounds the allocation if the stream is corrupt. */
 const MAX_FRAME = 16 * 1024 * 1024;
 
 export interface Frame {
@@ -119,14 +121,14 @@ export interface Frame {
 export function encodeControl(message: ControlToWorker | ControlToParent): Buffer {
   const json = JSON.stringify(message);
   const length = Buffer.byteLength(json);
-  // not out of a shared slab, and written once, so that whoever sends a secret can overwrite it
+  // Allocate outside Buffer's shared pool and write once, so that the sender can wipe a secret.
   const frame = Buffer.allocUnsafeSlow(HEADER + length);
   writeHeader(frame, FRAME_CONTROL, length);
   frame.write(json, HEADER);
   return frame;
 }
 
-/** Collects fixed-size records into one frame, so that a turn of the event loop costs one write. */
+/** Collects fixed-size records into one frame, so that an event loop iteration needs only one write. */
 export class RecordBatch {
   readonly #type: number;
   readonly #size: number;
@@ -155,7 +157,7 @@ export class RecordBatch {
     return { buffer: this.#buffer, offset };
   }
 
-  /** The finished frame; the batch is empty again afterwards. */
+  /** Returns the frame and empties the batch. */
   take(): Buffer {
     const length = this.#count * this.#size;
     writeHeader(this.#buffer, this.#type, length);
@@ -169,7 +171,7 @@ export class RecordBatch {
 export class FrameReader {
   #rest: Buffer = Buffer.alloc(0);
 
-  /** @throws Error when the stream is not ours: a frame longer than any honest one. */
+  /** @throws Error if a frame exceeds the size limit */
   push(chunk: Buffer, onFrame: (frame: Frame) => void): void {
     let buffer = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk]);
     while (buffer.length >= HEADER) {

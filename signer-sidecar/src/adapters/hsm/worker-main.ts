@@ -1,4 +1,4 @@
-/** Entry of the HSM process when the sidecar runs from source; in the image it is `main.mjs hsm-worker`. */
+/** Entry point of the HSM process when running from source. The image uses `main.mjs hsm-worker`. */
 import { enableCompileCache, flushCompileCache } from 'node:module';
 import { fileURLToPath } from 'node:url';
 

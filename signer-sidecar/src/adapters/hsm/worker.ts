@@ -22,21 +22,20 @@ import {
   SIGNED_RECORD,
 } from './wire.ts';
 
-/** File descriptor of the socket to the sidecar. */
+/** File descriptor of the socket to the gateway. */
 export const CHANNEL_FD = 3;
 const DRAIN_MS = 5_000;
 /**
- * While more is being signed, an answer waits so long for others to go with, but never longer than for the last of them: a message of its
- * own costs the two processes about a tenth of the CPU time of a SoftHSM signature.
+ * Maximum time that a result waits to be batched while other signatures are running. A separate message costs the two
+ * processes about a tenth of the CPU time of a SoftHSM signature.
  */
 const TOGETHER_MS = 2;
 
 type Start = Extract<ControlToWorker, { type: 'start' }>;
 
 /**
- * The HSM process: the only one that loads the PKCS#11 module, and the only one that ever has a PIN: from a file, or out of
- * the sealed credential that a user's password or session opens. It talks to the sidecar over file descriptor 3 and ends
- * when that closes.
+ * Runs the HSM process. Only this process loads the PKCS#11 module and reads a PIN from its file or from a sealed
+ * credential. It talks to the gateway over file descriptor 3 and exits when that closes.
  */
 export function runHsmWorker(): void {
   const channel = new Socket({ fd: CHANNEL_FD, readable: true, writable: true });
@@ -46,7 +45,7 @@ export function runHsmWorker(): void {
   channel.on('error', () => process.exit(0));
   channel.on('close', () => process.exit(0));
   channel.on('end', () => process.exit(0));
-  // The sidecar decides when to stop: a signal to the whole group must not cut signatures off.
+  // The gateway decides when to stop. A signal to the whole process group must not interrupt signatures.
   process.on('SIGTERM', () => {});
   process.on('SIGINT', () => {});
   process.on('uncaughtException', (error) => worker.fail(fromPkcs11(error, 'HSM process')));
@@ -55,13 +54,13 @@ export function runHsmWorker(): void {
 class Worker {
   readonly #channel: Socket;
   readonly #signed = new RecordBatch(FRAME_SIGNED, SIGNED_RECORD);
-  /** While answers wait for others. */
+  /** Timer that flushes batched results. */
   #flushing: NodeJS.Timeout | undefined;
   #login: TokenLogin | undefined;
-  /** Takes the answer to `may-log-in`. */
+  /** Resolves the pending `may-log-in` request. */
   #mayLogIn: ((may: MayLogIn) => void) | undefined;
   #vault: Vault | undefined;
-  /** Signs what is asked for: set once the sidecar has seen which keys there are. */
+  /** Set once the gateway has acknowledged the login's keys. */
   #pool: SigningPool | undefined;
   #logins = 0;
   #signTimeoutMs = 0;
@@ -81,7 +80,7 @@ class Worker {
     }
   }
 
-  /** Reports why the process cannot go on, and ends it. Exit with signatures in flight is safe; finalising is not. */
+  /** Reports a fatal error and exits. Exiting with signatures in flight is safe, but finalizing the module is not. */
   fail(error: HsmError): void {
     if (this.#ending) return;
     this.#ending = true;
@@ -253,9 +252,9 @@ class Worker {
     this.#send({ type: 'sign-failed', id, code, message, retryable });
   }
 
-  /** Whether the token is there. Whether it signs the sidecar finds out: nothing is signed here that it has not asked for. */
+  /** Checks that the token is present. The gateway tests signing, because this process signs only on request. */
   #look(): void {
-    if (this.#login?.pool?.busy) return; // they tell
+    if (this.#login?.pool?.busy) return; // running signatures would detect a missing token
     try {
       this.#login?.look();
     } catch (thrown) {
@@ -264,7 +263,7 @@ class Worker {
     }
   }
 
-  /** Somebody else may work at the token. */
+  /** Rereads the keys, which another program may have changed. */
   async #lookAtKeys(): Promise<void> {
     if (this.#looking) return;
     this.#looking = true;
@@ -272,7 +271,7 @@ class Worker {
       const keys = await this.#login?.keys();
       if (keys !== undefined) this.#send({ type: 'keys', keys });
     } catch (error) {
-      // a key may go while it is read; whether the token works is for the health check to say
+      // A key can be deleted during the read. The health check decides whether the token works.
       this.#log('warn', `cannot read the token's keys: ${fromPkcs11(error, 'listing the keys').message}`);
     } finally {
       this.#looking = false;
@@ -301,7 +300,7 @@ class Worker {
   }
 }
 
-/** In the words of whoever looks after the file. */
+/** Converts a login failure to an error that points to the PIN file. */
 function ofFile(error: unknown, file: string): HsmError {
   if (!(error instanceof CredentialError)) return fromPkcs11(error, 'starting');
   if (error.code === 'PIN_LOCKED') return new HsmError('PIN_LOCKED', error.message);

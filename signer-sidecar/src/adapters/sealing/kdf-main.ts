@@ -1,4 +1,4 @@
-/** Entry of the key derivation thread when the sidecar runs from source; in the image it is `main.mjs hsm-kdf`. */
+/** Entry point of the key derivation thread when running from source. The image uses `main.mjs hsm-kdf`. */
 import { runKdfThread } from './kdf-thread.ts';
 
 runKdfThread();

@@ -1,4 +1,4 @@
-/** The thread that derives keys from passwords: one at a time, so that signing never waits for it. */
+/** The thread that derives keys from passwords, one at a time, so that signing never waits for a derivation. */
 import { pbkdf2Sync } from 'node:crypto';
 import { constants, setPriority } from 'node:os';
 import { parentPort } from 'node:worker_threads';
@@ -13,7 +13,7 @@ export interface DeriveAnswer {
   key: Uint8Array<ArrayBuffer>;
 }
 
-/** Body of the thread; ends with the HSM process. */
+/** Runs the thread until the HSM process exits. */
 export function runKdfThread(): void {
   lowerPriority();
   parentPort!.on('message', ({ password, salt, iterations }: DeriveRequest) => {
@@ -21,7 +21,7 @@ export function runKdfThread(): void {
     password.fill(0);
     const key = new Uint8Array(derived);
     derived.fill(0);
-    // transferred, not copied: nothing of it stays here
+    // Transfer the buffer, so that no copy of the key stays in this thread.
     parentPort!.postMessage({ key } satisfies DeriveAnswer, [key.buffer]);
   });
 }

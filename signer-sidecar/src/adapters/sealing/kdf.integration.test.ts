@@ -14,19 +14,19 @@ function start(options: KdfOptions = {}): KdfThread {
   return thread;
 }
 
-it('derives what PBKDF2-HMAC-SHA256 derives (RFC 7914, section 11)', async () => {
+it('matches the PBKDF2-HMAC-SHA256 test vector of RFC 7914, section 11', async () => {
   const derived = await start().derive('Password', Buffer.from('NaCl'), 80_000);
   expect(derived.toString('hex')).toBe('4ddcd8f60b98be21830cee5ef22701f9641a4418d04c0414aeff08876b34ab56');
 });
 
-it('takes a password for the same, however its letters are composed', async () => {
+it('derives the same key from composed and decomposed Unicode', async () => {
   const salt = randomBytes(16);
   const composed = await start().derive('caf\u00e9', salt, 10);
   expect(await thread!.derive('cafe\u0301', salt, 10)).toEqual(composed);
   expect(composed).toEqual(pbkdf2Sync('caf\u00e9', salt, 10, 32, 'sha256'));
 });
 
-it('derives what Node derives, whatever the length of the password', async () => {
+it("matches Node's pbkdf2 for any password length", async () => {
   const kdf = start();
   const salt = randomBytes(16);
   for (const length of [1, 63, 64, 65, 200]) {
@@ -39,13 +39,13 @@ it('derives what Node derives, whatever the length of the password', async () =>
   }
 });
 
-it('follows OWASP’s count, and salts are of a user’s own', () => {
+it("uses OWASP's iteration count and random 16-byte salts", () => {
   expect(ITERATIONS).toBeGreaterThanOrEqual(600_000);
   expect(Buffer.from(newSalt(), 'base64')).toHaveLength(16);
   expect(newSalt()).not.toBe(newSalt());
 });
 
-it('refuses at once when its queue is full, and goes on afterwards', async () => {
+it('refuses immediately when the queue is full, and recovers afterwards', async () => {
   const kdf = start({ queue: 4 });
   const salt = randomBytes(16);
   const waiting = Array.from({ length: 4 }, () => kdf.derive('x', salt, 50_000));
@@ -57,19 +57,19 @@ it('refuses at once when its queue is full, and goes on afterwards', async () =>
   expect(await kdf.derive('x', salt, 1)).toHaveLength(32);
 });
 
-it('does not take a count from a row that would keep it busy for ever', async () => {
+it('refuses an invalid or excessive iteration count', async () => {
   for (const iterations of [0, -1, 1.5, Number.NaN, 1e9]) {
     await expect(start().derive('x', Buffer.alloc(16), iterations)).rejects.toMatchObject({ code: 'TAMPERED' });
     await thread!.stop();
   }
 });
 
-it('leaves the event loop free while it works', async () => {
+it('does not block the event loop', async () => {
   const kdf = start();
-  await kdf.derive('x', randomBytes(16), 1); // the thread has started
+  await kdf.derive('x', randomBytes(16), 1); // waits for the thread to start
   const before = performance.eventLoopUtilization();
   await kdf.derive('x', randomBytes(16), 2_000_000);
-  // not by a clock alone: a pause of the whole process is no work of the loop
+  // Measure utilization, because a wall clock would also count a pause of the whole process.
   const { idle, active } = performance.eventLoopUtilization(before);
   expect(idle).toBeGreaterThan(active);
 });

@@ -1,4 +1,4 @@
-/** Keys from passwords: PBKDF2-HMAC-SHA256 in one thread of its own, behind a short queue. */
+/** Derives keys from passwords with PBKDF2-HMAC-SHA256, on a dedicated thread with a short queue. */
 import { randomBytes } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
@@ -7,25 +7,25 @@ import { CredentialError } from './types.ts';
 
 /** OWASP Password Storage Cheat Sheet, for PBKDF2-HMAC-SHA256. Rows keep their own count, so that this can rise. */
 export const ITERATIONS = 600_000;
-/** More in a row would be somebody's way to keep the thread busy for ever. */
+/** Keeps a tampered row from blocking the thread indefinitely. */
 const MAX_ITERATIONS = 20_000_000;
 const SALT_BYTES = 16;
-/** At about 0.15 s each the last one waits for less than five seconds. */
+/** Queue length. At about 0.15 s per derivation, the last entry waits less than five seconds. */
 export const QUEUE = 32;
 
-/** Something that derives keys; tests count with their own. */
+/** A key derivation function. Tests substitute one that counts calls. */
 export interface Kdf {
-  /** @throws CredentialError KDF_BUSY when the queue is full; TAMPERED for a count of iterations that nobody writes */
+  /** @throws CredentialError KDF_BUSY if the queue is full, TAMPERED for an invalid iteration count */
   derive(password: string, salt: Buffer, iterations: number): Promise<Buffer>;
 }
 
-/** A salt of a user's own, base64. */
+/** Generates a per-user salt, as base64. */
 export function newSalt(): string {
   return randomBytes(SALT_BYTES).toString('base64');
 }
 
 export interface KdfOptions {
-  /** Called for each derivation that is asked for. */
+  /** Called for each queued derivation. */
   onDerive?: () => void;
   queue?: number;
 }
@@ -33,10 +33,10 @@ export interface KdfOptions {
 export class KdfThread implements Kdf {
   readonly #options: KdfOptions;
   readonly #worker: Worker;
-  /** Oldest first: the thread answers in the order of the requests. */
+  /** Oldest first. The thread responds in request order. */
   readonly #pending: PromiseWithResolvers<Buffer>[] = [];
 
-  /** @param onFailure the thread has exited: nothing can be derived any more */
+  /** @param onFailure called when the thread has crashed, after which no key can be derived */
   constructor(onFailure: (error: Error) => void, options: KdfOptions = {}) {
     this.#options = options;
     const { file, argv } = entry();
@@ -61,7 +61,7 @@ export class KdfThread implements Kdf {
         new CredentialError('KDF_BUSY', `the password verification queue is full (${queue} pending)`),
       );
     }
-    // the same password, however a keyboard composes it
+    // Normalize, because keyboards compose the same characters differently.
     const bytes = new TextEncoder().encode(password.normalize('NFKC'));
     onDerive?.();
     const request: DeriveRequest = { password: bytes, salt: new Uint8Array(salt), iterations };
@@ -77,7 +77,7 @@ export class KdfThread implements Kdf {
   }
 }
 
-/** In source the thread's entry is a file; in the image all is one bundle with subcommands. */
+/** From source, the thread's entry point is a file. In the image, it is a subcommand of the single bundle. */
 function entry(): { file: URL; argv: string[] } {
   const here = import.meta.url;
   if (fileURLToPath(here).endsWith('.ts')) return { file: new URL('./kdf-main.ts', here), argv: [] };

@@ -34,7 +34,7 @@ const credential = (pin = '48151623'): Credential => ({
 const wrap = { keyVersion: 1, version: 1, iterations: 600_000, salt: 'c2FsdA==' };
 const session = { id: '22222222-2222-4222-8222-222222222222', keyVersion: 1, credentialVersion: 1, expiresAt: 1_000 };
 
-/** Everything that a ciphertext can be bound to, each changed in one place. */
+/** Contexts for each kind of ciphertext, each differing from the first in one field. */
 const elsewhere: [string, (readonly (string | number)[])[]][] = [
   [
     'a credential',
@@ -88,8 +88,8 @@ const elsewhere: [string, (readonly (string | number)[])[]][] = [
   ],
 ];
 
-describe('what is sealed', () => {
-  it.each(elsewhere)('%s opens where it belongs and nowhere else', (_, contexts) => {
+describe('sealed data', () => {
+  it.each(elsewhere)('%s decrypts only in its own context', (_, contexts) => {
     const plain = randomBytes(40);
     for (const bound of contexts) {
       const sealed = seal(key, bound, plain);
@@ -100,7 +100,7 @@ describe('what is sealed', () => {
     }
   });
 
-  it('does not open when any one bit of it is changed, it is cut, or made longer', () => {
+  it('fails to decrypt when a bit is flipped or the length changes', () => {
     const bound = context.credential('alpha', 1, 1);
     const bytes = Buffer.from(sealCredential(key, bound, credential()), 'base64');
     const fails = (changed: Buffer) => {
@@ -117,7 +117,7 @@ describe('what is sealed', () => {
     fails(Buffer.concat([bytes, Buffer.alloc(1)]));
   });
 
-  it('has one text only: base64 that decodes to the same is refused', () => {
+  it('rejects non-canonical base64', () => {
     const bound = context.credential('alpha', 1, 1);
     const sealed = seal(key, bound, randomBytes(40));
     expect(sealed.endsWith('=')).toBe(true);
@@ -127,7 +127,7 @@ describe('what is sealed', () => {
     }
   });
 
-  it('does not open with any other key', () => {
+  it('fails to decrypt with another key', () => {
     const bound = context.credential('alpha', 1, 1);
     const sealed = sealCredential(key, bound, credential());
     for (let bit = 0; bit < 256; bit += 1) {
@@ -137,7 +137,7 @@ describe('what is sealed', () => {
     }
   });
 
-  it('comes back as it was, for 500 random contents, and never the same twice', () => {
+  it('round-trips 500 random contents with distinct nonces', () => {
     const bound = context.session(alice, session);
     const seen = new Set<string>();
     for (let index = 0; index < 500; index += 1) {
@@ -152,7 +152,7 @@ describe('what is sealed', () => {
     expect(seen.size).toBe(500);
   });
 
-  it('does not show how long the PIN is', () => {
+  it('hides the length of the PIN', () => {
     const bound = context.credential('alpha', 1, 1);
     const lengths = ['1234', '12345678', '1'.repeat(30)].map(
       (pin) => sealCredential(key, bound, credential(pin)).length,
@@ -160,7 +160,7 @@ describe('what is sealed', () => {
     expect(new Set(lengths).size).toBe(1);
   });
 
-  it('fields that are not fields are refused, not read beyond their end', () => {
+  it('rejects malformed fields without reading past their end', () => {
     for (let index = 0; index < 2_000; index += 1) {
       const bytes = randomBytes(1 + (index % 64));
       try {
@@ -173,7 +173,7 @@ describe('what is sealed', () => {
   });
 });
 
-it('a secret’s hash tells nothing about its key, and uses are apart', () => {
+it("a secret's hash differs from its key, and both depend on the use", () => {
   const secret = randomSecret();
   expect(secret).toMatch(/^[A-Za-z0-9_-]{43}$/);
   expect(secretHash('session', secret)).not.toBe(secretHash('invitation', secret));

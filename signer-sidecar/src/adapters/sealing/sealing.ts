@@ -1,6 +1,6 @@
 /**
- * The cryptography of sealed credentials: pure functions on Buffers, used in the HSM process alone. AES-256-GCM with random
- * nonces; what a ciphertext is and to whom it belongs is associated data, so that a row which was changed or moved does not open.
+ * Cryptography for sealed credentials: AES-256-GCM with random nonces. A ciphertext's kind and owner are associated
+ * data, so a modified or moved row fails to decrypt. Only the HSM process seals and decrypts.
  */
 import { createCipheriv, createDecipheriv, hash, hkdfSync, randomBytes } from 'node:crypto';
 import { CredentialError, type UserRef } from './types.ts';
@@ -8,10 +8,10 @@ import { CredentialError, type UserRef } from './types.ts';
 const NONCE = 12;
 const TAG = 16;
 export const KEY_BYTES = 32;
-/** Plain texts are filled up to a multiple of this: the length of a PIN does not show. */
+/** Plaintexts are padded to a multiple of this many bytes, to hide the length of a PIN. */
 const BLOCK = 128;
 
-/** PIN and token, and the key of the packed token that belongs to this PIN (SoftHSM). Zero it after use: `wipe`. */
+/** A PIN, its token, and the key of the SoftHSM archive with that PIN. Call `wipeCredential` after use. */
 export interface Credential {
   readonly pin: Buffer;
   readonly tokenLabel: string;
@@ -19,12 +19,12 @@ export interface Credential {
   readonly archiveKey: Buffer;
 }
 
-/** What a ciphertext is bound to, its kind first. As JSON, no two lists are the same text. */
+/** Associated data of a ciphertext, starting with its kind. The JSON encoding is unambiguous. */
 type Context = readonly (string | number)[];
 
 const person = ({ organization, id, issuer, subject, role }: UserRef) => [organization, id, issuer, subject, role];
 
-/** The contexts of all that is sealed. */
+/** Builds the associated data for each kind of ciphertext. */
 export const context = {
   credential: (organization: string, keyVersion: number, version: number): Context => [
     'quorum-operator credential 1',
@@ -79,10 +79,10 @@ export function seal(key: Buffer, bound: Context, plain: Buffer): string {
   return Buffer.concat([nonce, cipher.update(plain), cipher.final(), cipher.getAuthTag()]).toString('base64');
 }
 
-/** @throws CredentialError TAMPERED when it was changed, is bound to something else, or the key is another */
+/** @throws CredentialError TAMPERED if the data was modified, or the context or key is wrong */
 export function open(key: Buffer, bound: Context, sealed: string): Buffer {
   const bytes = Buffer.from(sealed, 'base64');
-  // one text for one ciphertext: base64 with other padding bits would decode to the same
+  // Require canonical base64, because other padding bits would decode to the same bytes.
   if (bytes.length < NONCE + TAG || bytes.toString('base64') !== sealed) throw tampered(bound);
   const decipher = createDecipheriv('aes-256-gcm', key, bytes.subarray(0, NONCE), { authTagLength: TAG });
   decipher.setAAD(Buffer.from(JSON.stringify(bound)));
@@ -104,7 +104,7 @@ function tampered([kind]: Context): CredentialError {
   );
 }
 
-/** Fields as `u16 length, bytes`, an empty list of zeros behind them up to a whole block. */
+/** Encodes a `u8` count and each field as `u16 length, bytes`, zero-padded to a whole block. */
 export function encodeFields(fields: readonly Buffer[]): Buffer {
   const used = 1 + fields.reduce((sum, { length }) => sum + 2 + length, 0);
   const bytes = Buffer.alloc(Math.ceil(used / BLOCK) * BLOCK);
@@ -140,7 +140,7 @@ function credentialOf([pin, label, serial, archiveKey]: Buffer[]): Credential {
   return { pin: pin!, tokenLabel: label!.toString(), tokenSerial: serial!.toString(), archiveKey: archiveKey! };
 }
 
-/** Seals fields and forgets the text they were put together in. */
+/** Seals fields and wipes the encoded plaintext. */
 export function sealFields(key: Buffer, bound: Context, fields: readonly Buffer[]): string {
   const plain = encodeFields(fields);
   try {
@@ -167,10 +167,10 @@ export function openCredential(key: Buffer, bound: Context, sealed: string): Cre
   return credentialOf(openFields(key, bound, sealed, 4));
 }
 
-/** What a session holds: the credential, and for an administrator the organization key. */
+/** A session's secrets: the credential, and for an administrator the organization key. */
 export interface SessionContent {
   readonly credential: Credential;
-  /** Empty for a user. */
+  /** Empty unless the user is an administrator. */
   readonly organizationKey: Buffer;
 }
 
@@ -183,14 +183,14 @@ export function openSession(key: Buffer, bound: Context, sealed: string): Sessio
   return { credential: credentialOf(fields), organizationKey: fields[4]! };
 }
 
-/** 256 random bits as text that a header takes. */
+/** Generates 256 random bits as base64url, which is safe in an HTTP header. */
 export function randomSecret(): string {
   return randomBytes(KEY_BYTES).toString('base64url');
 }
 
 /**
- * The key that a secret of full entropy stands for; the hash by which its row is found says nothing about it.
- * @param use keeps keys of sessions and invitations apart
+ * Derives the key of a full-entropy secret. The secret's lookup hash reveals nothing about this key.
+ * @param use separates the keys of sessions and invitations
  */
 export function secretKey(use: 'session' | 'invitation', secret: string): Buffer {
   return Buffer.from(hkdfSync('sha256', secret, '', `quorum-operator ${use} key 1`, KEY_BYTES));
@@ -201,12 +201,12 @@ export function wrongKeyFingerprint(derived: Buffer): string {
   return Buffer.from(hkdfSync('sha256', derived, '', 'quorum-operator wrong password 1', KEY_BYTES)).toString('hex');
 }
 
-/** By which the row of a session, an invitation or a ticket is found. 64 hex digits. */
+/** Returns the lookup hash for the row of a session, invitation or ticket, as 64 hex digits. */
 export function secretHash(use: 'session' | 'invitation' | 'websocket-ticket', secret: string): string {
   return hash('sha256', `quorum-operator ${use} id 1\0${secret}`, 'hex');
 }
 
-/** Overwrites what was secret. What became a string stays until it is collected: there is no other way in this language. */
+/** Zeroes secret buffers. Strings cannot be wiped in JavaScript, and stay in memory until collected. */
 export function wipe(...buffers: (Buffer | undefined)[]): void {
   for (const buffer of buffers) buffer?.fill(0);
 }

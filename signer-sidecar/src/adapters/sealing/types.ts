@@ -1,8 +1,8 @@
-/** What is sealed, as rows carry it, and what is asked of the HSM process about it. Sealed fields are base64. */
+/** Rows of sealed data, and the credential requests to the HSM process. Sealed fields are base64. */
 
 export type UserRole = 'user' | 'administrator';
 
-/** One user of one organization. Everything sealed for him is bound to all of this. */
+/** A user of an organization. Data sealed for the user is bound to all these fields. */
 export interface UserRef {
   readonly organization: string;
   /** uuid */
@@ -12,16 +12,16 @@ export interface UserRef {
   readonly role: UserRole;
 }
 
-/** The account token's PIN, label and serial, under the organization key. */
+/** The account token's PIN, label and serial, encrypted with the organization key. */
 export interface CredentialRow {
   readonly version: number;
   readonly keyVersion: number;
   readonly sealed: string;
-  /** SoftHSM only: the token as it is since its PIN was changed. */
+  /** SoftHSM only: the token archive from after the PIN change. */
   readonly archive?: string | undefined;
 }
 
-/** The organization key under a user's password. */
+/** The organization key, encrypted with a key derived from a user's password. */
 export interface WrapRow {
   readonly keyVersion: number;
   readonly version: number;
@@ -31,7 +31,7 @@ export interface WrapRow {
   readonly sealed: string;
 }
 
-/** The organization key under an invitation's code. */
+/** The organization key, encrypted with a key derived from an invitation code. */
 export interface InvitationRow {
   readonly keyVersion: number;
   /** Milliseconds since 1970. */
@@ -51,42 +51,42 @@ export interface SessionRow {
   readonly resealing: string;
 }
 
-/** What opens a credential: a session with its secret, or a password with the key that it unwraps. */
+/** Proof that unlocks a credential: a session and its secret, or a password and the key that it unwraps. */
 export type OpenProof =
   | { readonly kind: 'session'; readonly session: SessionRow; readonly secret: string }
   | {
       readonly kind: 'password';
       readonly user: UserRef;
-      /** Absent for a user who is not there or may not: costs the same, and fails. */
+      /** Absent for an unknown or disabled user. The attempt then takes the same time and fails. */
       readonly wrap?: WrapRow | undefined;
       readonly password: string;
     };
 
-/** Keeps the token logged in until then (milliseconds since 1970), or until it is released. */
+/** Keeps the token logged in until `until` (milliseconds since 1970), or until released. */
 export interface Hold {
   readonly id: string;
   readonly until: number;
 }
 
-/** The credential in force, then one whose change of PIN was begun and not seen to end. */
+/** The active credential, followed by the pending one if a PIN change is unfinished. */
 type Credentials = readonly CredentialRow[];
 
 /**
- * Somebody has just brought the PIN, and who asks counts the attempts (`Organization.withPin`): it is tried also when the token refused it
- * before, as it may have been set back.
+ * Whether a user just supplied the PIN, with attempts counted by `Organization.withPin`. The PIN is then tried even if
+ * refused before, because the token's PIN may have been changed back.
  */
 type Brought = boolean | undefined;
 
 export interface CredentialRequests {
-  /** Opens the credential and logs in with it, unless it is logged in already. */
+  /** Decrypts the credential and logs in with it, unless the token is already logged in. */
   open: { proof: OpenProof; credentials: Credentials; hold: Hold };
-  /** Like open, by password, and seals a session. */
+  /** Like `open` with a password, and also seals a new session. */
   'create-session': {
     proof: OpenProof;
     credentials: Credentials;
     session: { id: string; expiresAt: number };
   };
-  /** Seals a PIN, after a login with it, under a new organization key, wrapped for the first administrator. */
+  /** Verifies a PIN by logging in, and seals it under a new organization key wrapped for the first administrator. */
   bootstrap: {
     user: UserRef;
     pin: string;
@@ -100,7 +100,7 @@ export interface CredentialRequests {
   'change-password': { proof: OpenProof; newPassword: string };
   /** Seals a new PIN. @see 'apply-pin' */
   'prepare-pin': { proof: OpenProof; credentials: Credentials; version: number; pin?: string | undefined };
-  /** Changes the PIN at the token, or, if somebody has done that already, logs in with the new one. */
+  /** Changes the token's PIN. With `changedAtToken`, only logs in with the new PIN. */
   'apply-pin': {
     proof: OpenProof;
     credentials: Credentials;
@@ -131,17 +131,19 @@ export type CredentialRequest<Op extends CredentialOp = CredentialOp> = {
   [O in Op]: { readonly op: O } & CredentialRequests[O];
 }[Op];
 
-/** Closed, so that each can be given its answer at the door. */
+/** A closed set, so that the gateway can map each code to a response. */
 export type CredentialErrorCode =
-  /** Wrong password, or the user is not enrolled, or disabled: never told apart. */
+  /**
+   * The password is wrong, or the user is not enrolled or is disabled. These cases are deliberately indistinguishable.
+   */
   | 'WRONG_PASSWORD'
   | 'SESSION_INVALID'
   | 'INVITATION_INVALID'
   | 'KDF_BUSY'
-  /** What is sealed does not open: changed, or moved from another place. */
+  /** Sealed data fails to decrypt, because it was modified or moved. */
   | 'TAMPERED'
   | 'NOT_ADMINISTRATOR'
-  /** The PIN is another one than the token is logged in with. */
+  /** The PIN differs from that of the token's current login. */
   | 'PIN_MISMATCH'
   | 'TOKEN_MISMATCH'
   | 'PIN_REFUSED'
@@ -149,7 +151,7 @@ export type CredentialErrorCode =
   | 'PIN_CHANGE_UNSUPPORTED'
   | 'PIN_CHANGE_REFUSED';
 
-/** Why a credential was not opened. Never holds a secret. */
+/** A failure to open a credential. Never contains a secret. */
 export class CredentialError extends Error {
   override name = 'CredentialError';
   readonly code: CredentialErrorCode;
@@ -165,7 +167,7 @@ export class CredentialError extends Error {
     this.#fingerprint = options?.fingerprint;
   }
 
-  /** Of WRONG_PASSWORD: the same for the same user and password. A method, so that logging the error does not print it. */
+  /** For WRONG_PASSWORD, a value that is stable per user and password. It is a method so that it is not logged. */
   fingerprint(): string | undefined {
     return this.#fingerprint;
   }

@@ -5,7 +5,7 @@ import { pino } from 'pino';
 import { expect, test, vi } from 'vitest';
 import { EmbeddedStore } from './embedded.ts';
 
-test('a checkpoint that fails ends the process with a word why, and the next start has all that was committed', async () => {
+test('exits with a log message when a checkpoint fails, and recovers committed data on restart', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'embedded-'));
   const lines: string[] = [];
   const log = pino({ level: 'fatal' }, { write: (line) => lines.push(line) });
@@ -16,9 +16,9 @@ test('a checkpoint that fails ends the process with a word why, and the next sta
     const store = new EmbeddedStore(directory, log);
     await store.whenReady();
     await store.query('CREATE TABLE kept AS SELECT 1 AS one');
-    // an error of a statement is no reason to end
+    // An ordinary statement error must not exit the process.
     await expect(store.query('SELECT 1 / 0')).rejects.toThrow('division by zero');
-    // it cannot be written, as on a full disk
+    // Make the checkpoint file unwritable, as on a full disk.
     const blocked = join(directory, 'pg_logical/replorigin_checkpoint.tmp');
     mkdirSync(blocked);
     await expect(store.query('CHECKPOINT')).rejects.toThrow('exit 1');

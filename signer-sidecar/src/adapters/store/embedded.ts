@@ -56,7 +56,7 @@ export class EmbeddedStore implements Store {
         (await tx.query<Row>(sql, parameters)).rows;
       const apart: Queries['query'] = async <Row extends object>(sql: string, parameters?: unknown[]) => {
         const rows = await query<Row>(sql, parameters);
-        // nobody gets in between: others wait until `work` has ended
+        // No other query can interleave, because PGlite queues them until `work` has finished.
         await tx.exec('COMMIT; BEGIN');
         return rows;
       };
@@ -79,8 +79,8 @@ export class EmbeddedStore implements Store {
 }
 
 /**
- * After a panic, such as a checkpoint without room on the disk, Postgres ends, and recovers when it starts again. This one cannot end by
- * itself: its next query would block the whole process for good.
+ * Exits the process on a Postgres PANIC, such as a checkpoint on a full disk, so that the restart recovers the
+ * database. PGlite cannot exit by itself, and its next query would block the process forever.
  */
 function exitAtPanic(database: PGlite, directory: string, log: Logger): void {
   const run = database.execProtocolStream.bind(database);

@@ -5,16 +5,16 @@ import { countKnown, insertTransactions, lockNonce, type NewTransaction } from '
 /** Identifies the running server. A promoted replica has its own start time. */
 export const SERVER = 'extract(epoch FROM pg_postmaster_start_time())::text';
 
-/** Lost nonces are looked for among this many of an account's latest. */
+/** Number of an account's latest nonces that are searched for lost ones. */
 const LATEST_NONCES = 50_000;
-/** A gateway renews its row this often, and is forgotten after six times as long. Seconds. */
+/** Renewal interval of a gateway's row, in seconds. A row expires after six intervals. */
 const RENEW_SECONDS = 20;
 
 export interface CheckIn {
   readonly server: string;
-  /** The gateway's row is missing or old. */
+  /** Whether the gateway's row is missing or due for renewal. */
   readonly due: boolean;
-  /** Some gateway has not checked this server. */
+  /** Whether any gateway has not yet checked this server. */
   readonly unchecked: boolean;
 }
 
@@ -49,7 +49,7 @@ export async function dropUnchecked(queries: Queries, seconds: number): Promise<
   return rows.map(({ name }) => name);
 }
 
-/** Each account, with the nonce at which this database began to count. */
+/** Lists each account with the first nonce that this database recorded for it. */
 export async function firstNonces(queries: Queries): Promise<{ address: string; first: number }[]> {
   return queries.query(
     `SELECT address, coalesce((SELECT min(nonce) FROM transactions t
@@ -68,7 +68,7 @@ export async function checkOut(queries: Queries, name: string): Promise<void> {
   await queries.query('DELETE FROM gateways WHERE name = $1', [name]);
 }
 
-/** Like `lockNonce`, and in the same round trip: the server, and whether a gateway has yet to check it. */
+/** Like `lockNonce`, but also returns the server's identity and whether a gateway has yet to check it. */
 export async function lockNonceOnServer(
   queries: Queries,
   address: string,
@@ -94,9 +94,9 @@ export async function missingTransactions(queries: Queries, ids: string[]): Prom
 }
 
 /**
- * Stores a lost transaction again, with its idempotency key and its nonce. Call it in a database transaction.
- * @param atNode whether a node has it. If not, or if its nonce has been given out again, it is stored as given up: it is not sent, and a
- * repeated request waits until a block decides its nonce.
+ * Stores a lost transaction again, with its idempotency key and nonce. Call it in a database transaction.
+ * @param atNode whether a node has the transaction. If not, or if its nonce was reallocated, it is stored as failed: it
+ * is not sent, and a repeated request waits until a block decides its nonce.
  */
 export async function restoreTransaction(queries: Queries, row: NewTransaction, atNode: boolean): Promise<void> {
   const { id, address, nonce, issuer, subject, idempotencyKey, requestHash } = row;

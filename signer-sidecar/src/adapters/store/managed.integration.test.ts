@@ -1,4 +1,4 @@
-/** The store on a real Postgres that is set up like a managed one: a password, no superuser, and PgBouncer in front. */
+/** Tests the store on a real Postgres set up like a managed one: a password, no superuser, and PgBouncer in front. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pino } from 'pino';
@@ -36,7 +36,7 @@ async function ready(config: PostgresConfig, options?: PostgresOptions): Promise
   return store;
 }
 
-/** Needs several connections. */
+/** Runs concurrent queries, so that the pool opens several connections. */
 const burst = (store: Queries) => Promise.all([1, 2, 3, 4].map(() => store.query('SELECT pg_sleep(0.02)')));
 
 describe('a password', () => {
@@ -54,7 +54,7 @@ describe('a password', () => {
   });
 
   test.each([
-    ['as it is', '', ''],
+    ['without extra characters', '', ''],
     ['with a newline', '', '\n'],
     ['with a byte order mark and CRLF', '\uFEFF', '\r\n'],
   ])('logs in %s', async (_, before, after) => {
@@ -76,7 +76,7 @@ describe('a password', () => {
     await store.whenReady();
   });
 
-  test('that changes in the Secret first is used as soon as the server takes it, and the previous one until then', async () => {
+  test('that changes in the Secret first is used once the server accepts it, with the previous one as fallback', async () => {
     const store = await ready(login.config);
     inSecret('rotated-1');
     await reconnect(store);
@@ -115,7 +115,7 @@ describe.skipIf(!hasPgBouncer()).each(['session', 'transaction'])('through PgBou
     expect(await Promise.all(sums)).toEqual(sums.map((_, n) => [{ sum: n + 1 }]));
   });
 
-  test('timeouts apply to transactions and single statements, and stay in no server session', async () => {
+  test('timeouts apply to transactions and single statements without leaking into server sessions', async () => {
     const store = await ready(bouncer.config);
     const settings = `SELECT current_setting('statement_timeout') AS statement,
       current_setting('idle_in_transaction_session_timeout') AS idle`;
@@ -143,7 +143,7 @@ describe.skipIf(!hasPgBouncer()).each(['session', 'transaction'])('through PgBou
     expect(await store.query('SELECT 1 AS one')).toEqual([{ one: 1 }]);
   });
 
-  test('an index is built beside the rows, and a backup of them is read and loaded', async () => {
+  test('builds an index concurrently, and dumps and loads a backup', async () => {
     const store = await ready(bouncer.config);
     const address = `0x${'11'.repeat(20)}`;
     await store.query(`INSERT INTO accounts VALUES ('${address}', 'default', 'key', 1, '', '');
@@ -169,11 +169,14 @@ test.skipIf(!hasPgBouncer()).each([
   [{ client_tls_sslmode: 'require' }, 'refused', 'asksPassword'],
   [{ client_tls_sslmode: 'allow' }, 'asksPassword', 'asksPassword'],
   [{ client_tls_sslmode: 'verify-full', auth_type: 'cert' }, 'refused', 'refused'],
-])("the checklist's probe reads the answers of PgBouncer with %o", async (settings, plaintext, withoutCertificate) => {
-  const bouncer = await startPgBouncer(server, login, settings);
-  onTestFinished(bouncer.stop);
-  expect(await tryDatabase({ ...bouncer.config, name: 'managed' })).toMatchObject({
-    plaintext: { outcome: plaintext },
-    withoutCertificate: { outcome: withoutCertificate },
-  });
-});
+])(
+  "the checklist's probe classifies PgBouncer's responses with %o",
+  async (settings, plaintext, withoutCertificate) => {
+    const bouncer = await startPgBouncer(server, login, settings);
+    onTestFinished(bouncer.stop);
+    expect(await tryDatabase({ ...bouncer.config, name: 'managed' })).toMatchObject({
+      plaintext: { outcome: plaintext },
+      withoutCertificate: { outcome: withoutCertificate },
+    });
+  },
+);

@@ -20,7 +20,7 @@ import type { Queries } from './store.ts';
 
 type Exec = (sql: string) => Promise<unknown>;
 
-/** In order. One that was released is never changed: what it got wrong, a later one puts right. */
+/** In order. Never change a released migration: add a new one instead. */
 const migrations: { version: number; name: string; sql: string }[] = [
   { version: 1, name: 'signer', sql: signer },
   { version: 2, name: 'audit', sql: audit },
@@ -43,11 +43,11 @@ const migrations: { version: number; name: string; sql: string }[] = [
 ];
 
 /**
- * Indexes of tables that grow for ever, by name: apart from the migrations, since they take minutes on a large table, and can then be built
- * beside sidecars that go on writing.
+ * Indexes of tables that grow without bound. They are separate from the migrations, because they take minutes on a
+ * large table and must be built while gateways keep writing.
  */
 const indexes: Record<string, string> = {
-  // some of them are in a block after all
+  // Some failed transactions turn out to be mined.
   transactions_failed: "transactions (address, ended_at) WHERE status = 'failed'",
   transactions_ended: "transactions (address, nonce) WHERE status IN ('failed', 'replaced')",
   transactions_unchecked:
@@ -56,20 +56,21 @@ const indexes: Record<string, string> = {
     "transactions (issuer, subject, idempotency_key) WHERE status IN ('failed', 'replaced') AND idempotency_key IS NOT NULL",
 };
 
-/** Any numbers; the same at every sidecar, so that only one migrates at a time, and only one builds indexes. */
+/** Arbitrary advisory lock IDs, so that only one gateway at a time migrates or builds indexes. */
 const LOCK = 7_202_611;
-const INDEX_LOCK = 7_202_613; // 7_202_612 is that of checkpoints, see audit/checkpoints.ts
+const INDEX_LOCK = 7_202_613; // 7_202_612 is used in audit/checkpoints.ts
 
 /**
- * Brings the schema to this program's version; call it inside a transaction. A database that is newer is left alone:
- * migrations only add, so that sidecars of two versions can work during a roll-out.
- * @param exec runs SQL of several statements without parameters
- * @param beside leaves the indexes of a table that has rows to `buildIndexes`
- * @returns names of the migrations that were applied
+ * Migrates the schema to this program's version. Call it inside a transaction. A newer schema is left alone: migrations
+ * only add, so that gateways of two versions can run during a rollout.
+ * @param exec runs several SQL statements without parameters
+ * @param concurrently leaves the indexes of a non-empty table to `buildIndexes`
+ * @returns names of the applied migrations
  */
 export async function migrate(queries: Queries, exec: Exec, beside = false): Promise<string[]> {
   await queries.query('SELECT pg_advisory_xact_lock($1)', [LOCK]);
-  // whoever waits for a table keeps all others waiting, behind a backup that reads it for minutes, too: rather try again
+  // A statement that waits for a table lock blocks all others, and a backup can hold the table for minutes. Fail and
+  // retry instead.
   await exec("SET LOCAL lock_timeout = '1s'");
   await exec(`CREATE TABLE IF NOT EXISTS schema_migrations (
     version integer PRIMARY KEY, name text NOT NULL, applied_at timestamptz NOT NULL DEFAULT now())`);
@@ -89,7 +90,7 @@ export async function migrate(queries: Queries, exec: Exec, beside = false): Pro
   return applied;
 }
 
-/** `partly`: it is there and not whole, since its sidecar was stopped meanwhile. */
+/** Lists the indexes to build. `partly` marks an invalid index left by an interrupted build. */
 export function missingIndexes(queries: Queries): Promise<{ name: string; partly: boolean }[]> {
   return queries.query(
     `SELECT name, indexrelid IS NOT NULL AS partly FROM unnest($1::text[]) AS name
@@ -99,17 +100,17 @@ export function missingIndexes(queries: Queries): Promise<{ name: string; partly
 }
 
 /**
- * Whether no other sidecar builds indexes now, nor begins to before the transaction of `queries` ends. Two at once would wait for each other, until
- * the server gives up the work of one, after all the minutes that it took.
+ * Takes the index lock for the current transaction, and returns whether no other build is running. Two builds would
+ * deadlock, and the server would abort one after minutes of work.
  */
 export async function mayBuildIndexes(queries: Queries): Promise<boolean> {
   const [lock] = await queries.query<{ ours: boolean }>('SELECT pg_try_advisory_xact_lock($1) AS ours', [INDEX_LOCK]);
-  // a server goes on building for a sidecar that was killed
+  // The server continues a build after its gateway is killed.
   const building = "SELECT pid FROM pg_stat_progress_create_index WHERE relid = 'transactions'::regclass";
   return lock!.ours && (await queries.query(building)).length === 0;
 }
 
-/** @param beside while others write; not inside a transaction then, and it waits for those that are under way */
+/** @param concurrently allows writes during the build. It cannot run inside a transaction, and waits for open ones. */
 export async function buildIndexes(queries: Queries, exec: Exec, beside = false): Promise<void> {
   const how = beside ? 'CONCURRENTLY' : '';
   for (const { name, partly } of await missingIndexes(queries)) {

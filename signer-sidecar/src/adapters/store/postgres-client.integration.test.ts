@@ -1,4 +1,4 @@
-/** To whom the database's client speaks: a server that cannot prove that it is the one that was named is told nothing. */
+/** Tests that the client verifies the database server's identity before sending anything. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:net';
@@ -26,13 +26,13 @@ async function connect(changes: Partial<PostgresConfig> = {}): Promise<void> {
   }
 }
 
-test('the server that was named is spoken to', () => connect());
+test('connects to a server with a valid certificate', () => connect());
 
-test('one whose certificate has another name is not', async () => {
+test('refuses a certificate for another host name', async () => {
   await expect(connect({ host: '127.0.0.1' })).rejects.toMatchObject({ code: 'ERR_TLS_CERT_ALTNAME_INVALID' });
 });
 
-test('one of another authority is not', async () => {
+test('refuses a certificate from another CA', async () => {
   const stranger = await createAuthority({ commonName: 'stranger', now: new Date(), days: 1 });
   const caFile = join(server.directory, 'stranger.crt');
   writeFileSync(caFile, stranger.certificatePem);
@@ -45,7 +45,7 @@ test.each([
     'files joined with byte order marks and CRLF',
     (ca: string) => `\uFEFF${rootCertificates[0]}\n\uFEFF${ca}`.replaceAll('\n', '\r\n'),
   ],
-])('its CA is found in %s', async (_, bundle) => {
+])("finds the server's CA in %s", async (_, bundle) => {
   const caFile = join(server.directory, 'bundle.crt');
   writeFileSync(caFile, bundle(readFileSync(server.config.caFile, 'utf8')));
   await expect(connect({ caFile })).resolves.toBeUndefined();
@@ -57,7 +57,7 @@ test('an empty CA file does not fall back to the public CAs', async () => {
   await expect(connect({ caFile })).rejects.toThrow(/empty\.crt .*empty/);
 });
 
-test('one without TLS is not', async () => {
+test('refuses a server without TLS', async () => {
   const heard: Buffer[] = [];
   const plain = createServer((socket) => {
     socket
@@ -71,7 +71,7 @@ test('one without TLS is not', async () => {
   try {
     const { port } = plain.address() as AddressInfo;
     await expect(connect({ port })).rejects.toThrow('does not support SSL');
-    expect(Buffer.concat(heard)).toHaveLength(8); // asked for TLS, and nothing else
+    expect(Buffer.concat(heard)).toHaveLength(8); // only the SSLRequest message
   } finally {
     plain.close();
   }

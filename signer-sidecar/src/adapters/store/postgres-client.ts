@@ -4,7 +4,7 @@ import { SERVER } from './failover.ts';
 import { isLoginRefusal, SilenceError } from './postgres-errors.ts';
 import type { PostgresLogin } from './postgres-login.ts';
 
-/** How often a query is checked before it is given up. */
+/** Number of watchdog ticks after which a query times out. */
 export const LOOKS = 10;
 export const CONNECT_MS = 5_000;
 
@@ -12,13 +12,17 @@ export const CONNECT_MS = 5_000;
 export type Timeouts = Readonly<Partial<Record<'statement_timeout' | 'idle_in_transaction_session_timeout', number>>>;
 
 /**
- * It is watched from outside, by `look`. pg's own `query_timeout` creates a timer per query, and those timers keep finished requests in
- * memory until the next full garbage collection. That caused half of the tail latency.
+ * A client whose query timeout is driven externally, by `tick`. pg's own `query_timeout` creates a timer per query, and
+ * those timers keep finished requests in memory until the next full garbage collection. That caused half of the tail
+ * latency.
  */
 export class PostgresClient extends pg.Client {
-  /** Behind a pooler each transaction may get another server session, so nothing may be kept in one. Known after `setUp`. */
+  /**
+   * Whether the connection goes through a pooler, where each transaction may get another server session and session
+   * state is unusable. Set by `setUp`.
+   */
   pooled = false;
-  /** The server's start time, which differs after a failover. Known after `setUp`. */
+  /** The server's start time, which changes after a failover. Set by `setUp`. */
   server: string | undefined;
   readonly #login: PostgresLogin;
   readonly #password: string | undefined;
@@ -27,7 +31,7 @@ export class PostgresClient extends pg.Client {
   #looks = 0;
   #unreplicated = false;
 
-  /** @throws Error when a file of the login cannot be read */
+  /** @throws Error when a certificate or password file cannot be read */
   constructor(login: PostgresLogin) {
     const options = login.options();
     super({ ...options, connectionTimeoutMillis: CONNECT_MS });
@@ -37,7 +41,7 @@ export class PostgresClient extends pg.Client {
     this.connection.on('errorMessage', (error) => {
       if (this.server === undefined && isLoginRefusal(error)) this.#login.record(this.#password, 'refused');
     });
-    // The current or next query reports it.
+    // The current or next query reports the error.
     this.on('error', () => undefined);
     this.on('drain', () => {
       this.#busy = false;
@@ -48,7 +52,7 @@ export class PostgresClient extends pg.Client {
     });
   }
 
-  /** Detects a pooler, which announces a process id of its own, and puts the timeouts in force. */
+  /** Applies the timeouts, and detects a pooler by its process ID, which differs from the backend's. */
   async setUp(timeouts: Timeouts): Promise<void> {
     const [row] = await this.run<{ pid: number; server: string }>({
       text: `SELECT pg_backend_pid() AS pid, ${SERVER} AS server`,
@@ -68,7 +72,9 @@ export class PostgresClient extends pg.Client {
     await this.run({ text: this.#begin });
   }
 
-  /** Runs a statement as it is. @throws Error also for a commit that a synchronous standby has not confirmed */
+  /**
+   * Runs a statement without wrapping it. @throws Error also for a commit that a synchronous standby has not confirmed
+   */
   async run<Row extends object>(statement: pg.QueryConfig): Promise<Row[]> {
     this.#busy = true;
     this.#looks = 0;
@@ -84,19 +90,19 @@ export class PostgresClient extends pg.Client {
 
   async #runWrapped<Row extends object>(statement: pg.QueryConfig): Promise<Row[]> {
     const all = [this.begin(), this.run<Row>(statement), this.run({ text: 'COMMIT' })] as const;
-    // The connection is free only after the last answer. After an error, COMMIT rolls back.
+    // The connection is free only after the last response. After an error, COMMIT rolls back.
     await Promise.allSettled(all);
     return (await Promise.all(all))[1];
   }
 
-  /** Closes the connection when the same query has waited for an answer at the last LOOKS calls. */
+  /** Closes the connection if the same query has been pending for more than WATCHDOG_TICKS calls. */
   look(): void {
     if (!this.#busy) return;
     this.#looks += 1;
     if (this.#looks > LOOKS) this.destroy(new SilenceError('the database server did not respond in time'));
   }
 
-  /** Unlike `end`, it does not wait for the server. */
+  /** Closes the socket. Unlike `end`, this does not wait for the server. */
   destroy(reason?: Error): void {
     this.connection.stream.destroy(reason);
   }

@@ -1,7 +1,7 @@
 /** Classifies the errors of Postgres, of poolers and of the connection. */
 import pg from 'pg';
 
-/** Raised by the client when a query gets no answer. */
+/** Raised by the client when a query gets no response. */
 export class SilenceError extends Error {
   override name = 'SilenceError';
 }
@@ -11,25 +11,25 @@ export function sqlState(error: unknown): string | undefined {
   return error instanceof pg.DatabaseError ? error.code : undefined;
 }
 
-/** The server went away, is not there yet or is read-only, or the error is below SQL. */
+/** Whether the server is gone, starting or read-only, or the error is not an SQL error. */
 export function isConnectionLoss(error: unknown): boolean {
   const code = sqlState(error);
   if (code === undefined) return error instanceof Error;
   return code.startsWith('08') || code.startsWith('57P') || code === '53300' || code === '25P03' || code === '25006';
 }
 
-/** The server is read-only or silent, as a former primary is after a failover. */
+/** Whether the server is read-only or unresponsive, like a former primary after a failover. */
 export function suggestsFailover(error: unknown): boolean {
   return error instanceof SilenceError || sqlState(error) === '25006';
 }
 
-/** Of a login. Postgres answers a wrong password with 28P01, PgBouncer with 08P01. */
+/** Whether a login was refused. For a wrong password, Postgres returns 28P01 and PgBouncer 08P01. */
 export function isLoginRefusal(error: unknown): boolean {
   const code = sqlState(error);
   return code === '28P01' || code === '28000' || code === '08P01';
 }
 
-/** A named statement is missing or belongs to another client. */
+/** Whether a prepared statement is missing or belongs to another client. */
 export function isUnprepared(error: unknown): boolean {
   const code = sqlState(error);
   return code === '26000' || code === '42P05';

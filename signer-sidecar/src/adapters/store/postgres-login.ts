@@ -1,4 +1,7 @@
-/** How to log in to Postgres: TLS with verify-full, and a client certificate or a password. The files are read for each connection. */
+/**
+ * Postgres login settings: TLS with verify-full, and a client certificate or a password. The files are read for each
+ * connection.
+ */
 import { readFileSync } from 'node:fs';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import type { DatabaseConfig } from '@quorum-operator/common/contracts/door-config.ts';
@@ -36,7 +39,7 @@ export class PostgresLogin {
     };
   }
 
-  /** Records the server's answer to a password, which decides the one that is tried next. */
+  /** Records whether the server accepted a password, which determines the password tried next. */
   record(password: string | undefined, answer: 'accepted' | 'refused'): void {
     if (answer === 'accepted') this.#accepted = password;
     else this.#refused = password;

@@ -1,4 +1,4 @@
-/** The connections of one gateway: opens, watches and replaces them. */
+/** Opens, monitors and replaces one gateway's database connections. */
 import pg from 'pg';
 import type { Logger } from 'pino';
 import { CONNECT_MS, LOOKS, PostgresClient, type Timeouts } from './postgres-client.ts';
@@ -6,7 +6,10 @@ import { describeError, isLoginRefusal, sqlState, suggestsFailover } from './pos
 import type { PostgresLogin } from './postgres-login.ts';
 import { CommitUnknownError, StoreUnavailableError } from './store.ts';
 
-/** `apart` is for what transactions commit apart: all of `main` may be in transactions that wait for that. */
+/**
+ * `apart` serves `Transaction.apart`. It is a separate pool, because all of `main` may be in transactions that wait for
+ * such a statement.
+ */
 export type PoolName = 'main' | 'apart';
 
 const APART = 2;
@@ -21,10 +24,10 @@ const RETIRED = new Error('the connection is to a former primary');
 export interface PoolsOptions {
   readonly login: PostgresLogin;
   readonly connections: number;
-  /** A query without an answer is given up after this long. The server cancels it after three quarters of that. Milliseconds. */
+  /** Client-side query timeout in milliseconds. The server cancels a statement after three quarters of it. */
   readonly answerMs: number;
   readonly log: Logger;
-  /** An idle connection broke, or none could be opened. */
+  /** Called when an idle connection breaks or none can be opened. */
   readonly onLoss: (error: Error) => void;
 }
 
@@ -108,7 +111,7 @@ export class PostgresPools {
       const open = [...this.#clients.values()].filter((state) => state.pool === pool && !state.retired).length;
       if ((refused || sqlState(error) === TOO_MANY_CONNECTIONS) && open > 0 && attempt < CONNECT_ATTEMPTS) {
         this.#options.log.warn({ reason: describeError(error as Error) }, 'new database connections are refused');
-        // Wait for an open connection instead. The watch restores the limit.
+        // Wait for an open connection instead. The watchdog timer restores the limit.
         pool.options.max = open;
         return this.#connect(pool, attempt + 1);
       }
@@ -131,13 +134,13 @@ export class PostgresPools {
     return new StoreUnavailableError(describeError(error), { cause: error });
   }
 
-  /** Idle connections are closed now, the others when their work ends. */
+  /** Closes the chosen connections: idle ones now, the others when their work finishes. */
   #retire(chosen: (client: PostgresClient) => boolean): void {
     for (const [client, state] of this.#clients) {
       if (state.retired || !chosen(client)) continue;
       state.retired = true;
       if (state.inUse) continue;
-      // On this event the pool removes an idle connection, before anybody else can take it.
+      // On this event the pool removes the idle connection before another caller can take it.
       client.emit('error', RETIRED);
       client.destroy();
     }

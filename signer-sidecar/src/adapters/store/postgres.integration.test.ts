@@ -1,4 +1,4 @@
-/** What only a real server's silence shows. */
+/** Tests timeouts, write failures and index builds on a real Postgres server. */
 import { isDeepStrictEqual } from 'node:util';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -21,7 +21,7 @@ afterAll(async () => {
   await server?.stop();
 });
 
-test('a server process that hangs is given up, whatever it was asked, and the next connection works', async () => {
+test('times out on a hung server process and continues on a new connection', async () => {
   let pid = 0;
   try {
     const hung = store.transaction(async ({ query }) => {
@@ -61,7 +61,7 @@ test('a read-only database is not ready until it accepts writes again', async ()
 });
 
 test('after a write failed on a full disk, the database is not ready until a write succeeds', async () => {
-  // A real full disk would stop the shared test server, so a trigger fails as one does. Sequences are not rolled back.
+  // A real full disk would stop the shared test server, so a trigger simulates it. Sequences are not rolled back.
   await store.query(`CREATE SEQUENCE refusals;
     CREATE FUNCTION refuse() RETURNS event_trigger LANGUAGE plpgsql AS $$
       BEGIN PERFORM nextval('refusals'); RAISE EXCEPTION 'No space left on device' USING ERRCODE = 'disk_full'; END $$;
@@ -74,7 +74,7 @@ test('after a write failed on a full disk, the database is not ready until a wri
   await until(() => store.ready());
 });
 
-test('a connection that waits for its next query, not for an answer, is kept', async () => {
+test('keeps a connection that is idle between queries for longer than the query timeout', async () => {
   const answer = await store.transaction(async ({ query }) => {
     await query('SELECT 1');
     await new Promise((resolve) => setTimeout(resolve, 4_000));
@@ -83,7 +83,7 @@ test('a connection that waits for its next query, not for an answer, is kept', a
   expect(answer).toEqual([{ two: 2 }]);
 });
 
-test('an index of a large table is built beside sidecars that go on writing, however long it takes, by one of those that start', async () => {
+test('exactly one starting gateway builds missing indexes, without a timeout and without blocking writes', async () => {
   const address = `0x${'11'.repeat(20)}`;
   const write = (nonce: number, on: Queries) =>
     on.query(
@@ -93,14 +93,14 @@ test('an index of a large table is built beside sidecars that go on writing, how
     );
   await store.query(`INSERT INTO accounts VALUES ('${address}', 'default', 'key', 1, '', '')`);
   await write(1, store);
-  // as an upgrade finds it, and as a sidecar leaves it that is stopped while it builds one
+  // Simulate an index that is missing after an upgrade, and one left invalid by an interrupted build.
   await store.query('DROP INDEX transactions_ended');
   await store.query("UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'transactions_failed'::regclass");
   const invalid = () =>
     store.query("SELECT 1 FROM pg_index WHERE indexrelid = 'transactions_failed'::regclass AND NOT indisvalid");
   expect(await invalid()).toHaveLength(1);
 
-  // as servers are often set up
+  // Many servers have a default statement timeout.
   await store.query("ALTER ROLE CURRENT_USER SET statement_timeout = '1s'");
   const works = () =>
     store.query(`SELECT 1 FROM pg_stat_activity WHERE state = 'active' AND query LIKE '% INDEX CONCURRENTLY %'
@@ -114,7 +114,7 @@ test('an index of a large table is built beside sidecars that go on writing, how
       'indexes are being built',
     ]);
   try {
-    // building waits for what is under way, here for longer than a query may take
+    // The build waits for this open transaction, for longer than the query timeout.
     await store.transaction(async (queries) => {
       await write(2, queries);
       await until(oneBuilds);
@@ -138,7 +138,7 @@ test('an index of a large table is built beside sidecars that go on writing, how
   }
 });
 
-test('a migration does not queue for a table that somebody reads for long, since all others would queue behind it', async () => {
+test('a migration times out on a table held by a long read instead of blocking other queries', async () => {
   await store.query('DELETE FROM schema_migrations WHERE version = 16');
   await store.query('ALTER TABLE transactions DROP COLUMN idempotency_key');
   const other = new PostgresStore(server.config, pino({ level: 'silent' }), { checkMs: 100 });
@@ -153,7 +153,7 @@ test('a migration does not queue for a table that somebody reads for long, since
   }
 });
 
-test('where prepared statements are lost, as behind a pooler, one request is told to come again, and the next ones do without', async () => {
+test('fails one query as retryable after losing a prepared statement, then stops preparing', async () => {
   const ask = () => store.query<{ sum: number }>('SELECT $1::int + 1 AS sum', [1], 'sum');
   const prepared = () => store.query("SELECT name FROM pg_prepared_statements WHERE name = 'sum'");
   expect(await ask()).toEqual([{ sum: 2 }]);

@@ -10,11 +10,11 @@ import { CommitUnknownError, type Queries, type Store, StoreUnavailableError, ty
 import { assertWritable, DISK_FULL } from './writable.ts';
 
 export interface PostgresOptions {
-  /** Connections of this sidecar at most, beside two for what transactions commit apart. */
+  /** Connection limit, not counting the two for `Transaction.apart`. */
   connections?: number;
-  /** How often an idle or lost database is looked at, milliseconds. */
+  /** Interval of the health check, in milliseconds. */
   checkMs?: number;
-  /** After how long a server that does not answer a query is given up, milliseconds; it gives up a query itself after three quarters of that. */
+  /** Client-side query timeout in milliseconds. The server cancels a statement after three quarters of it. */
   answerMs?: number;
 }
 
@@ -30,7 +30,7 @@ export class PostgresStore implements Store {
   #full = false;
   #lastError: string | undefined;
   #closed = false;
-  /** Until the server shows that it does not keep them. */
+  /** Whether to use prepared statements. Disabled once the server loses one. */
   #prepares = true;
   #timer: NodeJS.Timeout | undefined;
   #builder: PostgresClient | undefined;
@@ -121,12 +121,13 @@ export class PostgresStore implements Store {
     this.#migrated = true;
   }
 
-  /** Sidecars of the version before go on meanwhile. */
+  /** Builds missing indexes while gateways of the previous version keep running. */
   async #buildIndexes(): Promise<void> {
     const query: Queries['query'] = (sql, parameters) => this.#alone('main', sql, parameters);
     const missing = (await missingIndexes({ query })).map(({ name }) => name);
     if (missing.length === 0) return;
-    // open until all are built, and idle: building waits for transactions that read or write, not for this one
+    // This transaction holds the lock until all are built. It stays idle, because a build waits for transactions that
+    // read or write.
     await this.#inTransaction(async (held) => {
       await held.query('SET LOCAL idle_in_transaction_session_timeout = 0');
       if (!(await mayBuildIndexes(held))) throw new Error('another gateway is building indexes');
@@ -136,13 +137,14 @@ export class PostgresStore implements Store {
     });
   }
 
-  /** On a connection of its own, on which a query may take minutes. */
+  /** Runs `work` on a dedicated connection without timeouts. */
   async #withoutLimits(work: (client: pg.Client) => Promise<void>): Promise<void> {
     const client = new PostgresClient(this.#login);
     this.#builder = client;
     try {
       await client.connect();
-      // Lifts a timeout of the role or database. Behind a pooler it stays: these statements cannot run in a transaction.
+      // Lifts a timeout set on the role or database. Behind a pooler this has no effect, because index builds cannot
+      // run in a transaction.
       await client.setUp({ statement_timeout: 0 });
       await work(client);
     } finally {

@@ -25,7 +25,7 @@ function unchecked({ id, hash, nonce, private_args: args }: Row): UncheckedTrans
   return { id, hash, nonce: Number(nonce), tessera: readPrivateSend(args)!.manager };
 }
 
-/** Of one account, in nonce order. */
+/** Lists an account's unchecked private transactions in nonce order. */
 export async function uncheckedPrivate(
   queries: Queries,
   address: string,
@@ -55,7 +55,10 @@ export async function storePrivateOutcomes(queries: Queries, receipts: MinedTran
   );
 }
 
-/** @returns the name of the TesseraNode through which this user sent the transaction; undefined when they sent no such private one */
+/**
+ * @returns the name of the TesseraNode through which this user sent the private transaction, or undefined if they did
+ * not send it
+ */
 export async function tesseraOfOwn(
   queries: Queries,
   hash: string,

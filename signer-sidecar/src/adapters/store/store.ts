@@ -1,20 +1,19 @@
 /** The signer's database behind one small interface: Postgres, or the embedded PGlite with the same SQL. */
 
-/** Runs SQL with `$1` parameters. int8 comes as string or number: read it with `Number` or `BigInt`. */
+/** Runs SQL with `$1` parameters. int8 is returned as a string or number, so read it with `Number` or `BigInt`. */
 export interface Queries {
   /**
-   * @param name for what is asked with every request: the server parses and plans it once a connection, which otherwise takes longer than
-   * the work. Each name stands for one text.
+   * @param name prepares a frequent statement once per connection, since parsing and planning can cost more than
+   * running it. A name must always be used with the same SQL.
    */
   query<Row extends object>(sql: string, parameters?: unknown[], name?: string): Promise<Row[]>;
 }
 
-/** What works inside a transaction. */
+/** The queries available inside a transaction. */
 export interface Transaction extends Queries {
   /**
-   * Each statement is committed by itself and at once, while the transaction goes on and keeps its locks: what it writes stays, whatever
-   * becomes of the transaction. The embedded database has one connection: there all that the transaction has written before is committed
-   * with it.
+   * Commits each statement immediately and independently, while the transaction continues and keeps its locks. The
+   * embedded database has one connection, so there it also commits the transaction's earlier writes.
    */
   readonly apart: Queries;
 }
@@ -22,24 +21,24 @@ export interface Transaction extends Queries {
 export interface Store extends Queries {
   readonly kind: 'postgres' | 'embedded';
   /**
-   * Runs `work` in one transaction. Rolls back when it throws. When the connection is lost at COMMIT the outcome is not
-   * known: that is a CommitUnknownError.
+   * Runs `work` in one transaction, and rolls back if it throws.
+   * @throws CommitUnknownError if the connection is lost at COMMIT
    */
   transaction<T>(work: (queries: Transaction) => Promise<T>): Promise<T>;
-  /** Connected, migrated and writable at the last look. */
+  /** Whether the database was connected, migrated and writable at the last check. */
   ready(): boolean;
   lastError(): string | undefined;
-  /** Resolves once ready() was true; rejects when the store is closed first. */
+  /** Resolves when `ready()` becomes true. Rejects if the store is closed first. */
   whenReady(): Promise<void>;
   close(): Promise<void>;
 }
 
-/** The database cannot be used now; nothing of this piece of work was stored. */
+/** The database is unavailable, and the operation stored nothing. */
 export class StoreUnavailableError extends Error {
   override name = 'StoreUnavailableError';
 }
 
-/** COMMIT was not answered, or not confirmed by a synchronous standby: all or nothing of this piece of work was stored, and which is not known. */
+/** COMMIT got no response, or a synchronous standby did not confirm it. The transaction may or may not be stored. */
 export class CommitUnknownError extends Error {
   override name = 'CommitUnknownError';
 }

@@ -35,7 +35,7 @@ async function insert(
 }
 const stateOf = async (id: string) => (await transactionById(store, id))?.transaction;
 
-test('accepted, signed, sent, mined: each with its time, and the receipt', async () => {
+test('shows each state with its time, and the receipt once mined', async () => {
   const { id, hash } = await insert();
   expect(await stateOf(id)).toMatchObject({ id, hash, from: address, state: 'signed', node: 'n1', private: false });
   await markSent(store, [id]);
@@ -47,7 +47,7 @@ test('accepted, signed, sent, mined: each with its time, and the receipt', async
   expect(view?.history[0]?.at).toBe('2026-01-01T00:00:00.000Z');
 });
 
-test('mined before its sender marked it as sent: it was sent all the same', async () => {
+test('includes the sent state when a transaction is mined before it is marked as sent', async () => {
   const { id } = await insert();
   await markMined(store, [{ id, blockNumber: 7, receiptStatus: 1, gasUsed: 21_000 }]);
   await markSent(store, [id]);
@@ -55,7 +55,7 @@ test('mined before its sender marked it as sent: it was sent all the same', asyn
   expect(view?.history.map(({ state }) => state)).toEqual(['accepted', 'signed', 'sent', 'mined']);
 });
 
-test('failed and replaced: with the reason', async () => {
+test('shows the reason for failed and replaced transactions', async () => {
   const [failed, replaced] = [await insert(), await insert()];
   await endTransaction(store, failed.id, 'failed', 'Gas price not 0');
   await endTransaction(store, replaced.id, 'replaced', 'nonce too low');
@@ -63,7 +63,7 @@ test('failed and replaced: with the reason', async () => {
   expect(await stateOf(replaced.id)).toMatchObject({ state: 'replaced', reason: 'nonce too low' });
 });
 
-test('whose they are; private ones are named so, and the signer’s own fillers are nobody’s', async () => {
+test('returns the owner and private flag, and hides fillers and unknown ids', async () => {
   const privateSend = { args: { privateFor: [] }, manager: 't' };
   const { id } = await insert('bob', { privateSend });
   expect(await transactionById(store, id)).toMatchObject({
@@ -76,7 +76,7 @@ test('whose they are; private ones are named so, and the signer’s own fillers 
   }
 });
 
-test('two of one hash, as a device signs that gives the same signature twice: the one that was not given up is shown', async () => {
+test('prefers the live transaction when deterministic signatures give two the same hash', async () => {
   const refused = await insert('bob');
   await endTransaction(store, refused.id, 'failed', 'insufficient funds');
   nonce -= 1;
@@ -86,7 +86,7 @@ test('two of one hash, as a device signs that gives the same signature twice: th
   expect(await transactionById(store, hash)).toMatchObject({ owner: alice, transaction: { id, state: 'mined' } });
 });
 
-test("a user's own, newest first, page by page", async () => {
+test("pages through a user's own transactions, newest first", async () => {
   const carol = { issuer: 'i', subject: 'carol' };
   const made: string[] = [];
   for (let index = 0; index < 5; index += 1) made.unshift((await insert('carol')).id);
@@ -97,7 +97,7 @@ test("a user's own, newest first, page by page", async () => {
   expect((await transactionsOf(store, alice, { limit: 200 })).some(({ id }) => made.includes(id))).toBe(false);
 });
 
-test('what was stored in one commit, and so at one time, has the order of its nonces, on every page', async () => {
+test('orders the transactions of one commit by nonce across pages', async () => {
   const made: string[] = [];
   await store.transaction(async (queries) => {
     for (let index = 0; index < 9; index += 1) made.unshift((await insert('dave', {}, queries)).id);

@@ -1,12 +1,15 @@
-/** Transactions as users are shown them: where each stands, since when, and how it ended. */
+/** The view of transactions for users: state, history and outcome. */
 import type { PrivateSend } from '../../base/private-args.ts';
 import type { Queries } from './store.ts';
 import { readPrivateSend } from './transactions.ts';
 
 /**
- * accepted: the request was taken. signed: its transaction is stored. sent: a node took it. mined: in a block (its code may
- * have reverted: see `receipt`). replaced: another transaction with its nonce is in a block. failed: it was given up.
- * A request is accepted and its transaction signed in one commit: none that is accepted only can be lost.
+ * - `accepted`: the request was received. It is stored in the same commit as `signed`, so it cannot be lost in between.
+ * - `signed`: the transaction is stored.
+ * - `sent`: a node accepted it.
+ * - `mined`: it is in a block, possibly reverted (see `receipt`).
+ * - `replaced`: another transaction with its nonce is in a block.
+ * - `failed`: it was abandoned.
  */
 export type TransactionState = 'accepted' | 'signed' | 'sent' | 'mined' | 'replaced' | 'failed';
 
@@ -17,29 +20,28 @@ export interface TransactionView {
   from: string;
   nonce: number;
   state: TransactionState;
-  /** The states it was in, in order, and when it came to each, RFC 3339. */
+  /** The states in order, each with its start time in RFC 3339. */
   history: { state: TransactionState; at: string }[];
-  /** The node whose sidecar signed. */
+  /** The node whose gateway signed. */
   node: string;
   private: boolean;
-  /** Of `mined`. Absent for a private transaction until a node with its private state has reported the outcome. */
+  /** Set for `mined`. Absent for a private transaction until a node with its private state has reported the outcome. */
   receipt?: { blockNumber: number; status: 'success' | 'reverted'; gasUsed: number };
-  /** Of `replaced` and `failed`. */
+  /** Set for `replaced` and `failed`. */
   reason?: string;
 }
 
-/** Whose transactions are looked at. */
+/** The user who requested a transaction. */
 export interface Owner {
   issuer: string;
   subject: string;
 }
 
 export interface Page {
-  /** At most this many, 1 to 200. */
+  /** Page size, from 1 to 200. */
   limit: number;
-  /** Those older than this one (an id). */
+  /** Selects transactions older than the one with this id. */
   before?: string | undefined;
-  /** Only those in this state. */
   state?: TransactionState | undefined;
 }
 
@@ -49,8 +51,8 @@ const COLUMNS = `id, hash, address, nonce, status, node, issuer, subject, accept
 const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 
 /**
- * @param id of the transaction, or its hash
- * @returns undefined when there is none; the signer's own fillers are nobody's
+ * @param id the transaction's id or hash
+ * @returns undefined for an unknown transaction or a filler
  */
 export async function transactionById(
   queries: Queries,
@@ -68,8 +70,8 @@ export async function transactionById(
 }
 
 /**
- * A user's transactions, or everybody's, newest first. Those that were stored in one commit have one time; of an account they
- * come in the order of its nonces.
+ * Lists the transactions of one user, or of all users, newest first. Those of one commit share a timestamp and are
+ * ordered by nonce.
  */
 export async function transactionsOf(
   queries: Queries,
@@ -116,7 +118,7 @@ function viewOf(row: Record<string, unknown>): TransactionView {
   if (state === 'mined' && row.block_number !== null && !(view.private && row.receipt_status === null)) {
     view.receipt = {
       blockNumber: Number(row.block_number),
-      // rows of former versions have no status
+      // Rows written by earlier versions have no receipt status.
       status: row.receipt_status === 0 ? 'reverted' : 'success',
       gasUsed: Number(row.gas_used ?? 0),
     };

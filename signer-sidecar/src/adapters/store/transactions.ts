@@ -1,4 +1,4 @@
-/** SQL about transactions and nonces, in one place. */
+/** SQL for transactions and nonces. */
 import type { PrivateSend } from '../../base/private-args.ts';
 import type { Queries } from './store.ts';
 
@@ -11,16 +11,16 @@ export interface NewTransaction {
   purpose: 'request' | 'filler';
   requestHash: string;
   idempotencyKey?: string | undefined;
-  /** 0x and hex. */
+  /** Hex with 0x. */
   raw: string;
   hash: string;
   issuer: string;
   subject: string;
-  /** The node whose sidecar signed. */
+  /** The node whose gateway signed. */
   node: string;
-  /** When the request was taken, RFC 3339; absent: the signer's own. */
+  /** When the request was accepted, in RFC 3339. Absent for the signer's own transactions. */
   acceptedAt?: string | undefined;
-  /** Absent: a public transaction. */
+  /** Absent for a public transaction. */
   privateSend?: PrivateSend | undefined;
 }
 
@@ -32,7 +32,7 @@ export interface OpenTransaction {
   raw: string;
   hash: string;
   privateSend?: PrivateSend | undefined;
-  /** Seconds since it was stored, and since a node last took it. */
+  /** Seconds since the transaction was stored, and since a node last accepted it. */
   ageSeconds: number;
   sentSecondsAgo: number | undefined;
 }
@@ -43,7 +43,9 @@ export interface OpenTransaction {
  */
 const UNFINISHED = "status NOT IN ('mined', 'failed', 'replaced')";
 
-/** Locks the account's row until the end of the transaction, and says the next nonce; seeds it when there is none. */
+/**
+ * Locks the account's row until the transaction ends and returns the next nonce. A missing row is created with `seed`.
+ */
 export async function lockNonce(queries: Queries, address: string, seed: number): Promise<number> {
   const read = () =>
     queries.query<{ next: string | number }>(
@@ -99,7 +101,7 @@ export async function insertTransactions(
   );
 }
 
-/** Marks transactions that a node took. */
+/** Marks transactions that a node accepted. */
 export async function markSent(queries: Queries, ids: string[]): Promise<void> {
   await queries.query(
     `UPDATE transactions SET status = 'sent', sent_at = now() WHERE id = ANY($1::uuid[]) AND ${UNFINISHED}`,
@@ -109,9 +111,9 @@ export async function markSent(queries: Queries, ids: string[]): Promise<void> {
 }
 
 /**
- * Marks unfinished transactions before the repair loop sends them. A `signed` one is always written, for the reason given at
- * `confirmStored`.
- * @returns those that have not ended meanwhile
+ * Marks unfinished transactions before the repair loop sends them. A `signed` row is always written, for the reason
+ * given at `confirmStored`.
+ * @returns the ids that are still unfinished
  */
 export async function markFollowed(queries: Queries, ids: string[]): Promise<Set<string>> {
   if (ids.length === 0) return new Set();
@@ -127,15 +129,16 @@ export async function markFollowed(queries: Queries, ids: string[]): Promise<Set
 }
 
 /**
- * A row can be visible although its commit never reached the synchronous standby, for example after a cancelled wait. A write waits for
- * the standby, and so for every earlier commit.
+ * Rewrites a row to confirm that it is replicated. A row can be visible although its commit never reached the
+ * synchronous standby, for example after a cancelled wait. A write waits for the standby, and so for every earlier
+ * commit.
  * @returns false when the row is gone
  */
 export async function confirmStored(queries: Queries, id: string): Promise<boolean> {
   return (await queries.query('UPDATE transactions SET status = status WHERE id = $1 RETURNING id', [id])).length > 0;
 }
 
-/** What a receipt says. */
+/** The stored fields of a receipt. */
 export interface MinedTransaction {
   id: string;
   blockNumber: number;
@@ -145,9 +148,9 @@ export interface MinedTransaction {
 }
 
 /**
- * What is in a block was sent, also when its sender has not marked it yet. Of two that were given up and are the same, byte for byte, one
- * is. One that was given up has its idempotency key back, if that was not used again. The status of a private one is left to
- * private-outcomes.ts: the node that was asked may not be a party.
+ * Marks transactions as mined, and as sent if that was not yet recorded. Of two abandoned transactions with identical
+ * bytes, only one is marked. An abandoned transaction gets its idempotency key back unless the key was reused.
+ * private-outcomes.ts sets the status of a private transaction, because the queried node may not be a party.
  */
 export async function markMined(queries: Queries, mined: MinedTransaction[]): Promise<void> {
   if (mined.length === 0) return;
@@ -173,9 +176,9 @@ export async function markMined(queries: Queries, mined: MinedTransaction[]): Pr
 }
 
 /**
- * Transactions that were mined, as this database has it, although the chain leaves their nonces free.
- * @param from the lowest nonce that the chain leaves free
- * @param seconds how long ago they ended at least: another sidecar's node may be a few blocks ahead
+ * Lists transactions recorded as mined although their nonces are unused on the chain.
+ * @param from the lowest unused nonce on the chain
+ * @param seconds minimum time since they were mined, because another gateway's node may be a few blocks ahead
  */
 export async function minedBeyond(
   queries: Queries,
@@ -191,7 +194,7 @@ export async function minedBeyond(
   );
 }
 
-/** Their blocks are gone: they are sent again as if a pool had dropped them. */
+/** Reopens transactions whose blocks are gone. They are resent as if a pool had dropped them. */
 export async function reopen(queries: Queries, ids: string[]): Promise<void> {
   await queries.query(
     `UPDATE transactions SET status = 'sent', block_number = NULL, receipt_status = NULL, private_status = NULL,
@@ -202,8 +205,8 @@ export async function reopen(queries: Queries, ids: string[]): Promise<void> {
 }
 
 /**
- * Ends a transaction that will not be mined. Its idempotency key may be used again.
- * @param isAlone only if nobody but its request has sent it
+ * Closes a transaction that will not be mined, and frees its idempotency key.
+ * @param isAlone close it only if its request was the sole sender (`followed` is false)
  */
 export async function endTransaction(
   queries: Queries,
@@ -227,8 +230,8 @@ export async function endTransaction(
 }
 
 /**
- * Given up lately, although the chain has used their nonces since, and not for another one of this database. Those first that others than
- * their requests sent: of many that were refused at once none is in a block.
+ * Lists transactions that failed in the last hour and whose nonces the chain has since used, but not for another stored
+ * transaction. `followed` ones come first, because those that were refused outright are not in a block.
  */
 export async function failedBelow(
   queries: Queries,
@@ -245,7 +248,7 @@ export async function failedBelow(
   );
 }
 
-/** The account's transactions that are not known to be mined, in nonce order, with the next nonce of the same moment. */
+/** Lists the account's unmined transactions in nonce order, with the next nonce from the same snapshot. */
 export async function openTransactions(
   queries: Queries,
   address: string,
@@ -278,7 +281,7 @@ export async function openTransactions(
   return { next: rows[0] === undefined ? undefined : Number(rows[0].next), open };
 }
 
-/** How many nonces from `from` up to (not including) `to` a transaction of ours had, whatever became of it. */
+/** Counts the nonces in [`from`, `to`) that have a stored transaction of any status. */
 export async function countKnown(queries: Queries, address: string, from: number, to: number): Promise<number> {
   const [row] = await queries.query<{ count: string | number }>(
     `SELECT count(DISTINCT nonce) AS count FROM (
@@ -292,8 +295,9 @@ export async function countKnown(queries: Queries, address: string, from: number
 }
 
 /**
- * The first nonce above all that are used, if that is above `from`.
- * @param withGivenUp also above those of requests that were given up while a node may have them: the repair loop fills them
+ * Returns the nonce after the highest used one, and at least `from`.
+ * @param withGivenUp also skip the nonces of abandoned requests that a node may still have. The repair loop fills
+ * those.
  */
 export async function nonceAfterUsed(
   queries: Queries,
@@ -312,7 +316,7 @@ export async function nonceAfterUsed(
   return Math.max(Number(row?.next ?? 0), from);
 }
 
-/** Nonces from `from` up to (not including) `to` that no live transaction has. */
+/** Lists the nonces in [`from`, `to`) that have no live transaction. */
 export async function missingNonces(queries: Queries, address: string, from: number, to: number): Promise<number[]> {
   if (from >= to) return [];
   const rows = await queries.query<{ nonce: string | number }>(
@@ -324,7 +328,7 @@ export async function missingNonces(queries: Queries, address: string, from: num
   return rows.map((row) => Number(row.nonce));
 }
 
-/** What is stored with a private transaction. */
+/** Parses the `private_args` column. */
 export function readPrivateSend(column: unknown): PrivateSend | undefined {
   return typeof column === 'string' ? (JSON.parse(column) as PrivateSend) : undefined;
 }

@@ -1,4 +1,4 @@
-/** Whether Postgres accepts writes. A standby and a server with a full disk answer reads as usual. */
+/** Tests whether Postgres accepts writes. A standby and a server with a full disk still serve reads. */
 import type { Queries } from './store.ts';
 
 /** SQLSTATE disk_full. */
@@ -10,8 +10,8 @@ const FILL = `BEGIN;
   ROLLBACK`;
 
 /**
- * @param wasFull the disk was full at the last write, so free space is tested as well
- * @throws Error when it does not
+ * @param wasFull whether the last write hit a full disk, in which case free space is tested too
+ * @throws Error if the database refuses writes
  */
 export async function assertWritable(queries: Queries, wasFull: boolean): Promise<void> {
   await queries.query(`DO $$ BEGIN

@@ -1,4 +1,4 @@
-/** The node's transaction manager (Tessera, Q2T): payloads of private transactions go to it, and to nobody else. */
+/** Client for the Q2T API of the node's Tessera, the only place that private payloads are sent to. */
 import { timingSafeEqual } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { TesseraConfig } from '@quorum-operator/common/contracts/door-config.ts';
@@ -19,24 +19,27 @@ const DIGEST_BYTES = 64;
 /** Tessera's message for a stored payload whose key it lacks. It comes with status 500, or with 404 from the Q2T relay. */
 export const KEY_MISSING = /^No suitable recipient keys found/;
 
-/** A payload that a transaction manager keeps. */
+/** A payload stored in Tessera. */
 export interface StoredPayload {
-  /** What stands for it on the chain: 64 bytes, 0x and hex. */
+  /** The payload's hash on the chain: 64 bytes, hex with 0x. */
   digest: string;
-  /** Name of the transaction manager that has it. */
+  /** Name of the TesseraNode that stores the payload. */
   manager: string;
 }
 
-/** What the signer needs of a transaction manager, the node's own or one behind another door of the organization. */
+/**
+ * The Tessera operations that the signer needs, served by the node's own Tessera or through another of the
+ * organization's gateways.
+ */
 export interface PayloadKeeper {
-  /** There is a transaction manager to ask. */
+  /** Whether there is a Tessera to send to. */
   available(): boolean;
   /**
-   * @param from public key of the sender, base64; absent: the TesseraNode's current key
-   * @throws RpcError; nothing of the payload is in it
+   * @param from the sender's public key in base64. Default: the TesseraNode's current key.
+   * @throws RpcError, which never contains payload data
    */
   store(payload: Uint8Array, from: string | undefined): Promise<StoredPayload>;
-  /** Whether the manager keeps exactly this payload under the digest. @throws RpcError when it does not answer */
+  /** Whether Tessera stores exactly this payload under the digest. @throws RpcError if Tessera does not respond */
   holds(stored: StoredPayload, payload: Uint8Array): Promise<boolean>;
 }
 
@@ -61,7 +64,7 @@ export class TesseraClient implements PayloadKeeper {
     this.#path = pathname.replace(/\/$/, '');
     const connect: buildConnector.connector = (options, callback) => {
       try {
-        // read at each connection, so that a renewed certificate is used without a restart
+        // Read for each connection, so that a renewed certificate is used without a restart.
         const [ca, cert, key] = [tls.caFile, tls.certFile, tls.keyFile].map((file) => readFileSync(file, 'utf8'));
         buildConnector({ ca: ca!, cert: cert!, key: key!, timeout: 2_000 })(options, callback);
       } catch (error) {
@@ -109,8 +112,8 @@ export class TesseraClient implements PayloadKeeper {
   }
 
   /**
-   * Whether the manager knows a payload by this digest: stored by /storeraw, or given out to its recipients.
-   * @throws RpcError when it does not answer
+   * Whether Tessera has a payload with this digest, either stored by /storeraw or distributed to its recipients.
+   * @throws RpcError if Tessera does not respond
    */
   async knows(digest: string): Promise<{ stored: boolean; distributed: boolean }> {
     const [stored, distributed] = await Promise.all([
@@ -141,8 +144,8 @@ export class TesseraClient implements PayloadKeeper {
   }
 
   /**
-   * Makes the request that geth would make for a digest.
-   * @throws RpcError `payload_unreadable` or `privacy_unavailable` if geth would exit on the answer
+   * Sends the request that geth would send for a digest.
+   * @throws RpcError `payload_unreadable` or `privacy_unavailable` if the response would make geth exit
    */
   lookUp(digest: string, isRaw = false): Promise<'found' | 'absent' | 'abandoned'> {
     return this.#read(isRaw ? this.#pool : this.#readPool, digest, isRaw, async ({ statusCode, body }) => {
@@ -204,7 +207,7 @@ async function metered(body: Dispatcher.ResponseData['body']): Promise<string> {
   const chunks: Buffer[] = [];
   try {
     for await (const chunk of body as AsyncIterable<Buffer>) {
-      // The answer holds the payload in hex, which is half as long again as base64.
+      // The client's response holds the payload in hex, which is 1.5 times the size of base64.
       const refusal = reading.add(Math.ceil(chunk.length * 1.5));
       if (refusal !== undefined) throw refusal;
       chunks.push(chunk);
@@ -222,7 +225,7 @@ function keyOf(text: string): string {
     const { key } = JSON.parse(text) as { key?: unknown };
     if (typeof key === 'string') return key;
   } catch {
-    // falls through
+    // Fall through to the error below.
   }
   throw privacyUnavailable(new Error('/storeraw returned an invalid response'));
 }

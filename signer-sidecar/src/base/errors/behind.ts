@@ -1,4 +1,4 @@
-/** Errors of what is behind the door: node, database, audit log, HSM, transaction manager. */
+/** Errors of the gateway's backends: node, database, audit log, HSM and Tessera. */
 import { codes, RpcError } from './rpc-error.ts';
 
 export const upstreamUnavailable = (cause: unknown) =>
@@ -13,7 +13,9 @@ export const upstreamUnavailable = (cause: unknown) =>
     { httpStatus: 502, cause },
   );
 
-/** The answer depends on private state, and no node that holds it is available. @param tessera name of the TesseraNode */
+/**
+ * The result depends on private state, and no node that holds it is available. @param tessera name of the TesseraNode
+ */
 export const privateStateUnavailable = (tessera: string, cause: unknown) =>
   new RpcError(
     codes.internal,
@@ -26,7 +28,9 @@ export const privateStateUnavailable = (tessera: string, cause: unknown) =>
     { httpStatus: 503, cause },
   );
 
-/** A gateway without a Tessera of its own, in an organization with several, serves only what they agree on. */
+/**
+ * In an organization with several Tesseras, a gateway without its own serves only results that all of them agree on.
+ */
 export const privateStatesDiffer = (tesseras: readonly string[]) =>
   new RpcError(
     codes.internal,
@@ -40,7 +44,9 @@ export const privateStatesDiffer = (tesseras: readonly string[]) =>
     { httpStatus: 503 },
   );
 
-/** The node is there, and takes no request of this size. In geth's words, which other doors understand, too. */
+/**
+ * The node is up but refuses a request of this size. The message uses geth's wording, which other gateways recognize.
+ */
 export const tooLargeForNode = () =>
   new RpcError(
     codes.invalidRequest,
@@ -49,7 +55,7 @@ export const tooLargeForNode = () =>
     { httpStatus: 413 },
   );
 
-/** Not 413: another door would take that for a request that is too large. */
+/** Not status 413, which another gateway would read as an oversized request. */
 export const answerTooLarge = (limit: number) =>
   new RpcError(codes.limit, `the node's response is too large: the limit is ${limit} bytes`, {
     reason: 'answer_too_large',
@@ -82,7 +88,7 @@ export const auditUnavailable = (cause: unknown) =>
     { httpStatus: 503, cause },
   );
 
-/** What a failed piece of work at the database means for the client; in either case nothing of it was stored. */
+/** Maps a database failure to a client error. In either case, nothing was stored. */
 export const databaseError = (error: unknown): RpcError => {
   if (error instanceof RpcError) return error;
   const { name, code } = error as { name?: string; code?: string };
@@ -103,7 +109,10 @@ export const outcomeUnknown = (transactionId: string, cause: unknown) =>
     { cause },
   );
 
-/** A repeated request whose first transaction was given up: until its nonce is used, a node that hangs may bring that one to the chain. */
+/**
+ * A repeated request whose first transaction was abandoned. Until that nonce is used, a stalled node may still get it
+ * mined.
+ */
 export const earlierNotSettled = (transactionId: string, hash: string) =>
   new RpcError(
     codes.server,
@@ -142,8 +151,8 @@ export const privacyUnavailable = (cause: unknown) =>
   );
 
 /**
- * A private request whose Idempotency-Key was used before. Only the transaction manager knows whether the payload is the same.
- * @param hash of the transaction that the key belongs to
+ * A private request reuses an Idempotency-Key while Tessera, which must compare the payloads, is unavailable.
+ * @param hash hash of the transaction that has the key
  */
 export const repetitionNotCompared = (hash: string, cause: unknown) =>
   new RpcError(
@@ -170,7 +179,7 @@ export const internalError = (cause: unknown) =>
     { httpStatus: 500, cause },
   );
 
-/** Makes an RpcError of anything that was thrown; what is not ours becomes an internal error without details. */
+/** Converts any thrown value to an RpcError. Unexpected errors become an internal error without details. */
 export function toRpcError(error: unknown): RpcError {
   return error instanceof RpcError ? error : internalError(error);
 }

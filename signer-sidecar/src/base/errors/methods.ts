@@ -1,7 +1,7 @@
 /** Errors of filters and traces, which the gateway serves itself. */
 import { codes, RpcError } from './rpc-error.ts';
 
-/** In geth's words, on which web3j and viem create the filter again. Another user's filter gets the same answer. */
+/** Uses geth's message, on which web3j and viem recreate the filter. Another user's filter gets the same error. */
 export const filterNotFound = () =>
   new RpcError(codes.server, 'filter not found', {
     reason: 'filter_not_found',
@@ -43,7 +43,7 @@ export const traceTooLarge = (what: string) =>
       'Use {"tracer": "callTracer"}, or set disableStack, disableStorage or limit. Send large traces one per request.',
   });
 
-/** geth's words for its own timeout, which Blockscout recognizes. */
+/** Uses geth's timeout message, which Blockscout recognizes. */
 export const traceTimeout = () =>
   new RpcError(codes.server, 'execution timeout', {
     reason: 'trace_timeout',

@@ -1,7 +1,7 @@
-/** Errors of who asks and what was sent; nothing behind the door was asked. */
+/** Errors about the caller or the request, raised before any backend is contacted. */
 import { codes, RpcError } from './rpc-error.ts';
 
-// --- who may what
+// --- authentication and authorization
 
 export const missingToken = () =>
   new RpcError(
@@ -25,7 +25,7 @@ export const keyPending = () =>
 export const badTicket = (why: string, action: string) =>
   new RpcError(codes.access, `invalid ticket: ${why}`, { reason: 'invalid_ticket', action }, { httpStatus: 401 });
 
-/** So an address that got into somebody's log spends nothing. */
+/** Tickets are read-only, so that a URL leaked to a log cannot spend funds. */
 export const ticketReads = (method: string) =>
   new RpcError(
     codes.access,
@@ -88,7 +88,7 @@ export const originDenied = (origin: string) =>
     { httpStatus: 403 },
   );
 
-// --- what was sent
+// --- malformed requests
 
 export const parseError = (why: string) =>
   new RpcError(
@@ -150,7 +150,7 @@ export const unsupportedMedia = (what: string) =>
     { httpStatus: 415 },
   );
 
-/** @param allow of a 405: the methods that the path has, for the header `Allow` */
+/** @param allow for a 405, the path's methods for the `Allow` header */
 export const wrongHttp = (status: 404 | 405, allow = 'POST') =>
   new RpcError(
     codes.invalidRequest,
@@ -163,7 +163,7 @@ export const wrongHttp = (status: 404 | 405, allow = 'POST') =>
     { httpStatus: status },
   );
 
-/** @param code of Node's HTTP parser */
+/** @param code error code of Node's HTTP parser */
 export const malformedHttp = (code: string | undefined) => {
   const [httpStatus, why] =
     code === 'HPE_HEADER_OVERFLOW'
@@ -175,7 +175,7 @@ export const malformedHttp = (code: string | undefined) => {
   return new RpcError(
     codes.invalidRequest,
     `invalid request: ${why}`,
-    // one that came late was not looked at
+    // A request that timed out was never processed.
     { reason: 'http', action, retryable: httpStatus === 408 },
     { httpStatus: httpStatus as number },
   );
@@ -184,7 +184,7 @@ export const malformedHttp = (code: string | undefined) => {
 export const invalidParams = (message: string, data: { action: string; [more: string]: unknown }) =>
   new RpcError(codes.invalidParams, message, { reason: 'invalid_params', ...data });
 
-// --- what is not offered
+// --- unsupported methods and fields
 
 export const methodNotExposed = (method: string, why: string, action: string) =>
   new RpcError(codes.methodNotFound, `the method ${method} is not available at this gateway: ${why}`, {
@@ -193,11 +193,11 @@ export const methodNotExposed = (method: string, why: string, action: string) =>
     action,
   });
 
-/** Private fields where they are not understood, or a private transaction that would carry plain text. */
+/** Private fields in a method that does not support them, or a private transaction that would carry plaintext. */
 export const privateRefused = (message: string, action: string) =>
   new RpcError(codes.invalidParams, message, { reason: 'private_refused', action });
 
-/** Nobody in the organization has a transaction manager that is at hand. */
+/** No gateway of the organization has a Tessera. */
 export const privateNotAvailable = () =>
   new RpcError(codes.invalidParams, "no Tessera is configured for this organization's gateways", {
     reason: 'private_not_available',
@@ -208,7 +208,7 @@ export const privateNotAvailable = () =>
 
 // --- policies
 
-/** `message` and `data` name the policy and the rule; `refusals` lists what every policy for this user had against it. */
+/** `message` and `data` name the first policy and rule. `refusals` lists the objections of the user's policies. */
 export const policyRefused = (
   refusals: readonly { policy?: string | undefined; rule: string; message: string; action: string }[],
 ) => {
@@ -261,7 +261,7 @@ export const overloaded = (limit: number) =>
     { httpStatus: 503 },
   );
 
-/** @param what there are too many of, of the same user */
+/** @param what the resource of which this user has too many */
 export const overShare = (what: 'requests in flight' | 'WebSockets', limit: number) =>
   new RpcError(
     codes.limit,

@@ -1,11 +1,11 @@
-/** What every error of the door is. */
+/** The gateway's error type. */
 
-/** What accompanies every error of the door. `retryable`: the same request may succeed later, unchanged. */
+/** The `data` of every gateway error. `retryable` means that the same request may succeed later. */
 export interface ErrorData {
   reason: string;
   action: string;
   retryable: boolean;
-  /** At /geth, where a node's error otherwise keeps its exact words, `action` is appended to them. */
+  /** Appends `action` to the message at /geth, where a node's error message is otherwise unchanged. */
   essential?: true;
   [more: string]: unknown;
 }

@@ -1,4 +1,4 @@
-/** Errors of opening the keys of transaction managers. */
+/** Errors of decrypting sealed Tessera keys. */
 import { codes, RpcError } from './rpc-error.ts';
 
 export const keyOpeningRefused = (why: string) =>
@@ -13,7 +13,7 @@ export const keyOpeningRefused = (why: string) =>
     { httpStatus: 403 },
   );
 
-/** It was changed, sealed with another token's key, or is not the key that it says. */
+/** The sealed key was modified, was sealed for another token, or does not match its public key. */
 export const keyNotOpened = (cause: unknown) =>
   new RpcError(
     codes.invalidParams,

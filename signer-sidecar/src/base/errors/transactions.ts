@@ -22,7 +22,7 @@ export const insufficientFunds = (found: { balance: bigint; onTheWay: bigint; wa
   );
 };
 
-/** Or one of somebody else's. */
+/** Also returned for another user's transaction. */
 export const noSuchTransaction = () =>
   new RpcError(
     codes.invalidParams,
@@ -31,7 +31,7 @@ export const noSuchTransaction = () =>
     { httpStatus: 404 },
   );
 
-/** Found by asking; nothing was signed. */
+/** The simulation reverted, so nothing was signed. */
 export const wouldRevert = (why: string, revert: object) =>
   new RpcError(
     codes.server,
@@ -40,7 +40,6 @@ export const wouldRevert = (why: string, revert: object) =>
     { httpStatus: 422 },
   );
 
-/** Mined, and undone by the contract. */
 export const reverted = (why: string, data: object) =>
   new RpcError(
     codes.server,
@@ -53,7 +52,7 @@ export const reverted = (why: string, data: object) =>
     { httpStatus: 422 },
   );
 
-/** Mined without an error, and without a Transfer event. */
+/** The transaction succeeded but emitted no Transfer event. */
 export const notMoved = (data: object) =>
   new RpcError(
     codes.server,
@@ -76,11 +75,14 @@ export const notAToken = (token: string, what: string) =>
 
 // --- transactions
 
-/** The node took a look at a finished transaction and refused it; its nonce is given back. */
+/** The node refused a signed transaction, and its nonce is released. */
 export const transactionRejected = (message: string, action: string) =>
   new RpcError(codes.server, message, { reason: 'rejected', action });
 
-/** Nodes refused it for a minute. Until its nonce is used, one that hangs may bring it to the chain: sent anew it could be there twice. */
+/**
+ * Nodes refused the transaction for a minute. Until its nonce is used, a stalled node may still get it mined, so a new
+ * request could duplicate it.
+ */
 export const givenUp = (transactionId: string, hash: string, why: string) =>
   new RpcError(codes.server, `the transaction ${hash} was abandoned (${why}), but a node may still have it`, {
     reason: 'outcome_unknown',
@@ -91,8 +93,8 @@ export const givenUp = (transactionId: string, hash: string, why: string) =>
   });
 
 /**
- * A private transaction whose payload did not get to one of its recipients: all of them have it, or it is not sent.
- * @param words of the transaction manager, which name a key that nobody answers for
+ * A private transaction is sent only if its payload reached every recipient.
+ * @param nodeMessage Tessera's error as the node reports it, which names the unreachable key
  */
 export const recipientUnavailable = (words: string) =>
   new RpcError(
@@ -106,7 +108,7 @@ export const recipientUnavailable = (words: string) =>
     },
   );
 
-/** @param words the node's refusal of a `privacyFlag` other than 0 */
+/** @param nodeMessage the node's refusal of a `privacyFlag` other than 0 */
 export const privacyEnhancementsDisabled = (words: string) =>
   transactionRejected(
     words,
